@@ -65,7 +65,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		return file, map[string]*localCluster{base.Name: {Host: localHost.With(nil)}}
 	}
 
-	clusters, byName := host.Reach(hosts, base), map[string]*localCluster{}
+	clusters, byName := host.ClusterConfigs(hosts, base), map[string]*localCluster{}
 	for i, c := range clusters {
 		h := &localCluster{Host: hosts[i], discovered: true}
 		// For a stopped member, --local reads the peers from the data directory. The suggested steps may move that
@@ -156,7 +156,7 @@ func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {
 // works this out from the member's settings, because a member that uses TLS would log a test connection.
 func defaultEndpointResponds(ctx context.Context, defaultMember *host.Member, clientUsesTLS bool) bool {
 	if defaultMember == nil || defaultMember.InUse().Partial || defaultMember.Process.FileChanged {
-		return cli.DefaultAnswers(ctx, clientUsesTLS)
+		return cli.DefaultEndpointResponds(ctx, clientUsesTLS)
 	}
 	return clientUsesTLS != defaultMember.ServesPlainly(host.DefaultSocket)
 }

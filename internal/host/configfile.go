@@ -21,24 +21,24 @@ const (
 	List
 	Section
 	Null
-	// Misplaced is a key that has the name of a flag, which etcd does not look for in that place.
+	// Misplaced marks a key that is named after a flag but is in a place where etcd ignores it.
 	Misplaced
 )
 
-// tlsSections has the prefix of the flags for the keys in each section (securityConfig in server/embed/config.go).
+// tlsSections maps each TLS section to the flag prefix for its keys (securityConfig in server/embed/config.go).
 var tlsSections = map[string]string{"client-transport-security": "", "peer-transport-security": "peer-"}
 
 var tlsKeys = []string{"cert-file", "key-file", "client-cert-file", "client-key-file", "client-cert-auth", "trusted-ca-file", "auto-tls"}
 
-// onlyInFile are the keys that have no flag of their name, and that we do not look into.
-var onlyInFile = []string{
+// fileOnlyKeys lists the keys that have no flag of the same name. They are not checked.
+var fileOnlyKeys = []string{
 	"socket-options", "discovery-config", "experimental-snapshot-catch-up-entries", "backend-bbolt-freelist-type",
 	"allowed-cn", "allowed-hostname", "skip-client-san-verification",
 }
 
-// onlyFlags are those for which the file has no key in that place, at least in the later versions. We say nothing
-// of such a key, and etcd passes over it.
-var onlyFlags = strings.Fields(`client-cert-allowed-hostname client-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file
+// flagOnlySettings lists the flags that have no top-level key in the configuration file, at least in later versions.
+// etcd ignores such a key, and we do not report it.
+var flagOnlySettings = strings.Fields(`client-cert-allowed-hostname client-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file
 	peer-skip-client-san-verification experimental-peer-skip-client-san-verification experimental-snapshot-catchup-entries
 	raft-read-timeout raft-write-timeout socket-reuse-address socket-reuse-port config-file version
 	discovery-cacert discovery-cert discovery-dial-timeout discovery-endpoints discovery-fallback discovery-insecure-skip-tls-verify
@@ -47,8 +47,8 @@ var onlyFlags = strings.Fields(`client-cert-allowed-hostname client-crl-file pee
 	cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts
 	peer-election-timeout peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v vv`)
 
-// Keys returns the settings in a configuration file of etcd. Its error says why etcd rejects the file, unless it is
-// [ErrUnread].
+// Keys parses the settings in an etcd configuration file. Any error other than [ErrUnsupportedYAML] explains
+// why etcd would reject the file.
 func Keys(file string, text []byte) (keys []Setting, err error) {
 	top, err := ParseYAML(file, text)
 	if err != nil {
@@ -63,15 +63,15 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		name := strings.ToLower(key.Value)
 		prefix, isTLS := tlsSections[name]
 		if spellings[name]++; spellings[name] > 1 && (isTLS || KindOf(name) != "") {
-			return nil, fmt.Errorf("%w: %s is set twice, with different spellings", ErrUnread, name)
+			return nil, fmt.Errorf("%w: %s is set twice, with different spellings", ErrUnsupportedYAML, name)
 		}
 
 		if !isTLS {
-			s := keyOf(file, key, value)
+			s := settingFromKey(file, key, value)
 			if slices.Contains(tlsKeys, strings.TrimPrefix(s.Name, "peer-")) {
 				s.Shape = Misplaced
 			}
-			if value.Anchor == "" || KindOf(s.Name) != "" { // Otherwise, the key only holds a value for others.
+			if value.Anchor == "" || KindOf(s.Name) != "" { // Otherwise, the key only defines a YAML anchor for other keys.
 				keys = append(keys, s)
 			}
 			continue
@@ -81,33 +81,36 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 			return nil, fmt.Errorf("%s (%s) has no nested keys", key.Value, Origin{File: file, Line: key.Line})
 		}
 		for key, value := range Pairs(value) {
-			s := keyOf(file, key, value)
+			s := settingFromKey(file, key, value)
 			if spellings[name+"."+s.Name]++; spellings[name+"."+s.Name] > 1 {
 				s.Value = Value{}
 			}
 			if slices.Contains(tlsKeys, s.Name) {
 				s.Name = prefix + s.Name
-			} else if !slices.Contains(onlyInFile, s.Name) {
+			} else if !slices.Contains(fileOnlyKeys, s.Name) {
 				s.Shape = Misplaced
 			}
 			keys = append(keys, s)
 		}
 	}
 
-	passedOver := func(s Setting) bool { return slices.Contains(onlyInFile, s.Name) || slices.Contains(onlyFlags, s.Name) }
-	return bounded(slices.DeleteFunc(keys, passedOver)), nil
+	ignored := func(s Setting) bool {
+		return slices.Contains(fileOnlyKeys, s.Name) || slices.Contains(flagOnlySettings, s.Name)
+	}
+	return limitSettings(slices.DeleteFunc(keys, ignored)), nil
 }
 
-// TakesLines reports whether etcd would see a key in a line after the end of its configuration file. That is not
-// so in JSON, below indented keys, or after the end of the first document.
-func TakesLines(text []byte) bool {
+// CanAppendKeys reports whether etcd would read a key appended to this configuration file. It would not if the
+// file is JSON, has indented top-level keys, or ends its first document explicitly.
+func CanAppendKeys(text []byte) bool {
 	const value = "in the last line"
 	keys, err := Keys("", slices.Concat(text, []byte("\nname: "+value+"\n")))
 	return err == nil && len(keys) > 0 && keys[len(keys)-1].Value.Is(value)
 }
 
-// keyOf ignores the case of a key, as the package json does, through which etcd reads the file.
-func keyOf(file string, key, value *yaml.Node) Setting {
+// settingFromKey converts a YAML key and value to a Setting. The key is case-insensitive, because etcd decodes the
+// file through encoding/json.
+func settingFromKey(file string, key, value *yaml.Node) Setting {
 	s := Setting{Name: strings.ToLower(key.Value), Written: key.Value, Form: Key, Origin: Origin{File: file, Line: key.Line}}
 	if KindOf(s.Name) == "" {
 		return s
@@ -118,7 +121,7 @@ func keyOf(file string, key, value *yaml.Node) Setting {
 	case value.Style&yaml.TaggedStyle != 0 && value.Tag != "!!str":
 		return s
 	case s.Shape == Number, s.Shape == Boolean && KindOf(s.Name) == Switch:
-		asJSON, _ := json.Marshal(scalar(value)) // Only infinity fails, which is no whole number either.
+		asJSON, _ := json.Marshal(scalar(value)) // This fails only for infinity, which is not a valid integer anyway.
 		text = string(asJSON)
 	case s.Shape == List:
 		var items []string

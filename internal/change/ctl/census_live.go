@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// runLive counts what is written to the cluster from now on. If the watch ends early, it prints
-// what it has counted, and fails.
+// runLive implements --live: it watches the cluster and counts the writes. If the watch ends early, it prints
+// the partial result and returns an error.
 func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) error {
 	if c.file != "" {
 		return cli.UsageError(fmt.Errorf("--live watches a running cluster and cannot be combined with the backup file %s", c.file))
@@ -29,7 +29,7 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	defer cluster.Close()
 
 	counter := census.NewLiveCounter()
-	watched, err := cluster.WatchWrites(ctx, &facts, ops.WriteWatch{
+	watched, err := cluster.WatchWrites(ctx, &facts, ops.WatchOptions{
 		Duration: c.live, Count: counter.Count,
 		Started: func(member string) {
 			fmt.Fprintf(stderr, "etcd-monitor: watching all keys on %s for %s; Ctrl-C prints the result so far\n", member, config.FormatDuration(c.live))
@@ -49,7 +49,7 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	if err != nil {
 		window.Incomplete = err.Error()
 	}
-	result := counter.Result(window, spaceOf(&facts))
+	result := counter.Result(window, memberSpaceUsage(&facts))
 
 	if c.target.output == "json" {
 		return errors.Join(err, printJSON(stdout, result))
@@ -57,8 +57,8 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	return errors.Join(err, result.WriteText(stdout))
 }
 
-// spaceOf returns the size and the quota of each member's database.
-func spaceOf(f *ops.Facts) []census.Space {
+// memberSpaceUsage returns the used database space and the quota of each started member.
+func memberSpaceUsage(f *ops.Facts) []census.Space {
 	var list []census.Space
 	for _, m := range f.Members {
 		if !m.Started {

@@ -12,26 +12,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// command is a command of ctl that etcdctl lacks, or that is safer than etcdctl's command of the
-// same name. "ctl raw" runs the original.
+// command describes a built-in ctl command: one that etcdctl lacks, or a safer replacement for the etcdctl
+// command of the same name. "ctl raw" runs etcdctl's version.
 type command struct {
 	name    string // one or two words: "defrag", "member remove"
-	help    string // its first sentence appears in the list of commands
-	example string // a whole command line for the help; optional
-	// add declares the command's own flags and arguments, and returns its action. The flags that
-	// all commands of etcdctl have, such as --endpoints and --write-out, are in the target.
+	help    string // the first sentence is shown in the list of commands
+	example string // optional example command line, shown in the help
+	// add declares the command's own flags and arguments, and returns its action. etcdctl's global flags,
+	// such as --endpoints and --write-out, are stored in the target.
 	add func(cmd *kingpin.CmdClause, t *target) cli.Action
 
-	// The other fields say which global flags the command uses. The user is warned about the rest.
-	formats       []string // the values of --write-out that it prints besides simple and json
-	hasTimeout    bool     // it ends after --command-timeout
-	printsMembers bool     // it prints the members in the response of etcdctl, which --hex changes
-	offline       bool     // it only reads a backup, and does not connect to etcd
-	printsScript  bool     // it prints commands for a shell, so its warnings must be comments
+	// The remaining fields determine which global flags affect the command. A global flag that has no effect
+	// causes a warning.
+	formats       []string // supported --write-out formats besides simple and json
+	hasTimeout    bool     // honours --command-timeout
+	printsMembers bool     // prints etcdctl's member list, which --hex affects
+	offline       bool     // only reads a backup and does not connect to etcd
+	printsScript  bool     // prints shell commands, so warnings must be shell comments
 }
 
-// commands returns all commands of etcd-monitor, in the order of the help. It is no variable,
-// because batch runs the other commands, which would be a cycle in the initialization.
+// commands returns all built-in commands in the order in which the help lists them. It is a function because
+// batch runs the other commands, so a variable would cause an initialisation cycle.
 func commands() []command {
 	return []command{
 		{
@@ -42,16 +43,16 @@ func commands() []command {
 			name: "compaction", help: compactionHelp, add: addCompaction,
 			example: "etcd-monitor ctl compaction --keep=5m",
 		},
-		{name: "downgrade enable", help: downgradeHelp, add: planned(enableDowngrade), formats: []string{"protobuf"}},
+		{name: "downgrade enable", help: downgradeHelp, add: plannedCommand(enableDowngrade), formats: []string{"protobuf"}},
 		{
-			name: "member add", help: memberAddHelp, add: withTrust(planned(addMember)), formats: []string{"protobuf"}, printsMembers: true,
+			name: "member add", help: memberAddHelp, add: withTrust(plannedCommand(addMember)), formats: []string{"protobuf"}, printsMembers: true,
 			example: "etcd-monitor ctl member add m4 --peer-urls=https://10.0.0.4:2380 --promote",
 		},
-		{name: "member promote", help: memberPromoteHelp, add: planned(promoteMember), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "member remove", help: memberRemoveHelp, add: withTrust(planned(removeMember)), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "member replace", help: memberReplaceHelp, add: withTrust(planned(replaceMember))},
-		{name: "member update", help: memberUpdateHelp, add: planned(updateMember), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "repair corrupt", help: repairCorruptHelp, add: withTrust(planned(repairCorrupt))},
+		{name: "member promote", help: memberPromoteHelp, add: plannedCommand(promoteMember), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "member remove", help: memberRemoveHelp, add: withTrust(plannedCommand(removeMember)), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "member replace", help: memberReplaceHelp, add: withTrust(plannedCommand(replaceMember))},
+		{name: "member update", help: memberUpdateHelp, add: plannedCommand(updateMember), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "repair corrupt", help: repairCorruptHelp, add: withTrust(plannedCommand(repairCorrupt))},
 		{name: "repair nospace", help: repairNoSpaceHelp, add: withQuota(addRepairNoSpace)},
 		{name: "repair quorum", help: repairQuorumHelp, add: addRepairQuorum, printsScript: true},
 		{name: "unlock", help: unlockHelp, add: addUnlock},
@@ -94,8 +95,8 @@ func commands() []command {
 	}
 }
 
-// namesOf returns the names of the commands with a property, in alphabetical order.
-func namesOf(has func(command) bool) []string {
+// commandNamesWhere returns the sorted names of the built-in commands for which has returns true.
+func commandNamesWhere(has func(command) bool) []string {
 	var names []string
 	for _, c := range commands() {
 		if has(c) {
@@ -106,7 +107,7 @@ func namesOf(has func(command) bool) []string {
 	return names
 }
 
-// run parses the arguments of one of our commands and runs it.
+// run parses the command's arguments, runs it and returns the exit code.
 func (c *command) run(ctx context.Context, t *target, args []string, stdout, stderr io.Writer) int {
 	run, err := c.parse(t, args, stdout, stderr)
 	if err != nil {
@@ -117,11 +118,11 @@ func (c *command) run(ctx context.Context, t *target, args []string, stdout, std
 	}
 
 	t.AsComments = c.printsScript
-	t.Warn(stderr, t.noEffect(c)...)
+	t.Warn(stderr, t.noEffectRules(c)...)
 	return cli.Fail(stderr, run(ctx, stdout, stderr))
 }
 
-// parse returns the action that the arguments ask for, or nil if it has printed the help.
+// parse parses the command's arguments and returns its action. The action is nil if parse printed the help instead.
 func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli.Action, error) {
 	app := cli.NewApp(c.help, "", map[string]string{"ctl " + c.name: c.example}, stdout, stderr)
 	app.HelpFlag.Short('h').Help("Show help.")
@@ -134,14 +135,14 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 	t.Record(cmd)
 
 	line := []string{"ctl " + c.name}
-	literal := false // after --
+	literal := false // true once "--" has been seen
 	for i, a := range args {
 		literal = literal || a == "--"
 		if !literal {
 			a = normalizeFlag(cmd, a)
 		}
 		if a == "--cluster" && c.name == "defrag" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
-			continue // in etcdctl, this selects all members, which is the default here
+			continue // etcdctl's bare --cluster selects all members, which is our default
 		}
 		line = append(line, a)
 	}
@@ -159,9 +160,8 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 	return run, nil
 }
 
-// normalizeFlag returns --name=true as --name, and --name=false as --no-name, if it is a
-// flag without a value, and -w=json as -wjson. etcdctl accepts both forms, but kingpin
-// only one.
+// normalizeFlag rewrites flag syntax that etcdctl accepts but kingpin does not. For a boolean flag,
+// --name=true becomes --name and --name=false becomes --no-name. For a short flag, -w=json becomes -wjson.
 func normalizeFlag(cmd *kingpin.CmdClause, arg string) string {
 	long, ok := strings.CutPrefix(arg, "--")
 	if !ok && len(arg) > 2 && arg[0] == '-' && arg[2] == '=' {

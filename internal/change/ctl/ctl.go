@@ -1,10 +1,10 @@
-// Package ctl is the verb ctl of etcd-monitor: all commands of etcdctl for the configured clusters,
-// and our own commands, which etcdctl lacks or which are safer than those of etcdctl.
+// Package ctl implements "etcd-monitor ctl". It runs every etcdctl command against the configured clusters,
+// and adds built-in commands that etcdctl lacks or that are safer than their etcdctl equivalents.
 //
-// Run takes the flags that choose the cluster (target.go) and looks the command up (names.go).
-// One of ours is a row in commands.go and a file of its name. If it changes the cluster, plan.go
-// prints the plan from package ops, asks for confirmation and executes it. Any other command
-// goes to etcdctl, which is linked into the program (etcdctl.go).
+// Run parses the flags that select the cluster (target.go) and looks up the command (names.go). Each built-in
+// command has an entry in commands.go and a file named after it. If the command changes the cluster, plan.go
+// prints the plan from package ops, asks for confirmation and executes the plan. All other commands are
+// passed to etcdctl, which is linked into this program (etcdctl.go).
 package ctl
 
 import (
@@ -37,7 +37,7 @@ Put these flags before the command. Everything else works as in etcdctl:
 
 `
 
-// Run runs a command of ctl and returns the exit code.
+// Run runs a ctl command line and returns the exit code.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	t, args, err := newTarget(args)
 	if err != nil {
@@ -46,7 +46,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return t.run(ctx, args, stdout, stderr)
 }
 
-// run runs one of our commands, or passes the command on to etcdctl.
+// run runs a built-in command, or passes any other command on to etcdctl.
 func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	t.stderr = stderr
 	flags, words := splitFlags(args)
@@ -64,17 +64,17 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	if c, rest := findCommand(words); c != nil {
 		return c.run(ctx, t, slices.Concat(flags, rest), stdout, stderr)
 	}
-	if err := checkName(words); err != nil {
+	if err := checkCommandName(words); err != nil {
 		return cli.Fail(stderr, cli.UsageError(err))
 	}
 
 	_, more := splitFlags(words[1:])
 	if len(more) == 0 {
-		_, _ = io.WriteString(stdout, ourCommands(fullName("", words[0])+" "))
+		_, _ = io.WriteString(stdout, builtinCommandsHelp(fullName("", words[0])+" "))
 	}
-	if isAddedGroup(words[0]) {
+	if isBuiltinOnlyGroup(words[0]) {
 		switch {
-		case len(more) > 0: // checkName lets only "help" through.
+		case len(more) > 0: // checkCommandName rejects any remaining subcommand except "help".
 			return t.help(ctx, slices.Concat(words[:1], more[1:]), stdout, stderr)
 		case asksForHelp(words):
 			return cli.ExitOK
@@ -83,7 +83,7 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	}
 
 	if fullName("", words[0]) == "make-mirror" {
-		args = keepPrefix(args)
+		args = withMirrorDestPrefix(args)
 	}
 	return t.runInEtcdctl(ctx, args, stdout, stderr)
 }
@@ -98,10 +98,10 @@ func (t *target) help(ctx context.Context, topic []string, stdout, stderr io.Wri
 		return c.run(ctx, t, []string{"--help"}, stdout, stderr)
 	}
 
-	if len(topic) == 1 || isAddedGroup(topic[0]) {
-		_, _ = io.WriteString(stdout, ourCommands(fullName("", topic[0])+" "))
+	if len(topic) == 1 || isBuiltinOnlyGroup(topic[0]) {
+		_, _ = io.WriteString(stdout, builtinCommandsHelp(fullName("", topic[0])+" "))
 	}
-	if isAddedGroup(topic[0]) {
+	if isBuiltinOnlyGroup(topic[0]) {
 		return cli.ExitOK
 	}
 
@@ -114,28 +114,29 @@ func (t *target) help(ctx context.Context, topic []string, stdout, stderr io.Wri
 
 // isGroup reports whether word is a command that has subcommands.
 func isGroup(word string) bool {
-	return isAddedGroup(word) || len(nextWords(fullName("", word)+" ", etcdctlCommands())) > 0
+	return isBuiltinOnlyGroup(word) || len(nextWords(fullName("", word)+" ", etcdctlCommands())) > 0
 }
 
-// isAddedGroup reports whether word is a group of commands that etcdctl does not have, such as "repair".
-func isAddedGroup(word string) bool {
-	return ourCommands(word+" ") != "" && !slices.Contains(etcdctlCommands(), word)
+// isBuiltinOnlyGroup reports whether word is a group of commands that etcdctl does not have, such as "repair".
+func isBuiltinOnlyGroup(word string) bool {
+	return builtinCommandsHelp(word+" ") != "" && !slices.Contains(etcdctlCommands(), word)
 }
 
 func asksForHelp(args []string) bool {
 	return slices.Contains(args, "--help") || slices.Contains(args, "-h")
 }
 
-// usage prints the help of ctl, followed by that of etcdctl.
+// usage prints ctl's help, followed by etcdctl's help.
 func (t *target) usage(ctx context.Context, stdout, stderr io.Writer) int {
-	if _, err := io.WriteString(stdout, ctlHelp+ourCommands("")+"etcdctl commands:\n\n"); err != nil {
+	if _, err := io.WriteString(stdout, ctlHelp+builtinCommandsHelp("")+"etcdctl commands:\n\n"); err != nil {
 		return cli.Fail(stderr, fmt.Errorf("cannot write to standard output: %w", err))
 	}
 	return etcdctl(ctx, os.Environ(), []string{"help"}, nil, stdout, stderr)
 }
 
-// ourCommands lists our commands whose names start with prefix.
-func ourCommands(prefix string) string {
+// builtinCommandsHelp returns the help section that lists the built-in commands whose names start with prefix, or ""
+// if there are none.
+func builtinCommandsHelp(prefix string) string {
 	var b strings.Builder
 	for _, c := range commands() {
 		if strings.HasPrefix(c.name, prefix) {

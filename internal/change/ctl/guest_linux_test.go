@@ -180,8 +180,8 @@ func (s foreignDirectory) ctl(args ...string) (errs string) {
 	return errs
 }
 
-// TestGuest: whatever we do with the backups of another tool, it sees the same afterwards.
-func TestGuest(t *testing.T) {
+// TestGuestChecksAreInvisibleToOtherBackupTools checks that another tool's view of its backups is unchanged after ctl has read or checked them.
+func TestGuestChecksAreInvisibleToOtherBackupTools(t *testing.T) {
 	suite.Integration(t)
 	ours := filepath.Join(savedBackup(t), "a.db")
 	snapshot, err := os.ReadFile(ours)
@@ -276,8 +276,8 @@ func testEarlierRecords(t *testing.T, s foreignDirectory, record []byte) {
 	}
 }
 
-// The runbooks advise to save a backup where the others are.
-func TestSaveAsGuest(t *testing.T) {
+// The runbooks advise saving a backup next to the other tool's backups.
+func TestSaveAsGuestHidesRecordsFromK3s(t *testing.T) {
 	suite.Integration(t)
 	c, server := etcdtest.New(t, etcdtest.Options{Members: 1}), s3test.Start(t, "etcd")
 	local := filepath.Join(t.TempDir(), "snapshots")
@@ -298,8 +298,8 @@ func TestSaveAsGuest(t *testing.T) {
 	}
 }
 
-// A file of somebody else is not moved, whatever its name.
-func TestGuestLeavesOtherFiles(t *testing.T) {
+// A file that etcd-monitor did not write is never moved, whatever its name.
+func TestGuestCheckLeavesUnrelatedFilesAlone(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	snapshot, err := os.ReadFile(filepath.Join(savedBackup(t), "a.db"))

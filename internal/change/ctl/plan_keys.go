@@ -13,10 +13,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// How much of a plan is printed as text. JSON has all of it.
+// Limits on the number of deletions and keys in the text form of a plan. The JSON form lists them all.
 const (
-	shownGroups = 10
-	shownKeys   = 20
+	maxShownDeletions = 10
+	maxShownKeys      = 20
 )
 
 // printKeyPlan prints the deletions and the lists of keys in a plan.
@@ -26,7 +26,7 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 		w.WriteString("Deletions, latest first:\n")
 		t := &strings.Builder{}
 		_, _ = fmt.Fprintln(t, "  REVISION\tKEYS\tMISSING NOW\tCHOSEN\tFIRST KEY")
-		for _, g := range p.Groups[:min(len(p.Groups), shownGroups)] {
+		for _, g := range p.Groups[:min(len(p.Groups), maxShownDeletions)] {
 			chosen := "no"
 			if g.Chosen {
 				chosen = "yes"
@@ -35,7 +35,7 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 			_, _ = fmt.Fprintf(t, "  %s\t%d\t%d\t%s\t%s\n", revisions, g.Keys, g.Missing, chosen, g.First)
 		}
 		fmt.Fprint(w, display.Aligned(t.String()))
-		printRest(w, len(p.Groups)-shownGroups)
+		printOmittedCount(w, len(p.Groups)-maxShownDeletions)
 	}
 
 	for _, l := range p.Lists {
@@ -46,10 +46,10 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 
 func printKeys(w io.Writer, title string, keys []string) {
 	fmt.Fprintf(w, "%s (%d):\n", title, len(keys))
-	for _, key := range keys[:min(len(keys), shownKeys)] {
+	for _, key := range keys[:min(len(keys), maxShownKeys)] {
 		fmt.Fprintf(w, "  %s\n", key)
 	}
-	printRest(w, len(keys)-shownKeys)
+	printOmittedCount(w, len(keys)-maxShownKeys)
 }
 
 func printChoices(w io.Writer, choices []ops.KeyChoice) {
@@ -61,14 +61,15 @@ func printChoices(w io.Writer, choices []ops.KeyChoice) {
 	}
 }
 
-// printOwnCommand prints the command that continues a run. That is done beforehand, since it may be killed.
-func printOwnCommand(w io.Writer, p *ops.KeyPlan) {
+// printResumeCommand prints the command that runs or resumes this plan. It is printed before the plan is
+// executed, because the process may be killed.
+func printResumeCommand(w io.Writer, p *ops.KeyPlan) {
 	if p.Command != "" {
 		fmt.Fprintf(w, "To run or resume exactly this plan: %s\n", p.Command)
 	}
 }
 
-// printKeyResult prints which keys are missing at the end, and where they can be had.
+// printKeyResult prints the keys that are still missing after the run, and advice on how to recover them.
 func printKeyResult(w io.Writer, p *ops.KeyPlan, r *ops.KeyResult) {
 	if len(r.Missing) > 0 {
 		printKeys(w, "Still missing", r.Missing)
@@ -87,14 +88,14 @@ func printKeyResult(w io.Writer, p *ops.KeyPlan, r *ops.KeyResult) {
 	}
 }
 
-func printRest(w io.Writer, more int) {
+func printOmittedCount(w io.Writer, more int) {
 	if more > 0 {
 		fmt.Fprintf(w, "  and %d more, which -w json lists\n", more)
 	}
 }
 
-// describeKeys returns what has become of the keys of a step, to be appended to its result.
-func describeKeys(c *ops.KeyCounts) string {
+// describeKeyCounts summarises what happened to the keys of a step, as a suffix for the step's result line.
+func describeKeyCounts(c *ops.KeyCounts) string {
 	parts := []string{fmt.Sprintf("; %d of %s created, %d verified", c.Created, display.Count(c.Planned, "key"), c.Verified)}
 	for _, other := range []struct {
 		count int
@@ -111,8 +112,8 @@ func describeKeys(c *ops.KeyCounts) string {
 	return strings.Join(parts, ", ")
 }
 
-// progressPrinter returns a function that prints how many keys a running step has handled: every second
-// on a terminal, otherwise every five.
+// progressPrinter returns a function that prints how many keys the running step has processed. It prints at
+// most once a second on a terminal, and otherwise at most once every five seconds.
 func progressPrinter(w io.Writer) func(ops.Result) {
 	interval := 5 * time.Second
 	if cli.IsTerminal(w) {

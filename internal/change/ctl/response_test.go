@@ -12,8 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestResponsesOfEtcdctl: the commands that replace those of etcdctl also print what those print.
-func TestResponsesOfEtcdctl(t *testing.T) {
+// TestBuiltinCommandsIncludeEtcdctlOutput checks that a built-in command's output includes the output of the etcdctl command
+// that it replaces.
+func TestBuiltinCommandsIncludeEtcdctlOutput(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})

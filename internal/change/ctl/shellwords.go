@@ -9,50 +9,49 @@ import (
 
 // splitter splits a command into words.
 type splitter struct {
-	rest  string // of the text
-	words []string
-	word  strings.Builder
-	begun bool // inside a word, possibly an empty one: ''
+	rest   string // input that has not been consumed yet
+	words  []string
+	word   strings.Builder
+	inWord bool // true inside a word, even an empty one such as ''
 }
 
-// SplitWords returns the words of the first command in a text, and the length of the command
-// with its line break. Like in a shell, words are quoted with '...', "...", $'...' or a
-// backslash, and quoted line breaks belong to the word. There are no expansions. Words keep
-// their bytes, which need not be UTF-8. With an error, the length is that of the text before
-// the mistake.
+// SplitWords returns the words of the first command in text, and the command's length in bytes including its
+// line break. As in a shell, words can be quoted with '...', "...", $'...' or a backslash, and a quoted line
+// break is part of the word. Nothing is expanded, and words need not be valid UTF-8. On error, length is the
+// offset of the invalid construct.
 func SplitWords(text string) (words []string, length int, err error) {
 	s := splitter{rest: text}
 	for s.rest != "" && !s.skip("\n", "\r\n") {
 		start := len(text) - len(s.rest)
 		switch {
 		case s.skip(" ", "\t"):
-			s.end()
-		case !s.begun && s.skip("#"):
+			s.endWord()
+		case !s.inWord && s.skip("#"):
 			comment, _, _ := strings.Cut(s.rest, "\n")
 			s.skip(comment)
 		case s.rest == `\`:
 			err = errors.New("unexpected backslash at the end of the input")
 		case s.skip("\\\n", "\\\r\n"): // the line continues
 		case s.skip("'"):
-			err = s.quoted("'")
+			err = s.readQuoted("'")
 		case s.skip(`"`):
-			err = s.quoted(`"`)
+			err = s.readQuoted(`"`)
 		case s.skip("$'"):
-			err = s.ansi()
+			err = s.readANSIQuoted()
 		default:
-			s.skip(`\`) // it quotes the next byte
-			s.take()
+			s.skip(`\`) // a backslash escapes the next byte
+			s.takeByte()
 		}
 		if err != nil {
 			return nil, start, err
 		}
 	}
 
-	s.end()
+	s.endWord()
 	return s.words, len(text) - len(s.rest), nil
 }
 
-// skip reports whether the rest begins with one of the prefixes, and removes that.
+// skip consumes the first of the prefixes that matches the remaining input, and reports whether any matched.
 func (s *splitter) skip(prefixes ...string) bool {
 	for _, p := range prefixes {
 		if rest, found := strings.CutPrefix(s.rest, p); found {
@@ -63,50 +62,52 @@ func (s *splitter) skip(prefixes ...string) bool {
 	return false
 }
 
-// take adds the next byte to the word.
-func (s *splitter) take() {
+// takeByte moves the next input byte into the current word.
+func (s *splitter) takeByte() {
 	s.word.WriteByte(s.rest[0])
-	s.rest, s.begun = s.rest[1:], true
+	s.rest, s.inWord = s.rest[1:], true
 }
 
-// end ends the current word, if there is one.
-func (s *splitter) end() {
-	if s.begun {
+// endWord finishes the current word, if there is one.
+func (s *splitter) endWord() {
+	if s.inWord {
 		s.words = append(s.words, s.word.String())
 	}
 	s.word.Reset()
-	s.begun = false
+	s.inWord = false
 }
 
-// quoted handles '...' and "...", in which a backslash quotes only a few characters.
-func (s *splitter) quoted(quote string) error {
-	s.begun = true
+// readQuoted reads the rest of a '...' or "..." string. A backslash is literal in single quotes, and escapes only
+// a few characters in double quotes.
+func (s *splitter) readQuoted(quote string) error {
+	s.inWord = true
 	for s.rest != "" {
 		switch {
 		case s.skip(quote):
 			return nil
 		case quote == "'":
-			s.take()
+			s.takeByte()
 		case s.skip("\\\n"): // the line continues
 		default:
 			if len(s.rest) > 1 && strings.Contains("\"\\$`", s.rest[1:2]) {
 				s.skip(`\`)
 			}
-			s.take()
+			s.takeByte()
 		}
 	}
 	return fmt.Errorf("unterminated %s quote", quote)
 }
 
-// ansi handles $'...', in which \n is a line break. `printf %q` writes values like this.
-func (s *splitter) ansi() error {
-	s.begun = true
+// readANSIQuoted reads the rest of a $'...' string, decoding escape sequences such as \n. `printf %q` produces this
+// form of quoting.
+func (s *splitter) readANSIQuoted() error {
+	s.inWord = true
 	for s.rest != "" {
 		switch {
 		case s.skip("'"):
 			return nil
 		case s.rest[0] != '\\':
-			s.take()
+			s.takeByte()
 		case s.skip(`\"`):
 			s.word.WriteByte('"')
 		case s.skip(`\?`):

@@ -25,10 +25,10 @@ const snapshotRestoreHelp = "Print the commands to run on each member to restore
 	"The members are taken from the backup, unless --initial-cluster is given."
 
 type snapshotRestore struct {
-	target                        *target
-	file, dataDir, initial, token string
-	kubernetes                    string
-	members                       []backup.Member // none for those of the backup
+	target                               *target
+	file, dataDir, initialCluster, token string
+	kubernetes                           string
+	members                              []backup.Member // if empty, the backup's own members are used
 }
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -36,7 +36,7 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Arg("FILE", "Backup file. A backup in an object store (s3://bucket/name) is downloaded to the "+
 		"current directory.").Required().StringVar(&s.file)
 	dataDir := addDataDir(cmd, "data-dir", "Path to etcd's data directory on the members.")
-	addInitialCluster(cmd, &s.initial)
+	addInitialCluster(cmd, &s.initialCluster)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
 	cmd.Flag("kubernetes", "Whether Kubernetes uses the cluster: yes, no, or auto to detect this from the keys. "+
 		"Kubernetes clients must be made aware of the restore.").
@@ -53,7 +53,7 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 }
 
 func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, stderr io.Writer) (err error) {
-	if s.members, err = parseInitialCluster(s.initial); err != nil {
+	if s.members, err = parseInitialCluster(s.initialCluster); err != nil {
 		return err
 	}
 	r, err := s.plan(ctx, stderr)
@@ -61,8 +61,8 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return err
 	}
 
-	// Scripts for etcdutl discard the output, and our releases promised the exit code 0. The
-	// warning is a comment, for those who pass both streams to a shell.
+	// Warn on stderr, because scripts written for etcdutl discard stdout and released versions guarantee exit
+	// code 0. The warning is a shell comment in case both streams are piped to a shell.
 	defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
 
 	if s.target.output == "json" {
@@ -81,8 +81,8 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return json.NewEncoder(stdout).Encode(byMember)
 	}
 
-	r.Ctl = s.configuredCtl(ctx)
-	steps, err := restoreAt(site, r)
+	r.Ctl = s.configuredCtlPrefix(ctx)
+	steps, err := restoreSteps(site, r)
 	if err != nil {
 		return err
 	}
@@ -92,23 +92,24 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	return err
 }
 
-// configuredCtl returns the start of a command line for the cluster in the configuration file, or "" if there is
-// none. This host may also run another etcd, whose keys must not be counted instead.
-func (s *snapshotRestore) configuredCtl(ctx context.Context) string {
+// configuredCtlPrefix returns the ctl command prefix for the cluster in the configuration file, or "" if there is
+// no such cluster. The prefix ensures that the final key count queries that cluster rather than another etcd
+// on this host.
+func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
 	t := s.target
 	if t.file == "" || t.local {
 		return ""
 	}
 
-	c, err := t.configured(ctx)
-	if err != nil || t.loaded == nil || !t.loaded.NamesEndpoints() { // A restore must not fail for a configuration that it hardly needs.
+	c, err := t.configuredCluster(ctx)
+	if err != nil || t.loadedConfig == nil || !t.loadedConfig.NamesEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
 		return ""
 	}
 	return CommandLine(t.file, c)
 }
 
-// plan returns how to restore the backup. Its members are those of --initial-cluster, of
-// the record, or of the database.
+// plan returns the plan for restoring the backup. The member list comes from --initial-cluster, the backup
+// record or the database, in that order of preference.
 func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.Restore, error) {
 	var none snapshot.Restore
 	dataDir, err := parseDataDir("--data-dir", s.dataDir)
@@ -124,7 +125,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		return none, err
 	}
 	if contents.Copied {
-		fmt.Fprint(stderr, comment("etcd-monitor: "+copiedDatabaseWarning(s.file)))
+		fmt.Fprint(stderr, shellComment("etcd-monitor: "+copiedDatabaseWarning(s.file)))
 	}
 
 	r, err := backup.Describe(ctx, s.file)
@@ -135,7 +136,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		r.Members, r.Doubt = nil, ""
 	}
 	if r.Doubt != "" {
-		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+doubtWarning(s.file, r))
+		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+suspectDataWarning(s.file, r))
 	}
 
 	if len(s.members) > 0 {
@@ -153,13 +154,14 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.bump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		Bump: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.Outside()
 	}
 
-	// Each attempt to start etcd changes its database. That must not block a member that has no peer to disagree with.
+	// Every attempt to start etcd modifies the database in its data directory. Skip the checksum for a single
+	// member, which has no peer to diverge from, so that such a change does not block the restore.
 	mayChange := contents.Copied && restore.CopyTo != ""
 	if mayChange && len(r.Members) == 1 {
 		restore.SHA256 = ""
@@ -167,8 +169,8 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	return restore, err
 }
 
-// localBackup returns the file of a backup. One in an object store is downloaded to the current
-// directory, from where it can be copied to the members.
+// localBackup returns the local path of a backup. A backup in an object store is first downloaded to the
+// current directory, from where the operator can copy it to the members.
 func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer) (string, error) {
 	if !config.IsObjectAddress(name) {
 		return name, nil
@@ -176,21 +178,22 @@ func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer)
 
 	local, err := t.download(ctx, name, ".", 0)
 	if err == nil {
-		fmt.Fprint(stderr, comment("etcd-monitor: downloaded "+name+" to "+local))
+		fmt.Fprint(stderr, shellComment("etcd-monitor: downloaded "+name+" to "+local))
 	}
 	return local, err
 }
 
-// bump reports whether the restore must raise the revisions, as Kubernetes needs it. If that is
-// unknown, it does: other programs lose only the history, but Kubernetes would use stale caches.
-func (s *snapshotRestore) bump(contents snapshot.Contents, stderr io.Writer) bool {
+// needsRevisionBump reports whether the restore must bump the revision, which Kubernetes requires. It returns true if
+// detection fails: an unnecessary bump costs other programs only their history, but without a bump Kubernetes
+// would use stale caches.
+func (s *snapshotRestore) needsRevisionBump(contents snapshot.Contents, stderr io.Writer) bool {
 	if s.kubernetes != "auto" {
 		return s.kubernetes == "yes"
 	}
 
 	found, err := contents.Kubernetes(s.file, os.TempDir())
 	if err != nil {
-		// The warning is a comment, because the output may be passed to a shell.
+		// The warning is a shell comment because the output may be piped to a shell.
 		_, _ = fmt.Fprintf(stderr, "# etcd-monitor: warning: the commands assume that the backup belongs to Kubernetes; "+
 			"if it does not, add --kubernetes=no. Detection failed with %q\n", err.Error())
 		return true

@@ -25,7 +25,7 @@ func addSnapshotStatus(cmd *kingpin.CmdClause, t *target) cli.Action {
 	flags := addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is compressed, "+
 		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
-		t.Warn(stderr, withoutConfiguration(*file))
+		t.Warn(stderr, unusedConfigFlags(*file))
 		return flags.read(ctx, *file, stderr, func(_, database string) error {
 			status, err := snapshot.ReadStatus(database)
 			if err != nil {
@@ -36,7 +36,7 @@ func addSnapshotStatus(cmd *kingpin.CmdClause, t *target) cli.Action {
 	}
 }
 
-// printStatus prints the same as etcdutl, because scripts read it.
+// printStatus prints the status in the same format as etcdutl, because scripts parse that output.
 func printStatus(w io.Writer, form string, s snapshot.Status) error {
 	row := []string{fmt.Sprintf("%x", s.Hash), fmt.Sprint(s.Revision), fmt.Sprint(s.TotalKey), humanize.Bytes(uint64(max(s.TotalSize, 0))), s.Version}
 	switch form {

@@ -23,8 +23,8 @@ func savedBackup(t *testing.T, flags ...string) string {
 	return dir
 }
 
-// What scripts do to a backup afterwards. The test restore counts only for the same content.
-func TestBackupPackedLater(t *testing.T) {
+// Scripts often compress a backup after it is saved. The test restore remains valid only if the content is unchanged.
+func TestCompressedBackupStaysVerifiedIfIntact(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	tested, other := savedBackup(t), savedBackup(t, "--no-proof")
@@ -67,7 +67,7 @@ func TestBackupPackedLater(t *testing.T) {
 }
 
 // Command lines for etcdctl and etcdutl either fail, or warn that nothing was restored.
-func TestRestoreOnlyPrints(t *testing.T) {
+func TestRestoreOnlyPrintsCommands(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	dir := savedBackup(t)
@@ -93,7 +93,7 @@ func TestRestoreOnlyPrints(t *testing.T) {
 	}
 }
 
-func TestRestoreReadsBackTheConfiguredCluster(t *testing.T) {
+func TestRestorePlanVerifiesConfiguredCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	dir := savedBackup(t)

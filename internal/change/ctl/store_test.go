@@ -85,7 +85,7 @@ func isEmpty(t *testing.T, directory string) {
 }
 
 // Each request of each command to an object store fails in every way.
-func TestSoakStoreFaults(t *testing.T) {
+func TestSoakObjectStoreFaults(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	l := newStoreLab(t)
 	limit, unit := objectstore.StallLimit, minio.DefaultRetryUnit
@@ -184,8 +184,8 @@ func (l storeLab) restore(ctx context.Context, t *testing.T, url string, _ *s3te
 	return err
 }
 
-// What the commands say about a store is true.
-func TestCtlStoreAsItBehaves(t *testing.T) {
+// The commands' messages must match how the object store actually behaves.
+func TestObjectStoreMessagesAreAccurate(t *testing.T) {
 	suite.Integration(t)
 	l := newStoreLab(t)
 	store := s3test.NewMemory(l.objects)

@@ -11,8 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestUndeleteObjects has what needs no API server. TestKubernetesUndelete in internal/deploytest has a real one.
-func TestUndeleteObjects(t *testing.T) {
+// TestUndeleteSelectsKubernetesObjects covers the cases that need no API server. TestKubernetesUndelete in internal/deploytest
+// uses a real one.
+func TestUndeleteSelectsKubernetesObjects(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -59,7 +60,7 @@ func TestUndeleteObjects(t *testing.T) {
 	l.wantStored("/kubernetes.io/namespaces/", before)
 }
 
-func TestUndeleteWithoutOwnerReferences(t *testing.T) {
+func TestUndeleteFindsDependentsWithoutOwnerRefs(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -90,7 +91,7 @@ func TestUndeleteWithoutOwnerReferences(t *testing.T) {
 	}
 }
 
-func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
+func TestUndeleteNamespaceFailsOnUnclearHistory(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})

@@ -10,8 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
 )
 
-// countMissing asks the cluster which keys of the chosen deletions are missing at the end. inBackups says where
-// to get those that the source lacks. finished is false if the run was interrupted or has failed.
+// countMissing queries the cluster after the run to find which keys of the selected deletions are still
+// missing. inBackups is the advice on where to find keys that the source did not contain. finished is false
+// if the run was interrupted or failed.
 func (u *undeleteCommand) countMissing(
 	ctx context.Context, p *undelete.Prepared, inBackups []string, finished bool,
 ) *ops.KeyResult {
@@ -24,7 +25,7 @@ func (u *undeleteCommand) countMissing(
 		keys, unavailable[key] = append(keys, ops.NewKey{Key: key}), true
 	}
 
-	// The count matters most after an interruption. Each of its requests has a timeout.
+	// Ignore cancellation, because the count matters most after an interruption. Each request has its own timeout.
 	missing, err := u.cluster.MissingKeys(context.WithoutCancel(ctx), keys)
 	if err != nil {
 		result.Uncounted = "the cluster could not be queried (" + err.Error() + ")"
@@ -34,7 +35,7 @@ func (u *undeleteCommand) countMissing(
 
 	var compacted int
 	for _, key := range missing {
-		result.Missing = append(result.Missing, ops.ShowKey(key))
+		result.Missing = append(result.Missing, ops.FormatKey(key))
 		if unavailable[key] {
 			compacted++
 		}
@@ -45,7 +46,7 @@ func (u *undeleteCommand) countMissing(
 	}
 	switch again := len(missing) - compacted; {
 	case !finished || err != nil:
-		result.Advice = append(result.Advice, "To continue exactly this run: "+u.sameSource(p.Span))
+		result.Advice = append(result.Advice, "To continue exactly this run: "+u.commandForDeletion(p.Span))
 	case again > 0:
 		result.Advice = append(result.Advice, fmt.Sprintf("Another client has deleted %s again. "+
 			"Stop it, and then find its deletions with: %s",
@@ -54,8 +55,8 @@ func (u *undeleteCommand) countMissing(
 	return result
 }
 
-// incomplete returns an error unless it is known that no key is missing.
-func incomplete(r *ops.KeyResult) error {
+// missingKeysError returns an error if any keys are still missing or if not all keys could be counted.
+func missingKeysError(r *ops.KeyResult) error {
 	switch {
 	case r.Uncounted != "" && len(r.Missing) > 0:
 		return fmt.Errorf("the cluster is still missing %s, and perhaps more, because %s",

@@ -50,7 +50,7 @@ func (f *Facts) checkCaughtUp(id cluster.ID) error {
 	if lag, known := m.Lag.Get(); known && lag > cluster.MaxCaughtUpLag {
 		return fmt.Errorf("it is %d raft entries behind", lag)
 	}
-	return nil // if it cannot be reached from here, the leader decides when it is promoted
+	return nil // if the member is unreachable from here, the leader decides at promotion
 }
 
 // checkPromotable returns an error if a learner must not be promoted.
@@ -63,13 +63,13 @@ func (f *Facts) checkPromotable(id cluster.ID) error {
 		return errors.New("it is already a voting member, not a learner")
 	}
 	if err := f.checkCaughtUp(id); err != nil {
-		return fmt.Errorf("%w: repeat the command when it is running and has caught up, or remove it with %s", err, f.command("remove", reference(m)))
+		return fmt.Errorf("%w: repeat the command when it is running and has caught up, or remove it with %s", err, f.memberCommand("remove", memberArg(m)))
 	}
 	return f.checkExtraVoter(0)
 }
 
-// checkExtraVoter returns an error if the quorum would be at risk with one more voting
-// member. gone is a member that is removed before, or 0.
+// checkExtraVoter returns an error if too few members would be healthy to form a quorum once another voter is
+// added. gone is a member that an earlier step removes, or 0.
 func (f *Facts) checkExtraVoter(gone cluster.ID) error {
 	voters := f.voters() + 1
 	if m := f.Member(gone); m != nil && m.Listed && !m.Learner {
@@ -100,20 +100,20 @@ func (r RemoveFromCluster) Plan(f Facts) Plan {
 	if err != nil {
 		p.refuse(err)
 		if f.corrupt() {
-			p.advise("If it was already removed, disarm the CORRUPT alarm with " + f.quoted("repair corrupt") + ".")
+			p.advise("If it was already removed, disarm the CORRUPT alarm with " + f.quotedCommand("repair corrupt") + ".")
 		}
 		return p
 	}
 
-	f.remove(&p, m)
+	f.planRemoval(&p, m)
 	if after := f.voters() - 1; p.Allowed() && !m.Learner && len(f.healthyVoters(m.ID)) == cluster.QuorumSize(after) {
 		p.advise(fmt.Sprintf("Afterwards, the cluster will lose its quorum if any voting member fails (%d remaining).", after))
 	}
 	return p
 }
 
-// remove adds the steps that remove a member, or refuses and says what has to be done first.
-func (f *Facts) remove(p *Plan, m *cluster.Member) {
+// planRemoval adds the steps that remove a member, or refuses the plan and advises what to do first.
+func (f *Facts) planRemoval(p *Plan, m *cluster.Member) {
 	if err := f.checkDispensable(m); err != nil {
 		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describe(m), err))
 		return
@@ -130,11 +130,12 @@ func (f *Facts) remove(p *Plan, m *cluster.Member) {
 	p.step(RemoveMember, m, "remove "+f.describe(m)+" from the cluster")
 	f.planCorruptAlarm(p, m.ID)
 	if f.NoSpace() {
-		p.advise("The NOSPACE alarm stays active, even if it names " + m.Label + ": clear it afterwards with " + f.quoted("repair nospace") + ".")
+		p.advise("The NOSPACE alarm stays active, even if it names " + m.Label + ": clear it afterwards with " + f.quotedCommand("repair nospace") + ".")
 	}
 }
 
-// adviseRemoval says what has to be done before a member can be removed, and which others could be.
+// adviseRemoval adds advice on what must be done before m can be removed, and lists the members that are safe
+// to remove.
 func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 	var safe []string
 	for i := range f.Members {
@@ -150,7 +151,7 @@ func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 	case !m.Listed:
 		p.advise("It is no longer a member: stop its process, and take it out of the endpoints.")
 	case f.voters() == 1:
-		p.advise("To move the cluster to another machine, use " + f.command("replace", reference(m), "NAME", "--peer-urls=URL") + ".")
+		p.advise("To move the cluster to another machine, use " + f.memberCommand("replace", memberArg(m), "NAME", "--peer-urls=URL") + ".")
 	default:
 		p.advise("First, " + f.describeBlockingVoters() + ".")
 	}
@@ -159,7 +160,7 @@ func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 // AddToCluster adds a member, first as a learner. A learner has no vote until it
 // has caught up, so it cannot endanger the quorum.
 type AddToCluster struct {
-	Member   string // its future --name
+	Member   string // the --name that the new member will be started with
 	PeerURLs []string
 	// Promote waits until the member has been started and has caught up, and then
 	// promotes it.
@@ -181,27 +182,27 @@ func (a AddToCluster) Plan(f Facts) Plan {
 		return p
 	}
 	p.Advice = append(p.Advice, advice...)
-	if list := f.learners(); len(list) > 0 {
+	if list := f.describeLearners(); len(list) > 0 {
 		p.advise(tooManyLearners(list) + ".")
 	}
 	f.planCorruptAlarm(&p, 0)
-	a.add(&p, &f, 0)
+	a.addSteps(&p, &f, 0)
 	if !a.Promote {
 		p.advise("Once it is running and has caught up, promote it: " + f.ctl() + " member promote " + display.ShellQuote(a.Member))
 	}
 	return p
 }
 
-// validate returns an error if the member cannot be added as described, and advice if
-// something may be wrong. gone is a member that is removed first, or 0.
+// validate returns an error if the member cannot be added as described, and advice about likely mistakes.
+// gone is a member that an earlier step removes, or 0.
 func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err error) {
 	if a.Member == "" {
 		return nil, errors.New("the new member needs a name")
 	}
-	if f.downgrade() != (cluster.Release{}) {
+	if f.downgradeTarget() != (cluster.Release{}) {
 		return nil, errors.New("a downgrade is enabled, so only members running the older version can join: " +
 			"complete the downgrade, or cancel it with " +
-			f.quoted("downgrade cancel"))
+			f.quotedCommand("downgrade cancel"))
 	}
 	if err := f.checkLeaderData(); err != nil {
 		return nil, err
@@ -213,7 +214,7 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 	}
 	for _, l := range f.List {
 		if l.ID != gone && (l.Name == a.Member || f.AddedNames[l.ID] == a.Member) {
-			return nil, fmt.Errorf("there is already a member %s", f.owner(l.ID))
+			return nil, fmt.Errorf("there is already a member %s", f.describeOwner(l.ID))
 		}
 	}
 
@@ -230,15 +231,15 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 	return advice, nil
 }
 
-// add adds the steps, and the advice how to start the member. gone is a member
-// that will have been removed by then, or 0.
-func (a AddToCluster) add(p *Plan, f *Facts, gone cluster.ID) {
+// addSteps adds the steps that add the member, and advice on how to start it. gone is a member that an earlier
+// step removes, or 0.
+func (a AddToCluster) addSteps(p *Plan, f *Facts, gone cluster.ID) {
 	initial := []string{}
 	for _, l := range f.List {
 		if l.ID == gone {
 			continue
 		}
-		for _, u := range l.PeerURLs { // those of members that have never started, too: etcd compares the lists
+		for _, u := range l.PeerURLs { // include unstarted members, because etcd compares the lists
 			initial = append(initial, cmp.Or(l.Name, f.AddedNames[l.ID], l.ID.String())+"="+u)
 		}
 	}
@@ -275,12 +276,12 @@ func (o Promote) Plan(f Facts) Plan {
 	}
 
 	err = f.checkPromotable(m.ID)
-	if m.Learner && f.dataDiffer() {
+	if m.Learner && f.dataDiffers() {
 		err = errors.New("the learner may have copied corrupt data, because the members have different data or the CORRUPT alarm is active: " +
-			"remove the learner with " + f.command("remove", reference(m)) + ", and add it again once the cluster is repaired")
+			"remove the learner with " + f.memberCommand("remove", memberArg(m)) + ", and add it again once the cluster is repaired")
 	}
 	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {
-		// On a quiet cluster, etcd takes even a dead learner for one that has caught up.
+		// On an idle cluster, etcd considers even a dead learner to have caught up.
 		err = errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
 	}
 	if err != nil {

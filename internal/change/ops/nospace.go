@@ -13,14 +13,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// RepairNoSpace repairs a cluster that rejects writes because a member has
-// reached its quota. It compacts the history, defragments the members, and
-// disarms the alarm if there is enough space then. It does not pause between members, because
-// clients cannot write until it is complete.
+// RepairNoSpace repairs a cluster that rejects writes because a member has reached its quota. It compacts the
+// history, defragments the members, and disarms the alarm if that has freed enough space. It does not pause
+// between members, because clients cannot write until the repair is complete.
 type RepairNoSpace struct {
-	Keep   int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
-	Outage bool  // see Defragment
-	Behind bool  // see CompactHistory
+	Keep           int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
+	Outage         bool  // see Defragment
+	IgnoreWatchers bool  // see CompactHistory
 }
 
 // Name implements Operation.
@@ -36,11 +35,11 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 		p.advise("Only learners are responding, and they cannot perform this repair. Add the client URL of a voting member to the endpoints.")
 	}
 
-	// The fewest flags that help come first.
+	// Try the alternatives with the fewest extra flags first.
 	alternatives := []RepairNoSpace{
-		{Keep: r.Keep, Outage: true, Behind: r.Behind},
-		{Keep: r.Keep, Outage: r.Outage, Behind: true},
-		{Keep: r.Keep, Outage: true, Behind: true},
+		{Keep: r.Keep, Outage: true, IgnoreWatchers: r.IgnoreWatchers},
+		{Keep: r.Keep, Outage: r.Outage, IgnoreWatchers: true},
+		{Keep: r.Keep, Outage: true, IgnoreWatchers: true},
 	}
 	for _, more := range alternatives {
 		if len(more.plan(&f).Refusals) == 0 {
@@ -69,32 +68,32 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 			p.advise("The alarm is still active, but its cause is gone.")
 		}
 	} else {
-		r.free(&p, f)
-		p.Advice = append(p.Advice, f.forecast()...)
+		r.planFreeingSpace(&p, f)
+		p.Advice = append(p.Advice, f.predictProblems()...)
 	}
 	if err := checkQuotasKnown(survey); err != nil {
 		p.advise("The alarm will stay active because " + err.Error() + ".")
 	}
 	for _, m := range survey.Down {
-		p.advise(space.Returning(m) + " Then repeat this command.")
+		p.advise(space.DownMemberWarning(m) + " Then repeat this command.")
 	}
-	p.advise(f.preventNoSpace())
+	p.advise(f.adviceToPreventNoSpace())
 
 	p.step(Disarm, nil, "disarm the NOSPACE alarm, if every database is well below its quota by then").repair = r
 	return p
 }
 
-// free adds the steps that free space.
-func (r RepairNoSpace) free(p *Plan, f *Facts) {
-	CompactHistory{Keep: r.Keep, Behind: r.Behind}.add(p, f)
+// planFreeingSpace adds the steps that free space.
+func (r RepairNoSpace) planFreeingSpace(p *Plan, f *Facts) {
+	CompactHistory{Keep: r.Keep, IgnoreWatchers: r.IgnoreWatchers}.addStep(p, f)
 	if len(p.Steps) > 0 {
-		p.refuse(f.checkWatchers(r.Behind))
-		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quoted(space.SaveBackup) + ".")
+		p.refuse(f.checkWatchers(r.IgnoreWatchers))
+		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quotedCommand(space.SaveBackup) + ".")
 	}
-	Defragment{Outage: r.Outage}.addAll(p, f)
+	Defragment{Outage: r.Outage}.addSteps(p, f)
 }
 
-// command returns the command line of this repair, in backticks and with more flags.
+// command returns the command line that repeats this repair, in backticks, with the flags in more appended.
 func (r RepairNoSpace) command(f *Facts, more ...string) string {
 	words := "repair nospace"
 	if r.Keep > 0 {
@@ -103,16 +102,16 @@ func (r RepairNoSpace) command(f *Facts, more ...string) string {
 	if r.Outage {
 		words += " --allow-outage"
 	}
-	if r.Behind {
+	if r.IgnoreWatchers {
 		words += " --ignore-watchers"
 	}
-	return f.quoted(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
+	return f.quotedCommand(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
 }
 
 func (f *Facts) survey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
 
-// forecast returns what the repair will probably not end, as far as that is known beforehand.
-func (f *Facts) forecast() (advice []string) {
+// predictProblems returns warnings about foreseeable problems that the repair will probably not solve.
+func (f *Facts) predictProblems() (advice []string) {
 	survey := f.survey()
 	if len(survey.Databases) == 0 {
 		return nil
@@ -125,7 +124,7 @@ func (f *Facts) forecast() (advice []string) {
 			keys += float64(p.Bytes)
 		}
 	}
-	largest := survey.Largest()
+	largest := survey.WithLargestQuota()
 	if largest.Quota > 0 && keys > largest.Quota/2 {
 		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s (an estimate from a sample, which may be far off). "+
 			"Neither compaction nor defragmentation can free that space.",
@@ -148,17 +147,17 @@ func (f *Facts) forecast() (advice []string) {
 	return advice
 }
 
-// finalError is why a step is not allowed, if waiting does not change that.
+// finalError wraps a reason for refusing a step that waiting will not resolve, so the runner stops polling.
 type finalError struct{ error }
 
 func (e finalError) Unwrap() error { return e.error }
 
-// Advises makes the command line print the lines of the error as they are.
+// Advises marks the error as advice, so that the CLI prints its lines verbatim.
 func (finalError) Advises() {}
 
-// checkSpace returns an error if the alarm NOSPACE would soon be raised again after the repair r, or if
-// that is not known. The error says how to go on. A member that is down does not keep the cluster
-// from accepting writes: the plan says what happens when it is back.
+// checkSpace returns an error if the NOSPACE alarm would soon be raised again after the repair r, or if that
+// is unknown. The error explains what to do next. A member that is down does not prevent disarming the alarm;
+// the plan's advice explains what happens when that member returns.
 func (f *Facts) checkSpace(r RepairNoSpace) error {
 	survey := f.survey()
 	var advice []string
@@ -175,14 +174,14 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 		if space.QuotaFlag(f.Quotas) != "" {
 			advice = append(advice, "Not all members report their quota: if you raise it, raise --db-quota-bytes too.")
 		}
-		r.Keep = 0 // Deleted keys are history, too.
+		r.Keep = 0 // Deleted keys free no space until their revisions are compacted.
 		return finalError{fmt.Errorf("the NOSPACE alarm stays active. %s Then run %s", strings.Join(advice, " "), r.command(f))}
 	}
 
 	if len(survey.Unknown) > 0 {
 		m := survey.Unknown[0]
 		return fmt.Errorf("the database size of %s is unknown, because %s. If that member has enough space or is not running, run %s",
-			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quoted("alarm disarm"))
+			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quotedCommand("alarm disarm"))
 	}
 	if err := checkQuotasKnown(survey); err != nil {
 		return finalError{fmt.Errorf("%w. Run %s", err, r.command(f, "--db-quota-bytes=SIZE"))}
@@ -201,10 +200,10 @@ func checkQuotasKnown(survey space.Survey) error {
 	return nil
 }
 
-// checkSpaceFreed returns an error unless the files have shrunk so much since the earlier facts that an
-// alarm NOSPACE which was raised in between can be disarmed. The alarm shows that a file was at its
-// quota. So the earlier size stands in for a quota that is unknown, and for that of a member which
-// has raised the alarm, whatever the configuration says.
+// checkSpaceFreed returns an error unless the database files have shrunk enough since the earlier observation
+// to disarm a NOSPACE alarm that was raised in between. The alarm proves that a file had reached its quota.
+// The earlier size is therefore used as the quota of any member whose quota is unknown, and of any member
+// that raised the alarm, regardless of its configured quota.
 func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	survey := f.survey()
 	if len(survey.Unknown) > 0 {
@@ -212,7 +211,7 @@ func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	}
 
 	for _, d := range survey.Databases {
-		var was int64 // If it is unknown, no file is smaller.
+		var was int64 // 0 if unknown, so the file does not count as having shrunk
 		if m := earlier.Member(d.ID); m != nil {
 			was = m.DBSize().Or(0)
 		}
@@ -224,19 +223,19 @@ func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	return nil
 }
 
-// adviceToFree says what frees a database that is still full after the repair r.
+// adviceToFree returns advice on how to free space in a database that is still full after the repair r.
 func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSpace) string {
 	cause := survey.Cause(d)
 	switch {
 	case cause == space.SmallQuota:
 		return f.style().Rewrite(survey.RaiseQuota(d, f.Connection.SiteOf(), f.style()).String())
 	case cause == space.FreePages && d.Learner:
-		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
+		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quotedCommand("member remove", display.ShellQuote(memberArg(d.Member))) + "."
 	case cause == space.FreePages && f.divergence() != "":
 		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
 	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:
 		return d.Usage() + ", and it stores more than another member: " +
-			"it was defragmented before it had finished the compaction, or their data differs. Compare them with " + f.quoted("repair corrupt") + "."
+			"it was defragmented before it had finished the compaction, or their data differs. Compare them with " + f.quotedCommand("repair corrupt") + "."
 	case cause == space.FreePages:
 		return d.Usage() + ", although its data needs less space: it was skipped, or defragmented before it had finished the compaction. " +
 			"Wait until it is healthy and has caught up."
@@ -248,29 +247,29 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 		" " + f.adviceToDelete()
 }
 
-// backupElsewhere is the way on if the backup that a deletion depends on cannot be kept here.
-const backupElsewhere = "If the backup's directory is read-only or full, name another one. " +
+// backupLocationAdvice is the advice for when the backup that precedes a deletion cannot be stored locally.
+const backupLocationAdvice = "If the backup's directory is read-only or full, name another one. " +
 	"A backup in a pod is lost with the pod, so replace the directory with - there, and redirect the output to a new file on your machine."
 
-// adviceToDelete says how to delete current keys so that they can be brought back.
+// adviceToDelete returns advice on how to delete live keys after saving a backup from which they can be restored.
 func (f *Facts) adviceToDelete() string {
 	if f.Kubernetes {
 		return "If you cannot raise the quota, see the EtcdAlarmActive runbook. Otherwise, repeat this repair so that writes work again, " +
-			"save a backup with " + f.quoted(space.SaveBackup) + ", and delete unneeded objects with kubectl: " +
-			"deleting their keys in etcd would skip their finalizers. " + backupElsewhere
+			"save a backup with " + f.quotedCommand(space.SaveBackup) + ", and delete unneeded objects with kubectl: " +
+			"deleting their keys in etcd would skip their finalizers. " + backupLocationAdvice
 	}
 
 	advice := "Or save a backup and delete keys that are no longer needed (etcd still accepts deletions): " +
-		f.quoted(space.SaveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
-		"After the next compaction, only the backup has those keys. " + backupElsewhere
+		f.quotedCommand(space.SaveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
+		"After the next compaction, only the backup has those keys. " + backupLocationAdvice
 	if f.KubernetesUnknown {
 		advice += " If the keys belong to Kubernetes, delete the objects with kubectl instead."
 	}
 	return advice
 }
 
-// disarmAll disarms every NOSPACE alarm, including those of removed members.
-func disarmAll(ctx context.Context, c clusterClient, f *Facts, _ *Step) error {
+// disarmNoSpace disarms every NOSPACE alarm, including those of removed members.
+func disarmNoSpace(ctx context.Context, c clusterClient, f *Facts, _ *Step) error {
 	for _, a := range f.alarms(cluster.NoSpace) {
 		if err := c.disarm(ctx, a); err != nil {
 			return err

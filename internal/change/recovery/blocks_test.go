@@ -33,7 +33,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 		File: "b.db", SHA256: "cd", Unpack: "gzip -dc b.gz > b.db", CopyTo: "copies", DataDir: dataDir,
 		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: true,
 	}
-	if own := restore.OwnSteps(site, "/b.db"); own != nil {
+	if own := restore.PlatformSteps(site, "/b.db"); own != nil {
 		return append(steps, own...)
 	}
 
@@ -58,7 +58,7 @@ func TestBlocksPassShellcheck(t *testing.T) {
 	shelltest.Check(t, steps)
 }
 
-func TestEveryStepIsOutlined(t *testing.T) {
+func TestEveryStepHasDistinctOutline(t *testing.T) {
 	for _, name := range append(platform.Names(), "") {
 		steps := stepsOn(t, platform.Site{Name: platform.Name(name)})
 		for _, step := range steps {

@@ -1,8 +1,8 @@
-// Package recovery plans how a cluster that has lost its quorum for good is created again. It opens
-// everything that still has data, takes the source that loses least, and says what is lost. If two
-// sources cannot be compared, the operator chooses.
+// Package recovery plans how to rebuild a cluster that has permanently lost its quorum. It inspects every
+// source that still holds data, picks the source that loses the least, and reports what will be lost. If two
+// sources cannot be compared, the operator must choose.
 //
-// A plan is only printed. People carry it out, as only they know which machines are really lost.
+// The plan is only printed, never executed, because only the operator knows which machines are really lost.
 package recovery
 
 import (
@@ -18,51 +18,52 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Request is what a recovery is planned from.
+// Request holds the inputs for planning a recovery.
 type Request struct {
 	Facts      ops.Facts
 	Files      []*Source
 	Difference Difference
-	Use        string // the name of the source that the operator has chosen, if any
+	Use        string // name of the source chosen with --use, if any
 
 	DataDir string // etcd's data directory on the members
 	Site    platform.Site
-	// Endpoints are those that the operator has named; none if they are the default.
+	// Endpoints lists the endpoints that the operator specified. It is empty if the default endpoint is used.
 	Endpoints []string
-	// Members are those of the new cluster, if they are not the old ones at their old addresses.
+	// Members lists the members of the new cluster. If it is empty, the old members keep their old addresses.
 	Members []backup.Member
-	// Command repeats this request without Use.
+	// Command is the command line that repeats this request, without --use.
 	Command string
 }
 
-// Recovery is the plan.
+// Recovery is a recovery plan: the available sources, the expected data loss and the steps to run.
 type Recovery struct {
 	Cluster  string   `json:"cluster"`
-	Refusals []string `json:"refusals"` // why there are no steps
-	// Choices has a command for each source that can be used, if the operator must choose.
+	Refusals []string `json:"refusals"` // reasons why no steps could be planned
+	// Choices contains one command line per usable source if the operator must choose between them.
 	Choices   []string   `json:"choices"`
 	Sources   []*Source  `json:"sources"`   // most advanced first
 	Survivors []Survivor `json:"survivors"` // most advanced first
-	Lost      string     `json:"lost"`      // what is lost with the chosen source, in lines
-	// LostOutline is the gist of Lost, in one line.
+	Lost      string     `json:"lost"`      // multi-line description of the data loss
+	// LostOutline is a one-line summary of Lost.
 	LostOutline string `json:"-"`
-	// LostKeys are the keys of the writes that are lost although a log has them.
+	// LostKeys lists the keys affected by writes that are in a source's log but that the recovery discards.
 	LostKeys []string              `json:"lost_keys"`
 	Steps    []platform.ManualStep `json:"steps"`
-	// SiteSteps are the steps for the platform of the request.
+	// SiteSteps contains the steps as rendered for the platform in Request.Site.
 	SiteSteps []display.Step `json:"platform_steps,omitempty"`
 
 	// Restore is set if the caller must add the steps that restore a file on all members.
 	Restore *Restore `json:"-"`
 }
 
-// Restore names a backup or database, and the members to restore it to; none for its own.
+// Restore names the backup or database file to restore and the members to restore it to. If Members is empty,
+// the file's own member list is used.
 type Restore struct {
 	File    string
 	Members []backup.Member
 	// Guard returns the commands that must succeed before a step stops a member.
 	Guard func(platform.Site) []string
-	// Ctl is the start of a command line for the restored cluster; "" if its address is unknown.
+	// Ctl is the ctl command prefix for the restored cluster, or "" if the cluster's address is unknown.
 	Ctl string
 }
 
@@ -72,34 +73,34 @@ type Survivor struct {
 	ID     string `json:"member_id"`
 	Where  string `json:"where"` // "running", or its data directory
 	Term   uint64 `json:"raft_term"`
-	// Committed is the last raft entry that a new cluster from this member keeps.
+	// Committed is the index of the last raft entry that a new cluster created from this member would keep.
 	Committed uint64 `json:"committed_index"`
 }
 
-// planner is a recovery while it is being planned.
+// planner holds the state of a recovery while it is being planned.
 type planner struct {
 	Request
 	Recovery
 
 	chosen *Source
-	// relatedSources are the sources that share the history of the chosen one, which is among them.
+	// relatedSources lists the sources that share the chosen source's history, including the chosen source itself.
 	relatedSources []*Source
-	// doubts say why the chosen source is not known to be the best.
+	// doubts lists the reasons why the chosen source may not be the best one.
 	doubts []string
 }
 
-// Plan plans a recovery. It makes no calls, except to [Request.Difference].
+// Plan returns the recovery plan for r. It performs no I/O except through [Request.Difference].
 func Plan(r Request) Recovery {
 	p := planner{Request: r, Recovery: Recovery{
-		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(running(&r.Facts), r.Files)...),
+		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(runningSources(&r.Facts), r.Files)...),
 		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []platform.ManualStep{},
 	}}
 	p.assumeRepairs()
-	rank(p.Sources)
-	p.nameMembers()
+	rankSources(p.Sources)
+	p.resolveMemberNames()
 	p.Survivors = survivors(p.Sources)
 
-	for _, stage := range []func(){p.checkCluster, p.choose, p.compare, p.preferUsualStart, p.addSteps} {
+	for _, stage := range []func(){p.checkCluster, p.chooseSource, p.compareSources, p.preferNormalStart, p.addSteps} {
 		stage()
 		if len(p.Refusals) > 0 {
 			p.Steps, p.SiteSteps = []platform.ManualStep{}, nil
@@ -119,8 +120,8 @@ func Plan(r Request) Recovery {
 
 func (p *planner) refuse(why ...string) { p.Refusals = append(p.Refusals, why...) }
 
-// nameMembers finds the name of each source's member in any of the member lists.
-func (p *planner) nameMembers() {
+// resolveMemberNames sets each source's member name by looking up its ID in the member lists of all sources.
+func (p *planner) resolveMemberNames() {
 	for _, s := range p.Sources {
 		if s.id == 0 {
 			continue
@@ -137,12 +138,12 @@ func (p *planner) nameMembers() {
 	}
 }
 
-// survivors returns each member once, with the best of its sources.
+// survivors returns one entry for each member that still has intact data, based on that member's best source.
 func survivors(sources []*Source) []Survivor {
 	list := []Survivor{}
 	for _, s := range sources {
 		seen := slices.ContainsFunc(list, func(other Survivor) bool { return other.ID == s.id.String() })
-		if seen || s.method > restoreOwn {
+		if seen || s.method > restoreOwnDatabase {
 			continue
 		}
 
@@ -155,7 +156,8 @@ func survivors(sources []*Source) []Survivor {
 	return list
 }
 
-// checkCluster refuses if the cluster may still work.
+// checkCluster refuses the recovery if the cluster may still be working, or if the endpoints belong to
+// different clusters.
 func (p *planner) checkCluster() {
 	switch f := &p.Facts; {
 	case cluster.IsTrue(f.HasQuorum):
@@ -163,17 +165,17 @@ func (p *planner) checkCluster() {
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
 		p.refuse("the endpoints belong to different clusters: specify the endpoints of one cluster only")
 	case f.QuorumUnknown == cluster.UnknownTLS:
-		p.refuse(f.AfterFailures("TLS connections to the members are failing, so the cluster may still have a quorum: correct the certificates first"))
+		p.refuse(f.PrependFailures("TLS connections to the members are failing, so the cluster may still have a quorum: correct the certificates first"))
 	}
 }
 
-const rejectedLogin = "cannot inspect the members' data because they reject the login, which also happens without a quorum. " +
+const loginRejectedMessage = "cannot inspect the members' data because they reject the login, which also happens without a quorum. " +
 	"If the credentials are correct, pass the data directories of the remaining members with --data-dir, even if they are running"
 
-// choose takes the source that the operator has named, or else the most advanced.
-func (p *planner) choose() {
+// chooseSource selects the source that the operator named, or otherwise the most advanced usable source.
+func (p *planner) chooseSource() {
 	for _, s := range p.Sources {
-		if s.method != unusable && (p.Use == "" || filepath.Clean(p.Use) == filepath.Clean(p.choice(s))) {
+		if s.method != unusable && (p.Use == "" || filepath.Clean(p.Use) == filepath.Clean(p.useFlagValue(s))) {
 			p.chosen = s
 			return
 		}
@@ -189,31 +191,32 @@ func (p *planner) choose() {
 		}
 		p.refuse("specify the data directory of another member (--data-dir), or a backup (--snapshot)")
 	case p.Facts.QuorumUnknown == cluster.UnknownAuth:
-		p.refuse(p.Facts.AfterFailures(rejectedLogin))
+		p.refuse(p.Facts.PrependFailures(loginRejectedMessage))
 	default:
-		p.refuse(p.Facts.AfterFailures("no member is responding, and no data directory was given: " +
+		p.refuse(p.Facts.PrependFailures("no member is responding, and no data directory was given: " +
 			"copy the directory of a stopped member to this machine (--data-dir), or specify a snapshot (--snapshot)"))
 	}
 }
 
-// compare holds every other source against the chosen one, and leaves any doubt to the operator.
-func (p *planner) compare() {
+// compareSources checks every other source against the chosen one. If that raises doubts and there are alternatives,
+// it requires the operator to choose a source with --use.
+func (p *planner) compareSources() {
 	for _, s := range p.Sources {
 		if s == p.chosen {
 			p.relatedSources = append(p.relatedSources, s)
-		} else if why := conflict(p.chosen, s, p.Difference); why != "" {
+		} else if why := historyConflict(p.chosen, s, p.Difference); why != "" {
 			p.doubts = append(p.doubts, why)
 		} else {
 			p.relatedSources = append(p.relatedSources, s)
 		}
 	}
 
-	unseen := p.unseenMembers()
+	unseen := p.hasUninspectedMember()
 	if unseen {
-		p.doubts = append(p.doubts, rejectedLogin)
+		p.doubts = append(p.doubts, loginRejectedMessage)
 	}
 	for _, s := range p.relatedSources {
-		if why := p.objection(s); why != "" {
+		if why := p.reasonToDistrust(s); why != "" {
 			p.doubts = append(p.doubts, why)
 		}
 	}
@@ -228,14 +231,14 @@ func (p *planner) compare() {
 func (p *planner) offerChoices() {
 	for _, s := range p.Sources {
 		if s.method != unusable {
-			p.Choices = append(p.Choices, p.Command+" --use="+display.ShellQuote(p.choice(s)))
+			p.Choices = append(p.Choices, p.Command+" --use="+display.ShellQuote(p.useFlagValue(s)))
 		}
 	}
 }
 
-// choice returns the value of --use for a source. People name a directory after its member, and the
-// running one then goes by its ID.
-func (p *planner) choice(s *Source) string {
+// useFlagValue returns the --use value that selects s. Operators often name a directory after its member, so a
+// running member is identified by its ID if the names collide.
+func (p *planner) useFlagValue(s *Source) string {
 	namesake := func(file *Source) bool { return filepath.Clean(file.Name) == s.Name }
 	if s.Kind == RunningMember && slices.ContainsFunc(p.Files, namesake) {
 		return s.id.String()
@@ -243,7 +246,8 @@ func (p *planner) choice(s *Source) string {
 	return s.Name
 }
 
-// members returns the member list of the chosen source, or else the latest one of its history.
+// members returns the chosen source's member list. If that is empty, it returns the most recent list among
+// the sources with the same history.
 func (p *planner) members() []cluster.ListedMember {
 	for _, s := range append([]*Source{p.chosen}, p.relatedSources...) {
 		if len(s.members) > 0 {

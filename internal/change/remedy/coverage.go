@@ -11,36 +11,36 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Coverage says on how much of the history a Replay has tested a policy.
+// Coverage describes how much of the history a Replay was able to test a policy against.
 type Coverage struct {
 	Policy    config.Policy
 	Proposals int
 	Tested    time.Duration // 0 if the policy could not be tested at all
 	Untested  []Untested
-	// Idle is for how long the conditions were fulfilled, but the action had nothing to do.
+	// Idle is how long the conditions held while the action had nothing to do.
 	Idle time.Duration
 }
 
-// Untested is a part of the history that does not show what a policy would have done.
+// Untested is the amount of history against which a policy could not be tested for one reason.
 type Untested struct {
 	Why    string
 	Length time.Duration
 }
 
-// coverageTracker collects the Coverage of a policy.
+// coverageTracker accumulates the Coverage of one policy.
 type coverageTracker struct {
 	Coverage
 
-	// The current stretch of points at which it is known whether the conditions hold.
+	// These fields describe the current stretch: a run of points at which the policy's conditions could be evaluated.
 	first, last time.Time
 	length      time.Duration
 }
 
-// Coverage returns how much of the history so far each policy that applies was tested on.
+// Coverage returns the coverage of each applicable policy over the history replayed so far.
 func (r *Replay) Coverage() []Coverage {
 	var list []Coverage
 	for _, policy := range r.For(r.Now.Verdict.Cluster, r.Now.Labels) {
-		c := *r.coveredOf(policy)
+		c := *r.coverageFor(policy)
 		c.Untested = slices.Clone(c.Untested)
 		c.endStretch()
 		list = append(list, c.Coverage)
@@ -48,7 +48,7 @@ func (r *Replay) Coverage() []Coverage {
 	return list
 }
 
-func (r *Replay) coveredOf(policy config.Policy) *coverageTracker {
+func (r *Replay) coverageFor(policy config.Policy) *coverageTracker {
 	if r.covered == nil {
 		r.covered = map[string]*coverageTracker{}
 	}
@@ -58,23 +58,23 @@ func (r *Replay) coveredOf(policy config.Policy) *coverageTracker {
 	return r.covered[policy.Trigger]
 }
 
-// cover notes what a point, which stands for that length of time, shows about each policy.
-func (r *Replay) cover(view *fleet.View, report *Report, length time.Duration) {
+// updateCoverage adds one history point to the coverage of each policy. length is the time that the point represents.
+func (r *Replay) updateCoverage(view *fleet.View, report *Report, length time.Duration) {
 	at := view.Verdict.Start
 	for _, policy := range report.Policies {
-		c := r.coveredOf(policy)
+		c := r.coverageFor(policy)
 		proposal := slices.IndexFunc(report.Proposals, func(p Proposal) bool { return p.Policy.Trigger == policy.Trigger })
 		if proposal >= 0 && report.Proposals[proposal].New {
 			c.Proposals++
 		}
 
 		_, holds := evaluate(view, policy)
-		if why := r.untestable(view, policy, holds); why != "" {
+		if why := r.whyUntestable(view, policy, holds); why != "" {
 			c.skip(why, length)
 			continue
 		}
 
-		if at.Sub(c.last) > r.gap() {
+		if at.Sub(c.last) > r.maxPointGap() {
 			c.endStretch()
 			c.first = at
 		}
@@ -87,7 +87,8 @@ func (r *Replay) cover(view *fleet.View, report *Report, length time.Duration) {
 	}
 }
 
-// endStretch counts the current stretch as tested if a proposal could have been made within it.
+// endStretch ends the current stretch. The stretch counts as tested only if it was long enough for the policy
+// to make a proposal.
 func (c *coverageTracker) endStretch() {
 	switch {
 	case c.length == 0:
@@ -107,8 +108,8 @@ func (c *coverageTracker) skip(why string, length time.Duration) {
 	c.Untested = append(c.Untested, Untested{why, length})
 }
 
-// untestable returns why a point does not show whether the conditions of a policy held, or "".
-func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt[bool]) string {
+// whyUntestable returns why a policy's conditions cannot be evaluated at a history point, or "" if they can.
+func (r *Replay) whyUntestable(view *fleet.View, p config.Policy, holds cluster.Opt[bool]) string {
 	switch {
 	case r.Step > p.When.For:
 		return fmt.Sprintf("the history has one point every %s, which is too coarse for conditions that must hold for %s",
@@ -119,8 +120,9 @@ func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt
 		return "the cluster was not responding at the time"
 	}
 
-	// A view cannot express that these are unknown: it looks as if there were no problem.
-	if why := r.unrecorded(view, p.Trigger); why != "" {
+	// A View cannot mark alarms, learners or disks as unknown, so missing history would look like the absence
+	// of a problem.
+	if why := r.whyTriggerUnknown(view, p.Trigger); why != "" {
 		return why
 	}
 	if holds.OK {
@@ -129,21 +131,22 @@ func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt
 
 	figures, _ := evaluate(view, p)
 	for _, f := range figures {
-		if why := r.unmeasured(view, f.Comparison); why != "" {
+		if why := r.whyFigureUnknown(view, f.Comparison); why != "" {
 			return why
 		}
 	}
 	return "a member was not responding at the time, or its metrics are missing from the history"
 }
 
-// unrecorded returns what the history lacks to show the problem of a trigger, or "".
-func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
+// whyTriggerUnknown explains which data the history lacks to detect a trigger's problem, or returns "" if nothing is
+// missing.
+func (r *Replay) whyTriggerUnknown(view *fleet.View, trigger string) string {
 	const noEvents = "the history has no events for that period, so "
 
 	switch {
-	case trigger == "nospace" && r.next == 0:
+	case trigger == "nospace" && r.nextEvent == 0:
 		return noEvents + "alarms are unknown"
-	case trigger == "learner" && r.next == 0:
+	case trigger == "learner" && r.nextEvent == 0:
 		return noEvents + "it is unknown which members were learners"
 	case trigger == "learner" && len(r.Now.Verdict.Members) == 0:
 		return "the cluster is not responding now, so it is unknown which members are learners"
@@ -151,7 +154,7 @@ func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 		return ""
 	}
 
-	if why := r.withoutFsync(view); why != "" {
+	if why := r.whyFsyncUnknown(view); why != "" {
 		return why
 	}
 	if len(view.Disks) == 1 && len(view.Verdict.Members) > 1 {
@@ -160,8 +163,8 @@ func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 	return ""
 }
 
-// withoutFsync returns why the duration of the leader's fsyncs is unknown, or "".
-func (r *Replay) withoutFsync(view *fleet.View) string {
+// whyFsyncUnknown returns why the leader's WAL fsync duration is unknown, or "" if it is known.
+func (r *Replay) whyFsyncUnknown(view *fleet.View) string {
 	leader := view.Verdict.Leader.Leader
 	switch {
 	case len(view.Disks) == 0:
@@ -174,10 +177,11 @@ func (r *Replay) withoutFsync(view *fleet.View) string {
 	return ""
 }
 
-// unmeasured returns why the figure of a comparison is unknown although the members answered, or "".
-func (r *Replay) unmeasured(view *fleet.View, c config.Comparison) string {
+// whyFigureUnknown returns why the figure in a comparison is unknown even though the members responded, or "" if it
+// finds no reason.
+func (r *Replay) whyFigureUnknown(view *fleet.View, c config.Comparison) string {
 	if !c.OfQuota() {
-		return r.withoutFsync(view)
+		return r.whyFsyncUnknown(view)
 	}
 
 	for i := range view.Verdict.Members {

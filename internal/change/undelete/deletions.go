@@ -9,74 +9,79 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// deletion is what one request has deleted of the selected keys, with what Kubernetes deleted after it.
-// Lists of deletions have the latest first.
+// deletion describes the selected keys that one request deleted, including any that Kubernetes deleted as a
+// consequence. Slices of deletions are sorted latest first.
 type deletion struct {
-	Span // a single revision, unless it is undated
+	Span // a single revision, or the whole compacted gap if the deletion is undated
 
 	firstKey string
 	keys     int
 	missing  []deletedKey
-	// open is the number of missing keys that were last deleted here, and are not known to be left out.
-	open int
-	// undoneAt is the last revision at which undelete has brought back one of its keys; 0 if it has not.
+	// pending counts the keys left to restore: those that are missing, were last deleted by this deletion, and
+	// are not known to be skipped.
+	pending int
+	// undoneAt is the last revision at which undelete restored one of the deletion's keys, or 0 if it restored none.
 	undoneAt int64
-	// lastCreation is the last revision before it that is known to have created a selected key; 0 if there is none.
+	// lastCreation is the last revision before the deletion that is known to have created a selected key, or
+	// 0 if there is none.
 	lastCreation int64
-	// births has the revisions that created its keys, and born the first of them; 0 stands for an unknown one.
-	births []int64
-	born   int64
+	// createRevs lists the revisions that created the deleted keys, and firstCreateRev is the earliest of
+	// them. An unknown revision is 0.
+	createRevs     []int64
+	firstCreateRev int64
 
-	undated    bool // It has all that vanished between the end of the backup and the cluster's compaction.
-	compacted  bool // The values before it are in neither database.
-	oneObject  bool // The request named one object of Kubernetes, which was no namespace or CRD.
-	oneOfMany  bool // The request named one key or object, and the selection can have others.
-	follows    bool // No selected key was created since the previous deletion, and the backup was not saved.
-	shortLived bool // No other selected key was created or deleted while its keys existed.
-	total      bool // The request has left none of the selected keys, and did not name just one.
-	saved      bool // It has a key of the backup.
-	// routine says why it is probably no mistake, as the end of a sentence; empty if it may be one.
-	routine string
-	// suspect says why it must not be chosen by default; empty if it may be.
-	suspect string
+	undated         bool // It covers all keys that vanished between the backup and the cluster's compaction.
+	compacted       bool // Neither database contains the values from before the deletion.
+	oneObject       bool // The request deleted one Kubernetes object other than a namespace or CRD.
+	oneOfMany       bool // The request deleted one key or object, but the selection can match others.
+	continuesSeries bool // No selected key was created, nor the backup taken, since the previous deletion.
+	shortLived      bool // No other selected key was created or deleted while the deleted keys existed.
+	deletedAll      bool // The request deleted all selected keys and was not aimed at a single key.
+	inBackup        bool // At least one of the deleted keys is in the backup.
+	// routineReason explains why the deletion is probably not a mistake, as a phrase that completes a sentence. It
+	// is empty if the deletion may be a mistake.
+	routineReason string
+	// ambiguity explains why the deletion must not be chosen by default. It is empty if there is no such reason.
+	ambiguity string
 }
 
-// single reports whether the request named one key or object.
+// single reports whether the request deleted only one key or object.
 func (d *deletion) single() bool { return d.keys == 1 || d.oneObject }
 
-// deletedKey is a key of a deletion.
+// deletedKey is one of the keys that a deletion removed.
 type deletedKey struct {
 	name         string
-	lastDeletion int64 // the first revision of the latest deletion that has it
+	lastDeletion int64 // the revision at which the key's most recent deletion began
 }
 
-// present is what the cluster shows of the fate of deleted keys.
-type present struct {
+// liveState is the current state of the cluster, which shows what has happened to keys since their deletion.
+type liveState struct {
 	keys         Keys
 	leases       map[int64]bool
-	runs         []Span // in which undelete has held the lock
+	runs         []Span // the revision ranges during which undelete held the lock
 	withoutLease bool
 }
 
-// presentOf reads the leases and the earlier runs. A run comes after the deletion that it undoes, so the
-// history has its lock for as long as it has that deletion. Near the quota, the lock is no key, and leaves no trace.
-func presentOf(ctx context.Context, r Request, live Keys) (present, error) {
+// readLiveState reads the cluster's leases and finds earlier undelete runs by their lock keys. A run always
+// follows the deletion that it undoes, so its lock stays in the history at least as long as that deletion.
+// Near the quota, the lock is not stored as a key, so the run leaves no trace.
+func readLiveState(ctx context.Context, r Request, live Keys) (liveState, error) {
 	leases, err := r.Live.reader.Leases()
 	if err != nil {
-		return present{}, fmt.Errorf("%s: %w", r.Live.name, err)
+		return liveState{}, fmt.Errorf("%s: %w", r.Live.name, err)
 	}
 	locks, err := r.Live.scan(ctx, ops.IsLockKey)
 	if err != nil {
-		return present{}, err
+		return liveState{}, err
 	}
 
-	p := present{keys: live, leases: leases, withoutLease: r.WithoutLease}
+	p := liveState{keys: live, leases: leases, withoutLease: r.WithoutLease}
 	for _, lock := range locks {
 		end := r.Live.Revision
 		for _, v := range slices.Backward(lock.Versions) {
 			text, err := v.Value()
 			if err != nil {
-				return present{}, fmt.Errorf("%s: %w", r.Live.name, err)
+				return liveState{}, fmt.Errorf("%s: %w", r.Live.name, err)
 			}
 			if ops.IsUndeleteLock(text) {
 				p.runs = append(p.runs, Span{First: v.Revision, Last: end})
@@ -87,20 +92,22 @@ func presentOf(ctx context.Context, r Request, live Keys) (present, error) {
 	return p, nil
 }
 
-func (p present) leaseGone(v Version) bool { return v.Lease != 0 && !p.leases[v.Lease] }
+func (p liveState) leaseGone(v Version) bool { return v.Lease != 0 && !p.leases[v.Lease] }
 
-// canCreate reports whether the lease of a version allows it to come back.
-func (p present) canCreate(v Version) bool { return p.withoutLease || !p.leaseGone(v) }
+// canCreate reports whether a version can be restored: it has no lease, its lease still exists, or
+// --without-lease is set.
+func (p liveState) canCreate(v Version) bool { return p.withoutLease || !p.leaseGone(v) }
 
-// add adds a key to a deletion, with its version before that. wanted is false for one that is known to be left out.
-func (p present) add(d *deletion, key deletedKey, before Version, wanted bool) {
+// add adds a key to the deletion d. before is the key's version before the deletion. wanted is false if the
+// key is already known to be skipped.
+func (p liveState) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	now := p.keys.Find(key.name)
 	d.keys++
-	d.births = append(d.births, before.Created)
+	d.createRevs = append(d.createRevs, before.Created)
 	if !now.Exists() {
 		d.missing = append(d.missing, key)
 		if wanted && key.lastDeletion == d.First {
-			d.open++
+			d.pending++
 		}
 	}
 
@@ -110,15 +117,16 @@ func (p present) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	}
 }
 
-// relate sets how the deletions lie among each other and among the creations of the selected keys.
-func relate(r Request, deletions []deletion, creations []int64) {
+// relateDeletions sets the fields of each deletion that depend on its position relative to the other deletions and to
+// the creations of the selected keys.
+func relateDeletions(r Request, deletions []deletion, creations []int64) {
 	slices.Sort(creations)
 	for i := range deletions {
 		d := &deletions[i]
-		slices.Sort(d.births)
-		d.born = d.births[0]
+		slices.Sort(d.createRevs)
+		d.firstCreateRev = d.createRevs[0]
 
-		first, _ := slices.BinarySearch(creations, min(d.born, d.First))
+		first, _ := slices.BinarySearch(creations, min(d.firstCreateRev, d.First))
 		next, _ := slices.BinarySearch(creations, d.First)
 		if next > 0 {
 			d.lastCreation = creations[next-1]
@@ -127,25 +135,26 @@ func relate(r Request, deletions []deletion, creations []int64) {
 		previous := r.timelineStart()
 		if i+1 < len(deletions) {
 			previous = deletions[i+1].Last
-			d.follows = d.lastCreation <= previous && !r.savedBetween(previous, d.First)
+			d.continuesSeries = d.lastCreation <= previous && !r.backupTakenBetween(previous, d.First)
 		}
 
-		lasted := d.undated || d.born <= previous || r.savedBetween(d.born, d.First)
-		d.shortLived = !lasted && d.undoneAt == 0 && d.hasAll(creations[first:next])
+		lasted := d.undated || d.firstCreateRev <= previous || r.backupTakenBetween(d.firstCreateRev, d.First)
+		d.shortLived = !lasted && d.undoneAt == 0 && d.ownsCreations(creations[first:next])
 	}
 }
 
-// hasAll reports whether these creations are all those of its own keys.
-func (d *deletion) hasAll(creations []int64) bool {
+// ownsCreations reports whether all of the given creation revisions belong to keys that d deleted.
+func (d *deletion) ownsCreations(creations []int64) bool {
 	return len(creations) <= d.keys && !slices.ContainsFunc(creations, func(revision int64) bool {
-		_, own := slices.BinarySearch(d.births, revision)
+		_, own := slices.BinarySearch(d.createRevs, revision)
 		return !own
 	})
 }
 
-// pick returns a choice that has no keys yet. Its deletions are those of --deletion, those after --rev, or else
-// the latest one. first is the first revision after the state that --rev asks for.
-func pick(r Request, deletions []deletion, first int64) Choice {
+// pickDeletions selects the deletions to undo and returns a Choice without any keys yet. It selects the deletions
+// given by --deletion, otherwise those after --rev, and otherwise the latest deletion. first is the first
+// revision after the state that --rev requests.
+func pickDeletions(r Request, deletions []deletion, first int64) Choice {
 	c := Choice{Scope: Scope{Span: r.Deletion}, deletions: deletions}
 	switch {
 	case !r.Deletion.IsZero():
@@ -155,19 +164,20 @@ func pick(r Request, deletions []deletion, first int64) Choice {
 	case r.Revision != 0:
 		c.Span = Span{First: first, Last: max(first, deletions[0].Last)}
 	default:
-		c.chooseLatest(r, withoutTemporary(r, deletions))
+		c.chooseLatest(r, withoutTrailingChurn(r, deletions))
 	}
 
-	c.adviseOfOthers(r)
+	c.addScopeAdvice(r)
 	return c
 }
 
-// chosen returns the deletions that are undone.
+// chosen returns the deletions that are to be undone.
 func (c *Choice) chosen() []deletion {
 	return slices.DeleteFunc(slices.Clone(c.deletions), func(d deletion) bool { return !d.overlaps(c.Span) })
 }
 
-// checkRequested compares --deletion with what compactions have left.
+// checkRequested validates --deletion against the uncompacted history. If the span overlaps an undated
+// deletion, it is widened to cover all of that deletion.
 func (c *Choice) checkRequested(r Request) {
 	source, chosen := r.Source(), c.chosen()
 	cut := c.Span.First <= source.Compacted && r.Origin.Foreign == ""
@@ -184,20 +194,21 @@ func (c *Choice) checkRequested(r Request) {
 	c.NeedsBackup = cut
 
 	for _, d := range chosen {
-		if whole := c.Span.with(d.Span); whole != c.Span {
+		if whole := c.Span.union(d.Span); whole != c.Span {
 			c.Span = whole
-			if d.open > 0 {
+			if d.pending > 0 {
 				c.Doubt = fmt.Sprintf("%s are compacted, so the deletion at %s cannot be separated from other deletions in that range",
 					d.describe(), r.Deletion.describe())
-				c.offer(whole)
+				c.addOption(whole)
 			}
 		}
 	}
 }
 
-// adviseOfOthers says what is back already, and what stays deleted.
-func (c *Choice) adviseOfOthers(r Request) {
-	if chosen := c.chosen(); len(chosen) == 1 && chosen[0].undoneAt > 0 && chosen[0].open == 0 {
+// addScopeAdvice adds advice if the chosen deletion was already undone, or if keys from other deletions will
+// remain missing.
+func (c *Choice) addScopeAdvice(r Request) {
+	if chosen := c.chosen(); len(chosen) == 1 && chosen[0].undoneAt > 0 && chosen[0].pending == 0 {
 		c.Advice = append(c.Advice, fmt.Sprintf("The deletion at %s was already undone at revision %d.",
 			chosen[0].describe(), chosen[0].undoneAt))
 	}
@@ -205,8 +216,8 @@ func (c *Choice) adviseOfOthers(r Request) {
 	var open int
 	var oldest int64
 	for _, d := range c.deletions {
-		if !d.overlaps(c.Span) && d.open > 0 {
-			open, oldest = open+d.open, max(d.First, r.timelineStart()+1)
+		if !d.overlaps(c.Span) && d.pending > 0 {
+			open, oldest = open+d.pending, max(d.First, r.timelineStart()+1)
 		}
 	}
 	if open == 0 {
@@ -220,13 +231,13 @@ func (c *Choice) adviseOfOthers(r Request) {
 	c.Advice = append(c.Advice, text)
 }
 
-// groups returns the table of the deletions.
+// groups returns one row per deletion for the table in the plan.
 func (c *Choice) groups() []ops.KeyGroup {
 	groups := []ops.KeyGroup{}
 	for _, d := range c.deletions {
 		g := ops.KeyGroup{
 			Revision: d.First, Keys: d.keys, Missing: len(d.missing),
-			First: ops.ShowKey(d.firstKey), Chosen: d.overlaps(c.Span),
+			First: ops.FormatKey(d.firstKey), Chosen: d.overlaps(c.Span),
 		}
 		if d.undated {
 			g.UndatedUntil = d.Last

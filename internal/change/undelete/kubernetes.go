@@ -15,18 +15,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete/cascade"
 )
 
-// stagePause is how long the watches of the API server and of the controllers get to deliver a stage.
-// Whether they have cannot be seen in etcd. It usually takes milliseconds.
+// stagePause is how long to wait for the watches of the API server and the controllers to deliver a stage's
+// objects. Delivery usually takes milliseconds, but cannot be observed from etcd.
 const stagePause = 5 * time.Second
 
-// defaultPrefix is that of kube-apiserver's --etcd-prefix.
+// defaultPrefix is the default value of kube-apiserver's --etcd-prefix.
 const defaultPrefix = "/registry/"
 
-// ByObject chooses objects of Kubernetes. A deletion is a whole cascade.
+// ByObject is a Chooser that selects Kubernetes objects. It treats a whole cascade as one deletion.
 type ByObject struct {
 	cascade.Selector
 
-	// Prefix is that of the API server; empty to find it.
+	// Prefix is the API server's --etcd-prefix. If it is empty, the prefix is detected from the keys.
 	Prefix string
 }
 
@@ -56,11 +56,11 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 		Selector: b.Selector, Plane: plane, Foreign: r.Origin.Foreign != "", Revision: r.Revision, Force: r.Force, Ctl: r.Ctl,
 	}
 	var live Keys
-	o := objects{request: r, named: b.Name != ""}
+	o := objectSource{request: r, named: b.Name != ""}
 	if request.Cluster, live, err = historyOf(ctx, r.Live, plane); err != nil {
 		return Choice{}, err
 	}
-	if o.now, err = presentOf(ctx, r, live); err != nil {
+	if o.now, err = readLiveState(ctx, r, live); err != nil {
 		return Choice{}, err
 	}
 	if r.Backup != nil {
@@ -72,14 +72,14 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 	if o.found, err = cascade.Find(request); err != nil {
 		return Choice{Refusals: []string{textfile.Visible(err.Error())}}, nil
 	}
-	if why := b.notFound(r, o.found); why != "" {
+	if why := b.whyNotFound(r, o.found); why != "" {
 		scope := Scope{NeedsBackup: r.Backup == nil && r.Live.Compacted > 0}
 		return Choice{Scope: scope, Refusals: []string{textfile.Visible(why)}}, nil
 	}
 	return o.choice(), nil
 }
 
-// plane returns the control plane to choose from, or why there is none.
+// plane returns the control plane to restore objects in, or a refusal if there are several and no prefix was given.
 func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.ControlPlane, refusal string) {
 	var prefixes []string
 	for _, p := range planes {
@@ -101,8 +101,8 @@ func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.Cont
 	return planes[0], ""
 }
 
-// notFound explains why there is no state to take the objects from, or returns "".
-func (b ByObject) notFound(r Request, found *cascade.Found) string {
+// whyNotFound explains why the source has no state from which the objects can be restored, or returns "" if it has one.
+func (b ByObject) whyNotFound(r Request, found *cascade.Found) string {
 	source, group := r.Source(), found.State
 	if r.Revision == 0 && len(found.Groups) > 0 {
 		group = &found.Groups[0]
@@ -125,17 +125,17 @@ func (b ByObject) notFound(r Request, found *cascade.Found) string {
 	return "the history has no deletion of an object matching " + b.Arguments()
 }
 
-// objects joins the cascades with the values of their objects.
-type objects struct {
+// objectSource combines the cascades that were found with the stored values of their objects.
+type objectSource struct {
 	request Request
 	found   *cascade.Found
-	now     present
+	now     liveState
 	saved   Keys
-	named   bool // They are selected by name.
+	named   bool // The object was selected with --name.
 }
 
 // version returns the version of a key that was written at a revision, and whether it is from the backup.
-func (o objects) version(key string, revision int64) (v Version, inBackup bool) {
+func (o objectSource) version(key string, revision int64) (v Version, inBackup bool) {
 	if backup := o.request.Backup; backup != nil && revision <= backup.Revision {
 		return o.saved.Find(key).At(revision)
 	}
@@ -144,10 +144,10 @@ func (o objects) version(key string, revision int64) (v Version, inBackup bool) 
 }
 
 // deletions returns a deletion for each cascade.
-func (o objects) deletions() (deletions []deletion) {
+func (o objectSource) deletions() (deletions []deletion) {
 	now := o.now
 	if o.request.Origin.Foreign != "" {
-		now.runs = nil // Their revisions cannot be compared with those of the cascades.
+		now.runs = nil // The runs' revisions are not comparable with those of a foreign backup.
 	}
 
 	for _, g := range o.found.Groups {
@@ -160,29 +160,29 @@ func (o objects) deletions() (deletions []deletion) {
 			key := deletedKey{name: object.Key, lastDeletion: o.found.LastDeletion[object.Key]}
 			now.add(&d, key, v, now.canCreate(v) && !o.found.Replaced(object))
 			_, saved := o.saved.Find(object.Key).At(g.Before)
-			d.saved = d.saved || saved
+			d.inBackup = d.inBackup || saved
 		}
 
 		d.oneOfMany = d.oneObject && !o.named
-		d.total = g.Total
+		d.deletedAll = g.Total
 		if g.Pruned {
-			d.routine = "may be the work of the object's controller"
+			d.routineReason = "may be the work of the object's controller"
 		}
-		if d.undated && d.open > 0 && !o.request.Force && o.found.ReturnedBeforeCompaction(g) {
-			d.suspect = partlyRestoredDoubt
+		if d.undated && d.pending > 0 && !o.request.Force && o.found.RestoredBeforeCompaction(g) {
+			d.ambiguity = partlyRestoredMessage
 		}
 		deletions = append(deletions, d)
 	}
-	relate(o.request, deletions, o.found.Creations)
+	relateDeletions(o.request, deletions, o.found.Creations)
 	return deletions
 }
 
-func (o objects) choice() Choice {
+func (o objectSource) choice() Choice {
 	var first int64
 	if o.found.State != nil {
 		first = o.found.State.Before + 1
 	}
-	c := pick(o.request, o.deletions(), first)
+	c := pickDeletions(o.request, o.deletions(), first)
 	chosen := o.found.Choose(c.Span.First, c.Span.Last)
 
 	entries := func(objects []cascade.Object) (list []Entry) {
@@ -196,18 +196,19 @@ func (o objects) choice() Choice {
 	for _, stage := range chosen.Stages {
 		c.Stages = append(c.Stages, Stage{Name: resourcesOf(stage), Entries: entries(stage), Pause: stagePause})
 	}
-	c.Stages = append(c.Stages, Stage{Entries: entries(chosen.Existing)}) // Prepare lists them, and writes none.
+	c.Stages = append(c.Stages, Stage{Entries: entries(chosen.Existing)}) // Prepare lists these but does not write them.
 
 	for _, object := range chosen.LeftOut {
 		c.LeftOut = append(c.LeftOut, object.Key)
 	}
 	c.Lists = []ops.KeyList{sensitiveList(chosen.Sensitive)}
-	c.addTexts(chosen.Advice, chosen.Refusals)
+	c.addMessages(chosen.Advice, chosen.Refusals)
 	return c
 }
 
-// addTexts adds what package cascade says, which has names from the database.
-func (c *Choice) addTexts(advice, refusals []string) {
+// addMessages adds advice and refusals from package cascade. It makes unprintable characters visible, because
+// the messages contain names from the database.
+func (c *Choice) addMessages(advice, refusals []string) {
 	for _, text := range advice {
 		c.Advice = append(c.Advice, textfile.Visible(text)+".")
 	}
@@ -217,22 +218,22 @@ func (c *Choice) addTexts(advice, refusals []string) {
 }
 
 func sensitiveList(objects []cascade.Object) ops.KeyList {
-	return ops.KeyList{Name: "access", Title: "Secrets, ServiceAccounts and RBAC objects, which can revive access that was revoked", Keys: shown(objects)}
+	return ops.KeyList{Name: "access", Title: "Secrets, ServiceAccounts and RBAC objects, which can revive access that was revoked", Keys: displayKeys(objects)}
 }
 
-func shown(objects []cascade.Object) (keys []string) {
+func displayKeys(objects []cascade.Object) (keys []string) {
 	for _, o := range objects {
-		keys = append(keys, ops.ShowKey(o.Key))
+		keys = append(keys, ops.FormatKey(o.Key))
 	}
 	return keys
 }
 
-// resourcesOf names the first few resources of a stage.
+// resourcesOf lists the first few resource names in a stage.
 func resourcesOf(stage []cascade.Object) string {
 	const most = 4
 	var names []string
 	for _, o := range stage {
-		name := ops.ShowKey(o.Resource.Name)
+		name := ops.FormatKey(o.Resource.Name)
 		switch {
 		case slices.Contains(names, name):
 		case len(names) == most:

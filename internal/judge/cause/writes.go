@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// These loads a second are far above those of a large Kubernetes cluster at rest.
+	// These per-second rates are far above those of a large Kubernetes cluster at rest.
 	manyWrites       = 1000
 	manyWrittenBytes = 5 << 20
 
@@ -17,14 +17,15 @@ const (
 	manyPending = 100
 )
 
-// writeFlood is too many writes. Every member applies all of them, so no member is to blame.
-var writeFlood = sign{
-	kind:   Writes,
-	seen:   manyProposals,
-	unless: []condition{mostProposalsWriteNoKey, someMemberKeepsUp, writesWaitForASlowStep},
+// writeFlood matches a cluster that is overloaded with writes. Every member applies all writes, so no single
+// member is blamed.
+var writeFlood = pattern{
+	kind:     Writes,
+	requires: manyProposals,
+	unless:   []condition{mostlyNonKeyProposals, someMemberKeepsUp, slowStepLimitsWrites},
 	describe: func(s suspect) Finding {
 		source := s.cluster.writeSource()
-		rate := fmt.Sprintf("%.0f writes", source.load().writes())
+		rate := fmt.Sprintf("%.0f writes", source.load().writeRate())
 		if written, known := source.load().WrittenBytes.Get(); known {
 			rate += " totalling " + display.Bytes(written)
 		}
@@ -42,21 +43,22 @@ var writeFlood = sign{
 	},
 }
 
-var flooded = writeFlood.holds
+var flooded = writeFlood.matches
 
-// manyProposals reports whether very much goes through raft, or more than a small machine can take.
+// manyProposals reports whether the raft traffic is very high, or is building up a long queue, as it can on a
+// small machine.
 func manyProposals(s suspect) bool {
 	l := s.cluster.writeSource().load()
-	return l.writes() >= manyWrites || l.WrittenBytes.Or(0) >= manyWrittenBytes || s.cluster.longQueue()
+	return l.writeRate() >= manyWrites || l.WrittenBytes.Or(0) >= manyWrittenBytes || s.cluster.hasLongQueue()
 }
 
-// longQueue reports whether writes wait for each other. They also queue up behind a slow disk or network,
-// but then each waits for only a few syncs or round trips.
-func (e Evidence) longQueue() bool { return e.queueOutlasts(10) }
+// hasLongQueue reports whether writes are waiting for other writes. Writes also queue behind a slow disk or
+// network, but each then waits for only a few syncs or round trips.
+func (e Evidence) hasLongQueue() bool { return e.queueWaitExceeds(10) }
 
-// queueOutlasts reports whether many writes wait for longer than so many of the slowest steps take. The time
-// in a queue is its length divided by its rate.
-func (e Evidence) queueOutlasts(steps float64) bool {
+// queueWaitExceeds reports whether many writes are pending and wait for at least the given multiple of
+// slowestStep. The waiting time is the queue length divided by the commit rate.
+func (e Evidence) queueWaitExceeds(steps float64) bool {
 	pending, rate := 0.0, e.writeSource().load().Proposals.Or(0)
 	for _, m := range e.Members {
 		pending += m.load().Pending.Or(0)
@@ -64,7 +66,7 @@ func (e Evidence) queueOutlasts(steps float64) bool {
 	return pending >= manyPending && rate >= manyWrites/10 && pending/rate >= steps*e.slowestStep()
 }
 
-// slowestStep is the seconds of a round trip to a quorum or of a WAL fsync, whichever takes longest.
+// slowestStep returns the duration, in seconds, of a round trip to a quorum or of a WAL fsync, whichever is longer.
 func (e Evidence) slowestStep() float64 {
 	slowest := e.writeSource().Linearizable.Min
 	for _, m := range e.Members {
@@ -73,33 +75,35 @@ func (e Evidence) slowestStep() float64 {
 	return slowest
 }
 
-// mostProposalsWriteNoKey reports whether raft is busy with something else, such as leases or logins.
-func mostProposalsWriteNoKey(s suspect) bool {
+// mostlyNonKeyProposals reports whether most proposals are something other than key writes, such as leases
+// or logins.
+func mostlyNonKeyProposals(s suspect) bool {
 	source := s.cluster.writeSource().load()
 	others := 0.0
 	for _, m := range s.cluster.Members {
-		others += m.load().calls("KV/DeleteRange") + m.load().calls("KV/Txn")
+		others += m.load().callRate("KV/DeleteRange") + m.load().callRate("KV/Txn")
 	}
 
 	small := source.WrittenBytes.Or(0) < manyWrittenBytes
 	return small && source.Puts.OK && max(source.Puts.Or(0), others) < source.Proposals.Or(0)/2
 }
 
-// someMemberKeepsUp reports whether a member applies all those writes without delaying anything.
+// someMemberKeepsUp reports whether any member is applying all the writes without delaying its requests.
 func someMemberKeepsUp(s suspect) bool {
-	return !s.cluster.longQueue() && slices.ContainsFunc(s.cluster.Members, func(m Member) bool {
-		return m.Linearizable.within(m.Serializable.Min+noticeable) && m.load().SlowRequests == cluster.Known(0.0)
+	return !s.cluster.hasLongQueue() && slices.ContainsFunc(s.cluster.Members, func(m Member) bool {
+		return m.Linearizable.within(m.Serializable.Min+noticeableDelay) && m.load().SlowRequests == cluster.Known(0.0)
 	})
 }
 
-// writesWaitForASlowStep reports whether small writes would be slow at any rate.
-func writesWaitForASlowStep(s suspect) bool {
+// slowStepLimitsWrites reports whether fsyncs or round trips are so slow that small writes would be slow at
+// any rate.
+func slowStepLimitsWrites(s suspect) bool {
 	small := s.cluster.writeSource().load().WrittenBytes.Or(0) < manyWrittenBytes
-	return small && s.cluster.slowestStep() >= slowRoundTrip && !s.cluster.longQueue()
+	return small && s.cluster.slowestStep() >= slowRoundTrip && !s.cluster.hasLongQueue()
 }
 
-// writeSource returns the member whose metrics show the writes best. One that catches up applies
-// faster than clients write, so that is the leader if possible.
+// writeSource returns the member whose metrics best reflect the write rate. It prefers the leader, because a
+// member that is catching up applies entries faster than clients write them.
 func (e Evidence) writeSource() (source Member) {
 	for _, m := range e.Members {
 		if m.Load.OK && (!source.Load.OK || m.Leader) {
@@ -109,5 +113,6 @@ func (e Evidence) writeSource() (source Member) {
 	return source
 }
 
-// writes counts each put of a transaction, which is one proposal.
-func (l Load) writes() float64 { return max(l.Proposals.Or(0), l.Puts.Or(0)) }
+// writeRate returns the writes per second. It counts each put in a transaction, although the transaction is a
+// single proposal.
+func (l Load) writeRate() float64 { return max(l.Proposals.Or(0), l.Puts.Or(0)) }

@@ -9,7 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// checkChanges compares the next start with the process. What platforms work out at each start is left out.
+// checkChanges compares the settings for the next start with those of the running process. It skips settings
+// that the platform computes at each start.
 func (in *inspection) checkChanges() {
 	if in.Process == nil || in.Process.Settings.Partial || in.Settings.Partial {
 		return
@@ -21,7 +22,7 @@ func (in *inspection) checkChanges() {
 	}
 	switch {
 	case in.Forced != nil:
-		restart = in.unforce()
+		restart = in.removeForceFlag()
 	case moves("data-dir"), moves("wal-dir"):
 		restart = do("Do not just restart the member: it would look for its data in a different directory. Revert the path. " +
 			"If the change is intended, stop the member while the others are healthy, and start it once the right data is in place.")
@@ -29,8 +30,8 @@ func (in *inspection) checkChanges() {
 		restart = nil
 	}
 
-	// A restart with this flag does harm, and none is needed to be rid of it.
-	compared := func(name string) bool { return in.knows(name) && name != host.ForceNewCluster }
+	// Ignore --force-new-cluster: restarting with it is harmful, and removing it needs no restart.
+	compared := func(name string) bool { return in.hasFlag(name) && name != host.ForceNewCluster }
 
 	var changes []string
 	for _, next := range in.Settings.Used() {
@@ -48,7 +49,7 @@ func (in *inspection) checkChanges() {
 	}
 
 	if len(changes) > 0 {
-		in.add(SettingsChanged, stopsNothing, restart, "%s", strings.Join(changes, "; "))
+		in.add(SettingsChanged, noOutage, restart, "%s", strings.Join(changes, "; "))
 	}
 }
 

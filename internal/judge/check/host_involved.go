@@ -8,10 +8,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// On the host of a member, we find what we would from elsewhere, and can also say where it is configured.
+// On a member's host, the findings are the same as from elsewhere, but they can also show where the relevant
+// setting is configured.
 
-// involved has the flags behind findings that do not come from the host.
-var involved = map[ID][]string{
+// relevantFlags maps findings from sources other than the host to the etcd flags that are relevant to them.
+var relevantFlags = map[ID][]string{
 	ClientURLLocal:    {"advertise-client-urls"},
 	PeerURLLocal:      {"initial-advertise-peer-urls"},
 	PeerURLOdd:        {"initial-advertise-peer-urls"},
@@ -21,20 +22,20 @@ var involved = map[ID][]string{
 	NeverCompacted:    {"auto-compaction-retention"},
 }
 
-// withSettings adds the settings that the member was given to the findings which involve them.
+// withSettings adds the member's relevant settings to the figures of each finding.
 func (in *inspection) withSettings(findings []Finding) []Finding {
 	findings = slices.Clone(findings)
 	for i, f := range findings {
-		if !in.Quotable() || !f.canReach(in.label()) {
+		if !in.Quotable() || !f.canAffect(in.label()) {
 			continue
 		}
 
 		// Several sources may show the same fault.
-		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canReach(in.label()) }) {
+		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canAffect(in.label()) }) {
 			continue
 		}
 
-		for _, flag := range involved[f.ID] {
+		for _, flag := range relevantFlags[f.ID] {
 			if s := settingInUse(in.Member, flag); s.Value.Present() && s.Origin.File != host.Default {
 				findings[i].Figures = append(slices.Clip(findings[i].Figures), fmt.Sprintf("%s: %v is %s.", in.label(), s, s.Quoted()))
 			}
@@ -43,7 +44,8 @@ func (in *inspection) withSettings(findings []Finding) []Finding {
 	return findings
 }
 
-// settingInUse prefers the copy in the member's files, which has the line to edit.
+// settingInUse returns the effective setting for a flag. If the member's files have the same value, it
+// returns that copy, which includes the line to edit.
 func settingInUse(m *host.Member, flag string) host.Setting {
 	used := m.InUse().Get(flag)
 	if written := m.Settings.Get(flag); written.Value == used.Value {
@@ -52,7 +54,8 @@ func settingInUse(m *host.Member, flag string) host.Setting {
 	return used
 }
 
-// localClientURLs finds what a client on another host would, if the member listens for such clients.
+// localClientURLs returns the ClientURLLocal findings that a run from another host would report, provided
+// that the member listens for remote clients.
 func (in *inspection) localClientURLs(e *Evidence) []Finding {
 	onNetwork := slices.ContainsFunc(in.InUse().URLs("listen-client-urls"), func(u host.URL) bool {
 		socket, ok := u.Socket()
@@ -67,10 +70,11 @@ func (in *inspection) localClientURLs(e *Evidence) []Finding {
 	return s.found
 }
 
-// joinInstead returns a step for a member of this host that does not answer, and was told to found a cluster.
-func (s *Situation) joinInstead(label string) []display.Step {
+// joinExistingCluster returns a step for an unresponsive member on this host that is configured to bootstrap a new
+// cluster instead of joining one. It returns nil for any other member.
+func (s *Situation) joinExistingCluster(label string) []display.Step {
 	m := s.onThisHost(label)
-	if m == nil || !m.Quotable() || runs(s.member(label)) {
+	if m == nil || !m.Quotable() || isUp(s.member(label)) {
 		return nil
 	}
 

@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// This file follows parse and Validate in etcd's server/etcdmain/config.go and server/embed/config.go.
+// This file mirrors parse and Validate in etcd's server/etcdmain/config.go and server/embed/config.go.
 
 func (in *inspection) checkDefinition() {
-	const maxFlaws = 20 // A file that has more is not the one that was meant.
+	const maxFlaws = 20 // A file with more flaws is probably the wrong file.
 	for _, f := range in.Flaws[:min(len(in.Flaws), maxFlaws)] {
 		clause, mend := f.Text, do("Correct "+f.Origin.String()+".")
 		if f.Origin.File != "" {
@@ -25,19 +25,19 @@ func (in *inspection) checkDefinition() {
 		}
 
 		if f.Fatal {
-			in.add(DefinitionInvalid, stopsStart, mend, "%s", clause)
+			in.add(DefinitionInvalid, preventsStart, mend, "%s", clause)
 		} else {
-			in.add(SettingIgnored, stopsNothing, mend, "%s", clause)
+			in.add(SettingIgnored, noOutage, mend, "%s", clause)
 		}
 	}
 
 	for _, twin := range in.Twins {
-		in.add(SecondManifest, mayStop, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
+		in.add(SecondManifest, mayPreventStart, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
 			"%s defines the same pod as %s, and the kubelet may use either file, regardless of its extension", twin, in.Definition)
 	}
 }
 
-// edit returns the step that changes a setting where it is written.
+// edit returns the step that changes a setting, including where the setting is defined.
 func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	text := what + " in " + s.Origin.String() + "."
 	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && file.Value.Is(s.Origin.File) {
@@ -49,17 +49,19 @@ func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	return do(strings.TrimSpace(text))
 }
 
-// reject adds a setting that etcd does not take, unless the process runs with it: that etcd is newer than our table.
+// reject records a setting that etcd rejects. It does nothing if the running process already has the setting,
+// which means that this etcd is newer than our flag table.
 func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ...any) {
 	same := func(running host.Setting) bool { return running.Written == s.Written && running.Value == s.Value }
 	if in.Process != nil && (s.Form != host.Key || !in.Process.FileChanged) && slices.ContainsFunc(in.Process.Settings.All, same) {
 		return
 	}
-	in.add(id, stopsStart, in.edit(s, mend), format, args...)
+	in.add(id, preventsStart, in.edit(s, mend), format, args...)
 }
 
-// checkSettings returns false if the settings are unknown, so that the other checks would judge defaults.
-// etcd stops at the first wrong setting, but the operator should learn of all of them at once.
+// checkSettings validates the member's settings. It returns false if they are unknown or too broken for the
+// other checks, which would then be evaluating defaults. etcd stops at the first invalid setting, but all of
+// them are reported here.
 func (in *inspection) checkSettings() (known bool) {
 	if in.Settings.Presumed {
 		return false
@@ -68,10 +70,10 @@ func (in *inspection) checkSettings() (known bool) {
 	rejected := in.checkCommandLine()
 
 	if setting, ok := in.Settings.ConfigFile(); ok {
-		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, stopsStart, setting, file) {
+		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, preventsStart, setting, file) {
 			return false
 		} else if file.Invalid != "" {
-			in.add(ConfigFileUnreadable, stopsStart, do("Correct the file at that position. Indent with spaces only."), "%s", file.Invalid)
+			in.add(ConfigFileUnreadable, preventsStart, do("Correct the file at that position. Indent with spaces only."), "%s", file.Invalid)
 			return false
 		}
 	}
@@ -80,8 +82,8 @@ func (in *inspection) checkSettings() (known bool) {
 	rejected = append(rejected, in.checkValues(rejected)...)
 
 	// A running member must not be told to restart with settings that etcd rejects.
-	if slices.ContainsFunc(rejected, in.misleads) || len(rejected) > 0 && in.Process != nil {
-		in.checkNamedFiles()
+	if slices.ContainsFunc(rejected, in.wouldMisleadChecks) || len(rejected) > 0 && in.Process != nil {
+		in.checkAllTLSFiles()
 		in.checkAbsentAddresses()
 		return false
 	}
@@ -94,25 +96,25 @@ func (in *inspection) checkSettings() (known bool) {
 // checkValues returns the settings whose values etcd rejects, apart from those that are already reported.
 func (in *inspection) checkValues(reported []host.Setting) (rejected []host.Setting) {
 	for _, s := range in.Settings.Used() {
-		if !in.reads(s) || s.Value.Unknown() || slices.Contains(reported, s) {
+		if !in.readsSetting(s) || s.Value.Unknown() || slices.Contains(reported, s) {
 			continue
 		}
 
 		before := len(in.flaws)
 		text, _ := s.Value.Text()
 		in.checkValue(s, text)
-		if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == stopsStart }) {
+		if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == preventsStart }) {
 			rejected = append(rejected, s)
 		}
 	}
 	return rejected
 }
 
-// interdependent matches the flags that other checks compare with each other, or follow to files and data.
+// interdependent matches the flags that other checks compare with each other or use to locate files and data.
 var interdependent = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
 
-// misleads reports whether the other checks would draw wrong conclusions from a rejected setting.
-func (in *inspection) misleads(s host.Setting) bool {
+// wouldMisleadChecks reports whether the other checks would draw wrong conclusions from a rejected setting.
+func (in *inspection) wouldMisleadChecks(s host.Setting) bool {
 	meant := s.Name
 	if host.KindOf(meant) == "" {
 		meant = config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor()))
@@ -120,7 +122,7 @@ func (in *inspection) misleads(s host.Setting) bool {
 	return s.Form == host.Operand || meant == "" || interdependent.MatchString(meant)
 }
 
-// minor returns the version for the table of flags; "" if it is not known which flags the member has.
+// minor returns the minor version to look up in the flag table, or "" if the member's flags are unknown.
 func (in *inspection) minor() string {
 	if slices.Contains(host.Minors, in.Minor()) {
 		return in.Minor()
@@ -133,30 +135,31 @@ func (in *inspection) newerThan(minor string) bool {
 	return slices.Index(host.Minors, in.minor()) > slices.Index(host.Minors, minor)
 }
 
-func (in *inspection) knows(flag string) bool {
+func (in *inspection) hasFlag(flag string) bool {
 	minors := host.MinorsWith(flag)
 	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
 }
 
-const acceptsNextVersion = "next-cluster-version-compatible"
+const nextVersionFlag = "next-cluster-version-compatible"
 
-// onlyIn34 are the flags of etcd 3.4.45 that neither 3.5 nor the help of our 3.4 has. Their values are not checked.
-var onlyIn34 = []string{"log-output", acceptsNextVersion}
+// onlyIn34 lists the flags of etcd 3.4.45 that appear neither in 3.5 nor in the 3.4 help text behind our flag
+// table. Their values are not checked.
+var onlyIn34 = []string{"log-output", nextVersionFlag}
 
-// lacks reports whether the member certainly does not have a flag. Our 3.4 is an early one, and later releases
-// got flags of 3.5.
-func (in *inspection) lacks(flag string) bool {
+// lacksFlag reports whether the member's version certainly does not support a flag. Our flag table is based on an
+// early 3.4 release, and later 3.4 releases gained flags from 3.5.
+func (in *inspection) lacksFlag(flag string) bool {
 	if slices.Contains(onlyIn34, flag) {
 		return in.newerThan("3.4")
 	}
 
 	newer := in.Version != "" && in.minor() == ""
-	return !in.knows(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
+	return !in.hasFlag(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
 }
 
-// reads reports whether the member certainly looks at the value of a setting. A version that lacks a flag rejects
-// it, but passes over its variable and its key.
-func (in *inspection) reads(s host.Setting) bool {
+// readsSetting reports whether the member's version certainly uses a setting. etcd rejects an unknown flag, but
+// ignores an unknown environment variable or configuration key.
+func (in *inspection) readsSetting(s host.Setting) bool {
 	switch minors := host.MinorsReading(s); {
 	case in.minor() != "":
 		return slices.Contains(minors, in.minor())
@@ -167,13 +170,14 @@ func (in *inspection) reads(s host.Setting) bool {
 	}
 }
 
-// hint says what an unknown name may have been meant to be, in the spelling of that setting.
+// hint suggests what an unknown setting was meant to be, written in the same form (flag, variable or key). It
+// returns "" if it has no suggestion.
 func (in *inspection) hint(s host.Setting) string {
 	spell := func(flag string) string { return s.Form.Write(flag, "") }
 
 	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.MinorsWith(s.Name)
 	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
-	case stable != s.Name && in.knows(stable):
+	case stable != s.Name && in.hasFlag(stable):
 		return "; it is now called " + spell(stable)
 	case len(minors) > 0 && stable != s.Name && in.newerThan(minors[0]):
 		return "; only " + display.List(minors) + " had it, and " + spell("feature-gates") + " has replaced most such switches"
@@ -185,12 +189,13 @@ func (in *inspection) hint(s host.Setting) string {
 	return ""
 }
 
-func (in *inspection) etcd() string { return strings.TrimSpace("etcd " + in.minor()) }
+func (in *inspection) versionLabel() string { return strings.TrimSpace("etcd " + in.minor()) }
 
-// directive matches the beginning of a line of a unit.
+// directive matches the start of a directive or a section header in a systemd unit.
 var directive = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
 
-// checkCommandLine returns the arguments at which etcd would stop. A stray word after one of them may be its result.
+// checkCommandLine returns the arguments that would make etcd exit. It skips stray arguments after a rejected
+// one, which may have caused them.
 func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	_, fromFile := in.Settings.ConfigFile()
 	var previous host.Setting
@@ -202,22 +207,22 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 		case s.Form == host.Operand && len(rejected) == 0 && directive.MatchString(text):
 			in.reject(FlagUnknown, s, "Remove the backslash from the end of the preceding line",
 				"the line before %v ends with a backslash, so %s has become an argument to etcd", s.Origin, directive.FindString(text))
-		case s.Form == host.Operand && host.KindOf(previous.Name) == host.Switch && wrongType(s, text, host.Switch) == "":
+		case s.Form == host.Operand && host.KindOf(previous.Name) == host.Switch && typeProblem(s, text, host.Switch) == "":
 			in.reject(FlagUnknown, s, "Join them with =",
 				"the value of %v follows a space, but a boolean flag accepts a value only after =", previous)
 		case s.Form == host.Operand && len(rejected) == 0:
-			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, shown(s, previous))
+			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, quoteUnlessSecret(s, previous))
 		case s.Form != host.Flag:
-		case in.lacks(s.Name):
+		case in.lacksFlag(s.Name):
 			written := s.Written
-			if i := strings.IndexAny(written, " \t"); i >= 0 { // A value is in the same argument, and may be a secret.
+			if i := strings.IndexAny(written, " \t"); i >= 0 { // The argument includes a value, which may be a secret.
 				in.reject(FlagUnknown, s, "Join the flag and its value with =", "%s (%v) has a space before its value", written[:i], s.Origin)
 				break
 			}
-			in.reject(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.etcd(), s, in.hint(s))
-		case s.NoValue && in.knows(s.Name):
+			in.reject(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.versionLabel(), s, in.hint(s))
+		case s.NoValue && in.hasFlag(s.Name):
 			in.reject(SettingInvalid, s, "Give "+s.Written+" a value", "%v has no value", s)
-		case variableToo && !fromFile && !v.Value.Unknown() && in.reads(v):
+		case variableToo && !fromFile && !v.Value.Unknown() && in.readsSetting(v):
 			in.reject(VariableConflicts, s, "Remove either "+v.String()+" or "+s.Written, "it has both %v and %v, which etcd rejects", s, v)
 		}
 
@@ -229,8 +234,8 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	return rejected
 }
 
-// shown returns a stray argument for a message, unless it may be the value of a secret.
-func shown(s, previous host.Setting) string {
+// quoteUnlessSecret formats a stray argument for a message, or returns "" if the argument may be a secret.
+func quoteUnlessSecret(s, previous host.Setting) string {
 	text := s.Value.String()
 	if previous.Quoted() == host.Hidden || strings.Contains(text, "password") || strings.Contains(text, "token") {
 		return ""
@@ -253,14 +258,14 @@ func (in *inspection) checkIgnored() {
 		used, inFile := in.Settings.Lookup(s.Name)
 		switch {
 		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || !s.Value.Present()):
-		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images have such variables for their scripts.
+		case s.Form == host.Variable && !in.hasFlag(s.Name) && in.hint(s) == "": // Platforms and images define such variables for their own scripts.
 		case s.Shape == host.Misplaced:
-			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move or rename it"), "etcd ignores %v in that position. "+
+			in.add(SettingIgnored, noOutage, in.edit(s, "Move or rename it"), "etcd ignores %v in that position. "+
 				"TLS keys, and only TLS keys, belong under client-transport-security and peer-transport-security, without the peer- prefix", s)
-		case s.Form != host.Flag && in.lacks(s.Name) && !in.InContainer:
-			in.add(SettingIgnored, stopsNothing, in.mindingData(in.edit(s, "Correct or remove "+s.Written), s),
-				"%s ignores %v, which it does not recognise%s", in.etcd(), s, in.hint(s))
-		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value.Differs(s.Value)):
+		case s.Form != host.Flag && in.lacksFlag(s.Name) && !in.InContainer:
+			in.add(SettingIgnored, noOutage, in.withDataDirWarning(in.edit(s, "Correct or remove "+s.Written), s),
+				"%s ignores %v, which it does not recognise%s", in.versionLabel(), s, in.hint(s))
+		case fromFile && s.Form != host.Key && in.hasFlag(s.Name) && (!inFile || used.Value.Differs(s.Value)):
 			beside = append(beside, s)
 		}
 	}
@@ -270,13 +275,14 @@ func (in *inspection) checkIgnored() {
 		if slices.ContainsFunc(beside, func(s host.Setting) bool { return s.Name == host.ForceNewCluster }) {
 			step += " Do not write " + host.ForceNewCluster + " there: it removes all other members."
 		}
-		in.add(SettingIgnored, stopsNothing, in.mindingData(do(step), beside...),
+		in.add(SettingIgnored, noOutage, in.withDataDirWarning(do(step), beside...),
 			"etcd ignores %s because it reads all settings from its configuration file %s", listOfSettings(beside), file.Value)
 	}
 }
 
-// mindingData adds a warning to a step that puts ignored settings into effect, if these may name another directory.
-func (in *inspection) mindingData(mend []display.Step, ignored ...host.Setting) []display.Step {
+// withDataDirWarning adds a warning to a step that activates ignored settings, if those settings could change the
+// data directory.
+func (in *inspection) withDataDirWarning(mend []display.Step, ignored ...host.Setting) []display.Step {
 	byName := in.Settings.Get("data-dir").Origin.File == host.Default
 	namesPath := func(s host.Setting) bool {
 		return strings.HasSuffix(strings.ToLower(s.Name), "dir") || (byName && s.Name == "name")

@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// choices are the values of the flags that take only a few.
+// choices lists the valid values of each flag that accepts only a fixed set.
 var choices = map[string]struct {
 	id     ID
 	values []string
@@ -28,10 +28,10 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	invalid := func(id ID, why string) { in.reject(id, s, "Correct "+s.Written, "%v is %s, %s", s, s.Quoted(), why) }
 
 	kind, choice := host.KindOf(s.Name), choices[s.Name]
-	if strings.HasSuffix(s.Name, "-urls") { // In the file, they are one string.
+	if strings.HasSuffix(s.Name, "-urls") { // In the configuration file, a list of URLs is a single string.
 		kind = host.URLs
 	}
-	if why := wrongType(s, value, kind); why != "" {
+	if why := typeProblem(s, value, kind); why != "" {
 		invalid(SettingInvalid, why)
 		return
 	}
@@ -40,7 +40,7 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	case value == "" && (s.Form == host.Key || kind != host.URLs):
 	case kind == host.URLs && s.Name != "cors":
 		for text := range strings.SplitSeq(value, ",") {
-			if why := wrongURL(s.Name, text); why != "" && value != "" {
+			if why := urlProblem(s.Name, text); why != "" && value != "" {
 				in.reject(URLInvalid, s, "Correct "+s.Written, "%s in %v %s", config.Quote(text), s, why)
 			}
 		}
@@ -62,7 +62,8 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	}
 }
 
-// gates are those in etcd's server/features/etcd_gate.go of 3.7. Patch releases add more, so an unknown one is not certain to fail.
+// gates lists the feature gates in server/features/etcd_gate.go of etcd 3.7. Patch releases add more, so an
+// unknown gate is not necessarily an error.
 var gates = []string{
 	"AllAlpha", "AllBeta", "CompactHashCheck", "FastLeaseKeepAlive", "InitialCorruptCheck", "LeaseCheckpoint", "LeaseCheckpointPersist",
 	"PriorityRequest", "SetMemberLocalAddr", "StopGRPCServiceOnDefrag", "TxnModeWriteWithSharedBuffer",
@@ -74,7 +75,7 @@ func (in *inspection) checkGates(s host.Setting, list string) {
 		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
 			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v contains %s without =true or =false", s, config.Quote(entry))
 		} else if !slices.Contains(gates, strings.TrimSpace(gate)) && in.Process == nil {
-			in.add(FlagUnknown, mayStop, in.edit(s, "Correct "+s.Written),
+			in.add(FlagUnknown, mayPreventStart, in.edit(s, "Correct "+s.Written),
 				"%v contains %s, which etcd 3.7 does not recognise", s, config.Quote(gate))
 		}
 	}
@@ -89,9 +90,10 @@ func isOutdatedChoice(value string) bool {
 	return value == "capnslog" || value == "warning" || value == "dpanic"
 }
 
-// wrongType says why a value does not fit the kind of its flag; "" if it does. The configuration file goes
-// through JSON, where a duration is a number, and nothing is converted from a string.
-func wrongType(s host.Setting, value string, kind host.Kind) string {
+// typeProblem explains why a value does not match its flag's type, or returns "" if it matches. etcd parses the
+// configuration file through JSON, so a duration must be a number and strings are not converted to other
+// types.
+func typeProblem(s host.Setting, value string, kind host.Kind) string {
 	_, notSwitch := strconv.ParseBool(value)
 	_, notInteger := strconv.ParseInt(value, 0, 64)
 	_, notUnsigned := strconv.ParseUint(value, 0, 64)
@@ -127,7 +129,7 @@ func wrongType(s host.Setting, value string, kind host.Kind) string {
 	return ""
 }
 
-func wrongURL(flag, text string) string {
+func urlProblem(flag, text string) string {
 	u, err := host.ParseURL(text)
 	if err != nil {
 		return err.Error()
@@ -172,12 +174,13 @@ func (in *inspection) checkCombinations() {
 
 	initial := settings.Get("initial-cluster")
 	for _, name := range []string{"discovery", "discovery-srv", "discovery-endpoints"} {
-		if other := settings.Get(name); isOwnList(initial) && other.Value.Present() && in.reads(other) {
+		if other := settings.Get(name); hasCustomInitialCluster(initial) && other.Value.Present() && in.readsSetting(other) {
 			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which are mutually exclusive", initial, other)
 		}
 	}
 
-	// Only the flag has a default mode in 3.5. Without a mode, etcd ignores a plain number, but rejects a duration.
+	// In 3.5, the compaction mode has a default only on the command line. Without a mode, etcd ignores a
+	// plain number but rejects a duration.
 	retention := settings.Get("auto-compaction-retention")
 	period, err := time.ParseDuration(settings.Value(retention.Name))
 	compacts := err == nil && period != 0
@@ -187,7 +190,7 @@ func (in *inspection) checkCombinations() {
 	}
 
 	ciphers, oldest := settings.Get("cipher-suites"), settings.Get("tls-min-version")
-	onlyNewest := oldest.Value.Is("TLS1.3") && in.reads(oldest)
+	onlyNewest := oldest.Value.Is("TLS1.3") && in.readsSetting(oldest)
 	if onlyNewest && ciphers.Value.Present() {
 		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v applies only to TLS1.2, which %v rules out", ciphers, oldest)
 	}
@@ -205,7 +208,7 @@ func (in *inspection) checkTiming() {
 	}
 
 	if beat == 0 || timeout < 5*beat || timeout > 50_000 {
-		in.add(TimingInvalid, stopsStart, nil, "%v is %d and %v is %d, but the timeout must be at least five times the interval, and at most 50000",
+		in.add(TimingInvalid, preventsStart, nil, "%v is %d and %v is %d, but the timeout must be at least five times the interval, and at most 50000",
 			heartbeat, beat, election, timeout)
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Leftovers is about what a recovery sets for a while, and what does harm if it stays.
+// Leftovers groups the temporary changes that a recovery makes and that are harmful if they are left in place.
 const Leftovers Subject = "Left over from a recovery"
 
-// The entries on leftovers.
+// IDs of the checks for recovery leftovers.
 const (
 	ForceNewClusterSet ID = "force_new_cluster_set"
 	NewClusterForced   ID = "new_cluster_forced"
@@ -26,7 +26,7 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 	{
 		ID: ForceNewClusterSet, Meaning: "A member's next start will use --force-new-cluster, which removes all other members.",
 		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: []ID{NewClusterForced},
-		Steps: fixed("Remove the setting before the member starts again."),
+		Steps: fixedStep("Remove the setting before the member starts again."),
 	},
 	{
 		ID: NewClusterForced, Meaning: "A member was started with --force-new-cluster.", Needs: inLog, Traits: Cause,
@@ -36,26 +36,26 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 	{
 		ID: ClusterResetSet, Meaning: "The k3s or RKE2 configuration contains cluster-reset or the path of a backup to reset from.",
 		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: whenStopped,
-		Steps: fixed("Remove the setting before the server starts again."),
+		Steps: fixedStep("Remove the setting before the server starts again."),
 	},
 	{
 		ID: ManifestParked, Meaning: "A control plane manifest was moved away, for example during a restore, and has not been moved back.",
-		Needs: onHostOnly, Traits: Cause, Runbook: "diagnose#after-a-recovery", Steps: fixed("When all members are restored, " +
+		Needs: onHostOnly, Traits: Cause, Runbook: "diagnose#after-a-recovery", Steps: fixedStep("When all members are restored, " +
 			"move the manifest back."),
 	},
 	{
 		ID: RootCertificateSet, Meaning: "A member still uses the certificate that was created to reset the root password.",
 		Needs: onHostOnly, Traits: Cause, Runbook: "tasks#the-root-password-is-lost",
-		Steps: fixed("Restore the member's previous TLS settings and --listen-client-urls, restart it and delete that certificate's key."),
+		Steps: fixedStep("Restore the member's previous TLS settings and --listen-client-urls, restart it and delete that certificate's key."),
 	},
 }}
 
 func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
-	past := f.Severity == cluster.Info || f.over()
+	past := f.Severity == cluster.Info || f.hasEnded()
 	if past || s.onThisHost(f.Member) == nil {
 		remove := "Remove " + s.style(f.Member).Mention(host.ForceNewCluster, "") +
 			" from that member's settings, or its next start will remove the other members again."
-		steps = append(steps, s.diagnoseThere(remove+" On its host, this shows whether the flag is still set:", remove))
+		steps = append(steps, s.diagnoseOnMemberHost(remove+" On its host, this shows whether the flag is still set:", remove))
 	}
 	if past {
 		return steps
@@ -66,19 +66,20 @@ func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 		"sudo etcd-monitor diagnose"))
 }
 
-// leftovers returns what a recovery has left on the member. It needs none of the other settings to be valid.
+// leftovers returns the findings for temporary changes that a recovery has left on the member. It works even
+// if the other settings are invalid.
 func (in *inspection) leftovers() (found []Finding) {
 	add := func(id ID, severity cluster.Severity, text string, mend []display.Step) {
-		found = append(found, Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text, mend: mend})
+		found = append(found, Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text, fixSteps: mend})
 	}
 	member := "Member " + in.label()
 
 	if in.Forced != nil {
-		severity, text := in.forced()
-		add(ForceNewClusterSet, severity, member+text, in.unforce())
+		severity, text := in.describeForceFlag()
+		add(ForceNewClusterSet, severity, member+text, in.removeForceFlag())
 	}
 	if len(in.Resets) > 0 {
-		severity, text := in.resets()
+		severity, text := in.describeReset()
 		add(ClusterResetSet, severity, member+text, in.remove(in.Resets...))
 	}
 
@@ -94,8 +95,8 @@ func (in *inspection) leftovers() (found []Finding) {
 	return found
 }
 
-// forced returns what follows the member in the finding.
-func (in *inspection) forced() (cluster.Severity, string) {
+// describeForceFlag returns the severity of the ForceNewClusterSet finding and the text that follows the member's name.
+func (in *inspection) describeForceFlag() (cluster.Severity, string) {
 	setting := "--" + host.ForceNewCluster
 	if in.Quotable() {
 		setting = in.Forced.String()
@@ -103,7 +104,7 @@ func (in *inspection) forced() (cluster.Severity, string) {
 
 	alone := in.live != nil && len(in.list) == 1 || len(in.Data.Stored.Or(host.Stored{}).Members) == 1
 	switch {
-	case in.Forced.Keeper == host.KeeperNotVisible:
+	case in.Forced.Keeper == host.KeeperUnknown:
 		return cluster.SeverityUnknown, " was started with " + setting + ", which removes all other members. " +
 			"It is unknown whether its next start will use that setting too."
 	case alone:
@@ -112,7 +113,7 @@ func (in *inspection) forced() (cluster.Severity, string) {
 	return cluster.Critical, " still has " + setting + ": its next start will remove all other members or split the cluster."
 }
 
-func (in *inspection) unforce() []display.Step {
+func (in *inspection) removeForceFlag() []display.Step {
 	switch keeper := in.Forced.Keeper; {
 	case keeper == host.KeptByManager:
 		return do("Before the member starts again, remove the variable:", "systemctl unset-environment "+in.Forced.Written)
@@ -121,7 +122,7 @@ func (in *inspection) unforce() []display.Step {
 	case keeper == host.KeptInContainer:
 		return do("Do not restart the container, because it keeps its arguments and variables. " +
 			"Check that its data is on a volume, then recreate the container without that setting.")
-	case keeper == host.KeeperNotVisible, in.Foreign, !in.Quotable():
+	case keeper == host.KeeperUnknown, in.Foreign, !in.Quotable():
 		return do("Before the member starts again, check that the script, command or file that starts it no longer has that setting.")
 	}
 	return in.remove(in.Forced.Setting)
@@ -143,8 +144,9 @@ func listOfSettings(settings []host.Setting) string {
 	return display.List(all)
 }
 
-// resets follows start in pkg/cluster/managed.go of k3s, which resets the cluster instead of starting it.
-func (in *inspection) resets() (cluster.Severity, string) {
+// describeReset returns the severity and text of the ClusterResetSet finding. It mirrors start in k3s's
+// pkg/cluster/managed.go, which resets the cluster instead of starting it.
+func (in *inspection) describeReset() (cluster.Severity, string) {
 	does := "removes all other members and exits, or refuses to start if it has just done so"
 	switch {
 	case len(in.Resets) > 1:
@@ -154,42 +156,46 @@ func (in *inspection) resets() (cluster.Severity, string) {
 	}
 
 	text := " still has " + listOfSettings(in.Resets) + ", with which " + in.Site.Title() + " " + does + "."
-	if in.runs() {
+	if in.isRunning() {
 		return cluster.Warning, text
 	}
 	return cluster.Critical, text
 }
 
-// hasRootCertificate recognises the certificate of "The root password is lost" in docs/tasks.md.
+// hasRootCertificate reports whether the member uses the temporary certificate from "The root password is
+// lost" in docs/tasks.md.
 func (in *inspection) hasRootCertificate() bool {
 	trusted, own := in.Files["trusted-ca-file"].Certificates, in.Files["cert-file"].Certificates
 	return len(trusted) == 1 && len(own) == 1 && own[0].Equal(trusted[0]) &&
 		own[0].Subject.CommonName == "root" && own[0].NotAfter.Sub(own[0].NotBefore) <= 24*time.Hour
 }
 
-// listed reports whether a member that was not taken for one of the cluster is in its list after all.
-func (in *inspection) listed() bool {
-	own := host.Texts(in.InUse().URLs("initial-advertise-peer-urls"))
+// isListed reports whether the member's name or ID, and its peer URL, are in the member list. This identifies a
+// member that was assumed to belong to another cluster.
+func (in *inspection) isListed() bool {
+	own := host.URLStrings(in.InUse().URLs("initial-advertise-peer-urls"))
 	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.list, in.live.ID).PeerURLs, own[0])
 }
 
-// hintAtForcedStart completes the finding of a removed member whose cluster has only one left. Its own host cannot show why.
+// hintAtForcedStart adds a hint about --force-new-cluster to each MemberRemoved finding if only one member is
+// left. The removed member's own host cannot reveal that cause.
 func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 	for i, f := range findings {
-		if f.ID == MemberRemoved && !f.over() && len(v.List) == 1 && !has(findings, NewClusterForced) {
+		if f.ID == MemberRemoved && !f.hasEnded() && len(v.List) == 1 && !has(findings, NewClusterForced) {
 			findings[i].Figures = append(slices.Clip(f.Figures),
 				"Only one member is left. If that is unintended, run this command on its host first: it may have --force-new-cluster.")
 		}
 	}
 }
 
-// NextFailure is that of the verdict, unless the restart of one member would do more harm than its failure, or
-// members that we do not reach may still vote.
+// NextFailure describes the effect of one more member failure. It returns the verdict's description unless
+// there is a split brain, restarting a member would do more harm than losing it, or unreachable members may
+// still be voting.
 func (h Health) NextFailure(v *cluster.Verdict) string {
 	if has(h.Findings, SplitBrain) { // The verdict may cover only one of the parts.
 		return "The effect of one more failure is unknown."
 	}
-	if h.mayHaveMoreVotes() {
+	if h.mayHaveUnseenVoters() {
 		return "One more failure may cost the quorum."
 	}
 
@@ -200,8 +206,9 @@ func (h Health) NextFailure(v *cluster.Verdict) string {
 	return "Until you have confirmed that the setting is gone, it is not safe for " + h.Findings[i].Member + " to fail or restart."
 }
 
-// ForcedStarts returns the logs with nothing but the starts that have removed members. Unless the flag is still set,
-// these must have been running: otherwise, that was a recovery.
+// ForcedStarts returns a copy of the logs with only the forced starts that removed members. Unless the flag
+// is still set, a start counts only if the removed members were running. Otherwise, it was a deliberate
+// recovery.
 func (l Logs) ForcedStarts(stillSet bool) Logs {
 	only := Logs{Members: l.Members}
 	for i, f := range l.Findings {

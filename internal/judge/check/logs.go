@@ -10,45 +10,46 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Logs is what the logs of a cluster's members show. Package logs reads them.
+// Logs holds the results of analysing the members' logs. Package logs produces it.
 type Logs struct {
-	Findings []Finding   // their members are labels of Members, or the IDs of their peers
-	LastSeen []time.Time // of each finding; zero if its lines have no time
+	Findings []Finding   // Finding.Member is a label from Members, or a peer's ID
+	LastSeen []time.Time // when each finding was last logged, or zero without timestamps
 	Members  []LoggedMember
-	Voters   cluster.Opt[int] // the size of the cluster
-	Notes    []string         // on what could not be read
-	Paths    []string         // of the logs, and of the data that they name, which may show the platform
-	Repeated []string         // the errors with which they end, and that belong to no finding
+	Voters   cluster.Opt[int] // the number of voting members
+	Notes    []string         // notes about input that could not be read
+	Paths    []string         // log and data paths, which may reveal the platform
+	Repeated []string         // errors repeated at the end of a log that match no finding
 	Fatal    []string         // the last fatal line of each program that runs etcd, such as k3s
 
-	// MissesPeers says that a running member of this host keeps logging that it lacks a peer or a quorum.
+	// MissesPeers is true if a running member on this host keeps logging that it cannot reach a peer or a quorum.
 	MissesPeers bool
 }
 
-// LoggedMember is the writer of a log.
+// LoggedMember describes the member that wrote a log.
 type LoggedMember struct {
 	Label                        string
 	ID, Name, ClusterID, Version string // empty unless the log has them
-	onThisHost                   bool   // so its label is its name
+	onThisHost                   bool   // the member is on this host, so Label is its name
 
-	LastLine    time.Time // zero if it has no time
+	LastLine    time.Time // the time of the last line, or zero without timestamps
 	Signal      string    // such as SIGTERM, if the log ends with a shutdown on a signal
-	SignalledAt time.Time // zero if it is unknown
+	SignalledAt time.Time // when the signal arrived, or zero if unknown
 }
 
-// mayBe reports whether two logs can be of one member. Names come first, because a member that is replaced gets another ID.
-func (w LoggedMember) mayBe(other LoggedMember) bool {
+// mayBeSameAs reports whether two logs could come from the same member. Names take precedence over IDs, because a
+// replaced member gets a new ID.
+func (w LoggedMember) mayBeSameAs(other LoggedMember) bool {
 	if w.Name != "" && other.Name != "" {
 		return w.Name == other.Name
 	}
 	return w.ID == "" || other.ID == "" || w.ID == other.ID
 }
 
-// WithOwn adds the log of a member of this host, which is known to be its writer.
+// WithOwn returns l combined with the log of the named member on this host.
 func (l Logs) WithOwn(own Logs, name string) Logs {
 	writer := LoggedMember{}
 	if n := len(own.Members); n > 0 {
-		writer = own.Members[n-1] // A restore gives a member another ID.
+		writer = own.Members[n-1] // Use the latest identity, because a restore changes the member ID.
 	}
 	writer.Label, writer.Name, writer.onThisHost = name, name, true
 
@@ -71,31 +72,32 @@ func (l Logs) WithOwn(own Logs, name string) Logs {
 	}
 }
 
-// ShowWhyItStopped reports whether the logs have the reason for which a member has ended.
+// ShowWhyItStopped reports whether the logs contain a specific reason why the member stopped.
 func (l Logs) ShowWhyItStopped(member string) bool {
 	return slices.ContainsFunc(l.Findings, func(f Finding) bool {
 		return f.Member == member && f.showsWhyItStopped() && f.ID != Crashed && f.ID != Killed
 	})
 }
 
-// MemberThatIsDown returns the label of the member that has written the logs, unless it runs or is not in the list.
+// MemberThatIsDown returns the label of the first listed member that wrote one of the logs and is not known
+// to be running, or "" if there is none.
 func (l Logs) MemberThatIsDown(v *cluster.Verdict) string {
 	for _, w := range l.Members {
-		if m := l.live(v, w.Label); m != nil && !runs(m) {
+		if m := l.liveMember(v, w.Label); m != nil && !isUp(m) {
 			return m.Label
 		}
 	}
 	return ""
 }
 
-// The values of Detail in findings of logs.
+// Values of Finding.Detail for findings from logs.
 const (
 	OfClients      = "clients"         // the connections are known not to be between members
 	NotConnected   = "not connected"   // connections to a peer time out, or have no route
 	NameUnresolved = "name unresolved" // the host name of a peer does not resolve
 )
 
-// FollowsProbes reports whether our own requests can make etcd log what the entry is about.
+// FollowsProbes reports whether etcd-monitor's own requests can make etcd log the message that this check matches.
 func (id ID) FollowsProbes() bool {
 	return slices.Contains([]ID{
 		PortChecked, HandshakeEnded, NoClientCertificate, ClosedBeforeRequest, TLSOnOneSide, ConnectionClosed, StreamEnded,
@@ -104,11 +106,11 @@ func (id ID) FollowsProbes() bool {
 	}, id)
 }
 
-// WithRepeated adds the repeated errors of the logs to the first finding that has no known cause, and is none itself.
+// WithRepeated adds the logs' repeated errors, as figures, to the first ongoing symptom that has no known cause.
 func (l Logs) WithRepeated(concluded []Finding) []Finding {
 	i := slices.IndexFunc(concluded, func(f Finding) bool {
 		symptom := f.ID.Has(Connection|Slowness) || slices.Contains([]ID{CauseUnknown, MemberWaitsForPeers, MemberStopped, ContainerEnds}, f.ID)
-		return symptom && !f.over() && (f.ExplainedBy == "" || f.ID == CauseUnknown)
+		return symptom && !f.hasEnded() && (f.ExplainedBy == "" || f.ID == CauseUnknown)
 	})
 	if i < 0 {
 		return concluded
@@ -123,16 +125,16 @@ func (l Logs) WithRepeated(concluded []Finding) []Finding {
 
 var inLog = []Source{Log}
 
-// logLasts is the age up to which a line counts as present, unless the live evidence decides that.
-const logLasts = 10 * time.Minute
+// maxLogAge is how long a logged problem counts as ongoing, unless the live evidence shows otherwise.
+const maxLogAge = 10 * time.Minute
 
-// Beside returns the findings of the logs as they bear on a cluster that was observed just now, and
-// notes for the reader.
+// Beside reconciles the log findings with live evidence from the cluster. It returns the updated findings,
+// and notes for the user.
 func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 	v := &e.Verdict
 	for i, f := range l.Findings {
 		if f.ID == AlarmActive && alarmIsActive(v, f.Detail) {
-			continue // The members report it themselves.
+			continue // The live findings already include this alarm.
 		}
 		if f.Severity == cluster.Info && f.ID.FollowsProbes() && !v.Start.IsZero() {
 			continue
@@ -142,53 +144,54 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		if i < len(l.LastSeen) && !l.LastSeen[i].IsZero() && l.LastSeen[i].Before(last) {
 			last = l.LastSeen[i]
 		}
-		m, foreign := l.live(v, f.Member), l.writer(f.Member).foreignTo(v) && f.ID != ClusterIDMismatch
-		if !f.over() && (foreign || e.showsOver(f, m, last)) {
+		m, foreign := l.liveMember(v, f.Member), l.loggedMember(f.Member).foreignTo(v) && f.ID != ClusterIDMismatch
+		if !f.hasEnded() && (foreign || e.showsResolved(f, m, last)) {
 			f.Ended = last
 		}
 
-		if f.ID == MemberRemoved && !f.over() && l.stillListed(v, f.Member) {
+		if f.ID == MemberRemoved && !f.hasEnded() && l.stillListed(v, f.Member) {
 			f.Text = "Member " + m.Label + " has logged that it was removed, but its ID is in the member list."
-			f.mend = do("Keep its data. Unless it has since been added again, " + proxyRejects + " Then start the member.")
+			f.fixSteps = do("Keep its data. Unless it has since been added again, " + proxyForbiddenText + " Then start the member.")
 		}
 
 		if m != nil {
 			f.Member = m.Label
-		} else if !l.writer(f.Member).onThisHost {
+		} else if !l.loggedMember(f.Member).onThisHost {
 			f.Member = ""
 		}
-		if !f.over() {
+		if !f.hasEnded() {
 			f = e.withLivePeers(f)
 		}
 		findings = append(findings, f)
 	}
-	return slices.Concat(findings, l.signals(e), l.otherReleases(e)), slices.Concat(l.notesOnWriters(v), l.Notes)
+	return slices.Concat(findings, l.signals(e), l.loggedOnlyReleases(e)), slices.Concat(l.identityNotes(v), l.Notes)
 }
 
-// stillListed reports whether a quorum has the ID of the writer of a log in its member list.
+// stillListed reports whether the log's member ID is in a member list that a quorum has confirmed.
 func (l Logs) stillListed(v *cluster.Verdict, label string) bool {
-	m := l.live(v, label)
-	return m != nil && m.ID == parseID(l.writer(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.FindMember(v.List, m.ID).PeerURLs != nil
+	m := l.liveMember(v, label)
+	return m != nil && m.ID == parseID(l.loggedMember(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.FindMember(v.List, m.ID).PeerURLs != nil
 }
 
-// showsOver reports whether what a log has shown is over now. m is nil if its member is not identified.
-func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool {
+// showsResolved reports whether a problem from a log has ended, judging by its age and the live evidence. m is
+// nil if the finding's member was not identified.
+func (e *Evidence) showsResolved(f Finding, m *cluster.Member, last time.Time) bool {
 	v := &e.Verdict
-	old := e.Now.Sub(last) > logLasts
-	allRun := len(v.Members) > 0 && !slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return !runs(&m) })
+	old := e.Now.Sub(last) > maxLogAge
+	allRun := len(v.Members) > 0 && !slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return !isUp(&m) })
 
 	switch {
 	case f.ID == AlarmActive:
 		return slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms != nil })
 	case f.ID == NewClusterForced:
-		return len(v.List) > 1 && runs(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
+		return len(v.List) > 1 && isUp(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
 	case f.ID == DataInconsistent:
-		return cluster.IsFalse(e.Diverged) // Time does not mend it.
-	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.allTakePart()):
+		return cluster.IsFalse(e.Diverged) // Inconsistent data does not heal over time.
+	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.allInQuorum()):
 		return true
-	case f.ID == PeerDown && runs(m):
+	case f.ID == PeerDown && isUp(m):
 		return old || !e.refusesPeers(m)
-	case f.ID.Has(Stops) && runs(m):
+	case f.ID.Has(Stops) && isUp(m):
 		return true
 	case m == nil && f.dataIsLost() && allRun:
 		return true
@@ -196,11 +199,11 @@ func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool 
 		return old
 	}
 
-	// The last lines of a member that is still down remain the reason, however old they are.
-	return old && (runs(m) || m == nil && allRun)
+	// While a member is down, its last log lines still explain why, however old they are.
+	return old && (isUp(m) || m == nil && allRun)
 }
 
-func runs(m *cluster.Member) bool { return m != nil && cluster.IsTrue(m.Up) }
+func isUp(m *cluster.Member) bool { return m != nil && cluster.IsTrue(m.Up) }
 
 func alarmIsActive(v *cluster.Verdict, kind string) bool {
 	for alarm := range v.ActiveAlarms {
@@ -211,8 +214,8 @@ func alarmIsActive(v *cluster.Verdict, kind string) bool {
 	return false
 }
 
-// writer returns the member with that label. Any other label is the ID of a peer, or empty.
-func (l Logs) writer(label string) LoggedMember {
+// loggedMember returns the logged member with the given label. Any other label is treated as a peer's ID, and may be empty.
+func (l Logs) loggedMember(label string) LoggedMember {
 	for _, w := range l.Members {
 		if w.Label == label {
 			return w
@@ -221,17 +224,17 @@ func (l Logs) writer(label string) LoggedMember {
 	return LoggedMember{ID: label}
 }
 
-// versionOf returns the version in the log of a member; "" if it has none.
+// versionOf returns the etcd version found in a member's log, or "" if there is none.
 func (l Logs) versionOf(label string) string {
 	if label == "" && len(l.Members) == 1 {
 		return l.Members[0].Version
 	}
-	return l.writer(label).Version
+	return l.loggedMember(label).Version
 }
 
-// live returns the observed member that has this label in the logs; nil if there is none.
-func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
-	w := l.writer(label)
+// liveMember returns the live member that corresponds to a label in the logs, or nil if there is none.
+func (l Logs) liveMember(v *cluster.Verdict, label string) *cluster.Member {
+	w := l.loggedMember(label)
 	if label == "" || w.foreignTo(v) {
 		return nil
 	}
@@ -239,7 +242,8 @@ func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
 		return m
 	}
 
-	// etcd may end before it logs its name. Hosts, pods and files are often named after their member.
+	// etcd may exit before it logs its name. The label is the fallback, because hosts, pods and files are
+	// often named after their member.
 	name := cmp.Or(w.Name, w.Label)
 	for _, listed := range v.List {
 		if listed.Name == name && name != "" {
@@ -249,13 +253,14 @@ func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
 	return nil
 }
 
-// mayBeVoterThatIsDown reports whether nothing that was observed rules that out for the writer of a log.
+// mayBeVoterThatIsDown reports whether, given the live evidence, the log could come from a voting member that
+// is down.
 func (l Logs) mayBeVoterThatIsDown(v *cluster.Verdict, label string) bool {
-	if m := l.live(v, label); m != nil {
-		return !runs(m) && !m.Learner
+	if m := l.liveMember(v, label); m != nil {
+		return !isUp(m) && !m.Learner
 	}
 
-	w := l.writer(label)
+	w := l.loggedMember(label)
 	notListed := len(v.List) > 0 && (w.ID != "" || w.Name != "")
 	return !notListed && !w.foreignTo(v)
 }
@@ -274,14 +279,14 @@ func parseID(hex string) cluster.ID {
 	return cluster.ID(id)
 }
 
-// otherReleases returns what is known about the logged releases that no member has reported now,
-// such as that of a member that has crashed.
-func (l Logs) otherReleases(e *Evidence) []Finding {
+// loggedOnlyReleases returns the version findings for releases that appear in the logs but that no live member
+// reports, such as the release of a crashed member.
+func (l Logs) loggedOnlyReleases(e *Evidence) []Finding {
 	var logged []LoggedMember
 	for _, w := range l.Members {
-		m := l.live(&e.Verdict, w.Label)
-		reported := slices.ContainsFunc(e.running(), func(r Running) bool { return r.Version == w.Version })
-		if reported || runs(m) || w.foreignTo(&e.Verdict) {
+		m := l.liveMember(&e.Verdict, w.Label)
+		reported := slices.ContainsFunc(e.runningVersions(), func(r Running) bool { return r.Version == w.Version })
+		if reported || isUp(m) || w.foreignTo(&e.Verdict) {
 			continue
 		}
 
@@ -293,15 +298,15 @@ func (l Logs) otherReleases(e *Evidence) []Finding {
 	return OfLoggedReleases(logged)
 }
 
-// OfLoggedReleases is [OfReleases] for the writers of logs. Versions conflict only if they ran at the same time,
-// because a member whose log ends earlier may have been upgraded since.
+// OfLoggedReleases is like [OfReleases], but for versions found in logs. It reports version skew only between
+// members that ran at the same time, because a member whose log ends earlier may have been upgraded since.
 func OfLoggedReleases(writers []LoggedMember) []Finding {
 	var all, latest []Running
 	for _, w := range writers {
 		r := Running{Member: w.Label, Version: w.Version}
 		all = append(all, r)
 
-		endsLater := func(other LoggedMember) bool { return other.LastLine.Sub(w.LastLine) > logLasts }
+		endsLater := func(other LoggedMember) bool { return other.LastLine.Sub(w.LastLine) > maxLogAge }
 		if w.LastLine.IsZero() || !slices.ContainsFunc(writers, endsLater) {
 			latest = append(latest, r)
 		}
@@ -312,11 +317,11 @@ func OfLoggedReleases(writers []LoggedMember) []Finding {
 	return append(skew, rest...)
 }
 
-// notesOnWriters says whose logs are not plainly those of a member.
-func (l Logs) notesOnWriters(v *cluster.Verdict) (notes []string) {
+// identityNotes returns a note for each log whose label does not directly match a member of the cluster.
+func (l Logs) identityNotes(v *cluster.Verdict) (notes []string) {
 	for _, w := range l.Members {
 		note := ""
-		switch m := l.live(v, w.Label); {
+		switch m := l.liveMember(v, w.Label); {
 		case w.foreignTo(v):
 			note = "is from another cluster, with ID " + w.ClusterID + ", so its findings are only listed as past events"
 		case w.onThisHost, m != nil && m.Label == w.Label:

@@ -9,10 +9,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Peers is about the addresses of the members, and the network between them.
+// Peers groups the checks on the members' addresses and the network between them.
 const Peers Subject = "Peers"
 
-// The entries on peers.
+// IDs of the peer checks.
 const (
 	PeerPortClosed ID = "peer_port_closed"
 	PeerURLLocal   ID = "peer_url_local"
@@ -20,33 +20,33 @@ const (
 	ClientURLLocal ID = "client_url_local"
 )
 
-const newAddress = "tasks#a-member-has-a-new-address"
+const newAddressRunbook = "tasks#a-member-has-a-new-address"
 
 var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClosedPeerPort), eachMember(findLocalURLs), findOddPeerURL}, checks: []Check{
 	{
 		ID: PeerPortClosed, Meaning: "A member is not down, but connections to its peer URL are failing.", Needs: []Source{PeerPorts},
 		Limits: "Firewalls often block clients from all peer ports, " +
 			"so a member is reported only if it has a problem or another member's peer port is open.",
-		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork, PeerDown}, Runbook: newAddress, Steps: openPeerPort,
+		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork, PeerDown}, Runbook: newAddressRunbook, Steps: openPeerPort,
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
 		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL is reachable only from its own host.",
 		Needs:  []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("Before you add a member on another host"),
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("Before you add a member on another host"),
 	},
 	{
 		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on a different host from its client URLs.", Needs: []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("If it has moved"),
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("If it has moved"),
 	},
 	{
 		ID: ClientURLLocal, Meaning: "A member that serves clients on the network advertises only addresses that point to each client's own host.",
-		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that clients can reach, " +
+		Needs: []Source{ClientAPI}, Steps: fixedStep("Set --advertise-client-urls to an address that clients can reach, " +
 			"make sure that --listen-client-urls covers it, and restart the member."),
 	},
-	byRule("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
-	byRule("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader is sending heartbeats late."),
-	byRule("snapshot_send_failing", "EtcdServerSnapshotSendFailing", "The leader cannot send a snapshot to a member."),
+	ruleOnlyCheck("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
+	ruleOnlyCheck("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader is sending heartbeats late."),
+	ruleOnlyCheck("snapshot_send_failing", "EtcdServerSnapshotSendFailing", "The leader cannot send a snapshot to a member."),
 }}
 
 // peerPortOpen reports whether one of the member's peer URLs accepts our connections.
@@ -54,7 +54,7 @@ func (e *Evidence) peerPortOpen(m *cluster.Member) bool {
 	return slices.ContainsFunc(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID && p.Failure == nil })
 }
 
-// closedPeerPort returns a peer port of a member at which all of them fail.
+// closedPeerPort returns the member's first peer port and true if connections to all of its peer ports fail.
 func (e *Evidence) closedPeerPort(m *cluster.Member) (cluster.PeerPort, bool) {
 	i := slices.IndexFunc(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID })
 	if i < 0 || e.peerPortOpen(m) {
@@ -63,7 +63,7 @@ func (e *Evidence) closedPeerPort(m *cluster.Member) (cluster.PeerPort, bool) {
 	return e.PeerPorts[i], true
 }
 
-// peerPortFigures says what our connections to the peer URLs of a member have met.
+// peerPortFigures describes the result of connecting to each of a member's peer URLs.
 func (e *Evidence) peerPortFigures(m *cluster.Member) (figures []string) {
 	for _, p := range e.PeerPorts {
 		if p.Member != m.ID {
@@ -79,20 +79,22 @@ func (e *Evidence) peerPortFigures(m *cluster.Member) (figures []string) {
 	return figures
 }
 
-var whyClosed = map[cluster.Reason]string{
+var peerPortFailureTexts = map[cluster.Reason]string{
 	cluster.ReasonRefused:     "nothing is listening at its peer URL",
 	cluster.ReasonUnreachable: "there is no route to its peer URL",
 	cluster.ReasonDNS:         "the host name does not resolve in its peer URL",
 }
 
-// findClosedPeerPort leaves out members that are down, whose finding has the state of the port.
+// findClosedPeerPort reports a member whose peer port does not accept connections. It skips members that are
+// down, because their finding already includes the state of the port.
 func findClosedPeerPort(s *search, m *cluster.Member) {
 	port, closed := s.closedPeerPort(m)
 	if !closed || m.Started && !cluster.IsTrue(m.Up) {
 		return
 	}
 
-	// A firewall that keeps us from all peer ports gives the same failure for those that are down.
+	// Compare with the other members: a firewall that blocks us from all peer ports causes the same failure
+	// everywhere, even for members that are down.
 	othersOpen, othersClosed := false, false
 	for i := range s.Verdict.Members {
 		if other := &s.Verdict.Members[i]; other != m && other.Started {
@@ -110,7 +112,7 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 		state = "has not joined, and"
 	}
 	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
-		m.Label, state, cmp.Or(whyClosed[port.Failure.Reason], "nothing is responding at its peer URL"), cluster.SafeEndpoint(port.URL))
+		m.Label, state, cmp.Or(peerPortFailureTexts[port.Failure.Reason], "nothing is responding at its peer URL"), cluster.SafeEndpoint(port.URL))
 	f.Figures, f.Detail = []string{cluster.SafeEndpoint(port.Failure.Text)}, string(port.Failure.Reason)
 	f.briefs = withReasons("We cannot connect to the peer URL", cluster.EndpointFailure{Failure: *port.Failure})
 }
@@ -132,7 +134,8 @@ func findLocalURLs(s *search, m *cluster.Member) {
 	}
 }
 
-// findLocalClientURL is for a cluster that is known to serve other hosts.
+// findLocalClientURL reports a member that advertises only local client URLs. Call it only for a cluster that
+// is known to serve other hosts.
 func findLocalClientURL(s *search, m *cluster.Member) {
 	if listed := cluster.FindMember(s.Verdict.List, m.ID); cluster.AllLocal(listed.ClientURLs) {
 		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which points each client to its own host. "+
@@ -141,16 +144,16 @@ func findLocalClientURL(s *search, m *cluster.Member) {
 	}
 }
 
-// findOddPeerURL finds a member that has moved. It publishes new client URLs by itself, but keeps its
-// peer URL. It goes on working over the connections that it opens, until it needs a snapshot, for
-// which the leader must connect to it.
+// findOddPeerURL detects a member that may have moved. Such a member publishes its new client URLs
+// automatically but keeps its old peer URL. It continues to work over its outgoing connections until it needs
+// a snapshot, for which the leader must connect to it.
 func findOddPeerURL(s *search) {
 	var odd []cluster.ListedMember
 	usual := false
 	for _, m := range s.Verdict.List {
 		switch {
-		case len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0: // It has not started, which is no evidence either way.
-		case hasOneHost(m):
+		case len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0: // An unstarted member is no evidence either way.
+		case usesSameHostForBoth(m):
 			usual = true
 		case !slices.ContainsFunc(m.ClientURLs, cluster.IsLocal) && !cluster.AllLocal(m.PeerURLs):
 			odd = append(odd, m)
@@ -166,8 +169,8 @@ func findOddPeerURL(s *search) {
 	}
 }
 
-// hasOneHost reports whether a member serves its clients and its peers at the same host.
-func hasOneHost(m cluster.ListedMember) bool {
+// usesSameHostForBoth reports whether a member serves its clients and its peers at the same host.
+func usesSameHostForBoth(m cluster.ListedMember) bool {
 	return slices.ContainsFunc(m.ClientURLs, func(client string) bool {
 		return slices.ContainsFunc(m.PeerURLs, func(peer string) bool { return hostOf(peer) == hostOf(client) })
 	})
@@ -190,14 +193,15 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 		return do(onHost(f.Member)+", check that the host has this address and that no firewall there or on the way is blocking the peer port:",
 			"ip -brief address", "nft list ruleset")
 	case m != nil && !m.Started:
-		return []display.Step{s.lookAtMember(onHost(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
+		return []display.Step{s.inspectMember(onHost(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
 			"includes this address:")}
 	}
 	return do(onHost(f.Member)+", compare etcd's listen addresses with its peer URL. If they match, a firewall is rejecting our connections:",
 		"ss -ltnp")
 }
 
-// updatePeerURL begins with a condition, because the peer URL may work as it is, and a wrong one cuts the member off.
+// updatePeerURL returns the steps that change a member's peer URL. Their text begins with the given
+// condition, because the current URL may work and a wrong URL would cut the member off.
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		return do(when+", make this member listen on an address that the others can reach: "+

@@ -10,15 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// endAlarm returns the steps for all active alarms. CORRUPT comes first, whichever member it names:
+// clearAlarms returns the steps for all active alarms. CORRUPT comes first, whichever member it names:
 // etcd rejects a compaction while it is active, and `alarm disarm` would clear it too.
-func endAlarm(s *Situation, f Finding) []display.Step {
+func clearAlarms(s *Situation, f Finding) []display.Step {
 	switch {
-	case s.alarm(cluster.Corrupt):
-		return findTheMinority(s, f)
-	case s.alarm(cluster.NoSpace):
+	case s.hasAlarm(cluster.Corrupt):
+		return repairInconsistentData(s, f)
+	case s.hasAlarm(cluster.NoSpace):
 		return freeSpace(s, f)
-	case f.over():
+	case f.hasEnded():
 		return nil
 	case s.LogAlone:
 		return diagnoseFirst("Do not disarm the alarm yet.")
@@ -28,14 +28,14 @@ func endAlarm(s *Situation, f Finding) []display.Step {
 		"etcdctl alarm list")
 }
 
-// freeSpace suggests what frees space, which needs a quorum. Under NOSPACE, that is left to
-// ctl repair nospace, which checks the cluster before each step.
+// freeSpace returns the steps that free up database space, which requires a quorum. During a NOSPACE alarm,
+// they defer to `ctl repair nospace`, which checks the cluster before each step.
 func freeSpace(s *Situation, f Finding) []display.Step {
 	v := &s.Verdict
-	raised, voters := s.alarm(cluster.NoSpace), servingVoters(s)
+	raised, voters := s.hasAlarm(cluster.NoSpace), servingVoters(s)
 	switch {
-	case s.alarm(cluster.Corrupt):
-		return findTheMinority(s, f) // etcd rejects a compaction.
+	case s.hasAlarm(cluster.Corrupt):
+		return repairInconsistentData(s, f) // etcd rejects compaction during a CORRUPT alarm.
 	case s.LogAlone:
 		return diagnoseFirst("Do not compact or delete anything yet.")
 	case v.QuorumUnknown == cluster.UnknownLearnerOnly:
@@ -47,15 +47,15 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 				"If it refuses or cannot finish, it prints what to run next:",
 			Commands: []string{s.ctl("repair nospace" + space.QuotaFlag(s.Quotas))},
 		}
-		return slices.Concat([]display.Step{repair}, asRoot(s), preventRefill(s))
+		return slices.Concat([]display.Step{repair}, rootRoleNote(s), preventRefill(s))
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
 		return do("Space can only be freed with a quorum, so restore the quorum first.")
 	}
-	return append(asRoot(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
+	return append(rootRoleNote(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
 }
 
-// shrinkBeforeAlarm returns the steps for databases that still accept writes. It leaves out members
-// that have ample space, and keeps the history if that is not what takes the space.
+// shrinkBeforeAlarm returns the steps for databases that still accept writes. It skips members with ample
+// space, and omits compaction if old revisions are not what is using the space.
 func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) []display.Step {
 	// These reasons do not depend on how much of the quota is used.
 	bySize := s.has(DatabaseTooLarge, DatabaseFillingUp)
@@ -70,10 +70,10 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 		switch {
 		case d.Ample() && !bySize:
 			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
-		case d.Quota > 0 && d.Quota < survey.Largest().Quota && !d.Ample():
-			own = append(own, survey.RaiseQuota(d, s.where(), s.style("")))
+		case d.Quota > 0 && d.Quota < survey.WithLargestQuota().Quota && !d.Ample():
+			own = append(own, survey.RaiseQuota(d, s.useSite(), s.style("")))
 		case d.Learner:
-			own = append(own, space.ShrinkLearner(d, s.where()))
+			own = append(own, space.ShrinkLearner(d, s.useSite()))
 		}
 	}
 
@@ -85,31 +85,33 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	if onlyFreePages {
 		return steps
 	}
-	if known && !bySize && data <= survey.Largest().Quota/2 {
+	if known && !bySize && data <= survey.WithLargestQuota().Quota/2 {
 		return steps // Only a member with a smaller quota is short of space.
 	}
-	return slices.Concat(steps, []display.Step{whatFills(s)}, preventRefill(s))
+	return slices.Concat(steps, []display.Step{inspectLargestPrefixes(s)}, preventRefill(s))
 }
 
-func (s *Situation) compactors() space.Compactors {
-	return space.Compactors{Now: s.Now, Kubernetes: s.Kubernetes, Digests: s.Digests, Local: s.localMember("")}
+func (s *Situation) compactors() space.CompactionEvidence {
+	return space.CompactionEvidence{Now: s.Now, Kubernetes: s.Kubernetes, Digests: s.Digests, Local: s.localMember("")}
 }
 
-// configure returns a step that changes settings, and says where they are.
+// configure returns a step that changes etcd's settings, including where they are defined.
 func (s *Situation) configure(text string) []display.Step {
 	return do(strings.TrimSpace(text + " " + s.style("").Where()))
 }
 
-func preventRefill(s *Situation) []display.Step { return s.configure(s.compactors().Prevention()) }
+func preventRefill(s *Situation) []display.Step {
+	return s.configure(s.compactors().PreventionAdvice())
+}
 
-// startCompacting does not advise a setting that the member already has.
+// startCompacting suggests enabling auto-compaction or, if the member already has it, checking the other members.
 func startCompacting(s *Situation, _ Finding) []display.Step {
 	compactors := s.compactors()
 	if retention, configured := compactors.Retention(); cluster.IsTrue(configured) {
 		return do(fmt.Sprintf("%v is already %s. Check that the other members have it too, because only the leader compacts, "+
 			"and that the quota can hold that much history.", retention, retention.Quoted()))
 	}
-	return s.configure("To limit the history, " + compactors.TurnOn() + " The first compaction runs an hour later.")
+	return s.configure("To limit the history, " + compactors.EnableAdvice() + " The first compaction runs an hour later.")
 }
 
 // servingVoters returns the voting members that have answered and serve reads, the leader last.
@@ -128,12 +130,12 @@ func servingVoters(s *Situation) []cluster.ID {
 	return append(followers, leader...)
 }
 
-// etcdctlAt returns a command line of etcdctl for one member, at the address where it has answered.
-// The user's endpoints would not do: they may lead to a learner, or to a member that is down.
+// etcdctlAt returns an etcdctl command line for one member, using the endpoint at which it responded. The
+// user's own endpoints are unsuitable, because they may point to a learner or to a member that is down.
 func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
 	variables := "ETCDCTL_ENDPOINTS=" + display.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
 
-	// The login for monitoring usually lacks the role root, which these commands need.
+	// The monitoring user usually lacks the root role, which these commands need.
 	o := s.Config.Operations
 	if o.Enabled && o.CertFile != "" {
 		variables += " ETCDCTL_CERT=" + display.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + display.ShellQuote(o.KeyFile)
@@ -142,13 +144,14 @@ func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
 	case o.Enabled && o.Username != "":
 		variables += " ETCDCTL_USER=" + display.ShellQuote(o.Username) + ` ETCDCTL_PASSWORD="$(cat ` + display.ShellQuote(o.PasswordFile) + `)"`
 	case o.Enabled && s.Config.Auth.Username != "":
-		variables += " ETCDCTL_USER=" // It would override the name in the certificate.
+		variables += " ETCDCTL_USER=" // A user name would override the name in the certificate.
 	}
 	return variables + " etcdctl " + words
 }
 
-// asRoot says that the login for monitoring may not be enough, if there is none for operations.
-func asRoot(s *Situation) []display.Step {
+// rootRoleNote returns a note that the monitoring user may lack the root role, unless separate credentials are
+// configured for operations.
+func rootRoleNote(s *Situation) []display.Step {
 	user := s.Config.Auth.Username
 	if user == "" || user == "root" || s.Config.Operations.Enabled {
 		return nil
@@ -170,8 +173,8 @@ func compactedUnevenly(s *Situation) bool {
 	return len(compacted) > 1 || s.has(MemberDataDiffers)
 }
 
-// compaction suggests to compact up to the current revision, unless etcd would reject that
-// because it has been done, or Kubernetes is about to do it.
+// compaction returns the step that compacts up to the current revision. It returns nil if that revision is
+// already compacted, in which case etcd would reject the request, or if Kubernetes is about to compact it.
 func compaction(s *Situation, through cluster.ID) []display.Step {
 	if cluster.IsTrue(s.Kubernetes) && !s.has(CompactionStopped) {
 		return nil
@@ -180,12 +183,13 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	revision := s.revision()
 	const text = "Delete the old revisions, after a backup if one can be saved. Lagging watchers will have to read their keys again:"
 
-	// A compaction makes earlier deletions final, but a full disk must not keep it from freeing space.
+	// Take a backup first, because compaction makes earlier deletions final. Continue if the backup fails,
+	// because a full disk must not prevent freeing space.
 	backup := s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2"
 
 	switch at, known := s.compactedAt().Get(); {
 	case !known || revision == 0 || compactedUnevenly(s):
-		// Unlike etcdctl, ctl accepts that a member has nothing to compact, and finds a revision that all have.
+		// Unlike etcdctl, ctl tolerates a member with nothing to compact, and picks a revision that all members have.
 		return do(text, backup, s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
 	case int64(at) >= revision:
 		return nil
@@ -193,7 +197,7 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	return do(text, backup, s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
 }
 
-// defragmentation suggests to defragment these voting members.
+// defragmentation returns the step that defragments the given voting members, or nil if there are none.
 func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 	if len(voters) == 0 {
 		return nil
@@ -214,11 +218,11 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 	return []display.Step{step}
 }
 
-// whatFills suggests to look at the keys, and to save them. A census refuses to take a snapshot of a database that
-// is nearly full and still accepts writes.
-func whatFills(s *Situation) display.Step {
+// inspectLargestPrefixes returns the step that lists the largest prefixes and saves a backup. It avoids census, which
+// refuses to take a snapshot of a nearly full database that still accepts writes.
+func inspectLargestPrefixes(s *Situation) display.Step {
 	remedy := "it is full of current keys: delete the ones you do not need,"
-	if cluster.IsTrue(s.Kubernetes) { // It keeps the latest history, and a key deleted behind its back skips the finalizers.
+	if cluster.IsTrue(s.Kubernetes) { // Kubernetes keeps recent history, and deleting keys directly bypasses finalizers.
 		remedy = "it is full of objects or writes from the last few minutes: delete unneeded objects with kubectl, or stop the writer,"
 	}
 

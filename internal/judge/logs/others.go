@@ -10,38 +10,38 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// The meanings of a failure that mentions etcd and has none of the known phrases.
+// These are the fallback rules for a failure that mentions etcd but matches no known phrase.
 var (
-	someTimeout = meaning{id: check.OtherTimeout}
-	someRefusal = meaning{id: check.OtherRefusal}
-	someTLS     = meaning{id: check.OtherTLSFailure}
-	noRule      = meaning{id: check.OtherFailure}
+	genericTimeout    = messageRule{id: check.OtherTimeout}
+	genericRefusal    = messageRule{id: check.OtherRefusal}
+	genericTLSFailure = messageRule{id: check.OtherTLSFailure}
+	genericFailure    = messageRule{id: check.OtherFailure}
 )
 
-// addOtherLine looks for a failure about etcd in a line of another program, and reports whether it has one.
+// addOtherLine records an etcd-related failure in a line from another program, and reports whether it found one.
 func (a *Analysis) addOtherLine(line, message []byte) bool {
 	if fatalLevel.Match(message) {
 		a.fatalLine = quoteLine(message)
 	}
 
 	aboutEtcd := mentionsEtcd(line) || hasPrefix(line, "Error: ", "rpc error: ", "grpc: ", "transport: ", "context ", "x509: ", "remote error: ", "tls: ")
-	elsewhere := failsElsewhere(line)
-	ofRestore := a.followRestore(message)
-	m := cmp.Or(meaningOf(line, aboutEtcd && !elsewhere), pastedProblem(line), ofRestore)
-	if m != nil && m.alone && (a.sequence > 0 || containsAny(line, `":`, `",`)) {
+	elsewhere := concernsOtherService(line)
+	ofRestore := a.trackRestore(message)
+	m := cmp.Or(matchRule(line, aboutEtcd && !elsewhere), pastedProblem(line), ofRestore)
+	if m != nil && m.standaloneOnly && (a.entryCount > 0 || containsAny(line, `":`, `",`)) {
 		return false
 	}
 
-	// Only the message counts here, or every error on a host with etcd in its name would.
-	general := m == nil && aboutEtcd && mentionsEtcd(message) && !isPieceOfJSON(message)
+	// Check only the message. Otherwise, every error on a host with "etcd" in its name would match.
+	general := m == nil && aboutEtcd && mentionsEtcd(message) && !isJSONFragment(message)
 	if general {
-		m = generalMeaning(message)
+		m = matchGenericRule(message)
 	}
 	if m == nil {
 		return false
 	}
 	if general && elsewhere {
-		m = &noRule
+		m = &genericFailure
 	}
 
 	r := a.countClientError(m, line)
@@ -51,20 +51,20 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 	return true
 }
 
-func (a *Analysis) countClientError(m *meaning, line []byte) *repeats {
-	r := a.clientErrors[m.sentences()]
+func (a *Analysis) countClientError(m *messageRule, line []byte) *repeatedLine {
+	r := a.clientErrors[m.explanation()]
 	if r == nil {
-		r = &repeats{meaning: m, quote: quoteLine(line), variants: map[string]*repeats{}}
-		a.clientErrors[m.sentences()] = r
+		r = &repeatedLine{rule: m, quote: quoteLine(line), variants: map[string]*repeatedLine{}}
+		a.clientErrors[m.explanation()] = r
 	}
 	r.count++
 	return r
 }
 
-// addVariant counts the lines together that differ only in their numbers.
-func (r *repeats) addVariant(line, message []byte) {
-	key := make([]byte, 0, maxText)
-	for _, c := range message[:min(len(message), 2*maxText)] {
+// addVariant counts a line, grouping it with lines that differ only in their numbers.
+func (r *repeatedLine) addVariant(line, message []byte) {
+	key := make([]byte, 0, maxTextBytes)
+	for _, c := range message[:min(len(message), 2*maxTextBytes)] {
 		if c > '9' && (c < 'a' || c > 'f') { // IDs are hexadecimal.
 			key = append(key, c)
 		}
@@ -73,15 +73,16 @@ func (r *repeats) addVariant(line, message []byte) {
 	if v := r.variants[string(key)]; v != nil {
 		v.count++
 	} else if len(r.variants) < maxWarnings {
-		r.variants[string(key)] = &repeats{quote: quoteLine(line), count: 1}
+		r.variants[string(key)] = &repeatedLine{quote: quoteLine(line), count: 1}
 	}
 }
 
-// quoteLine shortens a long line in its middle, because the error is at the end.
+// quoteLine masks secrets in a line. It shortens a long line by cutting out the middle, because the error is
+// at the end.
 func quoteLine(line []byte) string {
 	text := strings.TrimSpace(logging.MaskedQuote(string(line)))
-	if len(text) > 2*maxText {
-		text = text[:maxText] + " ... " + text[len(text)-maxText:]
+	if len(text) > 2*maxTextBytes {
+		text = text[:maxTextBytes] + " ... " + text[len(text)-maxTextBytes:]
 	}
 	return strings.ToValidUTF8(text, "")
 }
@@ -90,22 +91,24 @@ func mentionsEtcd(text []byte) bool {
 	return containsAny(text, "etcd", "Etcd", "ETCD", ":2379", ":2380", "retrying of unary invoker")
 }
 
-// failsElsewhere reports whether the connection in a line is to the API server, a registry or a download, and etcd
-// is only the name of a pod, an image or a file.
-func failsElsewhere(line []byte) bool {
+// concernsOtherService reports whether a line concerns the API server, an image registry or a download, and
+// mentions etcd only as the name of a pod, an image or a file.
+func concernsOtherService(line []byte) bool {
 	return containsAny(line, ":6443", "pull image", "pulling image", "ImagePull", "/releases/download/") && !containsAny(line, ":2379", ":2380")
 }
 
-// isPieceOfJSON recognises a part of a wrapped or indented entry, which must count as not understood.
-func isPieceOfJSON(text []byte) bool {
+// isJSONFragment reports whether text is a fragment of a wrapped or indented JSON entry. Such a line must be
+// counted as not understood.
+func isJSONFragment(text []byte) bool {
 	before, _, _ := bytes.Cut(text, []byte("{"))
 	return containsAny(before, `":"`) || hasPrefix(bytes.TrimSpace(before), `"`) && containsAny(before, `": `)
 }
 
 var klogLevel = regexp.MustCompile(`\b([IWEF])\d{4} \d\d:`)
 
-// generalMeaning returns what the words of a line mean, or nil if it reports no failure.
-func generalMeaning(message []byte) *meaning {
+// matchGenericRule classifies a message by generic keywords such as "timeout". It returns nil if the message
+// reports no failure.
+func matchGenericRule(message []byte) *messageRule {
 	head, level := message[:min(len(message), 64)], ""
 	if match := klogLevel.FindSubmatch(head); match != nil {
 		level = string(match[1])
@@ -114,7 +117,8 @@ func generalMeaning(message []byte) *meaning {
 	timeout := hasWord(text, "timeout", "timed out", "deadline", "etimedout")
 	refused := hasWord(text, "refused", "econnrefused")
 
-	// Lines of information name timeouts and errors among their settings, but k3s also logs failures as such.
+	// Info lines often mention timeouts and errors in the names of settings, but k3s also logs real failures
+	// at info level.
 	informs := level == "I" || hasWord(text[:min(len(text), 64)], "info", "debug")
 	failed := level == "E" || level == "F" || refused ||
 		hasWord(text, "failed", "failure", "unable", "cannot", "can't", "could not", "couldn't", "unhealthy", "not healthy", "timed out") ||
@@ -125,16 +129,17 @@ func generalMeaning(message []byte) *meaning {
 	case !failed:
 		return nil
 	case timeout:
-		return &someTimeout
+		return &genericTimeout
 	case refused:
-		return &someRefusal
+		return &genericRefusal
 	case hasWord(text, "tls", "ssl", "certificate", "handshake"):
-		return &someTLS
+		return &genericTLSFailure
 	}
-	return &noRule
+	return &genericFailure
 }
 
-// hasWord reports whether text, in lower case, has one of the words outside the names of flags, settings and files.
+// hasWord reports whether the lower-case text contains one of the words, other than as part of a flag,
+// setting or file name.
 func hasWord(text []byte, words ...string) bool {
 	joins := func(i int, marks string) bool {
 		return i >= 0 && i < len(text) && ('a' <= text[i] && text[i] <= 'z' || strings.IndexByte(marks, text[i]) >= 0)

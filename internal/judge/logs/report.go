@@ -14,16 +14,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// StandardInput is the name of the log that is not a file.
+// StandardInput is the input name for a log that is read from stdin.
 const StandardInput = "standard input"
 
-// Report is the result. All text in it is safe to print, on one line.
+// Report is the result of an analysis. Every string in it is a single line and is safe to print.
 type Report struct {
 	Summary  string         `json:"summary"`
 	Unread   string         `json:"unread,omitempty"` // set if most of the input, or a part that may matter, was not understood
-	Findings []Finding      `json:"findings"`         // the deepest cause first
-	Steps    []display.Step `json:"steps"`            // for the whole situation
-	// Versions are remarks on the releases in the logs. They are apart, so that a quiet log has no findings.
+	Findings []Finding      `json:"findings"`         // root cause first
+	Steps    []display.Step `json:"steps"`            // the plan that covers all findings
+	// Versions are remarks about the etcd versions in the logs. They are separate from Findings so that a
+	// healthy log has no findings.
 	Versions []check.Finding `json:"versions"`
 
 	From     time.Time `json:"from,omitzero"`
@@ -39,7 +40,7 @@ type Report struct {
 	Inputs []Input  `json:"inputs"`
 	Notes  []string `json:"notes"`
 
-	// Evidence has all findings before the verdict, for one that also takes other evidence.
+	// Evidence holds the raw findings, for callers that combine them with other evidence to reach a verdict.
 	Evidence check.Logs `json:"-"`
 }
 
@@ -62,7 +63,7 @@ type Event struct {
 	LongestSeconds float64   `json:"longest_seconds,omitempty"`
 }
 
-// Requests are the slow requests of one kind for one prefix or Kubernetes resource.
+// Requests summarises the slow requests of one operation for one prefix or Kubernetes resource.
 type Requests struct {
 	Group          string   `json:"group"`
 	Operation      string   `json:"operation"`
@@ -74,31 +75,32 @@ type Requests struct {
 	Callers        []Caller `json:"callers"`
 }
 
-// Caller is the address from which requests came.
+// Caller is a client address and the number of slow requests that came from it.
 type Caller struct {
 	Address string `json:"address"`
 	Count   int64  `json:"count"`
 }
 
-// Input is a file that was read.
+// Input describes a log that was read.
 type Input struct {
 	Name  string         `json:"name"`
 	Lines etcdlog.Counts `json:"lines"`
-	Error string         `json:"error,omitempty"` // why its end could not be read
+	Error string         `json:"error,omitempty"` // why the log could not be read to the end
 }
 
-// Report ends the analysis. It fails if no line was of etcd or about it, because nothing is known then.
+// Report finishes the analysis and returns the result. It fails if no line came from etcd or concerned etcd,
+// because nothing can be concluded from such input.
 func (a *Analysis) Report() (Report, error) {
-	if a.sequence == 0 && len(a.clientErrors) == 0 {
-		return Report{}, a.nothingRead()
+	if a.entryCount == 0 && len(a.clientErrors) == 0 {
+		return Report{}, a.noEtcdLinesError()
 	}
 
 	r := Report{From: a.from, To: a.to, Inputs: a.inputs, Members: []Member{}}
-	if a.inPast {
-		a.forgetSigns()
+	if a.lastEntryStale {
+		a.clearSymptoms()
 	}
 	for _, m := range a.members.all {
-		if a.Process != nil { // The end of a log seldom has the name.
+		if a.Process != nil { // The tail of a log rarely includes the member name.
 			m.name = cmp.Or(m.name, a.Process.Name)
 		}
 		for m.recent.len > 0 {
@@ -108,8 +110,8 @@ func (a *Analysis) Report() (Report, error) {
 			a.periods.at(m, m.lastAt).defrags.add(max(0, m.lastAt.Sub(m.defrag.at)))
 		}
 	}
-	a.members.joinUnidentified()
-	for _, m := range a.members.labelled() {
+	a.members.mergeUnidentified()
+	for _, m := range a.members.assignLabels() {
 		r.Members = append(r.Members, Member{Label: m.label, ID: printable(m.id), Version: printable(m.version), Lines: m.lines})
 	}
 	r.Expensive, r.Victims = a.reportGroups(true), a.reportGroups(false)
@@ -117,7 +119,7 @@ func (a *Analysis) Report() (Report, error) {
 	found := a.findings()
 	r.Evidence = a.evidence(slices.Concat(found, a.knownWarnings()))
 	r.Findings, r.Versions, r.Steps = conclude(found, r.Evidence, a.Site)
-	r.Findings, r.Versions = r.Findings[:min(len(found), shownFindings)], append([]check.Finding{}, r.Versions...)
+	r.Findings, r.Versions = r.Findings[:min(len(found), maxShownFindings)], append([]check.Finding{}, r.Versions...)
 
 	r.Timeline = a.reportTimeline()
 	r.Notes = slices.Concat([]string{}, a.notesOnInput(), a.members.notesOnIdentity(), a.notes(r, len(found)))
@@ -130,7 +132,8 @@ func (a *Analysis) Report() (Report, error) {
 	return r, nil
 }
 
-// summarize never calls a log quiet that has open warnings or was not read.
+// summarize fills in the summary and the warnings. It never describes a log as healthy if the log has
+// warnings that may matter or was not understood.
 func (a *Analysis) summarize(r *Report) {
 	var open int64
 	r.Warnings, open = a.reportWarnings(r.Evidence)
@@ -151,7 +154,7 @@ func (a *Analysis) summarize(r *Report) {
 		r.Summary += " Part of the input could not be used: see the notes."
 	}
 
-	// Harmless errors of clients come last, so if one is first, there is no other kind of finding.
+	// Harmless client errors sort last, so if one comes first, there is no other kind of finding.
 	harmless := len(r.Findings) > 0 && r.Findings[0].harmless
 	if len(r.Findings) > 0 && (!harmless || lines.Etcd == 0) {
 		r.Summary = r.Findings[0].Text
@@ -159,25 +162,26 @@ func (a *Analysis) summarize(r *Report) {
 
 	unread := lines.NotUnderstood + lines.TooLong + lines.CutOff
 	switch missed := lines.Missed + lines.TooLong; {
-	case ((lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total()) || lines.TooLong > lines.Etcd:
+	case ((lines.Etcd > 0 || unread > maxPastedLines) && 2*unread > lines.Total()) || lines.TooLong > lines.Etcd:
 		r.Unread = fmt.Sprintf("Most of the input was not understood or is cut off (%d of %s), so this report may be missing a lot. Note that %s.",
-			unread, display.Count(lines.Total(), "line"), oneEntryALine)
+			unread, display.Count(lines.Total(), "line"), oneEntryPerLineHint)
 	case lines.Etcd > 0 && missed > 0:
 		r.Unread = fmt.Sprintf("Part of the input was not understood and may contain etcd warnings or errors (%d of %s). Note that %s.",
-			missed, display.Count(lines.Total(), "line"), oneEntryALine)
+			missed, display.Count(lines.Total(), "line"), oneEntryPerLineHint)
 	}
 	if r.Unread != "" && len(r.Findings) == 0 {
 		r.Summary = r.Unread
 	}
 }
 
-// longestPaste is how many lines may surround the error of a client, as its stack trace does.
-const longestPaste = 50
+// maxPastedLines is the maximum number of unrecognised lines, such as a stack trace, expected around a pasted
+// client error.
+const maxPastedLines = 50
 
-const oneEntryALine = "each entry must be complete and on one line of at most 1 MiB: " +
+const oneEntryPerLineHint = "each entry must be complete and on one line of at most 1 MiB: " +
 	"save the log without a pager or terminal, and pass indented JSON through jq -c"
 
-func (a *Analysis) nothingRead() error {
+func (a *Analysis) noEtcdLinesError() error {
 	var all []error
 	for _, in := range a.inputs {
 		switch {
@@ -188,7 +192,7 @@ func (a *Analysis) nothingRead() error {
 		default:
 			all = append(all, fmt.Errorf("%s contains no etcd log lines: %s", in.Name, in.Describe()))
 			if in.Lines.NotUnderstood+in.Lines.TooLong > 0 {
-				all = append(all, errors.New(oneEntryALine))
+				all = append(all, errors.New(oneEntryPerLineHint))
 			}
 		}
 	}
@@ -196,8 +200,8 @@ func (a *Analysis) nothingRead() error {
 		"etcd logs to standard error, so a pipe may need 2>&1; journalctl may need sudo, or a unit name other than etcd"))...)
 }
 
-// restarts counts the starts of members that were seen running before. etcd 3.4 logs its start only
-// after its first election, so an event just before a start does not show that.
+// restarts counts the starts of members that had already been seen running. etcd 3.4 logs its start only
+// after its first election, so an event just before a start does not prove a restart.
 func (r Report) restarts() (n int64) {
 	first, ran := map[string]time.Time{}, map[string]bool{}
 	for _, e := range r.Timeline {
@@ -231,16 +235,16 @@ func (r Report) lines() (sum etcdlog.Counts) {
 }
 
 const (
-	shownFindings = 8
-	shownGroups   = 10
+	maxShownFindings = 8
+	maxShownGroups   = 10
 )
 
-// reportGroups returns the groups that took most time, and the rest added up by operation.
+// reportGroups returns the groups that took the most time, with the remainder totalled by operation.
 func (a *Analysis) reportGroups(worked bool) []Requests {
-	byName := map[[2]string]*group{} // Several prefixes can be one resource.
+	byName := map[[2]string]*group{} // Several prefixes can map to one resource.
 	rows := func() []*group {
 		return slices.SortedFunc(maps.Values(byName), func(a, b *group) int {
-			return cmp.Or(heavierFirst(a, b), cmp.Compare(a.name, b.name), cmp.Compare(a.op, b.op))
+			return cmp.Or(compareByCost(a, b), cmp.Compare(a.name, b.name), cmp.Compare(a.op, b.op))
 		})
 	}
 	addTo := func(name string, g *group) {
@@ -248,18 +252,18 @@ func (a *Analysis) reportGroups(worked bool) []Requests {
 		if byName[key] == nil {
 			byName[key] = &group{name: name, op: g.op}
 		}
-		byName[key].absorb(g)
+		byName[key].merge(g)
 	}
 
 	for _, g := range a.groups.byName {
-		if g.worked == worked {
+		if g.expensive == worked {
 			addTo(g.name, g)
 		}
 	}
 	for i, g := range rows() {
-		if i >= shownGroups && g.name != others {
+		if i >= maxShownGroups && g.name != othersLabel {
 			delete(byName, [2]string{g.name, string(g.op)})
-			addTo(others, g)
+			addTo(othersLabel, g)
 		}
 	}
 
@@ -279,7 +283,7 @@ func (a *Analysis) reportGroups(worked bool) []Requests {
 	return all
 }
 
-// notesOnInput says what could not be read, or not be assigned to a member.
+// notesOnInput describes input that could not be read or could not be attributed to a member.
 func (a *Analysis) notesOnInput() (notes []string) {
 	add := func(when bool, text string) {
 		if when {
@@ -299,7 +303,7 @@ func (a *Analysis) notesOnInput() (notes []string) {
 	return notes
 }
 
-// notes says what else the report cannot show.
+// notes describes the limitations of the report, such as omitted findings and log sampling.
 func (a *Analysis) notes(r Report, findings int) (notes []string) {
 	add := func(when bool, text string) {
 		if when {
@@ -309,7 +313,7 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 
 	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" had to be omitted.")
 	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" had to be omitted from the timeline.")
-	add(a.periods.width > episodeLength*firstWidth,
+	add(a.periods.width > episodeLength*initialPeriodWidth,
 		fmt.Sprintf("The log is so long that it was analysed in periods of %s. A shorter excerpt gives a more precise result.",
 			time.Duration(a.periods.width)*time.Second))
 	add(r.lines().WithoutZone > 0, "Some timestamps in the log have no time zone. They are shown unchanged and merged as if they were UTC.")
@@ -322,7 +326,7 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 	add(hasCallers, "Callers are logged for requests that take 300 ms or longer. "+
 		"On Kubernetes, the callers are the API servers, whose audit log identifies the client. For HTTP clients, the caller is etcd itself.")
 
-	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.VersionAtLeast(m.Version, 3, 7, 0) })
+	streams := a.hasV37Traces || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.VersionAtLeast(m.Version, 3, 7, 0) })
 	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes 1.37 and later use for lists, so large reads may be missing here.")
 	return notes
 }

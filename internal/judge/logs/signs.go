@@ -8,23 +8,23 @@ import (
 	"time"
 )
 
-// signs is what one member has logged in a period that can show why it was slow.
-type signs struct {
+// symptoms holds the evidence of slowness that one member logged during a period.
+type symptoms struct {
 	from, to            time.Time
 	firstSlow, lastSlow time.Time
 
 	slow       tally // all slow requests
-	traced     int64 // those with a trace
-	cutOff     int64 // lines that have lost a size or a duration
-	waits      tally // spent their time waiting for raft
+	traced     int64 // slow requests that have a trace
+	truncated  int64 // lines truncated before a size or a duration
+	waits      tally // requests that spent their time waiting for raft
 	applies    tally // small writes whose apply was slow
 	locked     tally // small requests that were slow in the store
 	starved    tally // small requests that were slow in steps that need only the CPU
-	largeReads load
-	writes     load // all slow writes
-	bigWrites  load // large values, and deletions of many keys
+	largeReads requestLoad
+	writes     requestLoad // all slow writes
+	bigWrites  requestLoad // large values, and deletions of many keys
 
-	unloggedWrites float64 // about the seconds of the slow writes that sampling has left out
+	unloggedWrites float64 // estimated total seconds of the slow writes dropped by sampling
 
 	firstRevision, lastRevision revisionAt
 
@@ -34,26 +34,27 @@ type signs struct {
 	timeouts, refusals peerErrors
 }
 
-// load counts requests by their size, and finds the group that has most of them.
-type load struct {
+// requestLoad totals the duration and size of requests, and tracks the group that contributes the most.
+type requestLoad struct {
 	tally
 
 	bytes       float64
 	largest     int64
-	keys        int64 // of the largest request
+	keys        int64 // the maximum in any one request
 	group       string
 	groupWeight float64
 }
 
-func (l *load) addRequest(r *request, group string) {
-	l.merge(load{
+func (l *requestLoad) addRequest(r *request, group string) {
+	l.merge(requestLoad{
 		tally: tally{n: 1, sum: r.took.Seconds(), longest: r.took},
 		bytes: float64(r.bytes), largest: r.bytes, keys: r.keys, group: group, groupWeight: float64(r.bytes + 100*r.keys + 100),
 	})
 }
 
-// merge uses Boyer and Moore's majority vote, which needs no counter for each group.
-func (l *load) merge(other load) {
+// merge adds other to l. It finds the dominant group with the Boyer-Moore majority vote, which needs no
+// counter for each group.
+func (l *requestLoad) merge(other requestLoad) {
 	l.tally.merge(other.tally)
 	l.bytes, l.largest, l.keys = l.bytes+other.bytes, max(l.largest, other.largest), max(l.keys, other.keys)
 
@@ -76,14 +77,14 @@ type peerErrors struct {
 	n    int64
 	last time.Time
 
-	// These are of the one error that is quoted.
+	// These fields describe the single error that the report quotes.
 	peer   string // an ID
 	text   string
 	quoted time.Time
 }
 
 func (p *peerErrors) merge(other peerErrors) {
-	// A host limits the rate at which it rejects connections, so timeouts come between the errors that say more.
+	// Hosts rate-limit their rejections, so timeouts are interleaved with the more informative "no route" errors.
 	saysLess := strings.Contains(p.text, "no route") && strings.Contains(other.text, "timeout") && other.last.Sub(p.quoted) < time.Minute
 	if other.n > 0 && !saysLess {
 		p.peer, p.text, p.quoted = other.peer, other.text, other.quoted
@@ -93,10 +94,11 @@ func (p *peerErrors) merge(other peerErrors) {
 	p.last = latest(p.last, other.last)
 }
 
-// slowStep is the time from which a step of a small request cannot be its own work.
+// slowStep is the duration from which a step of a small request is too slow to be explained by the request's
+// own work.
 const slowStep = 50 * time.Millisecond
 
-func (s *signs) addRequest(r *request, group string) {
+func (s *symptoms) addRequest(r *request, group string) {
 	s.slow.add(r.took)
 	s.firstSlow, s.lastSlow = earliest(s.firstSlow, r.end), latest(s.lastSlow, r.end)
 	if r.lines&traceLine != 0 && !r.stepsLost {
@@ -110,17 +112,17 @@ func (s *signs) addRequest(r *request, group string) {
 		s.unloggedWrites += float64(r.unlogged) * r.took.Seconds()
 	}
 
-	switch worked := r.worked(); {
+	switch worked := r.isExpensive(); {
 	case worked && r.op == opRead:
 		s.largeReads.addRequest(r, group)
 	case worked:
 		s.bigWrites.addRequest(r, group)
 	case r.sizeLost:
-		s.cutOff++
+		s.truncated++
 	case r.steps.computing >= slowStep && r.keys < manyKeys:
 		s.starved.add(r.steps.computing)
-	case r.applying > 0:
-		s.applies.add(r.applying)
+	case r.applyTime > 0:
+		s.applies.add(r.applyTime)
 	case r.steps.store >= slowStep:
 		s.locked.add(r.steps.store)
 	case r.steps.raft > 0:
@@ -128,7 +130,7 @@ func (s *signs) addRequest(r *request, group string) {
 	}
 }
 
-func (s *signs) addRevision(r revisionAt) {
+func (s *symptoms) addRevision(r revisionAt) {
 	if r.revision == 0 {
 		return
 	}
@@ -140,10 +142,10 @@ func (s *signs) addRevision(r revisionAt) {
 	}
 }
 
-func (s *signs) addPeerError(peer, text []byte) {
-	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text), last: s.to, quoted: s.to}
+func (s *symptoms) addPeerError(peer, text []byte) {
+	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxIDLength)]), text: clip(text), last: s.to, quoted: s.to}
 
-	switch reasonOfDialError(text) {
+	switch classifyDialError(text) {
 	case byTimeouts:
 		s.timeouts.merge(one)
 	case byRefusals:
@@ -152,7 +154,7 @@ func (s *signs) addPeerError(peer, text []byte) {
 	}
 }
 
-func (s *signs) merge(o *signs) {
+func (s *symptoms) merge(o *symptoms) {
 	s.from, s.to = earliest(s.from, o.from), latest(s.to, o.to)
 	s.firstSlow, s.lastSlow = earliest(s.firstSlow, o.firstSlow), latest(s.lastSlow, o.lastSlow)
 	s.slow.merge(o.slow)
@@ -173,7 +175,7 @@ func (s *signs) merge(o *signs) {
 
 	s.unloggedWrites += o.unloggedWrites
 	s.traced += o.traced
-	s.cutOff += o.cutOff
+	s.truncated += o.truncated
 	s.readIndex += o.readIndex
 	s.elections += o.elections
 	s.restarts += o.restarts
@@ -182,8 +184,8 @@ func (s *signs) merge(o *signs) {
 	s.refusals.merge(o.refusals)
 }
 
-// trouble counts the lines that show that something was wrong.
-func (s *signs) trouble() int64 {
+// symptomCount counts the lines that show that something was wrong.
+func (s *symptoms) symptomCount() int64 {
 	n := s.slow.n + s.syncs.n + s.heartbeats.n + s.readIndex + s.dropped + s.timeouts.n
 	if !s.justRestarted() {
 		n += s.elections + s.refusals.n
@@ -192,13 +194,14 @@ func (s *signs) trouble() int64 {
 }
 
 // justRestarted reports whether a restart explains the elections and refused connections.
-func (s *signs) justRestarted() bool { return s.restarts > 0 && s.elections < 10*s.restarts }
+func (s *symptoms) justRestarted() bool { return s.restarts > 0 && s.elections < 10*s.restarts }
 
 const (
-	firstWidth = 5 // seconds
-	maxPeriods = 6000
+	initialPeriodWidth = 5 // seconds
+	maxPeriods         = 6000
 
-	// An episode ends after this many quiet periods, or when it has reached that length.
+	// An episode ends after episodeGap quiet periods, or once it has lasted for episodeLength periods of the
+	// initial width.
 	episodeGap    = 2
 	episodeLength = 24
 )
@@ -208,16 +211,16 @@ type periodKey struct {
 	member *member
 }
 
-// periods has the signs of each member for each few seconds in which it logged any. If there are too
-// many, the periods become longer.
+// periods holds each member's symptoms in time buckets of a few seconds. The buckets are widened if there are
+// too many.
 type periods struct {
 	width int64 // seconds
-	all   map[periodKey]*signs
+	all   map[periodKey]*symptoms
 }
 
-func newPeriods() periods { return periods{width: firstWidth, all: map[periodKey]*signs{}} }
+func newPeriods() periods { return periods{width: initialPeriodWidth, all: map[periodKey]*symptoms{}} }
 
-func (p *periods) at(m *member, t time.Time) *signs {
+func (p *periods) at(m *member, t time.Time) *symptoms {
 	for len(p.all) >= maxPeriods {
 		p.widen()
 	}
@@ -225,7 +228,7 @@ func (p *periods) at(m *member, t time.Time) *signs {
 	key := periodKey{number: max(0, t.Unix()) / p.width, member: m}
 	s := p.all[key]
 	if s == nil {
-		s = &signs{}
+		s = &symptoms{}
 		p.all[key] = s
 	}
 	s.from, s.to = earliest(s.from, t), latest(s.to, t)
@@ -233,7 +236,7 @@ func (p *periods) at(m *member, t time.Time) *signs {
 }
 
 func (p *periods) widen() {
-	wider := map[periodKey]*signs{}
+	wider := map[periodKey]*symptoms{}
 	for _, key := range p.sorted() {
 		s := p.all[key]
 		key.number /= 2
@@ -250,19 +253,20 @@ func (p *periods) sorted() []periodKey {
 	return slices.SortedFunc(maps.Keys(p.all), func(a, b periodKey) int { return cmp.Compare(a.number, b.number) })
 }
 
-// episode is a stretch of time that is judged as a whole. A long log has many, with different causes.
-type episode map[*member]*signs
+// episode holds each member's symptoms for a span of time that is analysed as a whole. A long log can contain
+// many episodes with different causes.
+type episode map[*member]*symptoms
 
-func (ep episode) add(m *member, s *signs) {
+func (ep episode) add(m *member, s *symptoms) {
 	if ep[m] == nil {
-		ep[m] = &signs{}
+		ep[m] = &symptoms{}
 	}
 	ep[m].merge(s)
 }
 
-// total returns the signs of all members together.
-func (ep episode) total() *signs {
-	var total signs
+// total returns the combined symptoms of all members.
+func (ep episode) total() *symptoms {
+	var total symptoms
 	for _, m := range ep.members() {
 		total.merge(ep[m])
 	}
@@ -273,13 +277,13 @@ func (ep episode) members() []*member {
 	return slices.SortedFunc(maps.Keys(ep), func(a, b *member) int { return cmp.Compare(a.label, b.label) })
 }
 
-// episodes yields them in the order of time.
+// episodes yields the episodes in chronological order.
 func (p *periods) episodes(yield func(episode) bool) {
 	current := episode{}
 	var first, previous int64
 	for _, key := range p.sorted() {
-		// Periods that have become long are already as long as an episode.
-		ended := key.number-previous > episodeGap || (key.number-first)*p.width >= episodeLength*firstWidth
+		// The length limit is in seconds, because a widened period can be as long as a whole episode.
+		ended := key.number-previous > episodeGap || (key.number-first)*p.width >= episodeLength*initialPeriodWidth
 		if len(current) > 0 && ended {
 			if !yield(current) {
 				return

@@ -117,7 +117,7 @@ func New(in Input) Report {
 	r.Caution, r.NextFailure = check.CautionFor(health, e), health.NextFailure(&v.Verdict)
 	r.Tolerance = check.Tolerance(health, &v.Verdict).Ptr()
 
-	quoted := in.Logs.WithRepeated(check.WithLastWords(health.Findings, in.Logs))
+	quoted := in.Logs.WithRepeated(check.WithFatalLines(health.Findings, in.Logs))
 	r.Findings = check.Advise(quoted, check.Situation{
 		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
 	})
@@ -149,7 +149,7 @@ func certificatesOf(v *fleet.View) []Certificate {
 	all := []Certificate{}
 	for _, c := range v.Certificates {
 		where := cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
-		if strings.HasPrefix(where, host.Pinned) {
+		if strings.HasPrefix(where, host.OwnFDPrefix) {
 			where = "a file used by the etcd process"
 		}
 		all = append(all, Certificate{Where: where, Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC()})

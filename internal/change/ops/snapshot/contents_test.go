@@ -11,8 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// A snapshot with a wrong end must not pass as a member's file, whose hash nobody checks.
-func TestWrongEnd(t *testing.T) {
+// A snapshot with extra bytes or a truncated hash must not be mistaken for a copied database, which has no
+// hash to verify.
+func TestReadRejectsExtraBytesOrTruncatedHash(t *testing.T) {
 	db := make([]byte, 4*4096)
 	copy(db[16:], "\xed\xda\x0c\xed\x02\x00\x00\x00\x00\x10") // magic, version, page size
 	db[56] = 4                                                // pages

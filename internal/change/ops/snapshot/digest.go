@@ -10,20 +10,19 @@ import (
 )
 
 const (
-	// The size of a database is a multiple of sector. In a snapshot, the
-	// hash follows.
-	sector = 512
-	// leastSize is the size of an empty database, which is two pages, with its
-	// hash.
-	leastSize = 2*4096 + sha256.Size
+	// sectorSize is the unit, in bytes, of which every database size is a multiple. A snapshot is such a database
+	// followed by its hash.
+	sectorSize = 512
+	// minSnapshotSize is the size of the smallest possible snapshot, in bytes: an empty database of two pages, plus
+	// the hash.
+	minSnapshotSize = 2*4096 + sha256.Size
 )
 
 // ErrNoHash means that the file does not end with a hash, for example because the
 // database was copied from a data directory.
 var ErrNoHash = errors.New("the file does not end with a hash: it was truncated or copied from a data directory")
 
-// digest checks the snapshot that is written to it. etcd appends the SHA-256 of
-// the database to the snapshot.
+// digest is an io.Writer that verifies a snapshot against the SHA-256 hash that etcd appends to the database.
 type digest struct {
 	hash hash.Hash
 	last []byte // the last 32 bytes at most, which may be the hash
@@ -50,9 +49,9 @@ func (d *digest) check() (string, error) {
 	d.hash.Write(d.last)
 	whole := hex.EncodeToString(d.hash.Sum(nil))
 	switch {
-	case d.size < leastSize:
+	case d.size < minSnapshotSize:
 		return whole, fmt.Errorf("the file is too small to be a database (%d bytes)", d.size)
-	case d.size%sector != sha256.Size:
+	case d.size%sectorSize != sha256.Size:
 		return whole, ErrNoHash
 	case !bytes.Equal(want, d.last):
 		return whole, errors.New("the snapshot's hash does not match: the file is damaged")

@@ -8,23 +8,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// never is the revision of what has not happened.
+// never is the revision assigned to an event that has not happened. It is later than every real revision.
 const never = math.MaxInt64
 
-// deletion is the end of one object. A key has several if it was created again.
+// deletion describes the deletion of one object. A key that was recreated can have several deletions.
 type deletion struct {
-	Object // its last version; only the key and the name if that is compacted
+	Object // the last version; only Key and Name are set if that version is compacted
 
-	// These are the revisions of its first version, of the first with a deletionTimestamp or else
-	// of the tombstone, of the tombstone, of the next creation of its key, and of that if it has the same UID.
-	created, began, ended, replaced, returned int64
+	// These fields are revisions, or never if the event has not happened:
+	//   - created: the object's first known version.
+	//   - began: its first version with a deletionTimestamp, or otherwise its tombstone.
+	//   - ended: its tombstone.
+	//   - replaced: the next creation of the same key.
+	//   - restored: the same as replaced, but only if the new object has the same UID.
+	created, began, ended, replaced, restored int64
 
-	// cause is the deletion that has set off the cascade, which can be this one.
+	// cause is the deletion that started the cascade, which may be this deletion itself.
 	cause *deletion
 }
 
-// deletions returns the deletions up to a revision, each with its cause, in the order in which they
-// began. If final is true, what exists at that revision counts as deleted directly after it.
+// deletions returns the deletions up to revision, each with its cause, in the order in which they began. If
+// final is true, objects that still exist at revision are treated as deleted immediately after it.
 func (h *History) deletions(plane kubernetes.ControlPlane, revision int64, final bool) []*deletion {
 	var all []*deletion
 	for key, versions := range h.Keys {
@@ -39,7 +43,7 @@ func (h *History) deletions(plane kubernetes.ControlPlane, revision int64, final
 	}
 	slices.SortFunc(all, func(a, b *deletion) int { return cmp.Or(cmp.Compare(a.began, b.began), cmp.Compare(a.Key, b.Key)) })
 
-	c := causes{byName: map[kubernetes.Name]*deletion{}, byIdentity: map[identity]*deletion{}}
+	c := causeIndex{byName: map[kubernetes.Name]*deletion{}, byIdentity: map[identity]*deletion{}}
 	for _, d := range all {
 		c.add(d)
 	}
@@ -48,13 +52,13 @@ func (h *History) deletions(plane kubernetes.ControlPlane, revision int64, final
 
 func deletionsOf(o Object, versions []Version, revision int64, final bool) []*deletion {
 	var found []*deletion
-	var d *deletion // of the object that exists
+	var d *deletion // tracks the key's current object; nil while the key is deleted
 	for _, v := range versions {
 		if v.Revision > revision {
 			break
 		}
 		if d == nil {
-			d = &deletion{Object: o, created: v.Revision, began: never, ended: never, replaced: never, returned: never}
+			d = &deletion{Object: o, created: v.Revision, began: never, ended: never, replaced: never, restored: never}
 			if len(found) > 0 {
 				found[len(found)-1].replaceWith(v)
 			}
@@ -81,28 +85,28 @@ func deletionsOf(o Object, versions []Version, revision int64, final bool) []*de
 func (d *deletion) replaceWith(next Version) {
 	d.replaced = next.Revision
 	if next.UID == d.UID {
-		d.returned = next.Revision
+		d.restored = next.Revision
 	}
 }
 
-// takesAlong reports whether the deletion of a parent explains one that began later.
-func (d *deletion) takesAlong(later *deletion) bool {
-	return later.created <= d.ended && later.began < d.replaced && !later.boundToNamesake(d.Object)
+// cascadesTo reports whether d, the deletion of a parent, explains a deletion that began later.
+func (d *deletion) cascadesTo(later *deletion) bool {
+	return later.created <= d.ended && later.began < d.replaced && !later.boundToDifferentUID(d.Object)
 }
 
-// causes has the latest deletion of each object, of those that began so far.
-type causes struct {
+// causeIndex indexes each object's latest deletion, among the deletions added so far.
+type causeIndex struct {
 	byName     map[kubernetes.Name]*deletion
 	byIdentity map[identity]*deletion
 }
 
-// add sets the cause of the next deletion: the earliest among those of its parents and
-// its last owner. So what the garbage collector was about to delete anyway is no part of the
-// deletion of its namespace.
-func (c causes) add(d *deletion) {
+// add sets d.cause and adds d to the index. The cause is the earliest cascade that deleted one of the
+// object's parents or the last of its owners. An object that the garbage collector was about to delete anyway
+// therefore does not count as part of its namespace's deletion.
+func (c causeIndex) add(d *deletion) {
 	var parents []*deletion
 	for _, name := range d.parents() {
-		if parent := c.byName[name]; parent != nil && parent.takesAlong(d) {
+		if parent := c.byName[name]; parent != nil && parent.cascadesTo(d) {
 			parents = append(parents, parent)
 		}
 	}
@@ -110,7 +114,7 @@ func (c causes) add(d *deletion) {
 	var lastOwner *deletion
 	for _, id := range d.owners() {
 		owner := c.byIdentity[id]
-		if owner != nil && d.began < owner.returned && (lastOwner == nil || owner.began > lastOwner.began) {
+		if owner != nil && d.began < owner.restored && (lastOwner == nil || owner.began > lastOwner.began) {
 			lastOwner = owner
 		}
 	}
