@@ -43,16 +43,20 @@ func (l learnerLimits) minConnected(voters int) int {
 	return cluster.QuorumSize(voters + 1)
 }
 
-// learnerLimits returns the strictest limits among the responding voters, because the request may go to any of them.
-// It also returns the etcd version that has those limits.
+// learnerLimits combines the strictest limits of the responding voters, because the request may go to any of them.
+// It also returns the etcd version that needs the most voters to be connected.
 func (f *Facts) learnerLimits() (l learnerLimits, version string) {
 	for _, m := range f.Members {
 		if m.Learner || m.Status == nil {
 			continue
 		}
-		if one := learnerLimitsOf(m.Status.Version); version == "" || one.needsAllVoters && !l.needsAllVoters || one.maxLearners > l.maxLearners {
-			l, version = one, m.Status.Version
+
+		one := learnerLimitsOf(m.Status.Version)
+		needsMoreVoters := one.needsAllVoters && !l.needsAllVoters
+		if version == "" || needsMoreVoters {
+			l.needsAllVoters, version = one.needsAllVoters, m.Status.Version
 		}
+		l.maxLearners = max(l.maxLearners, one.maxLearners)
 	}
 	if version == "" {
 		return learnerLimitsOf(""), "of an unknown version"

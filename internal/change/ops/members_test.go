@@ -304,3 +304,18 @@ func TestAddMemberWarnsIfNameCannotBeStored(t *testing.T) {
 		t.Errorf("%s, warning %q", s.State, s.Warning)
 	}
 }
+
+// During a rolling upgrade from 3.5 to 3.6, one release may be stricter about voters and the other about learners.
+func TestLearnerLimitsCombineAllReleases(t *testing.T) {
+	want := learnerLimits{needsAllVoters: true, maxLearners: 1}
+	for _, versions := range [][]string{{"3.5.30", "3.6.10", "3.6.10"}, {"3.6.10", "3.5.30", "3.5.30"}, {"3.6.11", "3.6.10", "3.5.30"}} {
+		f := healthy(3)
+		for i, version := range versions {
+			f.Members[i].Status.Version = version
+		}
+
+		if got, version := f.learnerLimits(); got != want || version != "3.6.10" {
+			t.Errorf("%v: %+v of %s, want %+v of 3.6.10", versions, got, version, want)
+		}
+	}
+}
