@@ -146,10 +146,12 @@ func (s source) download(ctx context.Context, w io.Writer) error {
 				return err
 			}
 
-			stalled.Reset(stallTimeout)
+			// A slow destination, such as a pipe, is not the member's fault.
+			stalled.Stop()
 			if _, err := w.Write(part.GetBlob()); err != nil {
 				return writeError{err}
 			}
+			stalled.Reset(stallTimeout)
 		}
 	})
 
