@@ -93,6 +93,7 @@ func TestCtl(t *testing.T) {
 		{"put /b 1\nget\nput /b 2\n", "batch", 1, "line 2 failed; 1 command skipped"},
 		{"", "get /b --print-value-only", 0, "1"},
 		{"put /b 1\nget\nput /b 2\n", "batch --continue-on-error -w json", 1, `{"line":3,"command":["put","/b","2"],"exit_code":0`},
+		{"-w json batch other.txt\n", "batch", 2, "standard input:1: batches cannot be nested"},
 		{"put /b 'x\n", "batch", 2, "standard input:1: unterminated ' quote"},
 		{"put /b 3 --cluster=west\ndefrag --cluster=west --dry-run\n", "batch --continue-on-error", 1, "put --cluster before batch"},
 		{"defrag --dry-run\n", "batch", 0, "less than 1024.0 GiB"},    // as configured

@@ -132,7 +132,7 @@ func (b *batch) read() ([]BatchLine, error) {
 		if err != nil {
 			return nil, cli.UsageError(fmt.Errorf("%s:%d: %w", name, n+strings.Count(rest[:length], "\n"), err))
 		}
-		if len(words) > 0 && words[0] == "batch" {
+		if _, command := splitFlags(words); len(command) > 0 && command[0] == "batch" {
 			return nil, cli.UsageError(fmt.Errorf("%s:%d: batches cannot be nested", name, n))
 		}
 		if len(words) > 0 {
