@@ -216,8 +216,8 @@ func printPlan(w io.Writer, p *ops.Plan) error {
 func formatPlan(p *ops.Plan) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Plan for cluster %s: %s\n", p.Cluster, p.Operation)
-	if len(p.Prefixes) > 0 {
-		printPrefixes(&b, p.Prefixes)
+	if len(p.KeyGroups) > 0 {
+		printPrefixes(&b, p.KeyGroups)
 	}
 	if p.Keys != nil {
 		printKeyPlan(&b, p.Keys)

@@ -9,7 +9,7 @@ import (
 // A plan claims only what follows from the facts.
 func TestPlansClaimOnlyWhatFactsSupport(t *testing.T) {
 	nested := func(f *Facts) {
-		f.Prefixes = []Prefix{{Prefix: "/jobs/a", Bytes: 151 << 20}, {Prefix: "/jobs/a/", Bytes: 150 << 20}}
+		f.KeyGroups = []Prefix{{Prefix: "/jobs/a", Bytes: 151 << 20}, {Prefix: "/jobs/a/", Bytes: 150 << 20}}
 	}
 	unknownQuotas := func(f *Facts) { clear(f.Quotas) }
 	uncompared := func(f *Facts) { f.Data = &Comparison{Alarm: true} }

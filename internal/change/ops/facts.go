@@ -31,8 +31,8 @@ type Facts struct {
 	// AddedNames maps members that have never started to the names they were added with. etcd does not store
 	// these names, so they are unknown for members that were added with etcdctl.
 	AddedNames map[cluster.ID]string
-	// Prefixes are the largest key prefixes. Only some operations need them.
-	Prefixes []Prefix
+	// KeyGroups and Prefixes are as in [Plan]. Only some operations need them.
+	KeyGroups, Prefixes []Prefix
 	// Data is the last comparison of the members' data, or nil. Only some operations need one.
 	Data *Comparison
 	// Findings are the findings about revisions. The diagnose command uses the same findings to report

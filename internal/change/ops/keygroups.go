@@ -25,35 +25,17 @@ const (
 	prefixTimeout = 20 * time.Second
 )
 
-// Prefix summarises the keys that share a prefix. Its size is estimated from a sample.
-type Prefix struct {
-	Prefix string `json:"prefix"` // * for all other keys
-	Keys   int64  `json:"keys"`
-	Bytes  int64  `json:"bytes"` // the size of the current keys and values
-	// Writes is the average number of times that a sampled key has been written since it was created. A high
-	// value indicates a long history, which a compaction can remove.
-	Writes float64 `json:"writes_per_key"`
-	// Resource and Mixed are as in [census.Estimate].
-	Resource string `json:"resource,omitempty"`
-	Mixed    bool   `json:"mixed,omitempty"`
-}
-
-// Prefixes returns the largest key prefixes, largest first, grouped as in package census. It reads a bounded
-// number of keys, regardless of the database size. If it returns an error, the list is incomplete.
-func (c *Cluster) Prefixes(ctx context.Context) ([]Prefix, error) {
+// keyGroups returns the largest groups of keys, largest first, grouped as in package census. The prefix * stands
+// for all other keys. It reads a bounded number of keys, regardless of the database size. If it returns an error,
+// the list is incomplete.
+func (c *Cluster) keyGroups(ctx context.Context) ([]Prefix, error) {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()
 
 	sample := census.NewSample()
 	err := takeSample(ctx, c.read, sample)
 
-	var list []Prefix
-	for _, e := range sample.Result() {
-		list = append(list, Prefix{
-			Prefix: e.Prefix, Keys: e.Keys, Bytes: e.Bytes, Writes: float64(e.Writes) / float64(e.Keys),
-			Resource: e.Resource, Mixed: e.Mixed,
-		})
-	}
+	list := groupsOf(sample)
 
 	// If Kubernetes uses a custom --etcd-prefix and has not compacted yet, its objects are the only evidence
 	// that it uses this cluster.
@@ -65,9 +47,20 @@ func (c *Cluster) Prefixes(ctx context.Context) ([]Prefix, error) {
 	return list, err
 }
 
+func groupsOf(sample *census.Sample) []Prefix {
+	var list []Prefix
+	for _, e := range sample.Result() {
+		list = append(list, Prefix{
+			Prefix: e.Prefix, Keys: e.Keys, Bytes: e.Bytes, Writes: float64(e.Writes) / float64(e.Keys),
+			Resource: e.Resource, Mixed: e.Mixed,
+		})
+	}
+	return list
+}
+
 // takeSample reads keys in order and adds them to sample. Once it has sampled enough keys from a range, it
 // only counts the remaining keys in that range.
-func takeSample(ctx context.Context, read func(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error), sample *census.Sample) error {
+func takeSample(ctx context.Context, read rangeReader, sample *census.Sample) error {
 	unbounded := []byte{0}
 	from, limit := unbounded, int64(sampleKeys)
 	for range maxSamples {

@@ -16,6 +16,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
+// readerOf serves range requests from a map, and counts the keys that it returns.
+func readerOf(values map[string]string) (read rangeReader, returned *int) {
+	keys := slices.Sorted(maps.Keys(values))
+	returned = new(int)
+	return func(_ context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
+		from, _ := slices.BinarySearch(keys, string(r.GetKey()))
+		to := len(keys)
+		if end := string(r.GetRangeEnd()); end != "\x00" {
+			to, _ = slices.BinarySearch(keys, end)
+		}
+
+		page := &pb.RangeResponse{Count: int64(to - from), More: int64(to-from) > r.GetLimit()}
+		for _, key := range keys[from:min(to, from+int(r.GetLimit()))] {
+			page.Kvs = append(page.Kvs, &mvccpb.KeyValue{Key: []byte(key), Value: []byte(values[key]), Version: 1})
+			*returned++
+		}
+		return page, nil
+	}, returned
+}
+
 func TestLargestPrefixExcludesOtherKeysOrIsMixed(t *testing.T) {
 	const group, count = "/registry/guard.example.io/", 3000
 	plain := func(string) string { return strings.Repeat("x", 200) }
@@ -51,21 +71,7 @@ func TestLargestPrefixExcludesOtherKeysOrIsMixed(t *testing.T) {
 			values[key] = c.value(key)
 		}
 
-		keys, valuesRead := slices.Sorted(maps.Keys(values)), 0
-		read := func(_ context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-			from, _ := slices.BinarySearch(keys, string(r.GetKey()))
-			to := len(keys)
-			if end := string(r.GetRangeEnd()); end != "\x00" {
-				to, _ = slices.BinarySearch(keys, end)
-			}
-
-			page := &pb.RangeResponse{Count: int64(to - from), More: int64(to-from) > r.GetLimit()}
-			for _, key := range keys[from:min(to, from+int(r.GetLimit()))] {
-				page.Kvs = append(page.Kvs, &mvccpb.KeyValue{Key: []byte(key), Value: []byte(values[key]), Version: 1})
-				valuesRead++
-			}
-			return page, nil
-		}
+		read, valuesRead := readerOf(values)
 		sample := census.NewSample()
 		etcdtest.OK(t, takeSample(t.Context(), read, sample))
 
@@ -73,8 +79,8 @@ func TestLargestPrefixExcludesOtherKeysOrIsMixed(t *testing.T) {
 		if got.Prefix != c.want || got.Mixed != c.mixed || got.Keys < count || got.Keys > count+1 {
 			t.Errorf("%s: the largest is %+v, want %s", name, got, c.want)
 		}
-		if valuesRead > count/4 {
-			t.Errorf("%s: %d values were read", name, valuesRead)
+		if *valuesRead > count/4 {
+			t.Errorf("%s: %d values were read", name, *valuesRead)
 		}
 	}
 }

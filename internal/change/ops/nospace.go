@@ -52,7 +52,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 
 func (r RepairNoSpace) plan(f *Facts) Plan {
 	p := newPlan(r, f)
-	p.Prefixes = f.Prefixes
+	p.KeyGroups, p.Prefixes = f.KeyGroups, f.Prefixes
 	if len(p.Refusals) > 0 {
 		return p
 	}
@@ -117,10 +117,10 @@ func (f *Facts) predictProblems() (advice []string) {
 		return nil
 	}
 
-	var keys float64 // The prefixes may be incomplete, so a low sum proves nothing.
-	for _, p := range f.Prefixes {
+	var keys float64 // The groups may be incomplete, so a low sum proves nothing.
+	for _, p := range f.KeyGroups {
 		contains := func(other Prefix) bool { return other.Prefix != p.Prefix && strings.HasPrefix(p.Prefix, other.Prefix) }
-		if !slices.ContainsFunc(f.Prefixes, contains) {
+		if !slices.ContainsFunc(f.KeyGroups, contains) {
 			keys += float64(p.Bytes)
 		}
 	}

@@ -40,8 +40,10 @@ type Plan struct {
 	// environment variables if the format is unknown. It is empty if the host uses flags, because Advice
 	// already lists the flags.
 	Settings []string `json:"settings,omitempty"`
-	// Prefixes lists the largest key prefixes in the database, largest first. It is empty for operations that
-	// do not need them.
+	// KeyGroups lists the largest groups of keys for people to read, largest first. A group can be a whole
+	// directory with several kinds of keys. It is empty for operations that do not need it.
+	KeyGroups []Prefix `json:"-"`
+	// Prefixes lists the same keys for scripts, under prefixes that are at least as narrow; see [narrowPrefixes].
 	Prefixes []Prefix `json:"prefixes,omitempty"`
 	// Keys describes the keys to create. It is nil for operations that create no keys.
 	Keys *KeyPlan `json:"keys,omitempty"`

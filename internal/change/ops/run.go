@@ -165,7 +165,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 	if err != nil {
 		return err
 	}
-	f.Prefixes = p.Prefixes
+	f.KeyGroups, f.Prefixes = p.KeyGroups, p.Prefixes
 	if needsComparison(o) {
 		r.client.compare(ctx, &f)
 	}
