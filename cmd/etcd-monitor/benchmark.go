@@ -144,6 +144,9 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	c.Logger = log
 
 	bar := newProgress(stderr, f.quiet)
+	if f.format == "json" && sharesStream(stdout, stderr) {
+		bar.log = io.Discard // A line of text would make the report invalid JSON.
+	}
 	c.Progress = bar.show
 	var report benchmark.Report
 	if f.find.on {

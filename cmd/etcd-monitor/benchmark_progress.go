@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"strings"
 	"time"
 
@@ -32,6 +33,23 @@ func newProgress(w io.Writer, quiet bool) *progress {
 		return &progress{terminal: cli.Direct(w), log: io.Discard}
 	}
 	return &progress{terminal: io.Discard, log: w}
+}
+
+// sharesStream reports whether stdout and stderr end up in one file or pipe. They also do for the main process
+// of a container, because the runtime merges them in its log.
+func sharesStream(stdout, stderr io.Writer) bool {
+	if os.Getpid() == 1 {
+		return true
+	}
+
+	outFile, isOutFile := cli.Direct(stdout).(*os.File)
+	errFile, isErrFile := cli.Direct(stderr).(*os.File)
+	if !isOutFile || !isErrFile {
+		return false
+	}
+	outInfo, outErr := outFile.Stat()
+	errInfo, errErr := errFile.Stat()
+	return outErr == nil && errErr == nil && os.SameFile(outInfo, errInfo)
 }
 
 func (p *progress) show(s benchmark.Progress) {

@@ -1,11 +1,18 @@
 package main
 
 import (
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestLongPreparationIsAnnouncedWithoutTerminal(t *testing.T) {
@@ -43,6 +50,35 @@ func TestLongPreparationIsAnnouncedWithoutTerminal(t *testing.T) {
 
 		if out.String() != test.want {
 			t.Errorf("%s: %q, want %q", name, &out, test.want)
+		}
+	}
+}
+
+// Scripts parse the output of "benchmark --format=json >file 2>&1".
+func TestAnnouncementStaysOutOfJSONReport(t *testing.T) {
+	suite.Integration(t)
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
+	args := strings.Fields("benchmark read --format=json --rate=50 --duration=1s --key-space=4500 --endpoints=" + c.Member(0).Endpoint())
+
+	for _, merged := range []bool{true, false} {
+		stdout, err := os.Create(filepath.Join(t.TempDir(), "stdout"))
+		etcdtest.OK(t, err)
+		var separate buffer
+		var stderr io.Writer = &separate
+		if merged {
+			stderr = stdout
+		}
+
+		code := runContext(t.Context(), args, stdout, stderr)
+		etcdtest.OK(t, stdout.Close())
+		report, err := os.ReadFile(stdout.Name())
+		etcdtest.OK(t, err)
+
+		if code != cli.ExitOK || !json.Valid(report) {
+			t.Errorf("merged %v: exit code %d, output:\n%s", merged, code, report)
+		}
+		if !merged && !strings.Contains(separate.String(), "before the measurement") {
+			t.Errorf("no announcement on a separate stderr: %q", &separate)
 		}
 	}
 }
