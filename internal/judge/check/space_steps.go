@@ -184,17 +184,18 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	const text = "Delete the old revisions, after a backup if one can be saved. Lagging watchers will have to read their keys again:"
 
 	// Take a backup first, because compaction makes earlier deletions final. Continue if the backup fails,
-	// because a full disk must not prevent freeing space.
-	backup := s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2"
+	// because a full disk must not prevent freeing space. Both form one command, because scripts run a step's
+	// first command to compact.
+	backupThen := "{ " + s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2; } && "
 
 	switch at, known := s.compactedAt().Get(); {
 	case !known || revision == 0 || compactedUnevenly(s):
 		// Unlike etcdctl, ctl tolerates a member with nothing to compact, and picks a revision that all members have.
-		return do(text, backup, s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
+		return do(text, backupThen+s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
 	case int64(at) >= revision:
 		return nil
 	}
-	return do(text, backup, s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
+	return do(text, backupThen+s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
 }
 
 // defragmentation returns the step that defragments the given voting members, or nil if there are none.
