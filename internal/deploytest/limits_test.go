@@ -160,7 +160,11 @@ func TestChartScopesAsManyNamedClustersAsBefore(t *testing.T) {
 		return render(t, "a", chart, "--values="+file, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.enabled=true")
 	}
 
-	checkSizes(t, withClusters(19))
+	for _, o := range withClusters(19) {
+		applied, err := json.Marshal(o)
+		etcdtest.OK(t, err)
+		limits.Annotations.Check(t, identity(t, o), string(applied))
+	}
 	withClusters(50)
 }
 

@@ -27,7 +27,8 @@ type Limit struct {
 var (
 	Label = Limit{190, Bytes, "below 200, which is Datadog's tag length and a common label_value_length_limit in Prometheus"}
 
-	AppliedObject = Limit{262144 * 6 / 7, Bytes, "6/7 of Kubernetes' TotalAnnotationSizeLimitB; kubectl apply stores the object's JSON in an annotation"}
+	Annotations   = Limit{262144, Bytes, "Kubernetes' TotalAnnotationSizeLimitB; kubectl apply stores the object's JSON in an annotation"}
+	AppliedObject = Limit{Annotations.Max * 6 / 7, Bytes, "6/7 of " + Annotations.Source}
 	OperatorRules = Limit{524288 * 4 / 5, Bytes, "4/5 of the Prometheus Operator's limit for a rule file, in pkg/operator/rules.go"}
 
 	Query = Limit{16384, Bytes, "the default of -search.maxQueryLen in VictoriaMetrics"}
