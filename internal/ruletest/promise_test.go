@@ -6,8 +6,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/prometheus/prometheus/promql/parser"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
@@ -27,7 +31,7 @@ func TestPromise(t *testing.T) {
 			for _, label := range slices.Sorted(maps.Keys(r.Labels)) {
 				name += fmt.Sprintf(" %s=%q", label, r.Labels[label])
 			}
-			offer.Add("record "+name, r.Expr)
+			offer.Add("record "+name, parseExpr(t, r).String()) // On one line, a comment would swallow the rest.
 			continue
 		}
 		alert := "alert " + r.Alert + " " + r.Labels["severity"]
@@ -54,5 +58,62 @@ func TestPromise(t *testing.T) {
 			offer.Add("template "+m[1], "")
 		}
 	}
-	promise.Check(t, "rules", offer)
+	promise.CheckFunc(t, "rules", offer, func(p promise.Promise) string {
+		meaning, ok := offer[p.Name]
+		switch {
+		case !ok:
+			return "is gone"
+		case strings.HasPrefix(p.Name, "record ") && !sameSyntaxTree(t, meaning, p.Meaning):
+			return fmt.Sprintf("is now %q, and was %q", meaning, p.Meaning)
+		}
+		return ""
+	})
+}
+
+func TestSameSyntaxTree(t *testing.T) {
+	const original = "sum(a or b unless c > 1)"
+	for query, want := range map[string]bool{
+		"sum(\n# A comment.\n(a) or (b unless (c > 1)))": true,
+		"sum((a or b) unless c > 1)":                     false,
+		"sum(a or (b unless c) > 1)":                     false,
+		"sum(a or b unless c > 2)":                       false,
+	} {
+		if got := sameSyntaxTree(t, original, query); got != want {
+			t.Errorf("sameSyntaxTree(%q, %q) = %v, want %v", original, query, got, want)
+		}
+	}
+}
+
+// sameSyntaxTree reports whether two queries differ only in layout, comments and redundant parentheses.
+func sameSyntaxTree(t *testing.T, a, b string) bool {
+	t.Helper()
+	canonical := func(query string) string {
+		expr, err := parser.NewParser(parser.Options{}).ParseExpr(query)
+		etcdtest.OK(t, err)
+		return parenthesised(expr).String()
+	}
+	return canonical(a) == canonical(b)
+}
+
+// parenthesised puts one pair of parentheses around every operation, and removes all others.
+func parenthesised(expr parser.Expr) parser.Expr {
+	switch e := expr.(type) {
+	case *parser.ParenExpr:
+		return parenthesised(e.Expr)
+	case *parser.BinaryExpr:
+		e.LHS, e.RHS = parenthesised(e.LHS), parenthesised(e.RHS)
+		return &parser.ParenExpr{Expr: e}
+	case *parser.UnaryExpr:
+		e.Expr = parenthesised(e.Expr)
+		return &parser.ParenExpr{Expr: e}
+	case *parser.AggregateExpr:
+		e.Expr, e.Param = parenthesised(e.Expr), parenthesised(e.Param)
+	case *parser.SubqueryExpr:
+		e.Expr = parenthesised(e.Expr)
+	case *parser.Call:
+		for i, arg := range e.Args {
+			e.Args[i] = parenthesised(arg)
+		}
+	}
+	return expr
 }
