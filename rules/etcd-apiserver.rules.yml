@@ -163,6 +163,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/apiserver_database.yml and apiserver_unseen.yml.
       - alert: EtcdAPIServerDatabaseNearQuota
         expr: |-
           # starts
@@ -173,10 +174,12 @@ groups:
             # holds
             0 * group by (cluster, storage) (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"})
             and on (cluster, storage) label_replace(label_join(
+              # The size was measured within the last day.
               last_over_time(etcd_apiserver:db_size_bytes[1d])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, storage) label_replace(label_join(
+              # The size is being measured again.
               etcd_apiserver:db_size_bytes
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
@@ -303,6 +306,7 @@ groups:
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
       # This also reports a full database if the real quota is smaller than the one that is set.
+      # Tested in rules/tests/apiserver_requests.yml and apiserver_unseen.yml.
       - alert: EtcdAPIServerWritesFailing
         expr: |-
           # starts
@@ -313,10 +317,12 @@ groups:
             # holds
             0 * group by (cluster) (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})
             and on (cluster) label_replace(label_join(
+              # Writes were measured within the last day.
               last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster) label_replace(label_join(
+              # Writes are being measured again.
               etcd_apiserver:write_errors:ratio_rate5m
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )

@@ -166,27 +166,37 @@ groups:
       # Clusters whose last sample of the quorum is a minute old and differs from the one before.
       # With long scrape intervals, it may have caught an election.
       - record: etcd_monitor:quorum_unsettled
-        expr: >-
+        expr: |-
           group by (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            (time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum)
+            # A sample that agrees with the one before is settled.
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
 
-      # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
-      # sees a quorum is right, because a read succeeded. The first case is for outages that keep
-      # recurring, each shorter than `for`, and so often that keep_firing_for joins them. The last range
-      # is for an exporter or a last member that keeps crashing, and never answers for a whole minute.
-      # keep_firing_for is as long as the failures stay in the windows of the burn rates.
+      # An election takes seconds, so `for` is a minute. If two exporters disagree, the one that
+      # sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
+      # recur so often that keep_firing_for joins them. An exporter or a last member that keeps
+      # crashing never responds for a whole minute, and needs the five-minute range.
+      # keep_firing_for lasts as long as the failures stay in the windows of the burn rates.
+      # Tested in rules/tests/exporter_quorum.yml.
       - alert: EtcdQuorumLost
         expr: |-
           # starts
-          max by (cluster) (
-            min_over_time(etcd_monitor_cluster_has_quorum[2m])
-            and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-            or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-            or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
-          ) == 0
-          unless on (cluster) etcd_monitor:quorum_unsettled
+          (
+            max by (cluster) (
+              # If short outages keep recurring, the worst recent sample counts.
+              (
+                min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+              )
+              # Otherwise the latest sample counts, even after a lost scrape.
+              or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+              # If no exporter has one, as in a crash loop, the best recent sample counts.
+              or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
+            ) == 0
+            # A single scrape may only have caught an election.
+            unless on (cluster) etcd_monitor:quorum_unsettled
+          )
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
@@ -214,13 +224,19 @@ groups:
 
       # A working exporter has a cluster_up series for every configured cluster, so a
       # cluster that is entirely gone shows as 0 rather than as missing data.
+      # Tested in rules/tests/exporter_quorum.yml.
       - alert: EtcdClusterUnreachable
         expr: |-
           # starts
           max by (cluster) (
-            min_over_time(etcd_monitor_cluster_up[3m])
-            and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+            # If short outages keep recurring, the worst recent sample counts.
+            (
+              min_over_time(etcd_monitor_cluster_up[3m])
+              and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+            )
+            # Otherwise the latest sample counts, even after a lost scrape.
             or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            # If no exporter has one, the best recent sample counts.
             or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
           or (
@@ -342,11 +358,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # This pages beside EtcdQuorumLost, and says that restarting members will not help.
+      # This pages together with EtcdQuorumLost, to say that restarting members will not help.
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdNetworkPartition
-        expr: >-
-          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-          and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+        expr: |-
+          (
+            # The member seems to be cut off, and no exporter sees a quorum.
+            max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+            and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+          )
+          # A single scrape may only have caught an election.
           unless on (cluster) etcd_monitor:quorum_unsettled
         for: 1m
         keep_firing_for: 5m
@@ -363,8 +384,10 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Open connections outlive a wrong certificate or a new firewall rule. If two
-      # exporters disagree, the one that can connect is right.
+      # Open connections keep working despite a wrong certificate or a new firewall rule. If two
+      # exporters disagree, the one that can connect is right. The page is also held while any
+      # member refuses connections and the result for the cluster is unknown.
+      # Tested in rules/tests/exporter_connections.yml.
       - alert: EtcdNewConnectionsFailing
         expr: |-
           # starts
@@ -443,6 +466,8 @@ groups:
       # deposed leader, which still claims to lead for half a second. The metric's
       # other reason, cluster_id, belongs to the next alert, so that one mistake
       # pages once.
+      # The page is also held while any member is down, because that may be one of the leaders.
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdSplitBrain
         expr: |-
           # starts
@@ -472,6 +497,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdClusterIDMismatch
         expr: |-
           # starts
@@ -481,6 +507,7 @@ groups:
             0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
             # clears
+            # The count of IDs is conclusive only if no endpoint is unseen.
             unless on (cluster) (etcd_monitor_cluster_ids unless on (cluster) etcd_monitor:endpoint_unseen)
           )
         for: 2m
@@ -780,11 +807,13 @@ groups:
       # Every member reports all alarms in its status, so this works without a
       # quorum and after restarts. It also covers alarms that future versions of
       # etcd may add.
+      # Tested in rules/tests/exporter_database.yml.
       - alert: EtcdAlarmActive
         expr: |-
           # starts
           max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
           or (
+            # No member responds, and the alarm was active when last seen.
             min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
             and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
           )
@@ -817,6 +846,8 @@ groups:
 
       # Requires --collector.hash. Hashes are compared at the same revision on all
       # members, and only rarely, so the alert is kept for a while.
+      # It is also held while the cluster is unobserved or any member is down.
+      # Tested in rules/tests/exporter_database.yml.
       - alert: EtcdDataInconsistent
         expr: |-
           # starts
@@ -846,19 +877,22 @@ groups:
       - record: etcd_monitor:revision_mark
         expr: max by (cluster, cluster_id) (etcd_monitor_cluster_revision_mark)
 
-      # An exporter without stored history that restarts together with etcd has lost its
-      # mark, but Prometheus has not. The offset is longer than a scrape interval, so
-      # that of two exporters the one that was scraped earlier does not look like a fall.
-      # The mark is also lowered if it came from a member with other data.
+      # The mark is the revision that the exporter remembers. An exporter without stored history
+      # loses it by restarting together with etcd, but Prometheus still has it. The offset is longer
+      # than a scrape interval, so that the older sample of a second exporter does not look like a fall.
       - record: etcd_monitor:revision_fell
-        expr: >-
+        expr: |-
           group by (cluster) (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
+          # The mark is also lowered if it came from a member with different data.
           unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
 
-      # The command asks the exporter, because a new process does not know the earlier revision.
+      # The `command` annotation queries the running exporter, because a new process would not have
+      # the earlier revision.
+      # Tested in rules/tests/exporter_revision.yml.
       - alert: EtcdRevisionWentBack
         expr: |-
           # starts
+          # The exporter or Prometheus has seen the revision fall.
           max by (cluster) (etcd_monitor_cluster_revision_went_back == 1 or last_over_time(etcd_monitor:revision_fell[1h]))
           or (
             # holds
@@ -880,6 +914,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/exporter_revision.yml.
       - alert: EtcdMemberDataDiffers
         expr: |-
           # starts
@@ -984,14 +1019,18 @@ groups:
             etcd_monitor:db_quota_ratio > bool on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
           )
 
-      # It is too late to begin with this once the database is full.
+      # This page does not begin once the database is full, because it would come too late.
+      # Tested in rules/tests/exporter_database.yml.
       - alert: EtcdDatabaseNearQuota
         expr: |-
           # starts
-          max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
-          unless on (cluster) (
-            ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
-            unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+          (
+            max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
+            # A NOSPACE alarm keeps this page from starting, but does not end it.
+            unless on (cluster) (
+              ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
+              unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+            )
           )
           or (
             # holds
@@ -1124,76 +1163,101 @@ groups:
       - record: etcd_monitor:db_data_burst_ratio
         expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
 
-      # Slow growth: the data in a day if it will not fit, otherwise 0. To ignore a cluster that
-      # was just filled, it needs three hours of history, 30 % of the quota in use, and the
-      # same trend over two and six hours.
-      # If the file is smaller than the data was, the trend is that from before a repair.
+      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
+      # otherwise 0. The conditions exclude a cluster that was just filled.
+      # Tested in rules/tests/exporter_history.yml and exporter_mixin.yml.
       - record: etcd_monitor:db_overflow_ratio
-        expr: >-
-          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
-          and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
-          and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-          and etcd_monitor:db_data_ratio > 0.3
-          unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+        expr: |-
+          (
+            # The trends over two and six hours both exceed the quota.
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+            # There are three hours of history, and enough data.
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_data_ratio > 0.3
+            # If the file is smaller than the data was, the trend predates a repair.
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          )
           or 0 * etcd_monitor:db_data_ratio
 
-      # Fast growth: the time that is left. Each case subtracts the largest burst from the growth
-      # in a longer range, which leaves nothing of an import or a snapshot. The rest must be
-      # significant compared with the free quota.
-      # 1. The file is full in 40 minutes. Compaction causes no saw-tooth in its size.
-      # 2. The file is full in two hours, and has grown for long, possibly in steps.
-      # 3. The data grows into free pages, beyond its last peak. This looks only 18 minutes
-      #    ahead, because the time between two hourly compactions looks the same.
+      # Fast growth: the seconds left until the quota is reached. In each branch, the first condition
+      # is the forecast. The second subtracts the largest burst from the growth over a longer range,
+      # which cancels out a single import or snapshot. The remaining growth must be significant
+      # compared with the free quota.
+      # The first two branches use the file size, in which compaction causes no saw-tooth. The third
+      # looks only 18 minutes ahead, because the growth between two hourly compactions looks the same.
+      # Tested in rules/tests/exporter_filling.yml and internal/ruletest/filling_test.go.
       - record: etcd_monitor:db_fast_fill_seconds
-        expr: >-
-          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
-          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
-          - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
-          or
-          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
-          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
-          - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
-          or
-          420 * (1 - etcd_monitor:db_data_ratio)
-          / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
-          and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
-          - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
-
-      # Exists while the alert fires. It replaces `for`, which cannot differ by speed.
-      # * It begins with fast growth, or with half an hour of slow growth, unless the database is
-      #   full already. Slow growth does not count if one burst explains it, or after any large
-      #   burst below half the quota.
-      # * It continues while any of the estimates in the first part has a value, so through the
-      #   pause between two steps, and while the file is full. It ends if the file shrinks.
-      - record: etcd_monitor:db_filling_seconds
-        expr: >-
+        expr: |-
           (
+            # The file will be full within 40 minutes.
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
+              - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
+          ) or (
+            # It will be full within two hours, after long growth, possibly in steps.
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
+              - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
+          ) or (
+            # The data is growing into free pages, beyond its last peak.
+            420 * (1 - etcd_monitor:db_data_ratio)
+              / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
+              - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+          )
+
+      # The seconds left. This series exists while the warning fires, and replaces `for`, which cannot
+      # depend on the speed of the growth. The first block supplies the value, from the first estimate
+      # that has one. The second block decides when the series begins and ends. Once begun, it continues
+      # while any estimate has a value, so also between two steps of growth and while the file is full.
+      # Tested in rules/tests/exporter_filling.yml, exporter_growth.yml and exporter_mixin.yml.
+      - record: etcd_monitor:db_filling_seconds
+        expr: |-
+          (
+            # The file is full.
             0 * (etcd_monitor:db_file_ratio >= 1)
             or etcd_monitor:db_fast_fill_seconds
+            # At the rate of the last hour, the file fills within two days.
             or 3900 * (1 - etcd_monitor:db_file_ratio)
-            / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+              / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+            # Slow growth reaches the quota within a day.
             or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
+            # The recent trend of the data reaches it within six hours.
             or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
           )
           and (
             (
-              etcd_monitor:db_fast_fill_seconds
-              or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-              unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+              (
+                # It begins with fast growth, or after half an hour of slow growth.
+                etcd_monitor:db_fast_fill_seconds
+                or (
+                  min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+                  # Slow growth is ignored if one burst explains it.
+                  unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+                    > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+                  # Below half the quota, it is ignored after any large burst.
+                  unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+                )
+              )
+              # It does not begin if the file is already full.
+              unless etcd_monitor:db_file_ratio > 0.98
             )
-            unless etcd_monitor:db_file_ratio > 0.98
-            or
-            etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
+            # It continues until the file shrinks.
+            or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
           )
 
-      # While the file is growing, the figure is the exporter's, as on the page and the dashboards.
+      # While the file is growing, the value is the exporter's own forecast, which the page and the
+      # dashboards also show.
+      # Tested in rules/tests/exporter_growth.yml and exporter_filling.yml.
       - alert: EtcdDatabaseFillingUp
-        expr: >-
+        expr: |-
           round(
-            min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
-            and on (cluster, member) etcd_monitor:db_filling_seconds
+            # The forecast of the exporter is preferred if it is under two days.
+            (
+              min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
+              and on (cluster, member) etcd_monitor:db_filling_seconds
+            )
             or max by (cluster, member) (etcd_monitor:db_filling_seconds)
           , 60)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
@@ -1213,8 +1277,9 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Exists if a database that is filling up has less than a quarter of an hour left, and its
-      # file is over half the quota and still growing. It is at least a minute, because 0 marks a
-      # held page.
+      # file is over half the quota and still growing. The value is at least a minute, because 0
+      # marks a held page.
+      # Tested in rules/tests/exporter_filling.yml.
       - record: etcd_monitor:db_seconds_left
         expr: >-
           clamp_min(round(
@@ -1224,14 +1289,20 @@ groups:
           and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
           and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
-      # The file is nearly full, or little time was left just now, as between two batches of writes.
-      # Unlike keep_firing_for, this ends with a repair, and repeats no old forecast.
+      # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
+      # and does not repeat an old forecast.
+      # Tested in rules/tests/exporter_filling.yml.
       - record: etcd_monitor:db_endangered
-        expr: >-
+        expr: |-
+          # The file is nearly full.
           etcd_monitor:db_file_ratio > 0.95
-          or etcd_monitor:db_file_ratio > 0.5
-          and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+          or (
+            # Little time was left just now, as between two batches of writes.
+            etcd_monitor:db_file_ratio > 0.5
+            and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+          )
 
+      # Tested in rules/tests/exporter_filling.yml.
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts
@@ -1241,6 +1312,7 @@ groups:
             0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on (cluster, member) (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
             # clears
+            # The file is measured and is out of danger.
             unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
           )
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
@@ -1285,6 +1357,7 @@ groups:
 
       # The range is short enough to end the page within a quarter of an hour after a member is
       # removed.
+      # Tested in rules/tests/exporter_certificates.yml.
       - alert: EtcdCertificateExpiring
         expr: |-
           # starts
@@ -1298,6 +1371,7 @@ groups:
             and on (cluster, endpoint) last_over_time(etcd_monitor:endpoint_unseen[3m])
             # clears
             unless on (cluster, endpoint, file) (
+              # Both the certificate and its limit are known again.
               label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
               and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
             )
@@ -1449,20 +1523,28 @@ groups:
               and on (cluster, le) etcd_monitor:latency_bound
             )
             or ((
-              histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.025"}
-              or histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.05"}
-              or histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.1"}
-              or histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.25"}
-              or histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.5"}
-              or histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="1"}
-              or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              (
+                histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.025"}
+              ) or (
+                histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.05"}
+              ) or (
+                histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.1"}
+              ) or (
+                histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.25"}
+              ) or (
+                histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.5"}
+              ) or (
+                histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="1"}
+              ) or (
+                histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              )
             ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
             or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
           )
@@ -1558,38 +1640,47 @@ groups:
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
-      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell,
-      # which one stray probe is not.
+      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each fall to 0 marks the
+      # end of an episode.
       - record: etcd_monitor:probes_bad:ongoing
-        expr: >-
+        expr: |-
+          # One stray probe is not an episode.
           0 * (max by (cluster, op) (etcd_monitor:probes_bad:rate5m) < 1.5 / 300)
+          # Probes are failing.
           or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
+          # Otherwise their latency decides.
           or on (cluster, op) (
             histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
             or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
           ) > bool on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
 
-      # There are enough probes and history, and no page of an outage already says that requests
-      # fail. A single spell that is over when `for` ends does not count, unless it cost the quorum.
+      # There are enough probes and enough history, and no outage page already reports that requests
+      # are failing.
       - record: etcd_monitor:probes_conclusive
-        expr: >-
+        expr: |-
           sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          # A single episode that ends before the page fires is ignored, unless it cost the quorum.
           unless on (cluster, op) (
-            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
-            and etcd_monitor:probes_bad:fast_burn offset 2m
+            (
+              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+              and etcd_monitor:probes_bad:fast_burn offset 2m
+            )
             unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
           )
 
-      # The page needs conclusive probes to begin, but not to stay.
+      # Tested in rules/tests/exporter_burn.yml.
       - alert: EtcdLatencySLOBurn
         expr: |-
           # starts
-          max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
-          and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          (
+            max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
+            # The page needs conclusive probes to start, but not to continue.
+            and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
@@ -1736,20 +1827,23 @@ groups:
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[2m])) >= 0
           ) >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} / 2
 
-      # Syncs have been that slow for four minutes, or the whole cluster suffers: then the page
-      # names the cause before EtcdLatencySLOBurn fires. The syncs of a defragmentation do not
-      # count, nor does a single spell that is over.
+      # Slow syncs that justify a page. If the whole cluster is affected, the page starts early, so
+      # that it names the cause before EtcdLatencySLOBurn fires.
       - record: etcd_monitor:wal_fsync_harmful
-        expr: >-
+        expr: |-
           (
+            # Syncs have been critically slow for four minutes.
             (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
+            # They are that slow now, and the whole cluster is affected.
             or (etcd_monitor:wal_fsync_seconds:critical > 0 and on (cluster) (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
           )
+          # Neither a defragmentation nor a single episode that is over counts.
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
           unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
 
-      # Members whose percentile may be missing although they are not idle: they were unseen, or
-      # their disk is so slow that too few syncs end.
+      # Members whose percentile may be missing although they are not idle. Either they were unseen, or
+      # their disk is so slow that too few syncs complete, which pending proposals or syncs of over a
+      # second indicate.
       - record: etcd_monitor:wal_fsync_unseen
         expr: >-
           group by (cluster, member) (
@@ -1759,11 +1853,15 @@ groups:
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
           )
 
+      # Tested in rules/tests/exporter_disk.yml and exporter_unseen.yml.
       - alert: EtcdWALFsyncSlow
         expr: |-
           # starts
-          max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
-          and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          (
+            max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
+            # The syncs must be harmful for the page to start, but not to continue.
+            and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
@@ -2013,20 +2111,23 @@ groups:
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
           and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
 
-      # There are enough requests and history, and no page of an outage already says that they fail.
-      # With hardly any traffic, the ratio is noise.
+      # There are enough requests and enough history, and no outage page already reports that requests
+      # are failing. With hardly any traffic, the ratio is noise.
       - record: etcd_monitor:requests_conclusive
         expr: >-
           etcd_monitor:grpc_requests:rate5m > 1
           and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
 
-      # The page needs conclusive requests to begin, but not to stay.
+      # Tested in rules/tests/exporter_requests.yml.
       - alert: EtcdGRPCErrorBudgetBurn
         expr: |-
           # starts
-          max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
-          and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          (
+            max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
+            # The page needs conclusive requests to start, but not to continue.
+            and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
@@ -2479,67 +2580,77 @@ groups:
             or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
           )
 
-      # The same for exporters that do not respond. The second part is for exporters that
-      # are gone from service discovery, if none is left. Exporters in two sites may have
-      # the same job and instance, so a failed scrape alone does not say whose it was.
+      # The clusters of exporters that are not responding. Exporters in two sites may have the same
+      # job and instance, so a failed scrape alone does not show which of them is down.
       - record: etcd_monitor:exporter_lost
-        expr: >-
+        expr: |-
           group by (cluster, job, instance) (
-            etcd_monitor:exporter_cluster and on (job, instance) up == 0
-            unless on (cluster, job, instance) etcd_monitor_cluster_up
-            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
+            # The scrape failed, and this target no longer reports the cluster.
+            (
+              (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+            )
+            # No exporter is left, as when service discovery has dropped them all.
+            or (last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info))
           )
 
       # Clusters that are not monitored because their exporters are down or gone. If other exporters
       # are left, the one that is gone counts for an hour, even if it has a successor. Pages about
-      # differing or lost data stay for that long.
+      # differing or lost data are held for that long.
       - record: etcd_monitor:unobserved
-        expr: >-
+        expr: |-
           group by (cluster) (
             etcd_monitor:exporter_lost
-            or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
+            # The exporter disappeared within the last hour.
+            or (last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info)
           )
           unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
       # Exporters that have a successor: a new exporter of the same job has taken over one of their
-      # clusters, under any name. That is how a change of the configuration looks in Kubernetes. If
-      # the cluster has fewer exporters than before, the new one may have replaced another. The last
-      # part remembers the successor for as long as the old target is down.
+      # clusters, under any name. That is what a configuration change looks like in Kubernetes.
       - record: etcd_monitor:exporter_superseded
-        expr: >-
-          group by (cluster, job, instance) (
-            (
-              (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
-              and on (cluster, job) (
-                etcd_monitor_cluster_up
-                unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+        expr: |-
+          (
+            group by (cluster, job, instance) (
+              (
+                # A new exporter reports the same cluster name.
+                (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+                and on (cluster, job) (
+                  etcd_monitor_cluster_up
+                  unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+                )
+              ) or (
+                # A new exporter reports the same cluster ID.
+                last_over_time(etcd_monitor_member_info[10m])
+                and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
               )
-            ) or (
-              last_over_time(etcd_monitor_member_info[10m])
-              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
+            )
+            unless on (cluster, job, instance) etcd_monitor_cluster_up
+            # If there are fewer exporters now, the new one may have replaced another.
+            unless on (cluster, job) (
+              count by (cluster, job) (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
+              < count by (cluster, job) (etcd_monitor:exporter_cluster offset 10m)
             )
           )
-          unless on (cluster, job, instance) etcd_monitor_cluster_up
-          unless on (cluster, job) (
-            count by (cluster, job) (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
-            < count by (cluster, job) (etcd_monitor:exporter_cluster offset 10m)
-          )
           or on (cluster, job, instance) (
-            etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m])
+            # The result is kept for as long as the old target is down.
+            (etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m]))
             unless on (cluster, job, instance) etcd_monitor_cluster_up
           )
 
-      # The exporters that were the last to monitor a cluster, and when they were last a target. One
-      # that is gone from service discovery may have died with its cluster, so it counts for a day,
-      # unless it has a successor or is back. If exporters in several sites have the same job and
-      # instance, that name is back only once all of them are.
+      # The last exporters of each cluster that is no longer monitored. The value is the time when
+      # they were last a target. An exporter that is gone from service discovery may have died with
+      # its cluster. Exporters in several sites may have the same job and instance.
       - record: etcd_monitor:exporter_missed
-        expr: >-
+        expr: |-
           (
+            # The exporter is still a target, but is down.
             (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
             or (
+              # A vanished exporter counts for a day, unless it has a successor.
               (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
               unless on (job, instance) etcd_monitor:exporter_superseded
+              # It no longer counts once it is back in every site.
               unless on (job, instance) (
                 etcd_monitor_build_info unless on (job, instance) (
                   group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
@@ -2566,30 +2677,36 @@ groups:
           )
           unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
 
-      # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
-      # An exporter that never had a login does not count while members answer, or its pages would never end.
-      # Nor does one lost scrape, which would restart keep_firing_for.
+      # Clusters for which no exporter confirms a quorum, so that their other faults cannot be measured.
+      # One lost scrape does not count, because it would restart keep_firing_for. Nor does an exporter
+      # that could never log in, as long as members respond: its pages would never end.
       - record: etcd_monitor:cluster_unseen
-        expr: >-
+        expr: |-
           group by (cluster) (
+            # Its exporters are down or gone.
             (etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
+            # It is unreachable, or has lost its quorum.
             or etcd_monitor_cluster_up == 0
             or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
             or (
+              # Other reasons count only if the login once worked.
               etcd_monitor_cluster_quorum_unknown == 1
               and on (cluster) (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             )
           )
           unless on (cluster) etcd_monitor_cluster_has_quorum == 1
 
-      # Members that are down, cut off or unreadable, and those of such clusters that a page names.
+      # Members that cannot be measured. If a whole cluster cannot, its members may have no series,
+      # so their names come from their pages.
       - record: etcd_monitor:member_unseen
-        expr: >-
+        expr: |-
           group by (cluster, member) (
+            # The member is down, cut off, or has unreadable metrics.
             ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
+            # It has a page, and its cluster cannot be measured.
             or (
               ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
               and on (cluster) etcd_monitor:cluster_unseen
@@ -2632,17 +2749,19 @@ groups:
           group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
           unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
 
-      # One alert for each exporter, however many clusters it has. The second part is for one
-      # whose clusters are unknown, whatever its job is called. keep_firing_for lasts until the
-      # exporter has paged for what it finds when it is back. The alert has no cluster: in its
-      # queries, that matcher marks where a site's kept labels are added. While no exporter is left
-      # at all, the page does not end.
+      # One alert for each exporter, however many clusters it has and whatever its job is called.
+      # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
+      # alert has no `cluster` label: in the queries of its annotations, the matcher on `cluster` only
+      # marks where a site's kept labels are added. The page is held while no exporter is left at all.
+      # Tested in rules/tests/exporter_monitoring.yml and exporter_itself.yml.
       - alert: EtcdMonitorDown
         expr: |-
           # starts
+          # A cluster has lost its last exporter.
           group by (job, instance) (etcd_monitor:exporter_missed)
           or on (job, instance) group by (job, instance) (
-            up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
+            # An exporter is down, and its clusters are unknown.
+            (up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d]))
             unless on (job, instance) etcd_monitor:exporter_cluster
           )
           or (
@@ -2651,6 +2770,7 @@ groups:
             and on () absent(etcd_monitor_build_info)
           )
           # starts
+          # There is no exporter at all, and none can be named.
           or on () absent(etcd_monitor_build_info)
         for: 5m
         keep_firing_for: 3m
@@ -2757,14 +2877,18 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # If the quorum could be confirmed before, this is no mistake of the installation. An
-      # outage may be the reason, and nothing else would page for one.
+      # If the quorum could be confirmed before, the cause is not an installation mistake. It may be
+      # an outage, for which nothing else would page.
+      # Tested in rules/tests/exporter_unseen.yml.
       - alert: EtcdMonitorScrapeErrors
         expr: |-
           # starts
-          group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-          and on (cluster) etcd_monitor:quorum_seen
-          unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          (
+            # The quorum was confirmed before, but no exporter can check it now.
+            group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
+            and on (cluster) etcd_monitor:quorum_seen
+            unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          )
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
@@ -2824,13 +2948,15 @@ groups:
           )
           unless on (cluster, member_id) etcd_monitor_member_info
 
-      # Endpoints that do not respond, and those of unseen clusters that a page names. If a member
-      # was removed and all others respond, an endpoint without a member is taken to be left over.
+      # Endpoints that cannot be measured. If a member was removed and all others respond, an
+      # unreachable endpoint without a member is assumed to be left over from that member.
       - record: etcd_monitor:endpoint_unseen
-        expr: >-
+        expr: |-
           group by (cluster, endpoint) (label_replace(
             etcd_monitor_member_unreachable{member!=""}
+            # An endpoint without a member counts unless it is left over.
             or (etcd_monitor_member_unreachable unless on (cluster) (etcd_monitor:member_removed unless on (cluster) etcd_monitor:member_unseen))
+            # It has a page, and its cluster cannot be measured.
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
           , "endpoint", "$1", "exported_endpoint", "(.+)"))
 

@@ -81,9 +81,10 @@ groups:
       # still report a leader for seconds after all voters are gone. Programs that
       # only contain etcd's packages, such as Loki, never see one, and have no ID.
       - record: etcd_server:has_leader
-        expr: >-
+        expr: |-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-            etcd_server_has_leader and on (cluster, job, instance) etcd_server_id
+            # The target is an etcd member, but not a learner.
+            (etcd_server_has_leader and on (cluster, job, instance) etcd_server_id)
             unless on (cluster, job, instance) etcd_server_is_learner == 1
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
@@ -105,41 +106,47 @@ groups:
             or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
 
-      # Clusters of which no voting member can be scraped. One lost scrape does not count: it would
-      # restart the keep_firing_for of a page whose fault is over.
+      # Clusters in which no voting member can be scraped.
       - record: etcd_server:cluster_unseen
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
+          # One lost scrape does not count: it would restart keep_firing_for after the fault is over.
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
+          # An exporter shows that the cluster was removed on purpose.
           unless on (cluster) etcd_monitor:cluster_removed
 
-      # One member without a leader, or two of five, is not a lost quorum as long as another member
-      # has one. A lost scrape must not restart `for`, nor may a dead member's last leader count.
-      # The longer range is for a last member that keeps crashing.
+      # The quorum is not lost as long as any voting member has a leader, even if one member, or two
+      # of five, have none.
       - record: etcd_server:has_quorum
-        expr: >-
+        expr: |-
           max by (cluster, job, via) (
+            # A last value of 0 bridges a lost scrape. A last value of 1 may be from a dead member.
             etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+            # If no member has a value, as when the last one keeps crashing, the best recent one counts.
             or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
           )
 
       # Clusters in which a sample of has_leader is a minute old and differs from the one before.
       # With long scrape intervals, it may have caught an election.
       - record: etcd_server:quorum_unsettled
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (label_replace(label_join(
-            time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
+            (time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader)
+            # A sample that agrees with the one before is settled.
             unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # An election takes seconds, `for` is a minute. The second condition is for outages that keep
-      # recurring, each shorter than that: without clients, no error rate would show them.
+      # An election takes seconds, so `for` is a minute. Shorter outages count if they keep recurring,
+      # because without clients no error rate would show them.
+      # Tested in rules/tests/native_quorum.yml.
       - alert: EtcdServerQuorumLost
         expr: |-
           # starts
           max by (cluster, via) (label_replace(label_join(
+            # No member has a leader, and this is not just one scrape during an election.
             (etcd_server:has_quorum == 0 unless on (cluster, job, via) etcd_server:quorum_unsettled)
             or (
+              # Short outages keep recurring.
               min_over_time(etcd_server:has_quorum[2m]) == 0
               and avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4
             )
@@ -166,47 +173,57 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Clusters whose targets are gone on purpose, for the hour in which they would be missed.
-      # Either their members respond on the same hosts under another name, as when a job is renamed,
-      # or an exporter has dropped the cluster at about the same time.
+      # Clusters whose targets were removed on purpose.
       - record: etcd_server:cluster_retired
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (
+            # The members respond on the same hosts under another name, as when a job is renamed.
             label_replace(label_join(
               label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
             , "was", "", "job"), "job", "", "cluster", ".+")
+            # An exporter dropped the cluster at about the same time.
             or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on (cluster) etcd_monitor:cluster_removed)
+            # The result is kept for the hour in which the targets would count as missing.
             or (etcd_server:cluster_retired and on (cluster, job, via) last_over_time(etcd_server:member[1h]))
           )
+          # A cluster that still has targets is not retired.
           unless on (cluster, job, via) etcd_server:member
 
-      # A member that cannot be scraped cannot report that it has no leader. This fires as long as
-      # the targets exist but are down. If discovery drops them, it ends when an exporter shows that
-      # the cluster was removed, or after a day. It does not begin for members behind an exporter
-      # that is down: that says nothing about them, and EtcdMonitorDown pages once for all its
-      # clusters. In a crash loop, the moments between two crashes do not clear it. Its restarts tell
-      # it from lost scrapes.
+      # A member that cannot be scraped cannot report that it has no leader. This alert fires as long
+      # as the targets exist but are down. If discovery drops them, it ends when an exporter shows that
+      # the cluster was removed, or after a day. It does not begin for members behind an exporter that
+      # is down, because their state is unknown and EtcdMonitorDown pages once for all those clusters.
+      # Tested in rules/tests/native_quorum.yml and native_crash_loop.yml.
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by (cluster, via) (label_replace(label_join(
             # starts
+            # Every cluster that had a target in the last hour is a candidate.
             last_over_time(etcd_server:member[1h])
             # holds
             or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           # clears
           unless on (cluster, via) label_replace(label_join(
-            etcd_server:has_leader unless on (cluster, job, via) (
-              min_over_time(etcd_server:reachable[3m]) == 0
-              and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
-              and on (cluster, job, via) label_replace(label_join(
-                (resets(process_cpu_seconds_total[20m]) >= 3 or changes(process_start_time_seconds[20m]) >= 3)
-                and on (cluster, job, instance) etcd_server_id
-              , "was", "", "job"), "job", "", "cluster", ".+")
+            (
+              # A voting member can be scraped.
+              etcd_server:has_leader
+              # The moments between the crashes of a crash loop do not count.
+              unless on (cluster, job, via) (
+                min_over_time(etcd_server:reachable[3m]) == 0
+                and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
+                # Restarts distinguish a crash loop from lost scrapes.
+                and on (cluster, job, via) label_replace(label_join(
+                  (resets(process_cpu_seconds_total[20m]) >= 3 or changes(process_start_time_seconds[20m]) >= 3)
+                  and on (cluster, job, instance) etcd_server_id
+                , "was", "", "job"), "job", "", "cluster", ".+")
+              )
             )
+            # The targets were removed on purpose.
             or etcd_server:cluster_retired
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          # If the proxying exporter is down, the page does not start, but it does continue.
           unless on (cluster, via) (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
             unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -303,8 +320,9 @@ groups:
       # and has the other as a peer. A deposed leader still claims to lead for up to three seconds,
       # and its last scrape for as long as the scrape interval.
       - record: etcd_server:rival_leaders
-        expr: >-
+        expr: |-
           count by (cluster, job, via) (etcd_server:leader)
+          # Some member finds more than one leader among itself and its peers.
           and on (cluster, job, via) count by (cluster, job, via, instance) (
             group by (cluster, job, via, instance, server_id) (label_replace(label_join(
               label_replace(
@@ -314,11 +332,13 @@ groups:
             , "was", "", "job"), "job", "", "cluster", ".+"))
             and on (cluster, job, via, server_id) etcd_server:leader
           ) > 1
+          # A sample that is a minute old and differs from the one before may have caught an election.
           unless on (cluster, job, via) label_replace(label_join(
-            time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
+            (time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader)
             unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
           , "was", "", "job"), "job", "", "cluster", ".+")
 
+      # Tested in rules/tests/native_quorum.yml.
       - alert: EtcdServerMultipleLeaders
         expr: |-
           # starts
@@ -329,6 +349,7 @@ groups:
             # holds
             0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # No voting member can be scraped, or some member has been down for over a minute.
               etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
@@ -373,16 +394,19 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Clusters of which a member is down, cut off or missing, or was in the last five minutes. The
-      # job serves as the cluster only for the join with the alerts.
+      # Clusters in which a member is down, cut off or missing, or was in the last five minutes. The
+      # job name is copied to `cluster` only for the join with ALERTS, and is removed afterwards.
       - record: etcd_server:partly_unseen
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (label_replace(
             label_replace(label_join(
+              # The previous result keeps the cluster known after its targets are gone.
               last_over_time(etcd_server:member[5m]) or last_over_time(etcd_server:partly_unseen[5m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             and on (cluster, via) (
+              # An alert about an outage is pending or firing.
               last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              # A member without a target counts for a day.
               or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
             )
           , "cluster", "", "either", ";.*"))
@@ -589,22 +613,26 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Members whose disk is so slow that too few syncs end for a percentile.
+      # Members whose disk is so slow that too few syncs complete to calculate a percentile.
       - record: etcd_server:wal_fsync_stuck
-        expr: >-
+        expr: |-
           group by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+            # Fewer than one sync completes in ten seconds.
             (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             and (
+              # The member is not idle: proposals are waiting, or syncs take over a second.
               max_over_time(etcd_server_proposals_pending[5m]) > 0
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m])) > 1
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # A member that was away has to work for three minutes before its disk can be judged again.
+      # Members whose disk can be judged.
       - record: etcd_server:wal_fsync_measurable
-        expr: >-
-          min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+        expr: |-
+          # A member that was unavailable must first have had a leader for three minutes.
+          (min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m)
+          # A stuck disk has no percentile.
           unless etcd_server:wal_fsync_stuck
 
       # Whether syncs took over a quarter of a second in the last two minutes, 1 or 0.
@@ -615,29 +643,38 @@ groups:
             or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
           , "was", "", "job"), "job", "", "cluster", ".+")) > bool 0.256
 
-      # This does not begin for a defragmentation, or for a single spell that is over when `for` ends.
+      # Tested in rules/tests/native_latency.yml and native_unseen.yml.
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            etcd_server:wal_fsync_seconds:p99_floor >= 0.5
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, via, instance, pod, member) (
-            label_replace(label_join(
-              max_over_time(etcd_disk_defrag_inflight[6m]) == 1
-              or etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
-              and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+          (
+            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_server:wal_fsync_seconds:p99_floor >= 0.5
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster, via, instance, pod, member) (
+              label_replace(label_join(
+                # The page does not start for a defragmentation.
+                max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+                or (
+                  # Nor does it start for a single episode that is over before it would fire.
+                  etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
+                  and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
+                )
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              # Neither exception ends a page that is already firing.
+              unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+            )
           )
           or (
             # holds
             0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or its disk is too slow for a percentile.
               etcd_server:partly_unseen or etcd_server:wal_fsync_stuck
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The disk can be judged again, or the member was removed.
               etcd_server:wal_fsync_measurable or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
@@ -940,22 +977,26 @@ groups:
           etcd_server:grpc_errors:ratio5m > 0.0144
           and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
 
-      # The page begins only with enough requests and history, and not while the short window has
-      # the failures of an outage that has paged. None of that ends it.
+      # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
           # starts
-          max by (cluster, via) (label_replace(label_join(
-            etcd_server:grpc_errors:fast_burn
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          and on (cluster, via) (
-            (
-              label_replace(label_join(
-                etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
-              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-              unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+          (
+            max by (cluster, via) (label_replace(label_join(
+              etcd_server:grpc_errors:fast_burn
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            and on (cluster, via) (
+              (
+                # The page starts only with enough requests and enough history.
+                label_replace(label_join(
+                  etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+                , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+                # It does not start while the short window contains an outage that has already paged.
+                unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+              )
+              # Once it is firing, those conditions no longer apply.
+              or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
             )
-            or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
           )
           or (
             # holds
@@ -1202,8 +1243,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
-      # If a member gets a new address, it stays until the alert for that one fires.
+      # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
+      # Tested in rules/tests/native_database.yml and native_unseen.yml.
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
           # starts
@@ -1214,10 +1255,12 @@ groups:
             # holds
             0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or this page is pending, as for the new address of a member.
               etcd_server:partly_unseen or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The size is measured again, or the member was removed.
               etcd_mvcc_db_total_size_in_bytes or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
@@ -1262,59 +1305,71 @@ groups:
       # disarmed. So it stays above 0 until the member restarts, and then it is gone
       # even if the alarm is still active. To tell whether an alarm is over, this
       # records the number of puts at the time the count last rose, or at the last
-      # restart, which resets it. The first rise goes unseen if Prometheus stores its
-      # scrape between this rule and the next. Without the last operand, there would
-      # then be no record, and the alert would never end.
+      # restart. The first rise is missed if Prometheus stores its scrape between the
+      # evaluations of this rule and the next.
       - record: etcd_server:puts_at_alarm
-        expr: >-
+        expr: |-
           (
-            max by (cluster, job, instance) (etcd_mvcc_put_total)
-            and on (cluster, job, instance) (
-              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-              unless on (cluster, job, instance)
-              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-              <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+            # The alarm count has just risen or appeared.
+            (
+              max by (cluster, job, instance) (etcd_mvcc_put_total)
+              and on (cluster, job, instance) (
+                sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+                unless on (cluster, job, instance)
+                  sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+                  <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+              )
             )
+            # A restart has reset the number of puts.
             or max by (cluster, job, instance) (etcd_mvcc_put_total) < on (cluster, job, instance) last_over_time(etcd_server:puts_at_alarm[1h])
+            # Otherwise the recorded number is kept.
             or max by (cluster, job, instance) (last_over_time(etcd_server:puts_at_alarm[1h]))
+            # The first rise was missed. Without this branch, the alert would never end.
             or max by (cluster, job, instance) (etcd_mvcc_put_total)
           )
           and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
       - record: etcd_server:alarms
         expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
 
-      # Within one process, the count falls only when the alarm is disarmed, and raising it
-      # again makes up for that. This records what is left, for as long as the count stays
-      # there.
+      # Within one process, the alarm count falls only when the alarm is disarmed, and rises again if
+      # the alarm is raised again. This records the count that remains after a fall.
       - record: etcd_server:alarm_disarmed
-        expr: >-
+        expr: |-
           (
+            # The count has fallen.
             max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms < max_over_time(etcd_debugging_server_alarms[20m]))
+            # It has not changed since it fell.
             or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms)
-            == on (cluster, job, instance, server_id, alarm_type) last_over_time(etcd_server:alarm_disarmed[15m])
+              == on (cluster, job, instance, server_id, alarm_type) last_over_time(etcd_server:alarm_disarmed[15m])
           )
+          # A fall across a restart proves nothing.
           unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
 
-      # Under either alarm etcd rejects every put. A put that has succeeded since the alarm was last
-      # raised proves that it was disarmed. That covers a fall which a rise between the same two
-      # scrapes has hidden.
+      # etcd rejects every put while either alarm is active, so a successful put proves that the alarm
+      # was disarmed. That also works if a fall of the count was hidden by a rise between the same two
+      # scrapes.
       - record: etcd_server:alarm_active
-        expr: >-
+        expr: |-
           group by (cluster, job, via, server_id, alarm) (label_replace(label_replace(label_join(
             etcd_debugging_server_alarms > 0
+            # A put has succeeded since the alarm was last raised.
             unless on (cluster, job, instance)
-            max by (cluster, job, instance) (etcd_mvcc_put_total) > on (cluster, job, instance) etcd_server:puts_at_alarm
+              max by (cluster, job, instance) (etcd_mvcc_put_total) > on (cluster, job, instance) etcd_server:puts_at_alarm
+            # The count has fallen, so the alarm was disarmed.
             unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
           , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
 
-      # An exporter, if there is one, takes precedence, because it reads the alarms themselves.
+      # Tested in rules/tests/native_database.yml and native_alarms.yml.
       - alert: EtcdServerAlarmActive
         expr: |-
           # starts
-          group by (cluster, via, server_id, alarm) (label_replace(label_join(
-            etcd_server:alarm_active
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          (
+            group by (cluster, via, server_id, alarm) (label_replace(label_join(
+              etcd_server:alarm_active
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            # An exporter that sees no such alarm takes precedence, because it reads the alarms directly.
+            unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          )
           or (
             # holds
             group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
@@ -1419,55 +1474,83 @@ groups:
       - record: etcd_server:db_data_burst_ratio
         expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
 
+      # Tested in rules/tests/native_growth.yml and native_loads.yml.
       - record: etcd_server:db_overflow_ratio
-        expr: >-
-          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
-            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
-            unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-          and on (cluster, job, via, instance, pod, member) etcd_server:db_data_ratio > 0.3
+        expr: |-
+          (
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              # The trends over two and six hours both exceed the quota.
+              predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
+              and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
+              # There are three hours of history.
+              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
+              # If the file is smaller than the data was, the trend predates a repair.
+              unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+            # There is enough data.
+            and on (cluster, job, via, instance, pod, member) etcd_server:db_data_ratio > 0.3
+          )
+          # All other members get the value 0.
           or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
 
+      # Tested in rules/tests/native_filling.yml and internal/ruletest/filling_test.go.
       - record: etcd_server:db_fast_fill_seconds
-        expr: >-
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
-          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
-          - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
-          or
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
-          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
-          - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
-          or
-          420 * (1 - etcd_server:db_data_ratio)
-          / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
-          and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
-          - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
-
-      - record: etcd_server:db_filling_seconds
-        expr: >-
+        expr: |-
           (
+            # The file will be full within 40 minutes.
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
+              - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
+          ) or (
+            # It will be full within two hours, after long growth, possibly in steps.
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
+              - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
+          ) or (
+            # The data is growing into free pages, beyond its last peak.
+            420 * (1 - etcd_server:db_data_ratio)
+              / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
+              - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+          )
+
+      # Tested in rules/tests/native_filling.yml, native_growth.yml and native_loads.yml.
+      - record: etcd_server:db_filling_seconds
+        expr: |-
+          (
+            # The file is full.
             0 * (etcd_server:db_file_ratio >= 1)
             or etcd_server:db_fast_fill_seconds
+            # At the rate of the last hour, the file fills within two days.
             or 3900 * (1 - etcd_server:db_file_ratio)
-            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+              / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+            # Slow growth reaches the quota within a day.
             or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+            # The recent trend of the data reaches it within six hours.
             or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
           )
           and (
             (
-              etcd_server:db_fast_fill_seconds
-              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
-              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+              (
+                # It begins with fast growth, or after half an hour of slow growth.
+                etcd_server:db_fast_fill_seconds
+                or (
+                  min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+                  # Slow growth is ignored if one burst explains it.
+                  unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+                    > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                  # Below half the quota, it is ignored after any large burst.
+                  unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+                )
+              )
+              # It does not begin if the file is already full.
+              unless etcd_server:db_file_ratio > 0.98
             )
-            unless etcd_server:db_file_ratio > 0.98
-            or
-            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+            # It continues until the file shrinks.
+            or (etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m]))
           )
 
+      # Tested in rules/tests/native_growth.yml and native_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
         expr: >-
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -1487,18 +1570,25 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/native_filling.yml.
       - record: etcd_server:db_seconds_left
-        expr: >-
+        expr: |-
+          # Less than a quarter of an hour is left.
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
+          # The file is over half the quota, and is still growing.
           and etcd_server:db_file_ratio > 0.5
           and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
-      # The file is nearly full, or little time was left just now, as between two batches of writes.
+      # Databases for which the page must continue.
+      # Tested in rules/tests/native_filling.yml.
       - record: etcd_server:db_endangered
-        expr: >-
+        expr: |-
+          # The file is nearly full.
           etcd_server:db_file_ratio > 0.95
-          or etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
+          # Little time was left just now, as between two batches of writes.
+          or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60)
 
+      # Tested in rules/tests/native_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
@@ -1509,10 +1599,12 @@ groups:
             # holds
             0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or a database is still in danger.
               etcd_server:partly_unseen or etcd_server:db_endangered
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The file is measured and is out of danger, or the member was removed.
               (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
@@ -1771,6 +1863,7 @@ groups:
             and on (cluster, job, via, server_id) etcd_server:leader
           )
 
+      # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerRevisionWentBack
         expr: >-
           max by (cluster, via) (label_replace(label_join(
@@ -1788,19 +1881,21 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The member has applied all that its peers had, and has not reached their revision. A member
-      # that is only behind has not applied as much.
+      # Members whose data differs from that of their peers.
       - record: etcd_server:data_differs
-        expr: >-
+        expr: |-
           group by (cluster, job, via, instance, pod, member) (
+            # The member has not reached the revision that its peers had three minutes ago.
             last_over_time(etcd_server:revision[3m])
-            < on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+              < on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            # It has applied as many entries as they had, so it is not merely lagging.
             and last_over_time(etcd_server:applied[3m])
-            >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
+              >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
           )
 
       # `for` is longer than the offset, during which a restored cluster is compared with its past.
       # The page stays for an hour even if the cluster was removed.
+      # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerMemberDataDiffers
         expr: |-
           # starts
@@ -1811,10 +1906,12 @@ groups:
             # holds
             group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or all targets disappeared within the last hour.
               etcd_server:partly_unseen or (last_over_time(etcd_server:member[1h]) unless on (cluster, job, via) etcd_server:member)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The member has a leader and reports its revision again.
               etcd_server:revision
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )

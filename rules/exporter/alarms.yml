@@ -5,11 +5,13 @@ groups:
       # Every member reports all alarms in its status, so this works without a
       # quorum and after restarts. It also covers alarms that future versions of
       # etcd may add.
+      # Tested in rules/tests/exporter_database.yml.
       - alert: EtcdAlarmActive
         expr: |-
           # starts
           max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
           or (
+            # No member responds, and the alarm was active when last seen.
             min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
             and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
           )
@@ -42,6 +44,8 @@ groups:
 
       # Requires --collector.hash. Hashes are compared at the same revision on all
       # members, and only rarely, so the alert is kept for a while.
+      # It is also held while the cluster is unobserved or any member is down.
+      # Tested in rules/tests/exporter_database.yml.
       - alert: EtcdDataInconsistent
         expr: |-
           # starts

@@ -26,6 +26,7 @@ groups:
 
       # The range is short enough to end the page within a quarter of an hour after a member is
       # removed.
+      # Tested in rules/tests/exporter_certificates.yml.
       - alert: EtcdCertificateExpiring
         expr: |-
           # starts
@@ -39,6 +40,7 @@ groups:
             and on (cluster, endpoint) last_over_time(etcd_monitor:endpoint_unseen[3m])
             # clears
             unless on (cluster, endpoint, file) (
+              # Both the certificate and its limit are known again.
               label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
               and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
             )

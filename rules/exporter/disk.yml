@@ -95,20 +95,23 @@ groups:
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[2m])) >= 0
           ) >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} / 2
 
-      # Syncs have been that slow for four minutes, or the whole cluster suffers: then the page
-      # names the cause before EtcdLatencySLOBurn fires. The syncs of a defragmentation do not
-      # count, nor does a single spell that is over.
+      # Slow syncs that justify a page. If the whole cluster is affected, the page starts early, so
+      # that it names the cause before EtcdLatencySLOBurn fires.
       - record: etcd_monitor:wal_fsync_harmful
-        expr: >-
+        expr: |-
           (
+            # Syncs have been critically slow for four minutes.
             (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
+            # They are that slow now, and the whole cluster is affected.
             or (etcd_monitor:wal_fsync_seconds:critical > 0 and on (cluster) (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
           )
+          # Neither a defragmentation nor a single episode that is over counts.
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
           unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
 
-      # Members whose percentile may be missing although they are not idle: they were unseen, or
-      # their disk is so slow that too few syncs end.
+      # Members whose percentile may be missing although they are not idle. Either they were unseen, or
+      # their disk is so slow that too few syncs complete, which pending proposals or syncs of over a
+      # second indicate.
       - record: etcd_monitor:wal_fsync_unseen
         expr: >-
           group by (cluster, member) (
@@ -118,11 +121,15 @@ groups:
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
           )
 
+      # Tested in rules/tests/exporter_disk.yml and exporter_unseen.yml.
       - alert: EtcdWALFsyncSlow
         expr: |-
           # starts
-          max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
-          and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          (
+            max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
+            # The syncs must be harmful for the page to start, but not to continue.
+            and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})

@@ -15,12 +15,14 @@ groups:
           )
           unless on (cluster, member_id) etcd_monitor_member_info
 
-      # Endpoints that do not respond, and those of unseen clusters that a page names. If a member
-      # was removed and all others respond, an endpoint without a member is taken to be left over.
+      # Endpoints that cannot be measured. If a member was removed and all others respond, an
+      # unreachable endpoint without a member is assumed to be left over from that member.
       - record: etcd_monitor:endpoint_unseen
-        expr: >-
+        expr: |-
           group by (cluster, endpoint) (label_replace(
             etcd_monitor_member_unreachable{member!=""}
+            # An endpoint without a member counts unless it is left over.
             or (etcd_monitor_member_unreachable unless on (cluster) (etcd_monitor:member_removed unless on (cluster) etcd_monitor:member_unseen))
+            # It has a page, and its cluster cannot be measured.
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
           , "endpoint", "$1", "exported_endpoint", "(.+)"))

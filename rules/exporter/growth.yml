@@ -21,76 +21,101 @@ groups:
       - record: etcd_monitor:db_data_burst_ratio
         expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
 
-      # Slow growth: the data in a day if it will not fit, otherwise 0. To ignore a cluster that
-      # was just filled, it needs three hours of history, 30 % of the quota in use, and the
-      # same trend over two and six hours.
-      # If the file is smaller than the data was, the trend is that from before a repair.
+      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
+      # otherwise 0. The conditions exclude a cluster that was just filled.
+      # Tested in rules/tests/exporter_history.yml and exporter_mixin.yml.
       - record: etcd_monitor:db_overflow_ratio
-        expr: >-
-          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
-          and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
-          and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-          and etcd_monitor:db_data_ratio > 0.3
-          unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+        expr: |-
+          (
+            # The trends over two and six hours both exceed the quota.
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+            # There are three hours of history, and enough data.
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_data_ratio > 0.3
+            # If the file is smaller than the data was, the trend predates a repair.
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          )
           or 0 * etcd_monitor:db_data_ratio
 
-      # Fast growth: the time that is left. Each case subtracts the largest burst from the growth
-      # in a longer range, which leaves nothing of an import or a snapshot. The rest must be
-      # significant compared with the free quota.
-      # 1. The file is full in 40 minutes. Compaction causes no saw-tooth in its size.
-      # 2. The file is full in two hours, and has grown for long, possibly in steps.
-      # 3. The data grows into free pages, beyond its last peak. This looks only 18 minutes
-      #    ahead, because the time between two hourly compactions looks the same.
+      # Fast growth: the seconds left until the quota is reached. In each branch, the first condition
+      # is the forecast. The second subtracts the largest burst from the growth over a longer range,
+      # which cancels out a single import or snapshot. The remaining growth must be significant
+      # compared with the free quota.
+      # The first two branches use the file size, in which compaction causes no saw-tooth. The third
+      # looks only 18 minutes ahead, because the growth between two hourly compactions looks the same.
+      # Tested in rules/tests/exporter_filling.yml and internal/ruletest/filling_test.go.
       - record: etcd_monitor:db_fast_fill_seconds
-        expr: >-
-          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
-          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
-          - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
-          or
-          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
-          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
-          - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
-          or
-          420 * (1 - etcd_monitor:db_data_ratio)
-          / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
-          and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
-          - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
-
-      # Exists while the alert fires. It replaces `for`, which cannot differ by speed.
-      # * It begins with fast growth, or with half an hour of slow growth, unless the database is
-      #   full already. Slow growth does not count if one burst explains it, or after any large
-      #   burst below half the quota.
-      # * It continues while any of the estimates in the first part has a value, so through the
-      #   pause between two steps, and while the file is full. It ends if the file shrinks.
-      - record: etcd_monitor:db_filling_seconds
-        expr: >-
+        expr: |-
           (
+            # The file will be full within 40 minutes.
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
+              - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
+          ) or (
+            # It will be full within two hours, after long growth, possibly in steps.
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
+              - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
+          ) or (
+            # The data is growing into free pages, beyond its last peak.
+            420 * (1 - etcd_monitor:db_data_ratio)
+              / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
+              - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+          )
+
+      # The seconds left. This series exists while the warning fires, and replaces `for`, which cannot
+      # depend on the speed of the growth. The first block supplies the value, from the first estimate
+      # that has one. The second block decides when the series begins and ends. Once begun, it continues
+      # while any estimate has a value, so also between two steps of growth and while the file is full.
+      # Tested in rules/tests/exporter_filling.yml, exporter_growth.yml and exporter_mixin.yml.
+      - record: etcd_monitor:db_filling_seconds
+        expr: |-
+          (
+            # The file is full.
             0 * (etcd_monitor:db_file_ratio >= 1)
             or etcd_monitor:db_fast_fill_seconds
+            # At the rate of the last hour, the file fills within two days.
             or 3900 * (1 - etcd_monitor:db_file_ratio)
-            / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+              / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+            # Slow growth reaches the quota within a day.
             or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
+            # The recent trend of the data reaches it within six hours.
             or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
           )
           and (
             (
-              etcd_monitor:db_fast_fill_seconds
-              or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-              unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+              (
+                # It begins with fast growth, or after half an hour of slow growth.
+                etcd_monitor:db_fast_fill_seconds
+                or (
+                  min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+                  # Slow growth is ignored if one burst explains it.
+                  unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+                    > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+                  # Below half the quota, it is ignored after any large burst.
+                  unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+                )
+              )
+              # It does not begin if the file is already full.
+              unless etcd_monitor:db_file_ratio > 0.98
             )
-            unless etcd_monitor:db_file_ratio > 0.98
-            or
-            etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
+            # It continues until the file shrinks.
+            or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
           )
 
-      # While the file is growing, the figure is the exporter's, as on the page and the dashboards.
+      # While the file is growing, the value is the exporter's own forecast, which the page and the
+      # dashboards also show.
+      # Tested in rules/tests/exporter_growth.yml and exporter_filling.yml.
       - alert: EtcdDatabaseFillingUp
-        expr: >-
+        expr: |-
           round(
-            min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
-            and on (cluster, member) etcd_monitor:db_filling_seconds
+            # The forecast of the exporter is preferred if it is under two days.
+            (
+              min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
+              and on (cluster, member) etcd_monitor:db_filling_seconds
+            )
             or max by (cluster, member) (etcd_monitor:db_filling_seconds)
           , 60)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
@@ -110,8 +135,9 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Exists if a database that is filling up has less than a quarter of an hour left, and its
-      # file is over half the quota and still growing. It is at least a minute, because 0 marks a
-      # held page.
+      # file is over half the quota and still growing. The value is at least a minute, because 0
+      # marks a held page.
+      # Tested in rules/tests/exporter_filling.yml.
       - record: etcd_monitor:db_seconds_left
         expr: >-
           clamp_min(round(
@@ -121,14 +147,20 @@ groups:
           and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
           and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
-      # The file is nearly full, or little time was left just now, as between two batches of writes.
-      # Unlike keep_firing_for, this ends with a repair, and repeats no old forecast.
+      # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
+      # and does not repeat an old forecast.
+      # Tested in rules/tests/exporter_filling.yml.
       - record: etcd_monitor:db_endangered
-        expr: >-
+        expr: |-
+          # The file is nearly full.
           etcd_monitor:db_file_ratio > 0.95
-          or etcd_monitor:db_file_ratio > 0.5
-          and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+          or (
+            # Little time was left just now, as between two batches of writes.
+            etcd_monitor:db_file_ratio > 0.5
+            and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+          )
 
+      # Tested in rules/tests/exporter_filling.yml.
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts
@@ -138,6 +170,7 @@ groups:
             0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on (cluster, member) (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
             # clears
+            # The file is measured and is out of danger.
             unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
           )
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}

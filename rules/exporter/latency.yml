@@ -60,20 +60,28 @@ groups:
               and on (cluster, le) etcd_monitor:latency_bound
             )
             or ((
-              histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.025"}
-              or histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.05"}
-              or histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.1"}
-              or histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.25"}
-              or histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.5"}
-              or histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="1"}
-              or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              (
+                histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.025"}
+              ) or (
+                histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.05"}
+              ) or (
+                histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.1"}
+              ) or (
+                histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.25"}
+              ) or (
+                histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.5"}
+              ) or (
+                histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="1"}
+              ) or (
+                histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              )
             ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
             or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
           )
@@ -169,38 +177,47 @@ groups:
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
-      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell,
-      # which one stray probe is not.
+      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each fall to 0 marks the
+      # end of an episode.
       - record: etcd_monitor:probes_bad:ongoing
-        expr: >-
+        expr: |-
+          # One stray probe is not an episode.
           0 * (max by (cluster, op) (etcd_monitor:probes_bad:rate5m) < 1.5 / 300)
+          # Probes are failing.
           or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
+          # Otherwise their latency decides.
           or on (cluster, op) (
             histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
             or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
           ) > bool on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
 
-      # There are enough probes and history, and no page of an outage already says that requests
-      # fail. A single spell that is over when `for` ends does not count, unless it cost the quorum.
+      # There are enough probes and enough history, and no outage page already reports that requests
+      # are failing.
       - record: etcd_monitor:probes_conclusive
-        expr: >-
+        expr: |-
           sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          # A single episode that ends before the page fires is ignored, unless it cost the quorum.
           unless on (cluster, op) (
-            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
-            and etcd_monitor:probes_bad:fast_burn offset 2m
+            (
+              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+              and etcd_monitor:probes_bad:fast_burn offset 2m
+            )
             unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
           )
 
-      # The page needs conclusive probes to begin, but not to stay.
+      # Tested in rules/tests/exporter_burn.yml.
       - alert: EtcdLatencySLOBurn
         expr: |-
           # starts
-          max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
-          and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          (
+            max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
+            # The page needs conclusive probes to start, but not to continue.
+            and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})

@@ -11,67 +11,77 @@ groups:
             or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
           )
 
-      # The same for exporters that do not respond. The second part is for exporters that
-      # are gone from service discovery, if none is left. Exporters in two sites may have
-      # the same job and instance, so a failed scrape alone does not say whose it was.
+      # The clusters of exporters that are not responding. Exporters in two sites may have the same
+      # job and instance, so a failed scrape alone does not show which of them is down.
       - record: etcd_monitor:exporter_lost
-        expr: >-
+        expr: |-
           group by (cluster, job, instance) (
-            etcd_monitor:exporter_cluster and on (job, instance) up == 0
-            unless on (cluster, job, instance) etcd_monitor_cluster_up
-            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
+            # The scrape failed, and this target no longer reports the cluster.
+            (
+              (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+            )
+            # No exporter is left, as when service discovery has dropped them all.
+            or (last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info))
           )
 
       # Clusters that are not monitored because their exporters are down or gone. If other exporters
       # are left, the one that is gone counts for an hour, even if it has a successor. Pages about
-      # differing or lost data stay for that long.
+      # differing or lost data are held for that long.
       - record: etcd_monitor:unobserved
-        expr: >-
+        expr: |-
           group by (cluster) (
             etcd_monitor:exporter_lost
-            or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
+            # The exporter disappeared within the last hour.
+            or (last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info)
           )
           unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
       # Exporters that have a successor: a new exporter of the same job has taken over one of their
-      # clusters, under any name. That is how a change of the configuration looks in Kubernetes. If
-      # the cluster has fewer exporters than before, the new one may have replaced another. The last
-      # part remembers the successor for as long as the old target is down.
+      # clusters, under any name. That is what a configuration change looks like in Kubernetes.
       - record: etcd_monitor:exporter_superseded
-        expr: >-
-          group by (cluster, job, instance) (
-            (
-              (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
-              and on (cluster, job) (
-                etcd_monitor_cluster_up
-                unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+        expr: |-
+          (
+            group by (cluster, job, instance) (
+              (
+                # A new exporter reports the same cluster name.
+                (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+                and on (cluster, job) (
+                  etcd_monitor_cluster_up
+                  unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+                )
+              ) or (
+                # A new exporter reports the same cluster ID.
+                last_over_time(etcd_monitor_member_info[10m])
+                and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
               )
-            ) or (
-              last_over_time(etcd_monitor_member_info[10m])
-              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
+            )
+            unless on (cluster, job, instance) etcd_monitor_cluster_up
+            # If there are fewer exporters now, the new one may have replaced another.
+            unless on (cluster, job) (
+              count by (cluster, job) (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
+              < count by (cluster, job) (etcd_monitor:exporter_cluster offset 10m)
             )
           )
-          unless on (cluster, job, instance) etcd_monitor_cluster_up
-          unless on (cluster, job) (
-            count by (cluster, job) (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
-            < count by (cluster, job) (etcd_monitor:exporter_cluster offset 10m)
-          )
           or on (cluster, job, instance) (
-            etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m])
+            # The result is kept for as long as the old target is down.
+            (etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m]))
             unless on (cluster, job, instance) etcd_monitor_cluster_up
           )
 
-      # The exporters that were the last to monitor a cluster, and when they were last a target. One
-      # that is gone from service discovery may have died with its cluster, so it counts for a day,
-      # unless it has a successor or is back. If exporters in several sites have the same job and
-      # instance, that name is back only once all of them are.
+      # The last exporters of each cluster that is no longer monitored. The value is the time when
+      # they were last a target. An exporter that is gone from service discovery may have died with
+      # its cluster. Exporters in several sites may have the same job and instance.
       - record: etcd_monitor:exporter_missed
-        expr: >-
+        expr: |-
           (
+            # The exporter is still a target, but is down.
             (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
             or (
+              # A vanished exporter counts for a day, unless it has a successor.
               (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
               unless on (job, instance) etcd_monitor:exporter_superseded
+              # It no longer counts once it is back in every site.
               unless on (job, instance) (
                 etcd_monitor_build_info unless on (job, instance) (
                   group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
@@ -98,30 +108,36 @@ groups:
           )
           unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
 
-      # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
-      # An exporter that never had a login does not count while members answer, or its pages would never end.
-      # Nor does one lost scrape, which would restart keep_firing_for.
+      # Clusters for which no exporter confirms a quorum, so that their other faults cannot be measured.
+      # One lost scrape does not count, because it would restart keep_firing_for. Nor does an exporter
+      # that could never log in, as long as members respond: its pages would never end.
       - record: etcd_monitor:cluster_unseen
-        expr: >-
+        expr: |-
           group by (cluster) (
+            # Its exporters are down or gone.
             (etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
+            # It is unreachable, or has lost its quorum.
             or etcd_monitor_cluster_up == 0
             or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
             or (
+              # Other reasons count only if the login once worked.
               etcd_monitor_cluster_quorum_unknown == 1
               and on (cluster) (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             )
           )
           unless on (cluster) etcd_monitor_cluster_has_quorum == 1
 
-      # Members that are down, cut off or unreadable, and those of such clusters that a page names.
+      # Members that cannot be measured. If a whole cluster cannot, its members may have no series,
+      # so their names come from their pages.
       - record: etcd_monitor:member_unseen
-        expr: >-
+        expr: |-
           group by (cluster, member) (
+            # The member is down, cut off, or has unreadable metrics.
             ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
+            # It has a page, and its cluster cannot be measured.
             or (
               ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
               and on (cluster) etcd_monitor:cluster_unseen
@@ -164,17 +180,19 @@ groups:
           group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
           unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
 
-      # One alert for each exporter, however many clusters it has. The second part is for one
-      # whose clusters are unknown, whatever its job is called. keep_firing_for lasts until the
-      # exporter has paged for what it finds when it is back. The alert has no cluster: in its
-      # queries, that matcher marks where a site's kept labels are added. While no exporter is left
-      # at all, the page does not end.
+      # One alert for each exporter, however many clusters it has and whatever its job is called.
+      # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
+      # alert has no `cluster` label: in the queries of its annotations, the matcher on `cluster` only
+      # marks where a site's kept labels are added. The page is held while no exporter is left at all.
+      # Tested in rules/tests/exporter_monitoring.yml and exporter_itself.yml.
       - alert: EtcdMonitorDown
         expr: |-
           # starts
+          # A cluster has lost its last exporter.
           group by (job, instance) (etcd_monitor:exporter_missed)
           or on (job, instance) group by (job, instance) (
-            up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
+            # An exporter is down, and its clusters are unknown.
+            (up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d]))
             unless on (job, instance) etcd_monitor:exporter_cluster
           )
           or (
@@ -183,6 +201,7 @@ groups:
             and on () absent(etcd_monitor_build_info)
           )
           # starts
+          # There is no exporter at all, and none can be named.
           or on () absent(etcd_monitor_build_info)
         for: 5m
         keep_firing_for: 3m
@@ -289,14 +308,18 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # If the quorum could be confirmed before, this is no mistake of the installation. An
-      # outage may be the reason, and nothing else would page for one.
+      # If the quorum could be confirmed before, the cause is not an installation mistake. It may be
+      # an outage, for which nothing else would page.
+      # Tested in rules/tests/exporter_unseen.yml.
       - alert: EtcdMonitorScrapeErrors
         expr: |-
           # starts
-          group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-          and on (cluster) etcd_monitor:quorum_seen
-          unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          (
+            # The quorum was confirmed before, but no exporter can check it now.
+            group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
+            and on (cluster) etcd_monitor:quorum_seen
+            unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          )
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})

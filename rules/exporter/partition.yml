@@ -30,6 +30,8 @@ groups:
       # deposed leader, which still claims to lead for half a second. The metric's
       # other reason, cluster_id, belongs to the next alert, so that one mistake
       # pages once.
+      # The page is also held while any member is down, because that may be one of the leaders.
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdSplitBrain
         expr: |-
           # starts
@@ -59,6 +61,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdClusterIDMismatch
         expr: |-
           # starts
@@ -68,6 +71,7 @@ groups:
             0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
             # clears
+            # The count of IDs is conclusive only if no endpoint is unseen.
             unless on (cluster) (etcd_monitor_cluster_ids unless on (cluster) etcd_monitor:endpoint_unseen)
           )
         for: 2m

@@ -6,27 +6,37 @@ groups:
       # Clusters whose last sample of the quorum is a minute old and differs from the one before.
       # With long scrape intervals, it may have caught an election.
       - record: etcd_monitor:quorum_unsettled
-        expr: >-
+        expr: |-
           group by (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            (time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum)
+            # A sample that agrees with the one before is settled.
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
 
-      # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
-      # sees a quorum is right, because a read succeeded. The first case is for outages that keep
-      # recurring, each shorter than `for`, and so often that keep_firing_for joins them. The last range
-      # is for an exporter or a last member that keeps crashing, and never answers for a whole minute.
-      # keep_firing_for is as long as the failures stay in the windows of the burn rates.
+      # An election takes seconds, so `for` is a minute. If two exporters disagree, the one that
+      # sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
+      # recur so often that keep_firing_for joins them. An exporter or a last member that keeps
+      # crashing never responds for a whole minute, and needs the five-minute range.
+      # keep_firing_for lasts as long as the failures stay in the windows of the burn rates.
+      # Tested in rules/tests/exporter_quorum.yml.
       - alert: EtcdQuorumLost
         expr: |-
           # starts
-          max by (cluster) (
-            min_over_time(etcd_monitor_cluster_has_quorum[2m])
-            and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-            or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-            or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
-          ) == 0
-          unless on (cluster) etcd_monitor:quorum_unsettled
+          (
+            max by (cluster) (
+              # If short outages keep recurring, the worst recent sample counts.
+              (
+                min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+              )
+              # Otherwise the latest sample counts, even after a lost scrape.
+              or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+              # If no exporter has one, as in a crash loop, the best recent sample counts.
+              or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
+            ) == 0
+            # A single scrape may only have caught an election.
+            unless on (cluster) etcd_monitor:quorum_unsettled
+          )
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
@@ -54,13 +64,19 @@ groups:
 
       # A working exporter has a cluster_up series for every configured cluster, so a
       # cluster that is entirely gone shows as 0 rather than as missing data.
+      # Tested in rules/tests/exporter_quorum.yml.
       - alert: EtcdClusterUnreachable
         expr: |-
           # starts
           max by (cluster) (
-            min_over_time(etcd_monitor_cluster_up[3m])
-            and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+            # If short outages keep recurring, the worst recent sample counts.
+            (
+              min_over_time(etcd_monitor_cluster_up[3m])
+              and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+            )
+            # Otherwise the latest sample counts, even after a lost scrape.
             or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            # If no exporter has one, the best recent sample counts.
             or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
           or (
@@ -182,11 +198,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # This pages beside EtcdQuorumLost, and says that restarting members will not help.
+      # This pages together with EtcdQuorumLost, to say that restarting members will not help.
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdNetworkPartition
-        expr: >-
-          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-          and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+        expr: |-
+          (
+            # The member seems to be cut off, and no exporter sees a quorum.
+            max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+            and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+          )
+          # A single scrape may only have caught an election.
           unless on (cluster) etcd_monitor:quorum_unsettled
         for: 1m
         keep_firing_for: 5m
@@ -203,8 +224,10 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Open connections outlive a wrong certificate or a new firewall rule. If two
-      # exporters disagree, the one that can connect is right.
+      # Open connections keep working despite a wrong certificate or a new firewall rule. If two
+      # exporters disagree, the one that can connect is right. The page is also held while any
+      # member refuses connections and the result for the cluster is unknown.
+      # Tested in rules/tests/exporter_connections.yml.
       - alert: EtcdNewConnectionsFailing
         expr: |-
           # starts

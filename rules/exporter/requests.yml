@@ -47,20 +47,23 @@ groups:
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
           and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
 
-      # There are enough requests and history, and no page of an outage already says that they fail.
-      # With hardly any traffic, the ratio is noise.
+      # There are enough requests and enough history, and no outage page already reports that requests
+      # are failing. With hardly any traffic, the ratio is noise.
       - record: etcd_monitor:requests_conclusive
         expr: >-
           etcd_monitor:grpc_requests:rate5m > 1
           and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
 
-      # The page needs conclusive requests to begin, but not to stay.
+      # Tested in rules/tests/exporter_requests.yml.
       - alert: EtcdGRPCErrorBudgetBurn
         expr: |-
           # starts
-          max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
-          and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          (
+            max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
+            # The page needs conclusive requests to start, but not to continue.
+            and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})

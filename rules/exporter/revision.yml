@@ -5,19 +5,22 @@ groups:
       - record: etcd_monitor:revision_mark
         expr: max by (cluster, cluster_id) (etcd_monitor_cluster_revision_mark)
 
-      # An exporter without stored history that restarts together with etcd has lost its
-      # mark, but Prometheus has not. The offset is longer than a scrape interval, so
-      # that of two exporters the one that was scraped earlier does not look like a fall.
-      # The mark is also lowered if it came from a member with other data.
+      # The mark is the revision that the exporter remembers. An exporter without stored history
+      # loses it by restarting together with etcd, but Prometheus still has it. The offset is longer
+      # than a scrape interval, so that the older sample of a second exporter does not look like a fall.
       - record: etcd_monitor:revision_fell
-        expr: >-
+        expr: |-
           group by (cluster) (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
+          # The mark is also lowered if it came from a member with different data.
           unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
 
-      # The command asks the exporter, because a new process does not know the earlier revision.
+      # The `command` annotation queries the running exporter, because a new process would not have
+      # the earlier revision.
+      # Tested in rules/tests/exporter_revision.yml.
       - alert: EtcdRevisionWentBack
         expr: |-
           # starts
+          # The exporter or Prometheus has seen the revision fall.
           max by (cluster) (etcd_monitor_cluster_revision_went_back == 1 or last_over_time(etcd_monitor:revision_fell[1h]))
           or (
             # holds
@@ -39,6 +42,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/exporter_revision.yml.
       - alert: EtcdMemberDataDiffers
         expr: |-
           # starts

@@ -58,14 +58,18 @@ groups:
             etcd_monitor:db_quota_ratio > bool on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
           )
 
-      # It is too late to begin with this once the database is full.
+      # This page does not begin once the database is full, because it would come too late.
+      # Tested in rules/tests/exporter_database.yml.
       - alert: EtcdDatabaseNearQuota
         expr: |-
           # starts
-          max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
-          unless on (cluster) (
-            ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
-            unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+          (
+            max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
+            # A NOSPACE alarm keeps this page from starting, but does not end it.
+            unless on (cluster) (
+              ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
+              unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+            )
           )
           or (
             # holds

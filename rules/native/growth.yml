@@ -22,55 +22,83 @@ groups:
       - record: etcd_server:db_data_burst_ratio
         expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
 
+      # Tested in rules/tests/native_growth.yml and native_loads.yml.
       - record: etcd_server:db_overflow_ratio
-        expr: >-
-          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
-            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
-            unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-          and on (cluster, job, via, instance, pod, member) etcd_server:db_data_ratio > 0.3
+        expr: |-
+          (
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              # The trends over two and six hours both exceed the quota.
+              predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
+              and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
+              # There are three hours of history.
+              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
+              # If the file is smaller than the data was, the trend predates a repair.
+              unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+            # There is enough data.
+            and on (cluster, job, via, instance, pod, member) etcd_server:db_data_ratio > 0.3
+          )
+          # All other members get the value 0.
           or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
 
+      # Tested in rules/tests/native_filling.yml and internal/ruletest/filling_test.go.
       - record: etcd_server:db_fast_fill_seconds
-        expr: >-
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
-          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
-          - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
-          or
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
-          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
-          - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
-          or
-          420 * (1 - etcd_server:db_data_ratio)
-          / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
-          and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
-          - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
-
-      - record: etcd_server:db_filling_seconds
-        expr: >-
+        expr: |-
           (
+            # The file will be full within 40 minutes.
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
+              - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
+          ) or (
+            # It will be full within two hours, after long growth, possibly in steps.
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
+              - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
+          ) or (
+            # The data is growing into free pages, beyond its last peak.
+            420 * (1 - etcd_server:db_data_ratio)
+              / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
+              - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+          )
+
+      # Tested in rules/tests/native_filling.yml, native_growth.yml and native_loads.yml.
+      - record: etcd_server:db_filling_seconds
+        expr: |-
+          (
+            # The file is full.
             0 * (etcd_server:db_file_ratio >= 1)
             or etcd_server:db_fast_fill_seconds
+            # At the rate of the last hour, the file fills within two days.
             or 3900 * (1 - etcd_server:db_file_ratio)
-            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+              / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+            # Slow growth reaches the quota within a day.
             or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+            # The recent trend of the data reaches it within six hours.
             or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
           )
           and (
             (
-              etcd_server:db_fast_fill_seconds
-              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
-              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+              (
+                # It begins with fast growth, or after half an hour of slow growth.
+                etcd_server:db_fast_fill_seconds
+                or (
+                  min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+                  # Slow growth is ignored if one burst explains it.
+                  unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+                    > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                  # Below half the quota, it is ignored after any large burst.
+                  unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+                )
+              )
+              # It does not begin if the file is already full.
+              unless etcd_server:db_file_ratio > 0.98
             )
-            unless etcd_server:db_file_ratio > 0.98
-            or
-            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+            # It continues until the file shrinks.
+            or (etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m]))
           )
 
+      # Tested in rules/tests/native_growth.yml and native_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
         expr: >-
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -90,18 +118,25 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/native_filling.yml.
       - record: etcd_server:db_seconds_left
-        expr: >-
+        expr: |-
+          # Less than a quarter of an hour is left.
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
+          # The file is over half the quota, and is still growing.
           and etcd_server:db_file_ratio > 0.5
           and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
-      # The file is nearly full, or little time was left just now, as between two batches of writes.
+      # Databases for which the page must continue.
+      # Tested in rules/tests/native_filling.yml.
       - record: etcd_server:db_endangered
-        expr: >-
+        expr: |-
+          # The file is nearly full.
           etcd_server:db_file_ratio > 0.95
-          or etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
+          # Little time was left just now, as between two batches of writes.
+          or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60)
 
+      # Tested in rules/tests/native_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
@@ -112,10 +147,12 @@ groups:
             # holds
             0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or a database is still in danger.
               etcd_server:partly_unseen or etcd_server:db_endangered
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The file is measured and is out of danger, or the member was removed.
               (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )

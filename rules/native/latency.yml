@@ -41,22 +41,26 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Members whose disk is so slow that too few syncs end for a percentile.
+      # Members whose disk is so slow that too few syncs complete to calculate a percentile.
       - record: etcd_server:wal_fsync_stuck
-        expr: >-
+        expr: |-
           group by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+            # Fewer than one sync completes in ten seconds.
             (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             and (
+              # The member is not idle: proposals are waiting, or syncs take over a second.
               max_over_time(etcd_server_proposals_pending[5m]) > 0
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m])) > 1
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # A member that was away has to work for three minutes before its disk can be judged again.
+      # Members whose disk can be judged.
       - record: etcd_server:wal_fsync_measurable
-        expr: >-
-          min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+        expr: |-
+          # A member that was unavailable must first have had a leader for three minutes.
+          (min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m)
+          # A stuck disk has no percentile.
           unless etcd_server:wal_fsync_stuck
 
       # Whether syncs took over a quarter of a second in the last two minutes, 1 or 0.
@@ -67,29 +71,38 @@ groups:
             or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
           , "was", "", "job"), "job", "", "cluster", ".+")) > bool 0.256
 
-      # This does not begin for a defragmentation, or for a single spell that is over when `for` ends.
+      # Tested in rules/tests/native_latency.yml and native_unseen.yml.
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            etcd_server:wal_fsync_seconds:p99_floor >= 0.5
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, via, instance, pod, member) (
-            label_replace(label_join(
-              max_over_time(etcd_disk_defrag_inflight[6m]) == 1
-              or etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
-              and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+          (
+            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_server:wal_fsync_seconds:p99_floor >= 0.5
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster, via, instance, pod, member) (
+              label_replace(label_join(
+                # The page does not start for a defragmentation.
+                max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+                or (
+                  # Nor does it start for a single episode that is over before it would fire.
+                  etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
+                  and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
+                )
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              # Neither exception ends a page that is already firing.
+              unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+            )
           )
           or (
             # holds
             0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or its disk is too slow for a percentile.
               etcd_server:partly_unseen or etcd_server:wal_fsync_stuck
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The disk can be judged again, or the member was removed.
               etcd_server:wal_fsync_measurable or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )

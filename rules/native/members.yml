@@ -22,9 +22,10 @@ groups:
       # still report a leader for seconds after all voters are gone. Programs that
       # only contain etcd's packages, such as Loki, never see one, and have no ID.
       - record: etcd_server:has_leader
-        expr: >-
+        expr: |-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-            etcd_server_has_leader and on (cluster, job, instance) etcd_server_id
+            # The target is an etcd member, but not a learner.
+            (etcd_server_has_leader and on (cluster, job, instance) etcd_server_id)
             unless on (cluster, job, instance) etcd_server_is_learner == 1
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
@@ -46,41 +47,47 @@ groups:
             or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
 
-      # Clusters of which no voting member can be scraped. One lost scrape does not count: it would
-      # restart the keep_firing_for of a page whose fault is over.
+      # Clusters in which no voting member can be scraped.
       - record: etcd_server:cluster_unseen
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
+          # One lost scrape does not count: it would restart keep_firing_for after the fault is over.
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
+          # An exporter shows that the cluster was removed on purpose.
           unless on (cluster) etcd_monitor:cluster_removed
 
-      # One member without a leader, or two of five, is not a lost quorum as long as another member
-      # has one. A lost scrape must not restart `for`, nor may a dead member's last leader count.
-      # The longer range is for a last member that keeps crashing.
+      # The quorum is not lost as long as any voting member has a leader, even if one member, or two
+      # of five, have none.
       - record: etcd_server:has_quorum
-        expr: >-
+        expr: |-
           max by (cluster, job, via) (
+            # A last value of 0 bridges a lost scrape. A last value of 1 may be from a dead member.
             etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+            # If no member has a value, as when the last one keeps crashing, the best recent one counts.
             or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
           )
 
       # Clusters in which a sample of has_leader is a minute old and differs from the one before.
       # With long scrape intervals, it may have caught an election.
       - record: etcd_server:quorum_unsettled
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (label_replace(label_join(
-            time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
+            (time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader)
+            # A sample that agrees with the one before is settled.
             unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # An election takes seconds, `for` is a minute. The second condition is for outages that keep
-      # recurring, each shorter than that: without clients, no error rate would show them.
+      # An election takes seconds, so `for` is a minute. Shorter outages count if they keep recurring,
+      # because without clients no error rate would show them.
+      # Tested in rules/tests/native_quorum.yml.
       - alert: EtcdServerQuorumLost
         expr: |-
           # starts
           max by (cluster, via) (label_replace(label_join(
+            # No member has a leader, and this is not just one scrape during an election.
             (etcd_server:has_quorum == 0 unless on (cluster, job, via) etcd_server:quorum_unsettled)
             or (
+              # Short outages keep recurring.
               min_over_time(etcd_server:has_quorum[2m]) == 0
               and avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4
             )
@@ -107,47 +114,57 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Clusters whose targets are gone on purpose, for the hour in which they would be missed.
-      # Either their members respond on the same hosts under another name, as when a job is renamed,
-      # or an exporter has dropped the cluster at about the same time.
+      # Clusters whose targets were removed on purpose.
       - record: etcd_server:cluster_retired
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (
+            # The members respond on the same hosts under another name, as when a job is renamed.
             label_replace(label_join(
               label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
             , "was", "", "job"), "job", "", "cluster", ".+")
+            # An exporter dropped the cluster at about the same time.
             or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on (cluster) etcd_monitor:cluster_removed)
+            # The result is kept for the hour in which the targets would count as missing.
             or (etcd_server:cluster_retired and on (cluster, job, via) last_over_time(etcd_server:member[1h]))
           )
+          # A cluster that still has targets is not retired.
           unless on (cluster, job, via) etcd_server:member
 
-      # A member that cannot be scraped cannot report that it has no leader. This fires as long as
-      # the targets exist but are down. If discovery drops them, it ends when an exporter shows that
-      # the cluster was removed, or after a day. It does not begin for members behind an exporter
-      # that is down: that says nothing about them, and EtcdMonitorDown pages once for all its
-      # clusters. In a crash loop, the moments between two crashes do not clear it. Its restarts tell
-      # it from lost scrapes.
+      # A member that cannot be scraped cannot report that it has no leader. This alert fires as long
+      # as the targets exist but are down. If discovery drops them, it ends when an exporter shows that
+      # the cluster was removed, or after a day. It does not begin for members behind an exporter that
+      # is down, because their state is unknown and EtcdMonitorDown pages once for all those clusters.
+      # Tested in rules/tests/native_quorum.yml and native_crash_loop.yml.
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by (cluster, via) (label_replace(label_join(
             # starts
+            # Every cluster that had a target in the last hour is a candidate.
             last_over_time(etcd_server:member[1h])
             # holds
             or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           # clears
           unless on (cluster, via) label_replace(label_join(
-            etcd_server:has_leader unless on (cluster, job, via) (
-              min_over_time(etcd_server:reachable[3m]) == 0
-              and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
-              and on (cluster, job, via) label_replace(label_join(
-                (resets(process_cpu_seconds_total[20m]) >= 3 or changes(process_start_time_seconds[20m]) >= 3)
-                and on (cluster, job, instance) etcd_server_id
-              , "was", "", "job"), "job", "", "cluster", ".+")
+            (
+              # A voting member can be scraped.
+              etcd_server:has_leader
+              # The moments between the crashes of a crash loop do not count.
+              unless on (cluster, job, via) (
+                min_over_time(etcd_server:reachable[3m]) == 0
+                and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
+                # Restarts distinguish a crash loop from lost scrapes.
+                and on (cluster, job, via) label_replace(label_join(
+                  (resets(process_cpu_seconds_total[20m]) >= 3 or changes(process_start_time_seconds[20m]) >= 3)
+                  and on (cluster, job, instance) etcd_server_id
+                , "was", "", "job"), "job", "", "cluster", ".+")
+              )
             )
+            # The targets were removed on purpose.
             or etcd_server:cluster_retired
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          # If the proxying exporter is down, the page does not start, but it does continue.
           unless on (cluster, via) (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
             unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -244,8 +261,9 @@ groups:
       # and has the other as a peer. A deposed leader still claims to lead for up to three seconds,
       # and its last scrape for as long as the scrape interval.
       - record: etcd_server:rival_leaders
-        expr: >-
+        expr: |-
           count by (cluster, job, via) (etcd_server:leader)
+          # Some member finds more than one leader among itself and its peers.
           and on (cluster, job, via) count by (cluster, job, via, instance) (
             group by (cluster, job, via, instance, server_id) (label_replace(label_join(
               label_replace(
@@ -255,11 +273,13 @@ groups:
             , "was", "", "job"), "job", "", "cluster", ".+"))
             and on (cluster, job, via, server_id) etcd_server:leader
           ) > 1
+          # A sample that is a minute old and differs from the one before may have caught an election.
           unless on (cluster, job, via) label_replace(label_join(
-            time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
+            (time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader)
             unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
           , "was", "", "job"), "job", "", "cluster", ".+")
 
+      # Tested in rules/tests/native_quorum.yml.
       - alert: EtcdServerMultipleLeaders
         expr: |-
           # starts
@@ -270,6 +290,7 @@ groups:
             # holds
             0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # No voting member can be scraped, or some member has been down for over a minute.
               etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
@@ -314,16 +335,19 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Clusters of which a member is down, cut off or missing, or was in the last five minutes. The
-      # job serves as the cluster only for the join with the alerts.
+      # Clusters in which a member is down, cut off or missing, or was in the last five minutes. The
+      # job name is copied to `cluster` only for the join with ALERTS, and is removed afterwards.
       - record: etcd_server:partly_unseen
-        expr: >-
+        expr: |-
           group by (cluster, job, via) (label_replace(
             label_replace(label_join(
+              # The previous result keeps the cluster known after its targets are gone.
               last_over_time(etcd_server:member[5m]) or last_over_time(etcd_server:partly_unseen[5m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             and on (cluster, via) (
+              # An alert about an outage is pending or firing.
               last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              # A member without a target counts for a day.
               or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
             )
           , "cluster", "", "either", ";.*"))

@@ -112,22 +112,26 @@ groups:
           etcd_server:grpc_errors:ratio5m > 0.0144
           and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
 
-      # The page begins only with enough requests and history, and not while the short window has
-      # the failures of an outage that has paged. None of that ends it.
+      # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
           # starts
-          max by (cluster, via) (label_replace(label_join(
-            etcd_server:grpc_errors:fast_burn
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          and on (cluster, via) (
-            (
-              label_replace(label_join(
-                etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
-              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-              unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+          (
+            max by (cluster, via) (label_replace(label_join(
+              etcd_server:grpc_errors:fast_burn
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            and on (cluster, via) (
+              (
+                # The page starts only with enough requests and enough history.
+                label_replace(label_join(
+                  etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+                , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+                # It does not start while the short window contains an outage that has already paged.
+                unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+              )
+              # Once it is firing, those conditions no longer apply.
+              or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
             )
-            or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
           )
           or (
             # holds

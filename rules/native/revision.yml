@@ -93,6 +93,7 @@ groups:
             and on (cluster, job, via, server_id) etcd_server:leader
           )
 
+      # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerRevisionWentBack
         expr: >-
           max by (cluster, via) (label_replace(label_join(
@@ -110,19 +111,21 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The member has applied all that its peers had, and has not reached their revision. A member
-      # that is only behind has not applied as much.
+      # Members whose data differs from that of their peers.
       - record: etcd_server:data_differs
-        expr: >-
+        expr: |-
           group by (cluster, job, via, instance, pod, member) (
+            # The member has not reached the revision that its peers had three minutes ago.
             last_over_time(etcd_server:revision[3m])
-            < on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+              < on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            # It has applied as many entries as they had, so it is not merely lagging.
             and last_over_time(etcd_server:applied[3m])
-            >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
+              >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
           )
 
       # `for` is longer than the offset, during which a restored cluster is compared with its past.
       # The page stays for an hour even if the cluster was removed.
+      # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerMemberDataDiffers
         expr: |-
           # starts
@@ -133,10 +136,12 @@ groups:
             # holds
             group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or all targets disappeared within the last hour.
               etcd_server:partly_unseen or (last_over_time(etcd_server:member[1h]) unless on (cluster, job, via) etcd_server:member)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The member has a leader and reports its revision again.
               etcd_server:revision
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )

@@ -21,8 +21,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
-      # If a member gets a new address, it stays until the alert for that one fires.
+      # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
+      # Tested in rules/tests/native_database.yml and native_unseen.yml.
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
           # starts
@@ -33,10 +33,12 @@ groups:
             # holds
             0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
+              # A member cannot be measured, or this page is pending, as for the new address of a member.
               etcd_server:partly_unseen or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              # The size is measured again, or the member was removed.
               etcd_mvcc_db_total_size_in_bytes or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
@@ -81,59 +83,71 @@ groups:
       # disarmed. So it stays above 0 until the member restarts, and then it is gone
       # even if the alarm is still active. To tell whether an alarm is over, this
       # records the number of puts at the time the count last rose, or at the last
-      # restart, which resets it. The first rise goes unseen if Prometheus stores its
-      # scrape between this rule and the next. Without the last operand, there would
-      # then be no record, and the alert would never end.
+      # restart. The first rise is missed if Prometheus stores its scrape between the
+      # evaluations of this rule and the next.
       - record: etcd_server:puts_at_alarm
-        expr: >-
+        expr: |-
           (
-            max by (cluster, job, instance) (etcd_mvcc_put_total)
-            and on (cluster, job, instance) (
-              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-              unless on (cluster, job, instance)
-              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-              <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+            # The alarm count has just risen or appeared.
+            (
+              max by (cluster, job, instance) (etcd_mvcc_put_total)
+              and on (cluster, job, instance) (
+                sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+                unless on (cluster, job, instance)
+                  sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+                  <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+              )
             )
+            # A restart has reset the number of puts.
             or max by (cluster, job, instance) (etcd_mvcc_put_total) < on (cluster, job, instance) last_over_time(etcd_server:puts_at_alarm[1h])
+            # Otherwise the recorded number is kept.
             or max by (cluster, job, instance) (last_over_time(etcd_server:puts_at_alarm[1h]))
+            # The first rise was missed. Without this branch, the alert would never end.
             or max by (cluster, job, instance) (etcd_mvcc_put_total)
           )
           and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
       - record: etcd_server:alarms
         expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
 
-      # Within one process, the count falls only when the alarm is disarmed, and raising it
-      # again makes up for that. This records what is left, for as long as the count stays
-      # there.
+      # Within one process, the alarm count falls only when the alarm is disarmed, and rises again if
+      # the alarm is raised again. This records the count that remains after a fall.
       - record: etcd_server:alarm_disarmed
-        expr: >-
+        expr: |-
           (
+            # The count has fallen.
             max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms < max_over_time(etcd_debugging_server_alarms[20m]))
+            # It has not changed since it fell.
             or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms)
-            == on (cluster, job, instance, server_id, alarm_type) last_over_time(etcd_server:alarm_disarmed[15m])
+              == on (cluster, job, instance, server_id, alarm_type) last_over_time(etcd_server:alarm_disarmed[15m])
           )
+          # A fall across a restart proves nothing.
           unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
 
-      # Under either alarm etcd rejects every put. A put that has succeeded since the alarm was last
-      # raised proves that it was disarmed. That covers a fall which a rise between the same two
-      # scrapes has hidden.
+      # etcd rejects every put while either alarm is active, so a successful put proves that the alarm
+      # was disarmed. That also works if a fall of the count was hidden by a rise between the same two
+      # scrapes.
       - record: etcd_server:alarm_active
-        expr: >-
+        expr: |-
           group by (cluster, job, via, server_id, alarm) (label_replace(label_replace(label_join(
             etcd_debugging_server_alarms > 0
+            # A put has succeeded since the alarm was last raised.
             unless on (cluster, job, instance)
-            max by (cluster, job, instance) (etcd_mvcc_put_total) > on (cluster, job, instance) etcd_server:puts_at_alarm
+              max by (cluster, job, instance) (etcd_mvcc_put_total) > on (cluster, job, instance) etcd_server:puts_at_alarm
+            # The count has fallen, so the alarm was disarmed.
             unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
           , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
 
-      # An exporter, if there is one, takes precedence, because it reads the alarms themselves.
+      # Tested in rules/tests/native_database.yml and native_alarms.yml.
       - alert: EtcdServerAlarmActive
         expr: |-
           # starts
-          group by (cluster, via, server_id, alarm) (label_replace(label_join(
-            etcd_server:alarm_active
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          (
+            group by (cluster, via, server_id, alarm) (label_replace(label_join(
+              etcd_server:alarm_active
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            # An exporter that sees no such alarm takes precedence, because it reads the alarms directly.
+            unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          )
           or (
             # holds
             group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})

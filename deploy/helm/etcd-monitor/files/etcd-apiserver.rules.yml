@@ -102,10 +102,12 @@ groups:
             # holds
             0 * group by («cluster:», storage«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"})
             and on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+              # The size was measured within the last day.
               last_over_time(etcd_apiserver:db_size_bytes[1d])
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+              # The size is being measured again.
               etcd_apiserver:db_size_bytes
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
@@ -225,10 +227,12 @@ groups:
             # holds
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») label_replace(label_join(
+              # Writes were measured within the last day.
               last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:»«keep:, LABEL») label_replace(label_join(
+              # Writes are being measured again.
               etcd_apiserver:write_errors:ratio_rate5m
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )

@@ -86,19 +86,28 @@ groups:
       - record: etcd_monitor:quorum_unsettled
         expr: |-
           group by («cluster:»«keep:, LABEL») (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            (time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum)
+            # A sample that agrees with the one before is settled.
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
       - alert: EtcdQuorumLost
         expr: |-
           # starts
-          max by («cluster:»«keep:, LABEL») (
-            min_over_time(etcd_monitor_cluster_has_quorum[2m])
-            and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-            or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-            or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
-          ) == 0
-          unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
+          (
+            max by («cluster:»«keep:, LABEL») (
+              # If short outages keep recurring, the worst recent sample counts.
+              (
+                min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+              )
+              # Otherwise the latest sample counts, even after a lost scrape.
+              or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+              # If no exporter has one, as in a crash loop, the best recent sample counts.
+              or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
+            ) == 0
+            # A single scrape may only have caught an election.
+            unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
+          )
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
@@ -123,9 +132,14 @@ groups:
         expr: |-
           # starts
           max by («cluster:»«keep:, LABEL») (
-            min_over_time(etcd_monitor_cluster_up[3m])
-            and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+            # If short outages keep recurring, the worst recent sample counts.
+            (
+              min_over_time(etcd_monitor_cluster_up[3m])
+              and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+            )
+            # Otherwise the latest sample counts, even after a lost scrape.
             or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            # If no exporter has one, the best recent sample counts.
             or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
           or (
@@ -213,7 +227,13 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdNetworkPartition
         expr: |-
-          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
+          (
+            # The member seems to be cut off, and no exporter sees a quorum.
+            max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+            and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+          )
+          # A single scrape may only have caught an election.
+          unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
@@ -322,6 +342,7 @@ groups:
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
             # clears
+            # The count of IDs is conclusive only if no endpoint is unseen.
             unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids unless on («cluster:»«keep:, LABEL») etcd_monitor:endpoint_unseen)
           )
         for: 2m
@@ -549,6 +570,7 @@ groups:
           # starts
           max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1
           or (
+            # No member responds, and the alarm was active when last seen.
             min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
             and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0
           )
@@ -599,10 +621,13 @@ groups:
           max by («cluster:», cluster_id«keep:, LABEL») (etcd_monitor_cluster_revision_mark)
       - record: etcd_monitor:revision_fell
         expr: |-
-          group by («cluster:»«keep:, LABEL») (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m)) unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_data_differs[5m]) == 1
+          group by («cluster:»«keep:, LABEL») (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
+          # The mark is also lowered if it came from a member with different data.
+          unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_data_differs[5m]) == 1
       - alert: EtcdRevisionWentBack
         expr: |-
           # starts
+          # The exporter or Prometheus has seen the revision fall.
           max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_revision_went_back == 1 or last_over_time(etcd_monitor:revision_fell[1h]))
           or (
             # holds
@@ -709,10 +734,13 @@ groups:
       - alert: EtcdDatabaseNearQuota
         expr: |-
           # starts
-          max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_quota_ratio:critical) > 0
-          unless on («cluster:»«keep:, LABEL») (
-            ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
-            unless on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+          (
+            max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_quota_ratio:critical) > 0
+            # A NOSPACE alarm keeps this page from starting, but does not end it.
+            unless on («cluster:»«keep:, LABEL») (
+              ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
+              unless on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+            )
           )
           or (
             # holds
@@ -808,36 +836,78 @@ groups:
           etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
       - record: etcd_monitor:db_overflow_ratio
         expr: |-
-          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1 and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m]) and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h) and etcd_monitor:db_data_ratio > 0.3 unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h]) or 0 * etcd_monitor:db_data_ratio
+          (
+            # The trends over two and six hours both exceed the quota.
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+            # There are three hours of history, and enough data.
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_data_ratio > 0.3
+            # If the file is smaller than the data was, the trend predates a repair.
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          )
+          or 0 * etcd_monitor:db_data_ratio
       - record: etcd_monitor:db_fast_fill_seconds
         expr: |-
-          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60 and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m]) - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10 or 420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600 and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h]) - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio or 420 * (1 - etcd_monitor:db_data_ratio) / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60 and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m]) - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+          (
+            # The file will be full within 40 minutes.
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
+              - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
+          ) or (
+            # It will be full within two hours, after long growth, possibly in steps.
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
+              - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
+          ) or (
+            # The data is growing into free pages, beyond its last peak.
+            420 * (1 - etcd_monitor:db_data_ratio)
+              / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
+              - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+          )
       - record: etcd_monitor:db_filling_seconds
         expr: |-
           (
+            # The file is full.
             0 * (etcd_monitor:db_file_ratio >= 1)
             or etcd_monitor:db_fast_fill_seconds
+            # At the rate of the last hour, the file fills within two days.
             or 3900 * (1 - etcd_monitor:db_file_ratio)
-            / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+              / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+            # Slow growth reaches the quota within a day.
             or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
+            # The recent trend of the data reaches it within six hours.
             or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
-          ) and (
+          )
+          and (
             (
-              etcd_monitor:db_fast_fill_seconds
-              or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-              unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+              (
+                # It begins with fast growth, or after half an hour of slow growth.
+                etcd_monitor:db_fast_fill_seconds
+                or (
+                  min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+                  # Slow growth is ignored if one burst explains it.
+                  unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+                    > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+                  # Below half the quota, it is ignored after any large burst.
+                  unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+                )
+              )
+              # It does not begin if the file is already full.
+              unless etcd_monitor:db_file_ratio > 0.98
             )
-            unless etcd_monitor:db_file_ratio > 0.98
-            or
-            etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
+            # It continues until the file shrinks.
+            or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
           )
       - alert: EtcdDatabaseFillingUp
         expr: |-
           round(
-            min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
-            and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds
+            # The forecast of the exporter is preferred if it is under two days.
+            (
+              min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
+              and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds
+            )
             or max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_filling_seconds)
           , 60)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
@@ -858,7 +928,13 @@ groups:
           , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
       - record: etcd_monitor:db_endangered
         expr: |-
-          etcd_monitor:db_file_ratio > 0.95 or etcd_monitor:db_file_ratio > 0.5 and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+          # The file is nearly full.
+          etcd_monitor:db_file_ratio > 0.95
+          or (
+            # Little time was left just now, as between two batches of writes.
+            etcd_monitor:db_file_ratio > 0.5
+            and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+          )
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts
@@ -868,6 +944,7 @@ groups:
             0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
             # clears
+            # The file is measured and is out of danger.
             unless on («cluster:», member«keep:, LABEL») (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
           )
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
@@ -913,6 +990,7 @@ groups:
             and on («cluster:», endpoint«keep:, LABEL») last_over_time(etcd_monitor:endpoint_unseen[3m])
             # clears
             unless on («cluster:», endpoint, file«keep:, LABEL») (
+              # Both the certificate and its limit are known again.
               label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
               and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="certificate_critical_seconds"}
             )
@@ -1042,20 +1120,28 @@ groups:
               and on («cluster:», le«keep:, LABEL») etcd_monitor:latency_bound
             )
             or ((
-              histogram_fraction(0, 0.025, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.025"}
-              or histogram_fraction(0, 0.05, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.05"}
-              or histogram_fraction(0, 0.1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.1"}
-              or histogram_fraction(0, 0.25, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.25"}
-              or histogram_fraction(0, 0.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.5"}
-              or histogram_fraction(0, 1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="1"}
-              or histogram_fraction(0, 2.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2.5"}
+              (
+                histogram_fraction(0, 0.025, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.025"}
+              ) or (
+                histogram_fraction(0, 0.05, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.05"}
+              ) or (
+                histogram_fraction(0, 0.1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.1"}
+              ) or (
+                histogram_fraction(0, 0.25, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.25"}
+              ) or (
+                histogram_fraction(0, 0.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.5"}
+              ) or (
+                histogram_fraction(0, 1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="1"}
+              ) or (
+                histogram_fraction(0, 2.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2.5"}
+              )
             ) >= 0) * on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m
             or on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m == 0
           )
@@ -1116,24 +1202,38 @@ groups:
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
       - record: etcd_monitor:probes_bad:ongoing
         expr: |-
-          0 * (max by («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m) < 1.5 / 300) or group by («cluster:», op«keep:, LABEL») (
+          # One stray probe is not an episode.
+          0 * (max by («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m) < 1.5 / 300)
+          # Probes are failing.
+          or group by («cluster:», op«keep:, LABEL») (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_bad:rate5m > 0
-          ) or on («cluster:», op«keep:, LABEL») (
+          )
+          # Otherwise their latency decides.
+          or on («cluster:», op«keep:, LABEL») (
             histogram_quantile(0.99, sum by («cluster:», op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
             or histogram_quantile(0.99, sum by («cluster:», op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
           ) > bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"}
       - record: etcd_monitor:probes_conclusive
         expr: |-
-          sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"} unless on («cluster:», op«keep:, LABEL») (
-            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
-            and etcd_monitor:probes_bad:fast_burn offset 2m
+          sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02
+          and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+          unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          # A single episode that ends before the page fires is ignored, unless it cost the quorum.
+          unless on («cluster:», op«keep:, LABEL») (
+            (
+              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+              and etcd_monitor:probes_bad:fast_burn offset 2m
+            )
             unless on («cluster:»«keep:, LABEL») min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
           )
       - alert: EtcdLatencySLOBurn
         expr: |-
           # starts
-          max by («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:fast_burn)
-          and on («cluster:», op«keep:, LABEL») (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          (
+            max by («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:fast_burn)
+            # The page needs conclusive probes to start, but not to continue.
+            and on («cluster:», op«keep:, LABEL») (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by («cluster:», op«keep:, LABEL») (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
@@ -1244,9 +1344,14 @@ groups:
       - record: etcd_monitor:wal_fsync_harmful
         expr: |-
           (
+            # Syncs have been critically slow for four minutes.
             (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
+            # They are that slow now, and the whole cluster is affected.
             or (etcd_monitor:wal_fsync_seconds:critical > 0 and on («cluster:»«keep:, LABEL») (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
-          ) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1 unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
+          )
+          # Neither a defragmentation nor a single episode that is over counts.
+          unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+          unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
       - record: etcd_monitor:wal_fsync_unseen
         expr: |-
           group by («cluster:», member«keep:, LABEL») (
@@ -1258,8 +1363,11 @@ groups:
       - alert: EtcdWALFsyncSlow
         expr: |-
           # starts
-          max by («cluster:», member«keep:, LABEL») (etcd_monitor:wal_fsync_seconds:critical) > 0
-          and on («cluster:», member«keep:, LABEL») (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          (
+            max by («cluster:», member«keep:, LABEL») (etcd_monitor:wal_fsync_seconds:critical) > 0
+            # The syncs must be harmful for the page to start, but not to continue.
+            and on («cluster:», member«keep:, LABEL») (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
@@ -1462,8 +1570,11 @@ groups:
       - alert: EtcdGRPCErrorBudgetBurn
         expr: |-
           # starts
-          max by («cluster:»«keep:, LABEL») (etcd_monitor:grpc_errors:fast_burn)
-          and on («cluster:»«keep:, LABEL») (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          (
+            max by («cluster:»«keep:, LABEL») (etcd_monitor:grpc_errors:fast_burn)
+            # The page needs conclusive requests to start, but not to continue.
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
@@ -1812,43 +1923,61 @@ groups:
       - record: etcd_monitor:exporter_lost
         expr: |-
           group by («cluster:», job, instance«keep:, LABEL») (
-            etcd_monitor:exporter_cluster and on (job, instance) up == 0
-            unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
-            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
+            # The scrape failed, and this target no longer reports the cluster.
+            (
+              (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
+            )
+            # No exporter is left, as when service discovery has dropped them all.
+            or (last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info))
           )
       - record: etcd_monitor:unobserved
         expr: |-
           group by («cluster:»«keep:, LABEL») (
             etcd_monitor:exporter_lost
-            or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
-          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+            # The exporter disappeared within the last hour.
+            or (last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info)
+          )
+          unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
       - record: etcd_monitor:exporter_superseded
         expr: |-
-          group by («cluster:», job, instance«keep:, LABEL») (
-            (
-              (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
-              and on («cluster:», job«keep:, LABEL») (
-                etcd_monitor_cluster_up
-                unless on («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+          (
+            group by («cluster:», job, instance«keep:, LABEL») (
+              (
+                # A new exporter reports the same cluster name.
+                (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+                and on («cluster:», job«keep:, LABEL») (
+                  etcd_monitor_cluster_up
+                  unless on («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+                )
+              ) or (
+                # A new exporter reports the same cluster ID.
+                last_over_time(etcd_monitor_member_info[10m])
+                and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
               )
-            ) or (
-              last_over_time(etcd_monitor_member_info[10m])
-              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
             )
-          ) unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up unless on («cluster:», job«keep:, LABEL») (
-            count by («cluster:», job«keep:, LABEL») (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
-            < count by («cluster:», job«keep:, LABEL») (etcd_monitor:exporter_cluster offset 10m)
-          ) or on («cluster:», job, instance«keep:, LABEL») (
-            etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m])
+            unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
+            # If there are fewer exporters now, the new one may have replaced another.
+            unless on («cluster:», job«keep:, LABEL») (
+              count by («cluster:», job«keep:, LABEL») (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
+              < count by («cluster:», job«keep:, LABEL») (etcd_monitor:exporter_cluster offset 10m)
+            )
+          )
+          or on («cluster:», job, instance«keep:, LABEL») (
+            # The result is kept for as long as the old target is down.
+            (etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m]))
             unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
           )
       - record: etcd_monitor:exporter_missed
         expr: |-
           (
+            # The exporter is still a target, but is down.
             (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
             or (
+              # A vanished exporter counts for a day, unless it has a successor.
               (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
               unless on (job, instance) etcd_monitor:exporter_superseded
+              # It no longer counts once it is back in every site.
               unless on (job, instance) (
                 etcd_monitor_build_info unless on (job, instance) (
                   group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[1d]))
@@ -1856,7 +1985,8 @@ groups:
                 )
               )
             )
-          ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
+          )
+          unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
       - record: etcd_monitor:quorum_seen
         expr: |-
           group by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
@@ -1869,21 +1999,27 @@ groups:
       - record: etcd_monitor:cluster_unseen
         expr: |-
           group by («cluster:»«keep:, LABEL») (
+            # Its exporters are down or gone.
             (etcd_monitor:exporter_missed unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
+            # It is unreachable, or has lost its quorum.
             or etcd_monitor_cluster_up == 0
             or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
             or (
+              # Other reasons count only if the login once worked.
               etcd_monitor_cluster_quorum_unknown == 1
               and on («cluster:»«keep:, LABEL») (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             )
-          ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
+          )
+          unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
       - record: etcd_monitor:member_unseen
         expr: |-
           group by («cluster:», member«keep:, LABEL») (
+            # The member is down, cut off, or has unreadable metrics.
             ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
+            # It has a page, and its cluster cannot be measured.
             or (
               ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
               and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
@@ -1914,9 +2050,11 @@ groups:
       - alert: EtcdMonitorDown
         expr: |-
           # starts
+          # A cluster has lost its last exporter.
           group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
           or on (job, instance) group by (job, instance«keep:, LABEL») (
-            up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
+            # An exporter is down, and its clusters are unknown.
+            (up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d]))
             unless on (job, instance) etcd_monitor:exporter_cluster
           )
           or (
@@ -1925,6 +2063,7 @@ groups:
             and on () absent(etcd_monitor_build_info)
           )
           # starts
+          # There is no exporter at all, and none can be named.
           or on () absent(etcd_monitor_build_info)
         for: 5m
         keep_firing_for: 3m
@@ -2019,9 +2158,12 @@ groups:
       - alert: EtcdMonitorScrapeErrors
         expr: |-
           # starts
-          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-          and on («cluster:»«keep:, LABEL») etcd_monitor:quorum_seen
-          unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          (
+            # The quorum was confirmed before, but no exporter can check it now.
+            group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
+            and on («cluster:»«keep:, LABEL») etcd_monitor:quorum_seen
+            unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          )
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
@@ -2073,7 +2215,9 @@ groups:
         expr: |-
           group by («cluster:», endpoint«keep:, LABEL») (label_replace(
             etcd_monitor_member_unreachable{member!=""}
+            # An endpoint without a member counts unless it is left over.
             or (etcd_monitor_member_unreachable unless on («cluster:»«keep:, LABEL») (etcd_monitor:member_removed unless on («cluster:»«keep:, LABEL») etcd_monitor:member_unseen))
+            # It has a page, and its cluster cannot be measured.
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
           , "endpoint", "$1", "exported_endpoint", "(.+)"))
   - name: etcd-monitor-duties

@@ -15,7 +15,8 @@ groups:
       - record: etcd_server:has_leader
         expr: |-
           max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            etcd_server_has_leader«selector:{SELECTOR}» and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
+            # The target is an etcd member, but not a learner.
+            (etcd_server_has_leader«selector:{SELECTOR}» and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»)
             unless on («cluster:», job, instance«keep:, LABEL») etcd_server_is_learner«selector:{SELECTOR}» == 1
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - record: etcd_server:leader
@@ -31,25 +32,34 @@ groups:
           , "was", "", "job"), "job", "", "«cluster:»", ".+"), "server_id", "$1", "To", "(.*)"))
       - record: etcd_server:cluster_unseen
         expr: |-
-          group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h])) unless on («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m])) unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed
+          group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h]))
+          # One lost scrape does not count: it would restart keep_firing_for after the fault is over.
+          unless on («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
+          # An exporter shows that the cluster was removed on purpose.
+          unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed
       - record: etcd_server:has_quorum
         expr: |-
           max by («cluster:», job, via«keep:, LABEL») (
+            # A last value of 0 bridges a lost scrape. A last value of 1 may be from a dead member.
             etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+            # If no member has a value, as when the last one keeps crashing, the best recent one counts.
             or on («cluster:», job, via«keep:, LABEL») max_over_time(etcd_server:has_leader[5m])
           )
       - record: etcd_server:quorum_unsettled
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
-            time() - timestamp(etcd_server_has_leader«selector:{SELECTOR}») >= 60 and etcd_server_has_leader«selector:{SELECTOR}»
+            (time() - timestamp(etcd_server_has_leader«selector:{SELECTOR}») >= 60 and etcd_server_has_leader«selector:{SELECTOR}»)
+            # A sample that agrees with the one before is settled.
             unless etcd_server_has_leader«selector:{SELECTOR}» == last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[5m] offset 2m)
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - alert: EtcdServerQuorumLost
         expr: |-
           # starts
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            # No member has a leader, and this is not just one scrape during an election.
             (etcd_server:has_quorum == 0 unless on («cluster:», job, via«keep:, LABEL») etcd_server:quorum_unsettled)
             or (
+              # Short outages keep recurring.
               min_over_time(etcd_server:has_quorum[2m]) == 0
               and avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4
             )
@@ -77,33 +87,47 @@ groups:
       - record: etcd_server:cluster_retired
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (
+            # The members respond on the same hosts under another name, as when a job is renamed.
             label_replace(label_join(
               label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               and on (via, host, server_id) label_replace(etcd_server_id«selector:{SELECTOR}», "host", "$1", "instance", "(.*?)(:[0-9]+)?")
             , "was", "", "job"), "job", "", "«cluster:»", ".+")
+            # An exporter dropped the cluster at about the same time.
             or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed)
+            # The result is kept for the hour in which the targets would count as missing.
             or (etcd_server:cluster_retired and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:member[1h]))
-          ) unless on («cluster:», job, via«keep:, LABEL») etcd_server:member
+          )
+          # A cluster that still has targets is not retired.
+          unless on («cluster:», job, via«keep:, LABEL») etcd_server:member
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             # starts
+            # Every cluster that had a target in the last hour is a candidate.
             last_over_time(etcd_server:member[1h])
             # holds
             or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
           # clears
           unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:has_leader unless on («cluster:», job, via«keep:, LABEL») (
-              min_over_time(etcd_server:reachable[3m]) == 0
-              and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
-              and on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
-                (resets(process_cpu_seconds_total«selector:{SELECTOR}»[20m]) >= 3 or changes(process_start_time_seconds«selector:{SELECTOR}»[20m]) >= 3)
-                and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
-              , "was", "", "job"), "job", "", "«cluster:»", ".+")
+            (
+              # A voting member can be scraped.
+              etcd_server:has_leader
+              # The moments between the crashes of a crash loop do not count.
+              unless on («cluster:», job, via«keep:, LABEL») (
+                min_over_time(etcd_server:reachable[3m]) == 0
+                and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
+                # Restarts distinguish a crash loop from lost scrapes.
+                and on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
+                  (resets(process_cpu_seconds_total«selector:{SELECTOR}»[20m]) >= 3 or changes(process_start_time_seconds«selector:{SELECTOR}»[20m]) >= 3)
+                  and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
+                , "was", "", "job"), "job", "", "«cluster:»", ".+")
+              )
             )
+            # The targets were removed on purpose.
             or etcd_server:cluster_retired
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          # If the proxying exporter is down, the page does not start, but it does continue.
           unless on («cluster:», via«keep:, LABEL») (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
             unless on («cluster:», via«keep:, LABEL») ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -178,7 +202,9 @@ groups:
           status_url: /
       - record: etcd_server:rival_leaders
         expr: |-
-          count by («cluster:», job, via«keep:, LABEL») (etcd_server:leader) and on («cluster:», job, via«keep:, LABEL») count by («cluster:», job, via, instance«keep:, LABEL») (
+          count by («cluster:», job, via«keep:, LABEL») (etcd_server:leader)
+          # Some member finds more than one leader among itself and its peers.
+          and on («cluster:», job, via«keep:, LABEL») count by («cluster:», job, via, instance«keep:, LABEL») (
             group by («cluster:», job, via, instance, server_id«keep:, LABEL») (label_replace(label_join(
               label_replace(
                 etcd_network_peer_round_trip_time_seconds_count«selector:{SELECTOR}» or etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»
@@ -186,8 +212,10 @@ groups:
               or etcd_server_id«selector:{SELECTOR}»
             , "was", "", "job"), "job", "", "«cluster:»", ".+"))
             and on («cluster:», job, via, server_id«keep:, LABEL») etcd_server:leader
-          ) > 1 unless on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
-            time() - timestamp(etcd_server_is_leader«selector:{SELECTOR}») >= 60 and etcd_server_is_leader«selector:{SELECTOR}»
+          ) > 1
+          # A sample that is a minute old and differs from the one before may have caught an election.
+          unless on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
+            (time() - timestamp(etcd_server_is_leader«selector:{SELECTOR}») >= 60 and etcd_server_is_leader«selector:{SELECTOR}»)
             unless etcd_server_is_leader«selector:{SELECTOR}» == last_over_time(etcd_server_is_leader«selector:{SELECTOR}»[5m] offset 2m)
           , "was", "", "job"), "job", "", "«cluster:»", ".+")
       - alert: EtcdServerMultipleLeaders
@@ -200,6 +228,7 @@ groups:
             # holds
             0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              # No voting member can be scraped, or some member has been down for over a minute.
               etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
@@ -240,10 +269,13 @@ groups:
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (label_replace(
             label_replace(label_join(
+              # The previous result keeps the cluster known after its targets are gone.
               last_over_time(etcd_server:member[5m]) or last_over_time(etcd_server:partly_unseen[5m])
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             and on («cluster:», via«keep:, LABEL») (
+              # An alert about an outage is pending or firing.
               last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              # A member without a target counts for a day.
               or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
             )
           , "«cluster:»", "", "either", ";.*"))
@@ -407,8 +439,10 @@ groups:
       - record: etcd_server:wal_fsync_stuck
         expr: |-
           group by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            # Fewer than one sync completes in ten seconds.
             (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
             and (
+              # The member is not idle: proposals are waiting, or syncs take over a second.
               max_over_time(etcd_server_proposals_pending«selector:{SELECTOR}»[5m]) > 0
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m])) > 1
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m])) > 1
@@ -416,7 +450,10 @@ groups:
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - record: etcd_server:wal_fsync_measurable
         expr: |-
-          min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m unless etcd_server:wal_fsync_stuck
+          # A member that was unavailable must first have had a leader for three minutes.
+          (min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m)
+          # A stuck disk has no percentile.
+          unless etcd_server:wal_fsync_stuck
       - record: etcd_server:wal_fsync_slow:ongoing
         expr: |-
           max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
@@ -426,25 +463,34 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
-          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            etcd_server:wal_fsync_seconds:p99_floor >= «limit:wal_fsync_p99_seconds_critical=0.5»
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
-          unless on («cluster:», via, instance, pod, member«keep:, LABEL») (
-            label_replace(label_join(
-              max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
-              or etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
-              and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
-            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
-            unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+          (
+            max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+              etcd_server:wal_fsync_seconds:p99_floor >= «limit:wal_fsync_p99_seconds_critical=0.5»
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+            unless on («cluster:», via, instance, pod, member«keep:, LABEL») (
+              label_replace(label_join(
+                # The page does not start for a defragmentation.
+                max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
+                or (
+                  # Nor does it start for a single episode that is over before it would fire.
+                  etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
+                  and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
+                )
+              , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+              # Neither exception ends a page that is already firing.
+              unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+            )
           )
           or (
             # holds
             0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              # A member cannot be measured, or its disk is too slow for a percentile.
               etcd_server:partly_unseen or etcd_server:wal_fsync_stuck
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              # The disk can be judged again, or the member was removed.
               etcd_server:wal_fsync_measurable or etcd_server:target_removed
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
@@ -678,17 +724,22 @@ groups:
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
           # starts
-          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            etcd_server:grpc_errors:fast_burn
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
-          and on («cluster:», via«keep:, LABEL») (
-            (
-              label_replace(label_join(
-                etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
-              , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
-              unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+          (
+            max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+              etcd_server:grpc_errors:fast_burn
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+            and on («cluster:», via«keep:, LABEL») (
+              (
+                # The page starts only with enough requests and enough history.
+                label_replace(label_join(
+                  etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+                , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+                # It does not start while the short window contains an outage that has already paged.
+                unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+              )
+              # Once it is firing, those conditions no longer apply.
+              or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
             )
-            or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
           )
           or (
             # holds
@@ -900,10 +951,12 @@ groups:
             # holds
             0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              # A member cannot be measured, or this page is pending, as for the new address of a member.
               etcd_server:partly_unseen or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              # The size is measured again, or the member was removed.
               etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}» or etcd_server:target_removed
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
@@ -940,42 +993,58 @@ groups:
       - record: etcd_server:puts_at_alarm
         expr: |-
           (
-            max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}»)
-            and on («cluster:», job, instance«keep:, LABEL») (
-              sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
-              unless on («cluster:», job, instance«keep:, LABEL»)
-              sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
-              <= max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server:alarms[1h]))
+            # The alarm count has just risen or appeared.
+            (
+              max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}»)
+              and on («cluster:», job, instance«keep:, LABEL») (
+                sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
+                unless on («cluster:», job, instance«keep:, LABEL»)
+                  sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
+                  <= max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server:alarms[1h]))
+              )
             )
+            # A restart has reset the number of puts.
             or max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») < on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server:puts_at_alarm[1h])
+            # Otherwise the recorded number is kept.
             or max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server:puts_at_alarm[1h]))
+            # The first rise was missed. Without this branch, the alert would never end.
             or max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}»)
-          ) and on («cluster:», job, instance«keep:, LABEL») sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}») > 0
+          )
+          and on («cluster:», job, instance«keep:, LABEL») sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}») > 0
       - record: etcd_server:alarms
         expr: |-
           sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
       - record: etcd_server:alarm_disarmed
         expr: |-
           (
+            # The count has fallen.
             max by («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}» < max_over_time(etcd_debugging_server_alarms«selector:{SELECTOR}»[20m]))
+            # It has not changed since it fell.
             or max by («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
-            == on («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») last_over_time(etcd_server:alarm_disarmed[15m])
-          ) unless on («cluster:», job, instance«keep:, LABEL») (resets(process_cpu_seconds_total«selector:{SELECTOR}»[20m]) > 0 or resets(etcd_mvcc_put_total«selector:{SELECTOR}»[20m]) > 0)
+              == on («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») last_over_time(etcd_server:alarm_disarmed[15m])
+          )
+          # A fall across a restart proves nothing.
+          unless on («cluster:», job, instance«keep:, LABEL») (resets(process_cpu_seconds_total«selector:{SELECTOR}»[20m]) > 0 or resets(etcd_mvcc_put_total«selector:{SELECTOR}»[20m]) > 0)
       - record: etcd_server:alarm_active
         expr: |-
           group by («cluster:», job, via, server_id, alarm«keep:, LABEL») (label_replace(label_replace(label_join(
             etcd_debugging_server_alarms«selector:{SELECTOR}» > 0
+            # A put has succeeded since the alarm was last raised.
             unless on («cluster:», job, instance«keep:, LABEL»)
-            max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») > on («cluster:», job, instance«keep:, LABEL») etcd_server:puts_at_alarm
+              max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») > on («cluster:», job, instance«keep:, LABEL») etcd_server:puts_at_alarm
+            # The count has fallen, so the alarm was disarmed.
             unless on («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») etcd_server:alarm_disarmed
           , "was", "", "job"), "job", "", "«cluster:»", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
       - alert: EtcdServerAlarmActive
         expr: |-
           # starts
-          group by («cluster:», via, server_id, alarm«keep:, LABEL») (label_replace(label_join(
-            etcd_server:alarm_active
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
-          unless on («cluster:», alarm«keep:, LABEL») max by («cluster:», alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          (
+            group by («cluster:», via, server_id, alarm«keep:, LABEL») (label_replace(label_join(
+              etcd_server:alarm_active
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+            # An exporter that sees no such alarm takes precedence, because it reads the alarms directly.
+            unless on («cluster:», alarm«keep:, LABEL») max by («cluster:», alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          )
           or (
             # holds
             group by («cluster:», via, server_id, alarm«keep:, LABEL») (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
@@ -1063,35 +1132,73 @@ groups:
           etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
       - record: etcd_server:db_overflow_ratio
         expr: |-
-          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0) > 1
-            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m])
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[10m] offset 3h)
-            unless last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h])
-          , "was", "", "job"), "job", "", "«cluster:»", ".+")) and on («cluster:», job, via, instance, pod, member«keep:, LABEL») etcd_server:db_data_ratio > 0.3 or on («cluster:», job, via, instance, pod, member«keep:, LABEL») 0 * etcd_server:db_data_ratio
+          (
+            max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+              # The trends over two and six hours both exceed the quota.
+              predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0) > 1
+              and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m])
+              # There are three hours of history.
+              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[10m] offset 3h)
+              # If the file is smaller than the data was, the trend predates a repair.
+              unless last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h])
+            , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+            # There is enough data.
+            and on («cluster:», job, via, instance, pod, member«keep:, LABEL») etcd_server:db_data_ratio > 0.3
+          )
+          # All other members get the value 0.
+          or on («cluster:», job, via, instance, pod, member«keep:, LABEL») 0 * etcd_server:db_data_ratio
       - record: etcd_server:db_fast_fill_seconds
         expr: |-
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m]) - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10 or 420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h]) - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio or 420 * (1 - etcd_server:db_data_ratio) / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60 and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m]) - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+          (
+            # The file will be full within 40 minutes.
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
+              - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
+          ) or (
+            # It will be full within two hours, after long growth, possibly in steps.
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
+              - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
+          ) or (
+            # The data is growing into free pages, beyond its last peak.
+            420 * (1 - etcd_server:db_data_ratio)
+              / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
+              - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+          )
       - record: etcd_server:db_filling_seconds
         expr: |-
           (
+            # The file is full.
             0 * (etcd_server:db_file_ratio >= 1)
             or etcd_server:db_fast_fill_seconds
+            # At the rate of the last hour, the file fills within two days.
             or 3900 * (1 - etcd_server:db_file_ratio)
-            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+              / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+            # Slow growth reaches the quota within a day.
             or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+            # The recent trend of the data reaches it within six hours.
             or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
-          ) and (
+          )
+          and (
             (
-              etcd_server:db_fast_fill_seconds
-              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
-              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+              (
+                # It begins with fast growth, or after half an hour of slow growth.
+                etcd_server:db_fast_fill_seconds
+                or (
+                  min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+                  # Slow growth is ignored if one burst explains it.
+                  unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+                    > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                  # Below half the quota, it is ignored after any large burst.
+                  unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+                )
+              )
+              # It does not begin if the file is already full.
+              unless etcd_server:db_file_ratio > 0.98
             )
-            unless etcd_server:db_file_ratio > 0.98
-            or
-            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+            # It continues until the file shrinks.
+            or (etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m]))
           )
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
@@ -1111,10 +1218,17 @@ groups:
           status_url: /
       - record: etcd_server:db_seconds_left
         expr: |-
-          clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60) and etcd_server:db_file_ratio > 0.5 and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
+          # Less than a quarter of an hour is left.
+          clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
+          # The file is over half the quota, and is still growing.
+          and etcd_server:db_file_ratio > 0.5
+          and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
       - record: etcd_server:db_endangered
         expr: |-
-          etcd_server:db_file_ratio > 0.95 or etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
+          # The file is nearly full.
+          etcd_server:db_file_ratio > 0.95
+          # Little time was left just now, as between two batches of writes.
+          or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60)
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
@@ -1125,10 +1239,12 @@ groups:
             # holds
             0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              # A member cannot be measured, or a database is still in danger.
               etcd_server:partly_unseen or etcd_server:db_endangered
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              # The file is measured and is out of danger, or the member was removed.
               (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
@@ -1364,10 +1480,12 @@ groups:
       - record: etcd_server:data_differs
         expr: |-
           group by («cluster:», job, via, instance, pod, member«keep:, LABEL») (
+            # The member has not reached the revision that its peers had three minutes ago.
             last_over_time(etcd_server:revision[3m])
-            < on («cluster:», job, via, server_id«keep:, LABEL») group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+              < on («cluster:», job, via, server_id«keep:, LABEL») group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            # It has applied as many entries as they had, so it is not merely lagging.
             and last_over_time(etcd_server:applied[3m])
-            >= on («cluster:», job, via, server_id«keep:, LABEL») group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
+              >= on («cluster:», job, via, server_id«keep:, LABEL») group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
           )
       - alert: EtcdServerMemberDataDiffers
         expr: |-
@@ -1379,10 +1497,12 @@ groups:
             # holds
             group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              # A member cannot be measured, or all targets disappeared within the last hour.
               etcd_server:partly_unseen or (last_over_time(etcd_server:member[1h]) unless on («cluster:», job, via«keep:, LABEL») etcd_server:member)
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              # The member has a leader and reports its revision again.
               etcd_server:revision
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
