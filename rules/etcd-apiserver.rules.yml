@@ -8,8 +8,8 @@
 #
 # Until then, EtcdAPIServerMetricsMissing fires in place of the alerts that need it.
 #
-# The labels of alerts are those of etcd-monitor.rules.yml, with origin="apiserver". The
-# kinds are different ones, because the runbooks are: they need only kubectl.
+# The alerts have the same labels as those in etcd-monitor.rules.yml, with origin="apiserver".
+# They have their own kinds because they have their own runbooks, which need only kubectl.
 #
 # * Give the targets a label `cluster`. Without one, the job name serves as the cluster,
 #   as in etcd-native.rules.yml. That is the only purpose of
@@ -48,7 +48,7 @@ groups:
       # resources are stored apart. Its label was first called `cluster`, which Prometheus
       # renames to exported_cluster if the target has that label too. The two earlier
       # metrics have a series for each endpoint, and do not show which belong together.
-      # Single quotes mark the API server's label, which stays if a site renames ours.
+      # 'cluster' in single quotes is the API server's label, which is kept if a site renames ours.
       - record: etcd_apiserver:db_size_bytes
         expr: >-
           max by (cluster, job, storage) (label_replace(label_join(
@@ -93,8 +93,8 @@ groups:
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
       # Successful requests that change objects, per second. Reviews and tokens are not
-      # stored. The metrics of requests to etcd would not do: before 1.34 they have a label
-      # `type` with names that kubectl does not accept.
+      # stored, and so are excluded. The metrics of requests to etcd are unsuitable: before 1.34
+      # they have a `type` label with names that kubectl does not accept.
       - record: etcd_apiserver:writes:rate5m
         expr: >-
           sum by (cluster, job, resource) (label_replace(label_join(
@@ -105,7 +105,7 @@ groups:
             , "resource", ".", "resource", "group"), "resource", "$1", "resource", "(.*)[.]")
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # Lists are left out: they take as long as they are large.
+      # Lists are excluded, because their duration depends on their size.
       - record: etcd_apiserver:request_duration_seconds:p99
         expr: >-
           histogram_quantile(0.99,
@@ -119,9 +119,9 @@ groups:
             , "was", "", "job"), "job", "", "cluster", ".+"))
           )
 
-      # The fraction of writes that fail. The counter of errors exists only after the first
-      # one. Before 1.28 errors of etcd are not counted, and the API server's own responses
-      # stand in, which include failures of admission webhooks.
+      # The fraction of writes that fail. The error counter exists only after the first error.
+      # Before 1.28, errors of etcd are not counted, so the API server's own responses are used
+      # instead. Those include failures of admission webhooks.
       - record: etcd_apiserver:write_errors:ratio_rate5m
         expr: >-
           sum by (cluster, job) (label_replace(label_join(
@@ -202,7 +202,7 @@ groups:
       # The value is the time that is left. Slow growth counts if it reaches the quota within a
       # day, fast growth within three hours. Two ranges in a row must show it, so that a single
       # step, such as an installation, is not taken for a trend.
-      # If the file has shrunk, the slow trend is that from before a repair.
+      # If the file has shrunk, the slow trend predates a repair and is ignored.
       - alert: EtcdAPIServerDatabaseFillingUp
         expr: >-
           max by (cluster, storage) (label_replace(label_join(
@@ -249,7 +249,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The minimum stands for the past, so that a resource counts from its first day.
+      # The baseline is the minimum of the last day, so that a resource is covered from its first day.
       - alert: EtcdAPIServerResourceGrowing
         expr: >-
           max by (cluster, resource) (label_replace(label_join(
@@ -341,10 +341,10 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Without its input, an alert is silent as if all were well. If no API server has been
-      # scraped for an hour, there is no name for the cluster. Without a quota too, this file was
-      # only loaded by a pattern such as *.rules.yml.
-      # The offsets leave a new Prometheus time for its first scrapes.
+      # An alert whose input metrics are missing stays silent, as if all were well. If no API server
+      # has been scraped for an hour, the name of the cluster is unknown. If no quota is set either,
+      # nothing fires: this file is assumed to have been loaded only by a pattern such as *.rules.yml.
+      # The offsets give a new Prometheus time for its first scrapes.
       - alert: EtcdAPIServerMetricsMissing
         expr: >-
           max by (cluster, missing) (label_replace(label_join(
@@ -380,10 +380,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerMetricsMissing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
-  # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+  # Alertmanager does not notice when a muted warning ends. If the warning fires again,
+  # Alertmanager treats it as already sent. This group reports such warnings.
   - name: etcd-apiserver-returns
     rules:
-      # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+      # 1 while a warning is firing, then 0 for as long as Alertmanager may wait to send the resolution.
       - record: etcd_apiserver:warning_firing
         expr: >-
           max by (cluster, alertname, name, kind, storage) (label_replace(
@@ -408,7 +409,8 @@ groups:
           )
 
       # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
-      # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+      # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
+      # cause time to fire first.
       - alert: EtcdAPIServerWarningReturned
         expr: >-
           group by (cluster, name, storage) (

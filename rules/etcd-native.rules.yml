@@ -14,12 +14,12 @@
 #     label_replace(label_join(X, "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
 #   in the alerts: it copies the job to `cluster` where that is empty. An external
 #   label is not enough, because rules do not see it.
-# * A recorded series has `cluster` only if its input has. Otherwise it would hide an
+# * A recorded series has `cluster` only if its input does. Otherwise it would hide an
 #   external label of that name, and two sites would write the same series to a central
-#   store. It has `job` instead:
+#   store. Without `cluster`, it has `job` instead:
 #     label_replace(label_join(X, "was", "", "job"), "job", "", "cluster", ".+")
-#   removes the job if there is a cluster. The copy keeps two jobs that scrape the same
-#   target apart until they are aggregated.
+#   removes the job if there is a cluster. The copy in `was` keeps two jobs that scrape the
+#   same target apart until they are aggregated.
 # * A member is identified by instance, plus pod and member where those labels
 #   exist. The label `via` separates what is scraped through etcd-monitor from what is
 #   scraped directly, so that a member scraped both ways is not counted twice. All
@@ -38,23 +38,24 @@
 #   two replicas of Prometheus may have stored it twice.
 # * Unless noted otherwise, `for` is as long as the range of the increase(), so a
 #   single burst, which stays in the range for that long, does not fire an alert.
-# * Scrapes may be 5 seconds to 2 minutes apart, and each member has its own moment. A
-#   sample counts until the next one, so a single scrape around an election could outlast
-#   a `for` of one minute. Such rules pause while a sample is a minute old and differs
-#   from the one before:
+# * Scrapes may be 5 seconds to 2 minutes apart, and each member is scraped at a different
+#   time. A sample counts until the next one, so a single scrape around an election could
+#   outlast a `for` of one minute. Such rules pause while a sample is a minute old and
+#   differs from the one before:
 #     time() - timestamp(X) >= 60 and X unless X == last_over_time(X[5m] offset 2m)
 #   `and X` is for VictoriaMetrics, whose timestamp() also returns series that have ended.
 # * Histograms may be stored as classic buckets, as native histograms, or as both. The
 #   buckets come first, and `or` keeps the other form from counting too. Only
 #   histogram_count() could count the samples of a native histogram, and vmalert does not
-#   start with that function, so a counter of what causes the samples stands in.
+#   start with that function, so the rules count the events that cause the samples instead.
 # * A target that cannot be scraped has no series, and that must not look like a
 #   recovery. EtcdServerMemberDown, EtcdServerMemberMissing and
-#   EtcdServerClusterUnreachable take over from the warnings that fall silent. A page
-#   *starts* with the fault, *holds* itself through ALERTS while its subject is unseen, and
-#   *clears* when a measurement is back. If the text has a figure, the held alert has the
-#   value 0, and the text says that there is no measurement.
-# * A ruler may add its own labels to recorded series, so a join with any other series says `on`.
+#   EtcdServerClusterUnreachable take over from the warnings that fall silent. A page (a
+#   critical alert) *starts* with the fault, *holds* itself through ALERTS while its subject is
+#   unseen (cannot be measured), and *clears* when a measurement is back. If the annotations
+#   show the value, the held alert has the value 0, and they say that there is no measurement.
+# * A ruler may add its own labels to recorded series, so a join between a recorded series and
+#   any other series must use `on`.
 #
 # Requires Prometheus 2.42 or later.
 groups:
@@ -77,9 +78,9 @@ groups:
             etcd_server:target
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # Whether each voting member sees a leader. Learners are left out: they may
-      # still report a leader for seconds after all voters are gone. Programs that
-      # only contain etcd's packages, such as Loki, never see one, and have no ID.
+      # Whether each voting member sees a leader. Learners are excluded: they may still
+      # report a leader for seconds after all voters are gone. Programs that merely import
+      # etcd's packages, such as Loki, never see a leader, and are excluded by having no ID.
       - record: etcd_server:has_leader
         expr: |-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
@@ -370,8 +371,8 @@ groups:
 
       # Leaders that are not peers of each other: most likely two clusters that are
       # scraped under one name. That is no reason to page anyone, but each cluster
-      # would hide the other's loss of quorum. Last values count only if all scrapes are
-      # lost: a leader that was replaced is none.
+      # would hide the other's loss of quorum. Last values count only if no leader is
+      # being scraped, or a leader that has just been replaced would count too.
       - alert: EtcdServerMultipleLeaders
         expr: >-
           max by (cluster, via) (label_replace(label_join(
@@ -458,7 +459,7 @@ groups:
           group by (cluster, job, via) (etcd_server:has_leader)
           or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
 
-  # What only an exporter can show. Without one, this group records nothing.
+  # Removals that only an exporter can detect. Without one, this group records nothing.
   - name: etcd-native-removals
     rules:
       # The targets of members that have left the member list. Those without a label `cluster` are
@@ -472,9 +473,9 @@ groups:
   # Elections and restarts that keep recurring, and how many more members may fail.
   - name: etcd-native-elections
     rules:
-      # The leaders that each member has found. increase() extrapolates, by much if a series is
-      # short, so this takes the larger of two counts that are never too high. The first is exact
-      # unless the member has restarted. The second leaves out each reset, and the first leader
+      # How often each member has seen a new leader. increase() extrapolates, heavily so if a series
+      # is short. This therefore takes the larger of two counts that are never too high. The first is
+      # exact unless the member has restarted. The second omits each reset, and the first leader
       # that the member sees after it.
       - record: etcd_server:leaders_seen:count1h
         expr: >-
@@ -490,9 +491,9 @@ groups:
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # A member also counts when it finds the same leader again. So a count must be reached by
-      # two members, and by one that has led. Leaders that crash lose their counts, so the result
-      # is at least the number of times that a member was seen to stop leading.
+      # A member's counter also rises when it finds the same leader again. So a count must be reached
+      # by two members, and by one that has been the leader. Leaders that crash lose their counts, so
+      # the result is at least the number of times that a member was seen to stop leading.
       - record: etcd_server:leader_changes:count1h
         expr: >-
           max by (cluster, job, via) (
@@ -511,8 +512,8 @@ groups:
           )
 
       # Restarting the leader, or moving leadership away before a restart, is one change.
-      # The limit is for a rolling restart of three members; each further member of that
-      # hour adds one, even if its target is gone now.
+      # The limit allows for a rolling restart of three members. It rises by one for each
+      # additional member that the cluster had in that hour, even if its target is gone now.
       - alert: EtcdServerLeaderFlapping
         expr: >-
           max by (cluster, via) (label_replace(label_join(
@@ -555,9 +556,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # How many more voting members may fail, at least: one that is not scraped counts as a
-      # failed voter. That is good enough for the texts of alerts, but not for their
-      # conditions.
+      # A lower bound on how many more voting members may fail: a member that is not scraped
+      # counts as a failed voter. That is good enough for the annotations of alerts, but not
+      # for their conditions.
       - record: etcd_server:failure_tolerance
         expr: >-
           count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
@@ -693,11 +694,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The latest of the last five minutes in which the longest sync was in a bucket above
-      # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape
-      # interval. Minutes with a restart are left out, and those in which a defragmentation
-      # or a snapshot had started and not ended before. Three buckets are enough for that,
-      # and the others would be most of what the query loads.
+      # The most recent of the last five minutes in which the longest sync was in a bucket above
+      # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape interval.
+      # A minute is excluded if the member restarted, or if a defragmentation or a snapshot was
+      # running during it. Only three buckets are read: they are enough, and the others would
+      # make up most of the data that the query loads.
       - record: etcd_server:stall_timestamp_seconds
         expr: >-
           max_over_time((time() * group by (cluster, job, via, instance, pod, member) (
@@ -718,8 +719,8 @@ groups:
               > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
           ))[5m:1m])
 
-      # Counts minutes, because one stall may hold up several syncs. Each is recorded for
-      # five minutes, which makes the range an hour.
+      # This counts minutes with a stall, because one stall may delay several syncs. Each such minute
+      # is recorded for five minutes, so the range of 55 minutes covers an hour.
       - alert: EtcdServerMemberStalling
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -778,9 +779,9 @@ groups:
       # rate is needed. Half of the samples include setting up a connection, with DNS and TLS, so
       # the lower quartile is the median of those that measure the network. Only the lower bound of
       # its bucket is certain; buckets double from 0.1 ms. For a removed peer the quantile is NaN.
-      # One probe that hung for an hour disappears from the member's moving average (each probe
-      # weighs an eighth, one every 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
-      # alerts that it mutes have passed.
+      # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
+      # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
+      # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       - alert: EtcdServerPeerRoundTripSlow
         expr: >-
           max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
@@ -844,7 +845,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      # Each election causes a burst of slow reads. In a rolling restart, these bursts could
+      # together outlast `for`.
       - alert: EtcdServerSlowReadIndex
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -922,14 +924,14 @@ groups:
           group by (cluster, job, via) (etcd_server:request_duration_seconds:p99)
           or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
 
-      # Requests per second by method, which native histograms do not tell.
+      # Requests per second by method, which the rules cannot get from native histograms.
       - record: etcd_server:grpc_method_requests:rate5m
         expr: >-
           sum by (cluster, job, via, method) (etcd_server:grpc_responses:rate5m)
 
       # Less than one request per second is too little for a percentile. What etcd 3.7
-      # calls ReadonlyTxn is a Txn to gRPC. Its buckets are those of syncs, so the limit is held
-      # against the lower bound of such a bucket.
+      # calls ReadonlyTxn is a Txn to gRPC. etcd's histogram has the same buckets as that of
+      # syncs, so the limit is compared with the lower bound of the percentile's bucket.
       - alert: EtcdServerGRPCRequestsSlow
         expr: >-
           max by (cluster, via, method) (label_replace(label_join(
@@ -1101,9 +1103,9 @@ groups:
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # Each member is judged on its own, because clients stay with one, but a cluster gets one alert.
-      # In a nearly idle cluster, one or two slow writes in five minutes are not enough. With native
-      # histograms, proposals stand in for their number.
+      # Each member is judged separately, because a client sticks to one member, but a cluster gets
+      # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
+      # With native histograms, the number of proposals replaces the number of writes.
       - alert: EtcdServerWritesSlow
         expr: >-
           max by (cluster, via) (label_replace(label_join(
@@ -1157,7 +1159,8 @@ groups:
 
       # Without a leader all proposals fail, and EtcdServerQuorumLost or
       # EtcdServerMemberNoLeader fires.
-      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      # Each election causes a burst of failures. In a rolling restart, these bursts could
+      # together outlast `for`.
       - alert: EtcdServerProposalsFailing
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -1178,9 +1181,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # A fifth of the 5000 at which etcd rejects writes. Both values come from one
-      # scrape of one process, so they are consistent. During a defragmentation
-      # nothing is applied.
+      # The limit is a fifth of the backlog of 5000 at which etcd rejects writes. Both
+      # values come from one scrape of one process, so they are consistent. During a
+      # defragmentation nothing is applied.
       - alert: EtcdServerApplyLag
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -1774,8 +1777,8 @@ groups:
   # minutes of writes.
   - name: etcd-native-revision
     rules:
-      # The position of each member that has a leader. A pod keeps its name through a
-      # restore, but not its address. A new cluster ID comes with new member IDs.
+      # The revision and applied index of each member that has a leader. A pod keeps its name
+      # through a restore, but not its address. A new cluster ID comes with new member IDs.
       - record: etcd_server:revision
         expr: >-
           max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
@@ -1789,7 +1792,7 @@ groups:
             and on (cluster, job, instance) etcd_server_has_leader == 1
           , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
 
-      # The highest position among the peers of each member. One job may have several clusters.
+      # The highest of those values among the peers of each member. One job may have several clusters.
       - record: etcd_server:peer_revision
         expr: >-
           max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
@@ -1893,7 +1896,8 @@ groups:
               >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
           )
 
-      # `for` is longer than the offset, during which a restored cluster is compared with its past.
+      # `for` is longer than the offset, because for that long a restored cluster is compared with
+      # its revisions from before the restore.
       # The page stays for an hour even if the cluster was removed.
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerMemberDataDiffers
@@ -1929,13 +1933,13 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-  # Without its input, an alert is silent as if all were well.
+  # An alert whose input metrics are missing stays silent, as if all were well.
   - name: etcd-native-input
     rules:
-      # Filters drop whole families, so one metric stands for each family that the rules
-      # read. A member with a leader has finished starting, and exports them all, but only a
-      # follower is sure to have peers. If no target at all is known as a member or an
-      # exporter, the name of the job is all that is left.
+      # Metric filters drop whole families, so one metric represents each family that the rules
+      # read. A member with a leader has finished starting and exports them all, but only a
+      # follower is sure to have peers. If no target at all is known to be a member or an
+      # exporter, members are recognised by their job name.
       - record: etcd_server:metrics_missing
         expr: >-
           group by (cluster, job, via, instance, missing) (
@@ -2006,9 +2010,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Only the name of its job suggests that such a target is etcd. Jobs whose working
-      # targets are something else are left out, and so are faults that another alert
-      # reports.
+      # A target that has never been up can be recognised as etcd only by its job name. Jobs
+      # whose working targets are other programs are excluded, and so are faults that another
+      # alert reports.
       - alert: EtcdServerTargetNeverUp
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -2032,7 +2036,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-  # What keeps the consequences of a fault from being reported too.
+  # The alert that mutes the consequences of a fault.
   - name: etcd-native-causes
     rules:
       # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
@@ -2050,10 +2054,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-  # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+  # Alertmanager does not notice when a muted warning ends. If the warning fires again,
+  # Alertmanager treats it as already sent. This group reports such warnings.
   - name: etcd-native-returns
     rules:
-      # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+      # 1 while a warning is firing, then 0 for as long as Alertmanager may wait to send the resolution.
       - record: etcd_server:warning_firing
         expr: >-
           max by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (label_replace(
@@ -2096,7 +2101,8 @@ groups:
           )
 
       # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
-      # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+      # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
+      # cause time to fire first.
       - alert: EtcdServerWarningReturned
         expr: >-
           group by (cluster, name, via, instance, pod, member) (

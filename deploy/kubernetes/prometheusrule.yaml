@@ -17,19 +17,20 @@
 #   exported_service, so the rules read both.
 # * Values go into annotations, never into labels. A label that changes with the
 #   value creates a new alert at every evaluation, and `for` never elapses.
-# * People paste the annotation `command` into a shell on the machine that `run_on` names.
-#   Its only label is the cluster, in quotes. `resolved` is in the past tense, and has no
-#   figure: Prometheus expands it while the alert fires.
-# * A description gives the cause, if the exporter knows it, then the effect, and warns of
-#   harmful steps. It must be true if `query` returns nothing, as in Grafana. The cause
-#   query is the same everywhere: topk picks the exporter that sees most, and the range
-#   bridges a lost scrape. No expression reads the cause, and the rest of a text claims none.
-# * A text may be sent at any time while its alert fires. Its figures come from $value or from
-#   current samples, because a range would include dead exporters. A figure that cannot be
-#   kept true is left out.
+# * People paste the `command` annotation into a shell on the machine that `run_on` names.
+#   The only label it uses is the cluster, in quotes. `resolved` is in the past tense and
+#   contains no measured value, because Prometheus expands it while the alert is firing.
+# * A description gives the cause, if the exporter has found one, then the effect, and warns
+#   against harmful steps. It must still be true if `query` returns nothing, as in Grafana.
+#   All alerts use the same query for the cause: topk picks the exporter that sees the most,
+#   and the range bridges a lost scrape. No expression reads the cause, and the rest of the
+#   text must not claim one.
+# * An annotation may be sent at any time while its alert is firing. Its numbers come from
+#   $value or from current samples, because a range would include dead exporters. Omit a
+#   number that cannot be kept accurate.
 # * A lost scrape must not restart `for`, or an exporter that often answers late would
-#   never raise an alert. So rules with a `for` fall back to the last value. They look
-#   back less far than `for`, or one bad scrape before a gap would become an alert. A
+#   never raise an alert. So rules with a `for` fall back to the last value. Their range
+#   is shorter than `for`, or one bad scrape before a gap would become an alert. A
 #   restart of the exporter leaves a longer gap, which keep_firing_for bridges.
 # * Scrapes may be 5 seconds to 2 minutes apart. A sample counts until the next one, so
 #   a single scrape during an election could outlast a `for` of one minute. Such rules
@@ -41,12 +42,13 @@
 # * What cannot be measured has no series, so rules that need it stay silent. Other
 #   alerts say why: EtcdClusterUnreachable, EtcdMonitorScrapeErrors and
 #   EtcdMonitorDown.
-# * A page ends when its repair is seen, not when its input disappears. Its expression has
-#   three parts: it *starts* with the fault, *holds* itself through ALERTS while its subject is
-#   unseen, and *clears* when a measurement is back. If the text has a figure, the held alert
-#   has the value 0, and the text says that there is no measurement. A page that starts with
-#   the value 0 is held with 1.
-# * A ruler may add its own labels to recorded series, so a join with any other series says `on`.
+# * A page (a critical alert) ends when the repair is seen, not when its input disappears. Its
+#   expression has three parts: it *starts* with the fault, *holds* itself through ALERTS while
+#   its subject is unseen (cannot be measured), and *clears* when a measurement is back. If the
+#   annotations show the value, the held alert has the value 0, and they say that there is no
+#   measurement. A page that starts with the value 0 is held with 1.
+# * A ruler may add its own labels to recorded series, so a join between a recorded series and
+#   any other series must use `on`.
 # * Limits come from etcd_monitor_threshold, which the exporter's flags and
 #   configuration set for each cluster. The numbers here are fallbacks; do not edit
 #   them.
@@ -273,7 +275,8 @@ spec:
 
         # The counterpart for a cluster whose series is gone. After a cluster is
         # deliberately removed from the configuration, this resolves by itself within
-        # an hour. If an exporter is down, this names it, so that its page can mute this.
+        # an hour. If an exporter is down, the alert has its job and instance, so that
+        # EtcdMonitorDown can mute the alert.
         - alert: EtcdClusterNoLongerObserved
           expr: >-
             (
@@ -309,9 +312,9 @@ spec:
               < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
             )
 
-        # A member that is being defragmented is away on purpose, and briefly. Each member that comes
-        # back restarts `for`: in a rolling restart, the next one may be gone before a scrape has seen
-        # them all.
+        # A member that is being defragmented is unavailable on purpose, and only briefly. Each member
+        # that comes back restarts `for`, because in a rolling restart the next one may go down before
+        # any scrape has seen all of them up.
         - alert: EtcdNoFaultTolerance
           expr: >-
             max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
@@ -535,9 +538,9 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # Two exporters that call different clusters by the same name, often "default".
-        # Alerts combine all exporters of a cluster name, so they would mix them up. One
-        # exporter alone can have two IDs, while an endpoint of a restored cluster is
-        # silent, so there must be more than any exporter has.
+        # Alerts combine all exporters of a cluster name, so they would mix them up. A
+        # single exporter can report two IDs while an endpoint of a restored cluster is not
+        # responding, so the total must exceed the number that any one exporter reports.
         - alert: EtcdClusterIDMismatch
           expr: >-
             count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
@@ -557,8 +560,8 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # increase() extrapolates, by much if a series is short, so this takes the larger of two
-        # counts that are never too high. The first is exact unless the exporter has restarted.
+        # increase() extrapolates, heavily so if a series is short. This therefore takes the larger of
+        # two counts that are never too high. The first is exact unless the exporter has restarted.
         - record: etcd_monitor:leader_changes:count1h
           expr: >-
             max by (cluster) (
@@ -569,7 +572,8 @@ spec:
             )
 
         # Restarting the leader, or moving leadership away before a restart, is one change. The limit
-        # is for a rolling restart of three members; each further member of that hour adds one.
+        # allows for a rolling restart of three members. It rises by one for each additional voting
+        # member that the cluster had in that hour.
         - alert: EtcdLeaderFlapping
           expr: >-
             etcd_monitor:leader_changes:count1h > on (cluster) (
@@ -596,7 +600,7 @@ spec:
       rules:
         # A member that was already down when the exporter started has no member_up if it is known
         # only from the member list. Behind a NAT, none of the advertised addresses can be reached, so
-        # such a member counts only if another one can be reached at its own.
+        # such a member counts only if another member can be reached at its advertised address.
         - record: etcd_monitor:member_never_reached
           expr: >-
             max by (cluster, member) (
@@ -948,7 +952,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
     # The exporter compares the number of keys with keys_fall_ratio and keys_fall_min, and
-    # reports a fall for 15 minutes. The range makes that an hour, also if it restarts.
+    # reports a fall for 15 minutes. The range extends that to an hour, even across a restart.
     # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
     - name: etcd-monitor-keys
       rules:
@@ -992,8 +996,9 @@ spec:
         # etcd raises NOSPACE by the size of the whole file, not by the part in use.
         # Without a quota the exporter reports +Inf, and the ratio is 0.
         #
-        # Alertmanager drops the resolution of a muted alert. So this one stays until
-        # EtcdAlarmActive has ended, if it was sent before it: a minute after `for`.
+        # Alertmanager drops the resolution of a muted alert. So if this warning was sent before
+        # EtcdAlarmActive began, it keeps firing until that has ended. It counts as sent a minute
+        # after its `for` has elapsed.
         - alert: EtcdDatabaseNearQuota
           expr: >-
             etcd_monitor:db_quota_ratio and on (cluster, member) (
@@ -1083,9 +1088,9 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # From the last census that a backup job has pushed, while that is younger than two
-        # days: one resource alone takes half of the space that may be used before
-        # EtcdDatabaseNearQuota.
+        # A single resource takes up half of the space that may be used before
+        # EtcdDatabaseNearQuota fires. The data is from the last census that a backup job
+        # has pushed, if that is less than two days old.
         - alert: EtcdDatabaseResourceLarge
           expr: >-
             max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"})
@@ -1341,7 +1346,8 @@ spec:
     # time first for automatic renewal, then for a person to step in.
     - name: etcd-monitor-certificates
       rules:
-        # The range is that of the page, or this would be sent when the page stops muting it.
+        # The range equals that of the page. Otherwise this warning would be sent when the page ends
+        # and stops muting it.
         - alert: EtcdCertificateExpiring
           expr: >-
             min by (cluster, endpoint, file, subject) (label_replace(
@@ -1398,9 +1404,9 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-    # Only if the configuration says where the backups are. If two exporters disagree,
-    # the one that sees a newer backup is right: the other may look into a different
-    # directory.
+    # These rules apply only if the configuration says where the backups are. If two
+    # exporters disagree, the one that sees a newer backup is right: the other may be
+    # reading a different directory.
     - name: etcd-monitor-backups
       rules:
         - alert: EtcdSnapshotTooOld
@@ -1441,8 +1447,8 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Not every backup has to be tested, but one in seven. Without any backup
-        # since the last test, the two alerts above fire instead.
+        # Not every backup has to be tested, but one in seven must be. If there has been
+        # no backup since the last test, the two alerts above fire instead.
         - alert: EtcdSnapshotUnproven
           expr: >-
             (
@@ -1505,7 +1511,8 @@ spec:
     - name: etcd-monitor-probes
       rules:
         # Timeouts are added to the last classic bucket. If Prometheus stores only native
-        # histograms, that gives NaN, and there is one that includes them (not before 1.3.0).
+        # histograms, that gives NaN. The fallback then prefers the native histogram that includes
+        # timeouts, which exporters before 1.3.0 do not have.
         - record: etcd_monitor:probe_latency_seconds:p99
           expr: >-
             histogram_quantile(0.99, sum by (cluster, member, op, le) (
@@ -1519,9 +1526,9 @@ spec:
           expr: >-
             sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
             or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
-        # The share of a native histogram below a bound needs a literal number, so each
-        # bound is spelled out. Without any answer the share is NaN, which `>= 0` removes:
-        # it would spoil the sums of the next six hours.
+        # histogram_fraction() needs a literal number as its bound, so each bound is spelled
+        # out. If no probe was answered, the fraction is NaN. `>= 0` removes that, because it
+        # would spoil the sums of the next six hours.
         - record: etcd_monitor:probes_slow:rate5m
           expr: >-
             etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
@@ -1569,8 +1576,9 @@ spec:
             + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
         # The failures of a member that was down do not count while a majority was up. In a
         # rolling restart every member has some, although clients could always use the others.
-        # The ranges cover that of the rate, and the scrape before it. No voters are counted
-        # while all are down, which excuses a restart of the only member, but must not excuse a crash loop.
+        # The ranges cover the range of the rate, plus the scrape before it. While all members are
+        # down, there is no count of voters, so a restart of the only member is ignored too. The
+        # resets() condition keeps a crash loop from being ignored in the same way.
         - record: etcd_monitor:probes_bad:rate5m
           expr: >-
             (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
@@ -1586,7 +1594,7 @@ spec:
               or etcd_monitor:probes_failed:rate5m * 0
             )
 
-        # The share of probes that were slow or failed, for the median member: clients
+        # The fraction of probes that were slow or failed, for the median member: clients
         # can switch to another member. One slow or dead member has its own alerts;
         # once half of them are affected, the service is.
         - record: etcd_monitor:probes_bad:ratio5m
@@ -1606,11 +1614,11 @@ spec:
             quantile by (cluster, op) (0.5,
             sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
-        # Per member, to tell one slow member from a slow cluster. With a probe in ten seconds,
-        # the 99th percentile is a single sample, so at least two must be slow.
+        # This is per member, to distinguish one slow member from a slow cluster. With only one probe
+        # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
         # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-        # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
-        # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
+        # must be beyond that bucket. That can be checked only for limits above 10 ms.
+        # The timeouts of a member that was down raise its percentile, but must not fire this alert.
         - alert: EtcdProbeLatencyHigh
           expr: >-
             etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
@@ -1746,9 +1754,9 @@ spec:
       rules:
         # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
         # interval, 0.5 s half the election timeout. An idle member has too few
-        # samples for a percentile. Only histogram_count() could count those of a native
-        # histogram, and vmalert does not start with that function. Proposals stand in
-        # for them, as they are what causes syncs and commits.
+        # samples for a percentile. Only histogram_count() could count the samples of a
+        # native histogram, and vmalert does not start with that function. Proposals are
+        # counted instead, because they cause the syncs and commits.
         - record: etcd_monitor:wal_fsync_seconds:p99
           expr: >-
             (
@@ -1772,7 +1780,7 @@ spec:
 
         # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
         # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
-        # and the exporter's own. The last two count only if they lie in that bucket.
+        # and the bound that the exporter reports. The last two count only if they lie in that bucket.
         - record: etcd_monitor:wal_fsync_seconds:p99_floor
           expr: >-
             max by (cluster, member) (
@@ -1826,7 +1834,7 @@ spec:
               etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
             )
 
-        # Whether syncs came within a bucket of that limit in the last two minutes, 1 or 0.
+        # Whether syncs took at least half that limit (one bucket less) in the last two minutes, 1 or 0.
         - record: etcd_monitor:wal_fsync_slow:ongoing
           expr: >-
             max by (cluster, member) (
@@ -1893,7 +1901,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
-        # takes the first sample for a change, so causes that never occurred must be left out.
+        # counts the first sample as a change, so causes that never occurred must be excluded.
         - alert: EtcdMemberStalling
           expr: >-
             max by (cluster, member) (sum without (cause) (
@@ -1943,10 +1951,10 @@ spec:
         # Members probe their peers even without traffic. Half of the samples include setting up a
         # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
         # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
-        # removed peer the quantile is NaN, which never reaches the limit. One probe that hung for an
-        # hour disappears from the member's moving average (each probe weighs an eighth, one every
-        # 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
-        # alerts that it mutes have passed.
+        # removed peer the quantile is NaN, which never reaches the limit.
+        # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
+        # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
+        # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
         - alert: EtcdPeerRoundTripSlow
           expr: >-
             0.0001 * 2 ^ (ceil(log2((
@@ -2007,7 +2015,8 @@ spec:
 
         # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
         # stays silent for as long as they are still within the window.
-        # Each election causes a burst, and those of a rolling restart would add up to `for`.
+        # Each election causes a burst of failures. In a rolling restart, these bursts could
+        # together outlast `for`.
         - alert: EtcdProposalsFailing
           expr: >-
             max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
@@ -2230,9 +2239,9 @@ spec:
               1 - histogram_fraction(0, 1.024, rate(etcd_monitor_member_request_duration_seconds{op!="read"}[5m]))
             )
 
-        # Each member is judged on its own, because clients stay with one, but a cluster gets one alert.
-        # In a nearly idle cluster, one or two slow writes in five minutes are not enough. With native
-        # histograms, proposals stand in for their number.
+        # Each member is judged separately, because a client sticks to one member, but a cluster gets
+        # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
+        # With native histograms, the number of proposals replaces the number of writes.
         - alert: EtcdWritesSlow
           expr: >-
             max by (cluster) (
@@ -2339,8 +2348,8 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Both many and twice as many as a day ago: a cluster that is simply large is
-        # not a leak.
+        # There must be many watchers, and twice as many as a day ago: a cluster that is
+        # simply large does not have a leak.
         # After a rolling restart, the same watchers are on fewer members, so their total must
         # have grown too.
         - alert: EtcdWatcherExplosion
@@ -2377,8 +2386,8 @@ spec:
         - record: etcd_monitor:cluster_watchers:delta3d
           expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
 
-        # A rollout raises the mean on two days at most, so each of three days must have added
-        # half of its share. The comparison with last week rules out a weekly rhythm.
+        # A rollout raises the mean on two days at most, so each of the last three days must have added
+        # a sixth of their total growth. The comparison with last week rules out a weekly rhythm.
         - record: etcd_monitor:watchers_growing
           expr: >-
             etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d
@@ -2475,8 +2484,8 @@ spec:
               label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
             )
 
-        # A failed run leaves a missed objective in the Pushgateway and renews its age, so
-        # it does not resolve the alert.
+        # A failed run does not resolve this alert, because it leaves the missed objective in
+        # the Pushgateway and renews its timestamp.
         - record: etcd_monitor:benchmark_job_slo_missed
           expr: >-
             max by (cluster, benchmark, job, slo) (
@@ -2504,8 +2513,8 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Only for benchmarks that run at a known interval. One failure ends an interval after
-        # the last success, and is tolerated. Without a known success, the first one counts.
+        # Only for benchmarks that run at a known interval. A single failure, which comes one interval
+        # after the last success, is tolerated. If no success is known, the first failure counts.
         - alert: EtcdBenchmarkFailing
           expr: >-
             max by (cluster, benchmark) (label_replace(
@@ -2674,8 +2683,8 @@ spec:
           expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
         # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
-        # rules end their pages too. This lasts only a quarter of an hour, because the cluster may
-        # live on.
+        # rules use this to end their pages too. It lasts only a quarter of an hour, because the
+        # cluster may still be running.
         - record: etcd_monitor:cluster_removed
           expr: >-
             group by (cluster) (
@@ -2721,8 +2730,9 @@ spec:
               or (ALERTS{alertname="EtcdMemberDataDiffers"} and on (cluster) etcd_monitor:unobserved)
             )
 
-        # Exporters whose clusters have kept labels that the target lacks, once for each set of
-        # them. Alerts about an exporter take their labels from here, to reach the same people.
+        # Exporters whose clusters have kept labels (prometheus.keep_labels) that the target lacks, with
+        # one series for each set of them. Alerts about an exporter take their labels from here, so that
+        # they reach the same people as the alerts about its clusters.
         - record: etcd_monitor:exporter_audience
           expr: >-
             group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
@@ -2939,11 +2949,11 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-    # Which silent endpoints still matter.
+    # Which unreachable endpoints still matter.
     - name: etcd-monitor-endpoints
       rules:
-        # Members that the list of a working cluster has lost in the last day. The value is a time,
-        # and server_id is etcd's own label for the ID.
+        # Members that have left the member list of a working cluster in the last day. The value is a
+        # timestamp, and server_id is etcd's own label for the member ID.
         - record: etcd_monitor:member_removed
           expr: >-
             max by (cluster, member_id, server_id) (
@@ -2970,8 +2980,8 @@ spec:
     # What the exporter does besides monitoring.
     - name: etcd-monitor-duties
       rules:
-        # History that outlives the exporter. The series are there only where it is
-        # written to a database.
+        # The stored history, which survives a restart of the exporter. These series exist
+        # only if it is written to a database.
         - alert: EtcdMonitorStorageFailing
           expr: >-
             etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0
@@ -3026,8 +3036,8 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
             dashboard_url: /d/etcd-monitor-cluster
 
-        # A remediation policy whose conditions hold, and against which nothing speaks.
-        # The series are there only if remediation is on.
+        # A remediation policy whose conditions are met, and which nothing is blocking.
+        # These series exist only if remediation is enabled.
         - alert: EtcdRemedyProposed
           expr: max by (cluster, policy) (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
           for: 5m
@@ -3076,12 +3086,12 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-    # Without its input, an alert is silent as if all were well.
+    # An alert whose input metrics are missing stays silent, as if all were well.
     - name: etcd-monitor-input
       rules:
-        # Filters drop whole families, so one metric stands for each collector that always has
-        # some. A collector that is off does not report its success. Clusters that the
-        # exporter has only just begun to monitor, or cannot read, are left out.
+        # Metric filters drop whole families, so one metric represents each collector that always
+        # exports some. A disabled collector has no success metric, and so is not checked. Clusters
+        # that the exporter has only just begun to monitor, or cannot read, are excluded.
         - record: etcd_monitor:metrics_missing
           expr: >-
             group by (cluster, job, instance, missing) (
@@ -3158,8 +3168,8 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Only the name of its job suggests that such a target is an exporter. EtcdMonitorDown
-        # reports those that were up before, and that there is none at all.
+        # A target that has never been up can be recognised as an exporter only by its job name.
+        # EtcdMonitorDown covers exporters that were up before, and the case that there is none at all.
         - alert: EtcdMonitorNeverUp
           expr: >-
             max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
@@ -3207,7 +3217,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
             dashboard_url: /d/etcd-monitor-cluster
 
-    # Causes without an alert, and what keeps the consequences of a fault from being reported too.
+    # Findings that have no alert of their own, and the alert that mutes the consequences of a fault.
     - name: etcd-monitor-causes
       rules:
         # Findings that another alert already names as its cause.
@@ -3226,8 +3236,8 @@ spec:
               )
             )
 
-        # The findings that have no alert of their own. Another alert keeps this one from beginning,
-        # but does not end it.
+        # Findings that have no alert of their own. If another alert already reports the finding,
+        # this one does not start, but it does continue if it is already firing.
         - alert: EtcdFindingPersists
           expr: >-
             group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
@@ -3254,10 +3264,11 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Never sent. Alertmanager mutes warnings by the kind of their cause, and this
-        # alert has the kind of each other one, for longer: a consequence stays in a range of
-        # five minutes, and may fire before a cause with a long `for`. Only the first twelve
-        # minutes of waiting count, or a cause that never fires could mute for ever.
+        # Never sent. Alertmanager mutes warnings by the `kind` label of their cause. This alert
+        # copies the kind of the other alerts and extends it in time, because a consequence stays
+        # in a five-minute range after its cause has ended, and may fire before a cause with a long
+        # `for`. A pending cause counts only for its first twelve minutes. Otherwise one that never
+        # fires could mute warnings for ever.
         - alert: EtcdFaultKnown
           expr: >-
             group by (cluster, member, kind, alarm, fault_severity) (label_replace(
@@ -3272,10 +3283,11 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-    # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+    # Alertmanager does not notice when a muted warning ends. If the warning fires again,
+    # Alertmanager treats it as already sent. This group reports such warnings.
     - name: etcd-monitor-returns
       rules:
-        # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+        # 1 while a warning is firing, then 0 for as long as Alertmanager may wait to send the resolution.
         - record: etcd_monitor:warning_firing
           expr: >-
             max by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (label_replace(
@@ -3320,7 +3332,8 @@ spec:
             )
 
         # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
-        # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+        # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
+        # cause time to fire first.
         - alert: EtcdWarningReturned
           expr: >-
             group by (cluster, name, member, instance, endpoint, file, subject) (

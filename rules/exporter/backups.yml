@@ -1,7 +1,7 @@
 groups:
-  # Only if the configuration says where the backups are. If two exporters disagree,
-  # the one that sees a newer backup is right: the other may look into a different
-  # directory.
+  # These rules apply only if the configuration says where the backups are. If two
+  # exporters disagree, the one that sees a newer backup is right: the other may be
+  # reading a different directory.
   - name: etcd-monitor-backups
     rules:
       - alert: EtcdSnapshotTooOld
@@ -42,8 +42,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Not every backup has to be tested, but one in seven. Without any backup
-      # since the last test, the two alerts above fire instead.
+      # Not every backup has to be tested, but one in seven must be. If there has been
+      # no backup since the last test, the two alerts above fire instead.
       - alert: EtcdSnapshotUnproven
         expr: >-
           (

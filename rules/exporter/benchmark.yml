@@ -30,8 +30,8 @@ groups:
             label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
           )
 
-      # A failed run leaves a missed objective in the Pushgateway and renews its age, so
-      # it does not resolve the alert.
+      # A failed run does not resolve this alert, because it leaves the missed objective in
+      # the Pushgateway and renews its timestamp.
       - record: etcd_monitor:benchmark_job_slo_missed
         expr: >-
           max by (cluster, benchmark, job, slo) (
@@ -59,8 +59,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Only for benchmarks that run at a known interval. One failure ends an interval after
-      # the last success, and is tolerated. Without a known success, the first one counts.
+      # Only for benchmarks that run at a known interval. A single failure, which comes one interval
+      # after the last success, is tolerated. If no success is known, the first failure counts.
       - alert: EtcdBenchmarkFailing
         expr: >-
           max by (cluster, benchmark) (label_replace(

@@ -1,5 +1,5 @@
 groups:
-  # Causes without an alert, and what keeps the consequences of a fault from being reported too.
+  # Findings that have no alert of their own, and the alert that mutes the consequences of a fault.
   - name: etcd-monitor-causes
     rules:
       # Findings that another alert already names as its cause.
@@ -18,8 +18,8 @@ groups:
             )
           )
 
-      # The findings that have no alert of their own. Another alert keeps this one from beginning,
-      # but does not end it.
+      # Findings that have no alert of their own. If another alert already reports the finding,
+      # this one does not start, but it does continue if it is already firing.
       - alert: EtcdFindingPersists
         expr: >-
           group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
@@ -46,10 +46,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Never sent. Alertmanager mutes warnings by the kind of their cause, and this
-      # alert has the kind of each other one, for longer: a consequence stays in a range of
-      # five minutes, and may fire before a cause with a long `for`. Only the first twelve
-      # minutes of waiting count, or a cause that never fires could mute for ever.
+      # Never sent. Alertmanager mutes warnings by the `kind` label of their cause. This alert
+      # copies the kind of the other alerts and extends it in time, because a consequence stays
+      # in a five-minute range after its cause has ended, and may fire before a cause with a long
+      # `for`. A pending cause counts only for its first twelve minutes. Otherwise one that never
+      # fires could mute warnings for ever.
       - alert: EtcdFaultKnown
         expr: >-
           group by (cluster, member, kind, alarm, fault_severity) (label_replace(

@@ -3,7 +3,8 @@ groups:
   # time first for automatic renewal, then for a person to step in.
   - name: etcd-monitor-certificates
     rules:
-      # The range is that of the page, or this would be sent when the page stops muting it.
+      # The range equals that of the page. Otherwise this warning would be sent when the page ends
+      # and stops muting it.
       - alert: EtcdCertificateExpiring
         expr: >-
           min by (cluster, endpoint, file, subject) (label_replace(

@@ -7,9 +7,9 @@ groups:
     rules:
       # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
       # interval, 0.5 s half the election timeout. An idle member has too few
-      # samples for a percentile. Only histogram_count() could count those of a native
-      # histogram, and vmalert does not start with that function. Proposals stand in
-      # for them, as they are what causes syncs and commits.
+      # samples for a percentile. Only histogram_count() could count the samples of a
+      # native histogram, and vmalert does not start with that function. Proposals are
+      # counted instead, because they cause the syncs and commits.
       - record: etcd_monitor:wal_fsync_seconds:p99
         expr: >-
           (
@@ -33,7 +33,7 @@ groups:
 
       # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
       # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
-      # and the exporter's own. The last two count only if they lie in that bucket.
+      # and the bound that the exporter reports. The last two count only if they lie in that bucket.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: >-
           max by (cluster, member) (
@@ -87,7 +87,7 @@ groups:
             etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           )
 
-      # Whether syncs came within a bucket of that limit in the last two minutes, 1 or 0.
+      # Whether syncs took at least half that limit (one bucket less) in the last two minutes, 1 or 0.
       - record: etcd_monitor:wal_fsync_slow:ongoing
         expr: >-
           max by (cluster, member) (
@@ -154,7 +154,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
-      # takes the first sample for a change, so causes that never occurred must be left out.
+      # counts the first sample as a change, so causes that never occurred must be excluded.
       - alert: EtcdMemberStalling
         expr: >-
           max by (cluster, member) (sum without (cause) (
@@ -204,10 +204,10 @@ groups:
       # Members probe their peers even without traffic. Half of the samples include setting up a
       # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
       # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
-      # removed peer the quantile is NaN, which never reaches the limit. One probe that hung for an
-      # hour disappears from the member's moving average (each probe weighs an eighth, one every
-      # 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
-      # alerts that it mutes have passed.
+      # removed peer the quantile is NaN, which never reaches the limit.
+      # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
+      # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
+      # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       - alert: EtcdPeerRoundTripSlow
         expr: >-
           0.0001 * 2 ^ (ceil(log2((

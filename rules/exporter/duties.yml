@@ -2,8 +2,8 @@ groups:
   # What the exporter does besides monitoring.
   - name: etcd-monitor-duties
     rules:
-      # History that outlives the exporter. The series are there only where it is
-      # written to a database.
+      # The stored history, which survives a restart of the exporter. These series exist
+      # only if it is written to a database.
       - alert: EtcdMonitorStorageFailing
         expr: >-
           etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0
@@ -58,8 +58,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
           dashboard_url: /d/etcd-monitor-cluster
 
-      # A remediation policy whose conditions hold, and against which nothing speaks.
-      # The series are there only if remediation is on.
+      # A remediation policy whose conditions are met, and which nothing is blocking.
+      # These series exist only if remediation is enabled.
       - alert: EtcdRemedyProposed
         expr: max by (cluster, policy) (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
         for: 5m

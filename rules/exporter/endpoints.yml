@@ -1,9 +1,9 @@
 groups:
-  # Which silent endpoints still matter.
+  # Which unreachable endpoints still matter.
   - name: etcd-monitor-endpoints
     rules:
-      # Members that the list of a working cluster has lost in the last day. The value is a time,
-      # and server_id is etcd's own label for the ID.
+      # Members that have left the member list of a working cluster in the last day. The value is a
+      # timestamp, and server_id is etcd's own label for the member ID.
       - record: etcd_monitor:member_removed
         expr: >-
           max by (cluster, member_id, server_id) (

@@ -1,10 +1,10 @@
 groups:
-  # Without its input, an alert is silent as if all were well.
+  # An alert whose input metrics are missing stays silent, as if all were well.
   - name: etcd-monitor-input
     rules:
-      # Filters drop whole families, so one metric stands for each collector that always has
-      # some. A collector that is off does not report its success. Clusters that the
-      # exporter has only just begun to monitor, or cannot read, are left out.
+      # Metric filters drop whole families, so one metric represents each collector that always
+      # exports some. A disabled collector has no success metric, and so is not checked. Clusters
+      # that the exporter has only just begun to monitor, or cannot read, are excluded.
       - record: etcd_monitor:metrics_missing
         expr: >-
           group by (cluster, job, instance, missing) (
@@ -81,8 +81,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Only the name of its job suggests that such a target is an exporter. EtcdMonitorDown
-      # reports those that were up before, and that there is none at all.
+      # A target that has never been up can be recognised as an exporter only by its job name.
+      # EtcdMonitorDown covers exporters that were up before, and the case that there is none at all.
       - alert: EtcdMonitorNeverUp
         expr: >-
           max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0

@@ -1,6 +1,6 @@
 groups:
   # The exporter compares the number of keys with keys_fall_ratio and keys_fall_min, and
-  # reports a fall for 15 minutes. The range makes that an hour, also if it restarts.
+  # reports a fall for 15 minutes. The range extends that to an hour, even across a restart.
   # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
   - name: etcd-monitor-keys
     rules:

@@ -35,7 +35,8 @@ groups:
   - name: etcd-monitor-probes
     rules:
       # Timeouts are added to the last classic bucket. If Prometheus stores only native
-      # histograms, that gives NaN, and there is one that includes them (not before 1.3.0).
+      # histograms, that gives NaN. The fallback then prefers the native histogram that includes
+      # timeouts, which exporters before 1.3.0 do not have.
       - record: etcd_monitor:probe_latency_seconds:p99
         expr: >-
           histogram_quantile(0.99, sum by (cluster, member, op, le) (
@@ -49,9 +50,9 @@ groups:
         expr: >-
           sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
           or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
-      # The share of a native histogram below a bound needs a literal number, so each
-      # bound is spelled out. Without any answer the share is NaN, which `>= 0` removes:
-      # it would spoil the sums of the next six hours.
+      # histogram_fraction() needs a literal number as its bound, so each bound is spelled
+      # out. If no probe was answered, the fraction is NaN. `>= 0` removes that, because it
+      # would spoil the sums of the next six hours.
       - record: etcd_monitor:probes_slow:rate5m
         expr: >-
           etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
@@ -99,8 +100,9 @@ groups:
           + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
       # The failures of a member that was down do not count while a majority was up. In a
       # rolling restart every member has some, although clients could always use the others.
-      # The ranges cover that of the rate, and the scrape before it. No voters are counted
-      # while all are down, which excuses a restart of the only member, but must not excuse a crash loop.
+      # The ranges cover the range of the rate, plus the scrape before it. While all members are
+      # down, there is no count of voters, so a restart of the only member is ignored too. The
+      # resets() condition keeps a crash loop from being ignored in the same way.
       - record: etcd_monitor:probes_bad:rate5m
         expr: >-
           (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
@@ -116,7 +118,7 @@ groups:
             or etcd_monitor:probes_failed:rate5m * 0
           )
 
-      # The share of probes that were slow or failed, for the median member: clients
+      # The fraction of probes that were slow or failed, for the median member: clients
       # can switch to another member. One slow or dead member has its own alerts;
       # once half of them are affected, the service is.
       - record: etcd_monitor:probes_bad:ratio5m
@@ -136,11 +138,11 @@ groups:
           quantile by (cluster, op) (0.5,
           sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
-      # Per member, to tell one slow member from a slow cluster. With a probe in ten seconds,
-      # the 99th percentile is a single sample, so at least two must be slow.
+      # This is per member, to distinguish one slow member from a slow cluster. With only one probe
+      # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-      # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
-      # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
+      # must be beyond that bucket. That can be checked only for limits above 10 ms.
+      # The timeouts of a member that was down raise its percentile, but must not fire this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
           etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}

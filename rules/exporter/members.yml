@@ -4,7 +4,7 @@ groups:
     rules:
       # A member that was already down when the exporter started has no member_up if it is known
       # only from the member list. Behind a NAT, none of the advertised addresses can be reached, so
-      # such a member counts only if another one can be reached at its own.
+      # such a member counts only if another member can be reached at its advertised address.
       - record: etcd_monitor:member_never_reached
         expr: >-
           max by (cluster, member) (

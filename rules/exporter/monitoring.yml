@@ -98,8 +98,8 @@ groups:
         expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
       # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
-      # rules end their pages too. This lasts only a quarter of an hour, because the cluster may
-      # live on.
+      # rules use this to end their pages too. It lasts only a quarter of an hour, because the
+      # cluster may still be running.
       - record: etcd_monitor:cluster_removed
         expr: >-
           group by (cluster) (
@@ -145,8 +145,9 @@ groups:
             or (ALERTS{alertname="EtcdMemberDataDiffers"} and on (cluster) etcd_monitor:unobserved)
           )
 
-      # Exporters whose clusters have kept labels that the target lacks, once for each set of
-      # them. Alerts about an exporter take their labels from here, to reach the same people.
+      # Exporters whose clusters have kept labels (prometheus.keep_labels) that the target lacks, with
+      # one series for each set of them. Alerts about an exporter take their labels from here, so that
+      # they reach the same people as the alerts about its clusters.
       - record: etcd_monitor:exporter_audience
         expr: >-
           group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))

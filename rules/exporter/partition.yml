@@ -92,9 +92,9 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Two exporters that call different clusters by the same name, often "default".
-      # Alerts combine all exporters of a cluster name, so they would mix them up. One
-      # exporter alone can have two IDs, while an endpoint of a restored cluster is
-      # silent, so there must be more than any exporter has.
+      # Alerts combine all exporters of a cluster name, so they would mix them up. A
+      # single exporter can report two IDs while an endpoint of a restored cluster is not
+      # responding, so the total must exceed the number that any one exporter reports.
       - alert: EtcdClusterIDMismatch
         expr: >-
           count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
@@ -114,8 +114,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # increase() extrapolates, by much if a series is short, so this takes the larger of two
-      # counts that are never too high. The first is exact unless the exporter has restarted.
+      # increase() extrapolates, heavily so if a series is short. This therefore takes the larger of
+      # two counts that are never too high. The first is exact unless the exporter has restarted.
       - record: etcd_monitor:leader_changes:count1h
         expr: >-
           max by (cluster) (
@@ -126,7 +126,8 @@ groups:
           )
 
       # Restarting the leader, or moving leadership away before a restart, is one change. The limit
-      # is for a rolling restart of three members; each further member of that hour adds one.
+      # allows for a rolling restart of three members. It rises by one for each additional voting
+      # member that the cluster had in that hour.
       - alert: EtcdLeaderFlapping
         expr: >-
           etcd_monitor:leader_changes:count1h > on (cluster) (

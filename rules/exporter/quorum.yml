@@ -106,7 +106,8 @@ groups:
 
       # The counterpart for a cluster whose series is gone. After a cluster is
       # deliberately removed from the configuration, this resolves by itself within
-      # an hour. If an exporter is down, this names it, so that its page can mute this.
+      # an hour. If an exporter is down, the alert has its job and instance, so that
+      # EtcdMonitorDown can mute the alert.
       - alert: EtcdClusterNoLongerObserved
         expr: >-
           (
@@ -142,9 +143,9 @@ groups:
             < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
           )
 
-      # A member that is being defragmented is away on purpose, and briefly. Each member that comes
-      # back restarts `for`: in a rolling restart, the next one may be gone before a scrape has seen
-      # them all.
+      # A member that is being defragmented is unavailable on purpose, and only briefly. Each member
+      # that comes back restarts `for`, because in a rolling restart the next one may go down before
+      # any scrape has seen all of them up.
       - alert: EtcdNoFaultTolerance
         expr: >-
           max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))

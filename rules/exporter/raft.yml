@@ -24,7 +24,8 @@ groups:
 
       # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
       # stays silent for as long as they are still within the window.
-      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      # Each election causes a burst of failures. In a rolling restart, these bursts could
+      # together outlast `for`.
       - alert: EtcdProposalsFailing
         expr: >-
           max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5

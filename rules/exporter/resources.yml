@@ -79,8 +79,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Both many and twice as many as a day ago: a cluster that is simply large is
-      # not a leak.
+      # There must be many watchers, and twice as many as a day ago: a cluster that is
+      # simply large does not have a leak.
       # After a rolling restart, the same watchers are on fewer members, so their total must
       # have grown too.
       - alert: EtcdWatcherExplosion
@@ -117,8 +117,8 @@ groups:
       - record: etcd_monitor:cluster_watchers:delta3d
         expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
 
-      # A rollout raises the mean on two days at most, so each of three days must have added
-      # half of its share. The comparison with last week rules out a weekly rhythm.
+      # A rollout raises the mean on two days at most, so each of the last three days must have added
+      # a sixth of their total growth. The comparison with last week rules out a weekly rhythm.
       - record: etcd_monitor:watchers_growing
         expr: >-
           etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d

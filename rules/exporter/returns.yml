@@ -1,8 +1,9 @@
 groups:
-  # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+  # Alertmanager does not notice when a muted warning ends. If the warning fires again,
+  # Alertmanager treats it as already sent. This group reports such warnings.
   - name: etcd-monitor-returns
     rules:
-      # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+      # 1 while a warning is firing, then 0 for as long as Alertmanager may wait to send the resolution.
       - record: etcd_monitor:warning_firing
         expr: >-
           max by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (label_replace(
@@ -47,7 +48,8 @@ groups:
           )
 
       # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
-      # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+      # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
+      # cause time to fire first.
       - alert: EtcdWarningReturned
         expr: >-
           group by (cluster, name, member, instance, endpoint, file, subject) (

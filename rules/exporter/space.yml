@@ -24,8 +24,9 @@ groups:
       # etcd raises NOSPACE by the size of the whole file, not by the part in use.
       # Without a quota the exporter reports +Inf, and the ratio is 0.
       #
-      # Alertmanager drops the resolution of a muted alert. So this one stays until
-      # EtcdAlarmActive has ended, if it was sent before it: a minute after `for`.
+      # Alertmanager drops the resolution of a muted alert. So if this warning was sent before
+      # EtcdAlarmActive began, it keeps firing until that has ended. It counts as sent a minute
+      # after its `for` has elapsed.
       - alert: EtcdDatabaseNearQuota
         expr: >-
           etcd_monitor:db_quota_ratio and on (cluster, member) (
@@ -115,9 +116,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # From the last census that a backup job has pushed, while that is younger than two
-      # days: one resource alone takes half of the space that may be used before
-      # EtcdDatabaseNearQuota.
+      # A single resource takes up half of the space that may be used before
+      # EtcdDatabaseNearQuota fires. The data is from the last census that a backup job
+      # has pushed, if that is less than two days old.
       - alert: EtcdDatabaseResourceLarge
         expr: >-
           max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"})

@@ -20,9 +20,9 @@ groups:
             1 - histogram_fraction(0, 1.024, rate(etcd_monitor_member_request_duration_seconds{op!="read"}[5m]))
           )
 
-      # Each member is judged on its own, because clients stay with one, but a cluster gets one alert.
-      # In a nearly idle cluster, one or two slow writes in five minutes are not enough. With native
-      # histograms, proposals stand in for their number.
+      # Each member is judged separately, because a client sticks to one member, but a cluster gets
+      # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
+      # With native histograms, the number of proposals replaces the number of writes.
       - alert: EtcdWritesSlow
         expr: >-
           max by (cluster) (

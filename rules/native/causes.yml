@@ -1,5 +1,5 @@
 groups:
-  # What keeps the consequences of a fault from being reported too.
+  # The alert that mutes the consequences of a fault.
   - name: etcd-native-causes
     rules:
       # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.

@@ -2,9 +2,9 @@ groups:
   # Elections and restarts that keep recurring, and how many more members may fail.
   - name: etcd-native-elections
     rules:
-      # The leaders that each member has found. increase() extrapolates, by much if a series is
-      # short, so this takes the larger of two counts that are never too high. The first is exact
-      # unless the member has restarted. The second leaves out each reset, and the first leader
+      # How often each member has seen a new leader. increase() extrapolates, heavily so if a series
+      # is short. This therefore takes the larger of two counts that are never too high. The first is
+      # exact unless the member has restarted. The second omits each reset, and the first leader
       # that the member sees after it.
       - record: etcd_server:leaders_seen:count1h
         expr: >-
@@ -20,9 +20,9 @@ groups:
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # A member also counts when it finds the same leader again. So a count must be reached by
-      # two members, and by one that has led. Leaders that crash lose their counts, so the result
-      # is at least the number of times that a member was seen to stop leading.
+      # A member's counter also rises when it finds the same leader again. So a count must be reached
+      # by two members, and by one that has been the leader. Leaders that crash lose their counts, so
+      # the result is at least the number of times that a member was seen to stop leading.
       - record: etcd_server:leader_changes:count1h
         expr: >-
           max by (cluster, job, via) (
@@ -41,8 +41,8 @@ groups:
           )
 
       # Restarting the leader, or moving leadership away before a restart, is one change.
-      # The limit is for a rolling restart of three members; each further member of that
-      # hour adds one, even if its target is gone now.
+      # The limit allows for a rolling restart of three members. It rises by one for each
+      # additional member that the cluster had in that hour, even if its target is gone now.
       - alert: EtcdServerLeaderFlapping
         expr: >-
           max by (cluster, via) (label_replace(label_join(
@@ -85,9 +85,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # How many more voting members may fail, at least: one that is not scraped counts as a
-      # failed voter. That is good enough for the texts of alerts, but not for their
-      # conditions.
+      # A lower bound on how many more voting members may fail: a member that is not scraped
+      # counts as a failed voter. That is good enough for the annotations of alerts, but not
+      # for their conditions.
       - record: etcd_server:failure_tolerance
         expr: >-
           count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(

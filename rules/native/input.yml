@@ -1,11 +1,11 @@
 groups:
-  # Without its input, an alert is silent as if all were well.
+  # An alert whose input metrics are missing stays silent, as if all were well.
   - name: etcd-native-input
     rules:
-      # Filters drop whole families, so one metric stands for each family that the rules
-      # read. A member with a leader has finished starting, and exports them all, but only a
-      # follower is sure to have peers. If no target at all is known as a member or an
-      # exporter, the name of the job is all that is left.
+      # Metric filters drop whole families, so one metric represents each family that the rules
+      # read. A member with a leader has finished starting and exports them all, but only a
+      # follower is sure to have peers. If no target at all is known to be a member or an
+      # exporter, members are recognised by their job name.
       - record: etcd_server:metrics_missing
         expr: >-
           group by (cluster, job, via, instance, missing) (
@@ -76,9 +76,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Only the name of its job suggests that such a target is etcd. Jobs whose working
-      # targets are something else are left out, and so are faults that another alert
-      # reports.
+      # A target that has never been up can be recognised as etcd only by its job name. Jobs
+      # whose working targets are other programs are excluded, and so are faults that another
+      # alert reports.
       - alert: EtcdServerTargetNeverUp
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(

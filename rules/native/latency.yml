@@ -121,11 +121,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The latest of the last five minutes in which the longest sync was in a bucket above
-      # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape
-      # interval. Minutes with a restart are left out, and those in which a defragmentation
-      # or a snapshot had started and not ended before. Three buckets are enough for that,
-      # and the others would be most of what the query loads.
+      # The most recent of the last five minutes in which the longest sync was in a bucket above
+      # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape interval.
+      # A minute is excluded if the member restarted, or if a defragmentation or a snapshot was
+      # running during it. Only three buckets are read: they are enough, and the others would
+      # make up most of the data that the query loads.
       - record: etcd_server:stall_timestamp_seconds
         expr: >-
           max_over_time((time() * group by (cluster, job, via, instance, pod, member) (
@@ -146,8 +146,8 @@ groups:
               > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
           ))[5m:1m])
 
-      # Counts minutes, because one stall may hold up several syncs. Each is recorded for
-      # five minutes, which makes the range an hour.
+      # This counts minutes with a stall, because one stall may delay several syncs. Each such minute
+      # is recorded for five minutes, so the range of 55 minutes covers an hour.
       - alert: EtcdServerMemberStalling
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -206,9 +206,9 @@ groups:
       # rate is needed. Half of the samples include setting up a connection, with DNS and TLS, so
       # the lower quartile is the median of those that measure the network. Only the lower bound of
       # its bucket is certain; buckets double from 0.1 ms. For a removed peer the quantile is NaN.
-      # One probe that hung for an hour disappears from the member's moving average (each probe
-      # weighs an eighth, one every 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
-      # alerts that it mutes have passed.
+      # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
+      # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
+      # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       - alert: EtcdServerPeerRoundTripSlow
         expr: >-
           max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
@@ -272,7 +272,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      # Each election causes a burst of slow reads. In a rolling restart, these bursts could
+      # together outlast `for`.
       - alert: EtcdServerSlowReadIndex
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(

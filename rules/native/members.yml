@@ -18,9 +18,9 @@ groups:
             etcd_server:target
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # Whether each voting member sees a leader. Learners are left out: they may
-      # still report a leader for seconds after all voters are gone. Programs that
-      # only contain etcd's packages, such as Loki, never see one, and have no ID.
+      # Whether each voting member sees a leader. Learners are excluded: they may still
+      # report a leader for seconds after all voters are gone. Programs that merely import
+      # etcd's packages, such as Loki, never see a leader, and are excluded by having no ID.
       - record: etcd_server:has_leader
         expr: |-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
@@ -311,8 +311,8 @@ groups:
 
       # Leaders that are not peers of each other: most likely two clusters that are
       # scraped under one name. That is no reason to page anyone, but each cluster
-      # would hide the other's loss of quorum. Last values count only if all scrapes are
-      # lost: a leader that was replaced is none.
+      # would hide the other's loss of quorum. Last values count only if no leader is
+      # being scraped, or a leader that has just been replaced would count too.
       - alert: EtcdServerMultipleLeaders
         expr: >-
           max by (cluster, via) (label_replace(label_join(

@@ -26,7 +26,8 @@ groups:
 
       # Without a leader all proposals fail, and EtcdServerQuorumLost or
       # EtcdServerMemberNoLeader fires.
-      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      # Each election causes a burst of failures. In a rolling restart, these bursts could
+      # together outlast `for`.
       - alert: EtcdServerProposalsFailing
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -47,9 +48,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # A fifth of the 5000 at which etcd rejects writes. Both values come from one
-      # scrape of one process, so they are consistent. During a defragmentation
-      # nothing is applied.
+      # The limit is a fifth of the backlog of 5000 at which etcd rejects writes. Both
+      # values come from one scrape of one process, so they are consistent. During a
+      # defragmentation nothing is applied.
       - alert: EtcdServerApplyLag
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(

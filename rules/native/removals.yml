@@ -1,5 +1,5 @@
 groups:
-  # What only an exporter can show. Without one, this group records nothing.
+  # Removals that only an exporter can detect. Without one, this group records nothing.
   - name: etcd-native-removals
     rules:
       # The targets of members that have left the member list. Those without a label `cluster` are

@@ -57,14 +57,14 @@ groups:
           group by (cluster, job, via) (etcd_server:request_duration_seconds:p99)
           or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
 
-      # Requests per second by method, which native histograms do not tell.
+      # Requests per second by method, which the rules cannot get from native histograms.
       - record: etcd_server:grpc_method_requests:rate5m
         expr: >-
           sum by (cluster, job, via, method) (etcd_server:grpc_responses:rate5m)
 
       # Less than one request per second is too little for a percentile. What etcd 3.7
-      # calls ReadonlyTxn is a Txn to gRPC. Its buckets are those of syncs, so the limit is held
-      # against the lower bound of such a bucket.
+      # calls ReadonlyTxn is a Txn to gRPC. etcd's histogram has the same buckets as that of
+      # syncs, so the limit is compared with the lower bound of the percentile's bucket.
       - alert: EtcdServerGRPCRequestsSlow
         expr: >-
           max by (cluster, via, method) (label_replace(label_join(

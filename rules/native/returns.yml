@@ -1,8 +1,9 @@
 groups:
-  # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+  # Alertmanager does not notice when a muted warning ends. If the warning fires again,
+  # Alertmanager treats it as already sent. This group reports such warnings.
   - name: etcd-native-returns
     rules:
-      # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+      # 1 while a warning is firing, then 0 for as long as Alertmanager may wait to send the resolution.
       - record: etcd_server:warning_firing
         expr: >-
           max by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (label_replace(
@@ -45,7 +46,8 @@ groups:
           )
 
       # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
-      # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+      # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
+      # cause time to fire first.
       - alert: EtcdServerWarningReturned
         expr: >-
           group by (cluster, name, via, instance, pod, member) (

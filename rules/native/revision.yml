@@ -4,8 +4,8 @@ groups:
   # minutes of writes.
   - name: etcd-native-revision
     rules:
-      # The position of each member that has a leader. A pod keeps its name through a
-      # restore, but not its address. A new cluster ID comes with new member IDs.
+      # The revision and applied index of each member that has a leader. A pod keeps its name
+      # through a restore, but not its address. A new cluster ID comes with new member IDs.
       - record: etcd_server:revision
         expr: >-
           max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
@@ -19,7 +19,7 @@ groups:
             and on (cluster, job, instance) etcd_server_has_leader == 1
           , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
 
-      # The highest position among the peers of each member. One job may have several clusters.
+      # The highest of those values among the peers of each member. One job may have several clusters.
       - record: etcd_server:peer_revision
         expr: >-
           max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
@@ -123,7 +123,8 @@ groups:
               >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
           )
 
-      # `for` is longer than the offset, during which a restored cluster is compared with its past.
+      # `for` is longer than the offset, because for that long a restored cluster is compared with
+      # its revisions from before the restore.
       # The page stays for an hour even if the cluster was removed.
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerMemberDataDiffers

@@ -37,9 +37,9 @@ groups:
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # Each member is judged on its own, because clients stay with one, but a cluster gets one alert.
-      # In a nearly idle cluster, one or two slow writes in five minutes are not enough. With native
-      # histograms, proposals stand in for their number.
+      # Each member is judged separately, because a client sticks to one member, but a cluster gets
+      # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
+      # With native histograms, the number of proposals replaces the number of writes.
       - alert: EtcdServerWritesSlow
         expr: >-
           max by (cluster, via) (label_replace(label_join(

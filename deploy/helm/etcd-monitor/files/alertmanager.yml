@@ -45,11 +45,11 @@ route:
     - matchers: ['alertname = "EtcdMonitorWatchdog"']
       receiver: watchdog
       group_wait: 0s
-      # Alertmanager repeats with every group_interval after which the
-      # repeat_interval has passed: this is every five minutes.
+      # Alertmanager repeats a notification at the first group_interval after
+      # repeat_interval has passed, so this one is sent every five minutes.
       group_interval: 1m
       repeat_interval: 270s
-    # Only our own: other programs may have a watchdog with this severity.
+    # This matches only our alerts: other programs may have a watchdog with this severity.
     - matchers: ['alertname =~ "Etcd.+"', 'severity = "none"']
       receiver: nobody
     - matchers: ['severity = "critical"']
@@ -72,9 +72,9 @@ route:
       repeat_interval: 12h
       routes:
         # Warnings from etcd's own metrics wait for etcd-monitor's alert on the same
-        # fault, which then mutes them. That one may be later by 10 s until the
-        # exporter has read the member, 15 s until the scrape, and by default a minute
-        # until the evaluation. Without etcd-monitor, the wait is unnecessary.
+        # fault, which then mutes them. That alert may come later: up to 10 s for the exporter
+        # to read the member, 15 s for the scrape, and by default a minute for the
+        # evaluation. Without etcd-monitor, the wait is unnecessary.
         - matchers: ['origin = "native"']
           group_wait: 90s
           routes: &warning
@@ -97,20 +97,21 @@ route:
             - {receiver: webhook}
         - routes: *info
 
-# These are optional, and only spare you warnings. None may mute a page: a source mutes
-# even if it is silenced, and a muted alert can lose its resolution. Alertmanager then takes
-# its return as already sent, so none may mute the kind warning_returned, which reports that.
+# These rules are optional, and only reduce the number of warnings. No rule may mute a page,
+# because a source alert mutes even while it is silenced, and the resolution of a muted alert
+# may never be sent. If that alert fires again, Alertmanager treats it as already sent. Alerts
+# of the kind warning_returned report this case, so no rule may mute them either.
 #
-# Every side names an origin, so that no rule touches other people's alerts. A label that
-# both alerts lack counts as equal. A source that is chosen by its kind includes
-# EtcdFaultKnown, which has the kind of another alert, and lasts seven minutes longer.
+# Every source and target names an origin, so that no rule affects other people's alerts. A label
+# that both alerts lack counts as equal. A source that is matched by its kind also matches
+# EtcdFaultKnown, which copies the kind of another alert and lasts seven minutes longer.
 inhibit_rules:
   # The exporter reports the same fault.
   - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"']
     target_matchers: ['alertname =~ "Etcd.+"', 'kind != "warning_returned"', 'origin = "native"', 'severity =~ "warning|info"']
     equal: [cluster, kind]
 
-  # The same alert pages.
+  # The same alert is also firing as a page.
   - source_matchers: ['alertname =~ "Etcd.+"', 'severity = "critical"', 'origin =~ "exporter|native|apiserver"']
     target_matchers: ['origin =~ "exporter|native|apiserver"', 'severity =~ "warning|info"']
     equal: [alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage]
@@ -120,8 +121,8 @@ inhibit_rules:
     target_matchers: ['alertname = "EtcdNewConnectionsFailing"', 'origin = "exporter"', 'severity = "warning"']
     equal: [cluster]
 
-  # An outage covers the members, their speed and their errors. Perhaps only the observer is
-  # cut off, so this applies only to what comes the same way.
+  # An outage mutes warnings about members, latency and errors. It may be that only the observer
+  # is cut off, so this applies only to alerts with the same origin and scrape path (`via`).
   - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native"']
     target_matchers:
       - 'alertname =~ "Etcd.+"'
@@ -138,7 +139,7 @@ inhibit_rules:
     target_matchers: ['alertname = "EtcdMemberDown"', 'origin = "exporter"', 'severity = "warning"']
     equal: [cluster]
 
-  # A known cause covers slow and failing requests.
+  # A known cause mutes warnings about slow and failing requests.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow"'
@@ -149,7 +150,7 @@ inhibit_rules:
       - 'severity =~ "warning|info"'
     equal: [cluster]
 
-  # The percentile of a method that writes reports the same slow writes.
+  # The latency alert for a write method already reports the same slow writes.
   - source_matchers: ['alertname = "EtcdServerGRPCRequestsSlow"', 'method =~ "Put|DeleteRange|Txn"', 'origin = "native"']
     target_matchers: ['alertname =~ "Etcd(Server)?(WritesSlow)"', 'origin =~ "exporter|native"', 'severity =~ "warning|info"']
     equal: [cluster]
@@ -165,7 +166,7 @@ inhibit_rules:
       - 'severity =~ "warning|info"'
     equal: [cluster, member, instance, pod]
 
-  # The alert on a member says what one more failure would cost.
+  # The alert about the member already says what one more failure would mean.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "member_down|endpoint_down|member_unstarted|network_partition"'
@@ -188,7 +189,7 @@ inhibit_rules:
       - 'severity =~ "warning|info"'
     equal: [cluster]
 
-  # A page about the service as a whole covers slow and failing requests, and lagging members.
+  # A page about the whole service mutes warnings about slow or failing requests and lagging members.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "latency_slo_burn|grpc_error_budget_burn|split_brain|cluster_id_mismatch"'
@@ -206,8 +207,8 @@ inhibit_rules:
     target_matchers: ['alertname = "EtcdClusterNoLongerObserved"', 'instance != ""', 'origin = "exporter"', 'severity =~ "warning|info"']
     equal: [job, instance]
 
-  # Members that are scraped through it look down. Of its alerts, only that of severity none
-  # has a cluster.
+  # Members that are scraped through an exporter look down when it is down. Only the
+  # EtcdMonitorDown alert with severity none has a `cluster` label to match on.
   - source_matchers: ['alertname = "EtcdMonitorDown"', 'origin = "exporter"']
     target_matchers:
       - 'alertname =~ "Etcd(Server)?(MemberDown|MemberMissing)"'
@@ -279,7 +280,7 @@ receivers:
 
   - name: webhook
     webhook_configs:
-      # etcd-monitor itself: alerts in its log, and their history.
+      # etcd-monitor itself, which logs the alerts and keeps their history.
       - url: http://etcd-monitor.example.com:8080/api/v1/alerts/webhook
         send_resolved: true
         max_alerts: 500
