@@ -167,6 +167,7 @@ groups:
       - alert: EtcdAPIServerDatabaseNearQuota
         expr: |-
           # starts
+          # The file has almost reached the quota that is set in these rules.
           max by (cluster, storage) (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -310,6 +311,7 @@ groups:
       - alert: EtcdAPIServerWritesFailing
         expr: |-
           # starts
+          # More than half of the writes are failing.
           max by (cluster) (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

@@ -108,10 +108,11 @@ groups:
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
 
       # Clusters in which no voting member can be scraped.
+      # A page that this series holds restarts its keep_firing_for.
       - record: etcd_server:cluster_unseen
         expr: |-
           group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
-          # One lost scrape does not count: it would restart keep_firing_for after the fault is over.
+          # One lost scrape does not count: it would prolong a page whose fault is over.
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
           # An exporter shows that the cluster was removed on purpose.
           unless on (cluster) etcd_monitor:cluster_removed
@@ -343,6 +344,7 @@ groups:
       - alert: EtcdServerMultipleLeaders
         expr: |-
           # starts
+          # Two members of the same cluster claim to be the leader.
           max by (cluster, via) (label_replace(label_join(
             etcd_server:rival_leaders
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1251,6 +1253,7 @@ groups:
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
           # starts
+          # The file has almost reached the quota.
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1595,6 +1598,7 @@ groups:
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
+          # The growing file will reach the quota within a quarter of an hour.
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:db_seconds_left
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1903,6 +1907,7 @@ groups:
       - alert: EtcdServerMemberDataDiffers
         expr: |-
           # starts
+          # The member has applied the same entries as its peers, but has a lower revision.
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:data_differs
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

@@ -401,6 +401,7 @@ spec:
         - alert: EtcdNewConnectionsFailing
           expr: |-
             # starts
+            # No voting member accepts new connections.
             max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
             or (
               # holds
@@ -481,6 +482,7 @@ spec:
         - alert: EtcdSplitBrain
           expr: |-
             # starts
+            # An exporter sees two leaders.
             max by (cluster) (
               etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])
             ) == 1
@@ -511,6 +513,7 @@ spec:
         - alert: EtcdClusterIDMismatch
           expr: |-
             # starts
+            # An exporter sees more than one cluster ID.
             max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
             or (
               # holds
@@ -822,6 +825,7 @@ spec:
         - alert: EtcdAlarmActive
           expr: |-
             # starts
+            # A member reports the alarm.
             max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
             or (
               # No member responds, and the alarm was active when last seen.
@@ -862,6 +866,7 @@ spec:
         - alert: EtcdDataInconsistent
           expr: |-
             # starts
+            # The hashes of the members differ.
             max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
             or (
               # holds
@@ -1374,6 +1379,7 @@ spec:
         - alert: EtcdCertificateExpiring
           expr: |-
             # starts
+            # The time left is below the critical limit.
             min by (cluster, endpoint, file, subject) (label_replace(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
             , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
@@ -1580,17 +1586,21 @@ spec:
         # down, there is no count of voters, so a restart of the only member is ignored too. The
         # resets() condition keeps a crash loop from being ignored in the same way.
         - record: etcd_monitor:probes_bad:rate5m
-          expr: >-
+          expr: |-
             (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
             + on (cluster, member, op) (
-              etcd_monitor:probes_failed:rate5m
-              unless on (cluster, member) (
-                min_over_time(etcd_monitor_member_up[8m]) == 0
-                and on (cluster) (
-                  min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
-                  unless resets(etcd_monitor_cluster_up[30m]) >= 4
+              (
+                etcd_monitor:probes_failed:rate5m
+                # The member was down while a majority was up.
+                unless on (cluster, member) (
+                  min_over_time(etcd_monitor_member_up[8m]) == 0
+                  and on (cluster) (
+                    min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+                    unless resets(etcd_monitor_cluster_up[30m]) >= 4
+                  )
                 )
               )
+              # Ignored failures count as 0.
               or etcd_monitor:probes_failed:rate5m * 0
             )
 

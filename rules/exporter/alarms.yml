@@ -9,6 +9,7 @@ groups:
       - alert: EtcdAlarmActive
         expr: |-
           # starts
+          # A member reports the alarm.
           max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
           or (
             # No member responds, and the alarm was active when last seen.
@@ -49,6 +50,7 @@ groups:
       - alert: EtcdDataInconsistent
         expr: |-
           # starts
+          # The hashes of the members differ.
           max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
           or (
             # holds

@@ -31,6 +31,7 @@ groups:
       - alert: EtcdCertificateExpiring
         expr: |-
           # starts
+          # The time left is below the critical limit.
           min by (cluster, endpoint, file, subject) (label_replace(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()

@@ -104,17 +104,21 @@ groups:
       # down, there is no count of voters, so a restart of the only member is ignored too. The
       # resets() condition keeps a crash loop from being ignored in the same way.
       - record: etcd_monitor:probes_bad:rate5m
-        expr: >-
+        expr: |-
           (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
           + on (cluster, member, op) (
-            etcd_monitor:probes_failed:rate5m
-            unless on (cluster, member) (
-              min_over_time(etcd_monitor_member_up[8m]) == 0
-              and on (cluster) (
-                min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
-                unless resets(etcd_monitor_cluster_up[30m]) >= 4
+            (
+              etcd_monitor:probes_failed:rate5m
+              # The member was down while a majority was up.
+              unless on (cluster, member) (
+                min_over_time(etcd_monitor_member_up[8m]) == 0
+                and on (cluster) (
+                  min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+                  unless resets(etcd_monitor_cluster_up[30m]) >= 4
+                )
               )
             )
+            # Ignored failures count as 0.
             or etcd_monitor:probes_failed:rate5m * 0
           )
 

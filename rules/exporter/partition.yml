@@ -35,6 +35,7 @@ groups:
       - alert: EtcdSplitBrain
         expr: |-
           # starts
+          # An exporter sees two leaders.
           max by (cluster) (
             etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])
           ) == 1
@@ -65,6 +66,7 @@ groups:
       - alert: EtcdClusterIDMismatch
         expr: |-
           # starts
+          # An exporter sees more than one cluster ID.
           max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
           or (
             # holds

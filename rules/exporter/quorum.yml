@@ -232,6 +232,7 @@ groups:
       - alert: EtcdNewConnectionsFailing
         expr: |-
           # starts
+          # No voting member accepts new connections.
           max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
           or (
             # holds

@@ -140,6 +140,7 @@ groups:
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
+          # The growing file will reach the quota within a quarter of an hour.
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:db_seconds_left
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

@@ -48,10 +48,11 @@ groups:
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
 
       # Clusters in which no voting member can be scraped.
+      # A page that this series holds restarts its keep_firing_for.
       - record: etcd_server:cluster_unseen
         expr: |-
           group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
-          # One lost scrape does not count: it would restart keep_firing_for after the fault is over.
+          # One lost scrape does not count: it would prolong a page whose fault is over.
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
           # An exporter shows that the cluster was removed on purpose.
           unless on (cluster) etcd_monitor:cluster_removed
@@ -283,6 +284,7 @@ groups:
       - alert: EtcdServerMultipleLeaders
         expr: |-
           # starts
+          # Two members of the same cluster claim to be the leader.
           max by (cluster, via) (label_replace(label_join(
             etcd_server:rival_leaders
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

@@ -130,6 +130,7 @@ groups:
       - alert: EtcdServerMemberDataDiffers
         expr: |-
           # starts
+          # The member has applied the same entries as its peers, but has a lower revision.
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:data_differs
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

@@ -26,6 +26,7 @@ groups:
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
           # starts
+          # The file has almost reached the quota.
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

@@ -33,7 +33,7 @@ groups:
       - record: etcd_server:cluster_unseen
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h]))
-          # One lost scrape does not count: it would restart keep_firing_for after the fault is over.
+          # One lost scrape does not count: it would prolong a page whose fault is over.
           unless on («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
           # An exporter shows that the cluster was removed on purpose.
           unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed
@@ -221,6 +221,7 @@ groups:
       - alert: EtcdServerMultipleLeaders
         expr: |-
           # starts
+          # Two members of the same cluster claim to be the leader.
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             etcd_server:rival_leaders
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -944,6 +945,7 @@ groups:
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
           # starts
+          # The file has almost reached the quota.
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[3m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[3m]) > 0) > «limit:db_quota_ratio_critical=0.95»
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -1232,6 +1234,7 @@ groups:
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
+          # The growing file will reach the quota within a quarter of an hour.
           min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             etcd_server:db_seconds_left
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -1490,6 +1493,7 @@ groups:
       - alert: EtcdServerMemberDataDiffers
         expr: |-
           # starts
+          # The member has applied the same entries as its peers, but has a lower revision.
           group by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             etcd_server:data_differs
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
