@@ -3,7 +3,8 @@ groups:
   # time first for automatic renewal, then for a person to step in.
   - name: etcd-monitor-certificates
     rules:
-      # The range is that of the page, or this would be sent when the page stops muting it.
+      # The range equals that of the page. Otherwise this warning would be sent when the page ends
+      # and stops muting it.
       - alert: EtcdCertificateExpiring
         expr: >-
           min by (cluster, endpoint, file, subject) (label_replace(
@@ -26,9 +27,11 @@ groups:
 
       # The range is short enough to end the page within a quarter of an hour after a member is
       # removed.
+      # Tested in rules/tests/exporter_certificates.yml.
       - alert: EtcdCertificateExpiring
         expr: |-
           # starts
+          # The time left is below the critical limit.
           min by (cluster, endpoint, file, subject) (label_replace(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
@@ -39,6 +42,7 @@ groups:
             and on (cluster, endpoint) last_over_time(etcd_monitor:endpoint_unseen[3m])
             # clears
             unless on (cluster, endpoint, file) (
+              # Both the certificate and its limit are known again.
               label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
               and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
             )

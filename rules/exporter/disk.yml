@@ -7,9 +7,9 @@ groups:
     rules:
       # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
       # interval, 0.5 s half the election timeout. An idle member has too few
-      # samples for a percentile. Only histogram_count() could count those of a native
-      # histogram, and vmalert does not start with that function. Proposals stand in
-      # for them, as they are what causes syncs and commits.
+      # samples for a percentile. Only histogram_count() could count the samples of a
+      # native histogram, and vmalert does not start with that function. Proposals are
+      # counted instead, because they cause the syncs and commits.
       - record: etcd_monitor:wal_fsync_seconds:p99
         expr: >-
           (
@@ -33,7 +33,7 @@ groups:
 
       # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
       # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
-      # and the exporter's own. The last two count only if they lie in that bucket.
+      # and the bound that the exporter reports. The last two count only if they lie in that bucket.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: >-
           max by (cluster, member) (
@@ -87,7 +87,7 @@ groups:
             etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           )
 
-      # Whether syncs came within a bucket of that limit in the last two minutes, 1 or 0.
+      # Whether syncs took at least half that limit (one bucket less) in the last two minutes, 1 or 0.
       - record: etcd_monitor:wal_fsync_slow:ongoing
         expr: >-
           max by (cluster, member) (
@@ -95,20 +95,23 @@ groups:
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[2m])) >= 0
           ) >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} / 2
 
-      # Syncs have been that slow for four minutes, or the whole cluster suffers: then the page
-      # names the cause before EtcdLatencySLOBurn fires. The syncs of a defragmentation do not
-      # count, nor does a single spell that is over.
+      # Slow syncs that justify a page. If the whole cluster is affected, the page starts early, so
+      # that it names the cause before EtcdLatencySLOBurn fires.
       - record: etcd_monitor:wal_fsync_harmful
-        expr: >-
+        expr: |-
           (
+            # Syncs have been critically slow for four minutes.
             (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
+            # They are that slow now, and the whole cluster is affected.
             or (etcd_monitor:wal_fsync_seconds:critical > 0 and on (cluster) (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
           )
+          # Neither a defragmentation nor a single episode that is over counts.
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
           unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
 
-      # Members whose percentile may be missing although they are not idle: they were unseen, or
-      # their disk is so slow that too few syncs end.
+      # Members whose percentile may be missing although they are not idle. Either they were unseen, or
+      # their disk is so slow that too few syncs complete, which pending proposals or syncs of over a
+      # second indicate.
       - record: etcd_monitor:wal_fsync_unseen
         expr: >-
           group by (cluster, member) (
@@ -118,11 +121,15 @@ groups:
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
           )
 
+      # Tested in rules/tests/exporter_disk.yml and exporter_unseen.yml.
       - alert: EtcdWALFsyncSlow
         expr: |-
           # starts
-          max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
-          and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          (
+            max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
+            # The syncs must be harmful for the page to start, but not to continue.
+            and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
@@ -147,7 +154,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
-      # takes the first sample for a change, so causes that never occurred must be left out.
+      # counts the first sample as a change, so causes that never occurred must be excluded.
       - alert: EtcdMemberStalling
         expr: >-
           max by (cluster, member) (sum without (cause) (
@@ -197,10 +204,10 @@ groups:
       # Members probe their peers even without traffic. Half of the samples include setting up a
       # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
       # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
-      # removed peer the quantile is NaN, which never reaches the limit. One probe that hung for an
-      # hour disappears from the member's moving average (each probe weighs an eighth, one every
-      # 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
-      # alerts that it mutes have passed.
+      # removed peer the quantile is NaN, which never reaches the limit.
+      # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
+      # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
+      # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       - alert: EtcdPeerRoundTripSlow
         expr: >-
           0.0001 * 2 ^ (ceil(log2((

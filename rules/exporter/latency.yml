@@ -35,7 +35,8 @@ groups:
   - name: etcd-monitor-probes
     rules:
       # Timeouts are added to the last classic bucket. If Prometheus stores only native
-      # histograms, that gives NaN, and there is one that includes them (not before 1.3.0).
+      # histograms, that gives NaN. The fallback then prefers the native histogram that includes
+      # timeouts, which exporters before 1.3.0 do not have.
       - record: etcd_monitor:probe_latency_seconds:p99
         expr: >-
           histogram_quantile(0.99, sum by (cluster, member, op, le) (
@@ -49,9 +50,9 @@ groups:
         expr: >-
           sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
           or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
-      # The share of a native histogram below a bound needs a literal number, so each
-      # bound is spelled out. Without any answer the share is NaN, which `>= 0` removes:
-      # it would spoil the sums of the next six hours.
+      # histogram_fraction() needs a literal number as its bound, so each bound is spelled
+      # out. If no probe was answered, the fraction is NaN. `>= 0` removes that, because it
+      # would spoil the sums of the next six hours.
       - record: etcd_monitor:probes_slow:rate5m
         expr: >-
           etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
@@ -60,20 +61,28 @@ groups:
               and on (cluster, le) etcd_monitor:latency_bound
             )
             or ((
-              histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.025"}
-              or histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.05"}
-              or histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.1"}
-              or histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.25"}
-              or histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.5"}
-              or histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="1"}
-              or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              (
+                histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.025"}
+              ) or (
+                histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.05"}
+              ) or (
+                histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.1"}
+              ) or (
+                histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.25"}
+              ) or (
+                histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.5"}
+              ) or (
+                histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="1"}
+              ) or (
+                histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              )
             ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
             or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
           )
@@ -91,24 +100,29 @@ groups:
           + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
       # The failures of a member that was down do not count while a majority was up. In a
       # rolling restart every member has some, although clients could always use the others.
-      # The ranges cover that of the rate, and the scrape before it. No voters are counted
-      # while all are down, which excuses a restart of the only member, but must not excuse a crash loop.
+      # The ranges cover the range of the rate, plus the scrape before it. While all members are
+      # down, there is no count of voters, so a restart of the only member is ignored too. The
+      # resets() condition keeps a crash loop from being ignored in the same way.
       - record: etcd_monitor:probes_bad:rate5m
-        expr: >-
+        expr: |-
           (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
           + on (cluster, member, op) (
-            etcd_monitor:probes_failed:rate5m
-            unless on (cluster, member) (
-              min_over_time(etcd_monitor_member_up[8m]) == 0
-              and on (cluster) (
-                min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
-                unless resets(etcd_monitor_cluster_up[30m]) >= 4
+            (
+              etcd_monitor:probes_failed:rate5m
+              # The member was down while a majority was up.
+              unless on (cluster, member) (
+                min_over_time(etcd_monitor_member_up[8m]) == 0
+                and on (cluster) (
+                  min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+                  unless resets(etcd_monitor_cluster_up[30m]) >= 4
+                )
               )
             )
+            # Ignored failures count as 0.
             or etcd_monitor:probes_failed:rate5m * 0
           )
 
-      # The share of probes that were slow or failed, for the median member: clients
+      # The fraction of probes that were slow or failed, for the median member: clients
       # can switch to another member. One slow or dead member has its own alerts;
       # once half of them are affected, the service is.
       - record: etcd_monitor:probes_bad:ratio5m
@@ -128,11 +142,11 @@ groups:
           quantile by (cluster, op) (0.5,
           sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
-      # Per member, to tell one slow member from a slow cluster. With a probe in ten seconds,
-      # the 99th percentile is a single sample, so at least two must be slow.
+      # This is per member, to distinguish one slow member from a slow cluster. With only one probe
+      # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-      # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
-      # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
+      # must be beyond that bucket. That can be checked only for limits above 10 ms.
+      # The timeouts of a member that was down raise its percentile, but must not fire this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
           etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
@@ -169,38 +183,47 @@ groups:
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
-      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell,
-      # which one stray probe is not.
+      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each fall to 0 marks the
+      # end of an episode.
       - record: etcd_monitor:probes_bad:ongoing
-        expr: >-
+        expr: |-
+          # One stray probe is not an episode.
           0 * (max by (cluster, op) (etcd_monitor:probes_bad:rate5m) < 1.5 / 300)
+          # Probes are failing.
           or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
+          # Otherwise their latency decides.
           or on (cluster, op) (
             histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
             or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
           ) > bool on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
 
-      # There are enough probes and history, and no page of an outage already says that requests
-      # fail. A single spell that is over when `for` ends does not count, unless it cost the quorum.
+      # There are enough probes and enough history, and no outage page already reports that requests
+      # are failing.
       - record: etcd_monitor:probes_conclusive
-        expr: >-
+        expr: |-
           sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          # A single episode that ends before the page fires is ignored, unless it cost the quorum.
           unless on (cluster, op) (
-            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
-            and etcd_monitor:probes_bad:fast_burn offset 2m
+            (
+              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+              and etcd_monitor:probes_bad:fast_burn offset 2m
+            )
             unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
           )
 
-      # The page needs conclusive probes to begin, but not to stay.
+      # Tested in rules/tests/exporter_burn.yml.
       - alert: EtcdLatencySLOBurn
         expr: |-
           # starts
-          max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
-          and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          (
+            max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
+            # The page needs conclusive probes to start, but not to continue.
+            and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          )
           or (
             # holds
             0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})

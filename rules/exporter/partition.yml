@@ -30,9 +30,12 @@ groups:
       # deposed leader, which still claims to lead for half a second. The metric's
       # other reason, cluster_id, belongs to the next alert, so that one mistake
       # pages once.
+      # The page is also held while any member is down, because that may be one of the leaders.
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdSplitBrain
         expr: |-
           # starts
+          # An exporter sees two leaders.
           max by (cluster) (
             etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])
           ) == 1
@@ -59,15 +62,18 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdClusterIDMismatch
         expr: |-
           # starts
+          # An exporter sees more than one cluster ID.
           max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
           or (
             # holds
             0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
             # clears
+            # The count of IDs is conclusive only if no endpoint is unseen.
             unless on (cluster) (etcd_monitor_cluster_ids unless on (cluster) etcd_monitor:endpoint_unseen)
           )
         for: 2m
@@ -88,9 +94,9 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Two exporters that call different clusters by the same name, often "default".
-      # Alerts combine all exporters of a cluster name, so they would mix them up. One
-      # exporter alone can have two IDs, while an endpoint of a restored cluster is
-      # silent, so there must be more than any exporter has.
+      # Alerts combine all exporters of a cluster name, so they would mix them up. A
+      # single exporter can report two IDs while an endpoint of a restored cluster is not
+      # responding, so the total must exceed the number that any one exporter reports.
       - alert: EtcdClusterIDMismatch
         expr: >-
           count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
@@ -110,8 +116,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # increase() extrapolates, by much if a series is short, so this takes the larger of two
-      # counts that are never too high. The first is exact unless the exporter has restarted.
+      # increase() extrapolates, heavily so if a series is short. This therefore takes the larger of
+      # two counts that are never too high. The first is exact unless the exporter has restarted.
       - record: etcd_monitor:leader_changes:count1h
         expr: >-
           max by (cluster) (
@@ -122,7 +128,8 @@ groups:
           )
 
       # Restarting the leader, or moving leadership away before a restart, is one change. The limit
-      # is for a rolling restart of three members; each further member of that hour adds one.
+      # allows for a rolling restart of three members. It rises by one for each additional voting
+      # member that the cluster had in that hour.
       - alert: EtcdLeaderFlapping
         expr: >-
           etcd_monitor:leader_changes:count1h > on (cluster) (

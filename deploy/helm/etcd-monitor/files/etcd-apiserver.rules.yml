@@ -95,6 +95,7 @@ groups:
       - alert: EtcdAPIServerDatabaseNearQuota
         expr: |-
           # starts
+          # The file has almost reached the quota that is set in these rules.
           max by («cluster:», storage«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on («cluster:», job«keep:, LABEL») group_left etcd_apiserver:quota_bytes > 0.95
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -102,10 +103,12 @@ groups:
             # holds
             0 * group by («cluster:», storage«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"})
             and on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+              # The size was measured within the last day.
               last_over_time(etcd_apiserver:db_size_bytes[1d])
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+              # The size is being measured again.
               etcd_apiserver:db_size_bytes
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
@@ -218,6 +221,7 @@ groups:
       - alert: EtcdAPIServerWritesFailing
         expr: |-
           # starts
+          # More than half of the writes are failing.
           max by («cluster:»«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -225,10 +229,12 @@ groups:
             # holds
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») label_replace(label_join(
+              # Writes were measured within the last day.
               last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:»«keep:, LABEL») label_replace(label_join(
+              # Writes are being measured again.
               etcd_apiserver:write_errors:ratio_rate5m
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
