@@ -21,18 +21,18 @@ import (
 // Options configures a Receiver.
 type Options struct {
 	Logger *slog.Logger
-	Naming *config.Naming // finds the cluster of an alert; may be nil
-	// Console logs each alert when it starts firing and when it is resolved.
+	Naming *config.Naming // maps an alert's labels to its cluster; may be nil
+	// Console enables a log line when an alert starts firing and when it is resolved.
 	Console bool
-	// Keep is how many changes are remembered; 0 means 1000.
+	// Keep is the number of state changes to keep in memory; 0 means 1000.
 	Keep int
-	// May authorizes a request. To reject it, it returns a status code and the reason; a code of
-	// 0 accepts the request.
+	// May decides whether a request may send alerts. It returns a code of 0 to accept the request, or an HTTP
+	// status code and a reason to reject it.
 	May    func(r *http.Request) (code int, why string)
 	Counts Counts
 	// Events receives an event when an alert starts firing or is resolved; may be nil.
 	Events *store.Events
-	// Storage makes changes outlive the process; nil for none.
+	// Storage persists state changes across restarts; nil keeps them only in memory.
 	Storage Storage
 	Now     func() time.Time // nil means time.Now
 }
@@ -44,39 +44,40 @@ type Counts interface {
 	Notification(result string)
 	// Alert counts an accepted alert, including repetitions.
 	Alert(firing bool)
-	// LeftOut counts alerts that were lost: Alertmanager truncated a long notification, or the
-	// alerts were invalid.
+	// LeftOut counts alerts that were lost, either because Alertmanager truncated a long notification or
+	// because they were invalid.
 	LeftOut(n uint64)
 }
 
 const (
 	defaultKeep = 1000
-	// maxTracked limits the number of tracked alerts. Above it, the ones without news for the
-	// longest time are dropped.
+	// maxTracked limits the number of tracked alerts. Above the limit, the least recently updated alerts are evicted.
 	maxTracked = 2000
-	// lateFor is how long after its end an alert may still be reported as firing by a delayed
-	// message. In an Alertmanager cluster, each instance waits a multiple of 15 s for its peers.
+	// lateFor is how long after an alert is resolved a delayed notification may still report it as firing. In
+	// an Alertmanager cluster, each instance waits a multiple of 15 s for its peers.
 	lateFor = time.Minute
-	// commitLimit is how long Alertmanager waits until an alert is stored. Then it tries again.
+	// commitLimit limits how long a request waits for its alerts to be stored. After a timeout, the request
+	// fails and Alertmanager retries.
 	commitLimit = 5 * time.Second
 )
 
-// Receiver remembers alerts. It is safe for concurrent use.
+// Receiver handles webhook notifications from Alertmanager and tracks the state of each alert. It is safe for
+// concurrent use.
 type Receiver struct {
 	opts  Options
 	slots chan struct{} // limits the number of requests that are read at the same time
-	// rejections limits log lines about rejected requests, because anybody can cause them.
+	// rejections rate-limits the logging of rejected requests, because any client can cause them.
 	rejections *rate.Limiter
 
 	mu sync.Mutex // guards what follows
-	// unstored has the changes that the storage has not confirmed, by fingerprint.
+	// unstored holds the state changes that the storage has not confirmed yet, keyed by fingerprint.
 	unstored map[string][]store.Record
 	tracked  map[string]*Alert
 	changes  []Alert // oldest first
-	heard    bool    // a notification was accepted
+	heard    bool    // whether any valid alert has been received
 }
 
-// New returns a Receiver.
+// New returns a Receiver with no alerts, using defaults for the options that are not set.
 func New(o Options) *Receiver {
 	o.Keep = cmp.Or(o.Keep, defaultKeep)
 	if o.Now == nil {
@@ -98,18 +99,20 @@ func (r *Receiver) Changes() []Alert {
 	return list
 }
 
-// Heard reports whether Alertmanager has sent anything yet.
+// Heard reports whether Alertmanager has sent at least one valid alert since the process started.
 func (r *Receiver) Heard() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.heard
 }
 
-// Firing returns the alerts whose end Alertmanager has not reported, newest first. Some may have
-// ended: Alertmanager never reports the end of an alert that ended while it was silenced or
-// inhibited, if the group was due in that time. It does not repeat such alerts while they fire,
-// either, so they cannot expire. Only its API knows; see Alertmanager.Alerts. The maps of the alerts
-// are shared and must not be modified.
+// Firing returns the alerts that Alertmanager has not reported as resolved, newest first. The maps of the
+// alerts are shared and must not be modified.
+//
+// Some of the alerts may in fact be resolved. If an alert resolves while it is silenced or inhibited, and its
+// group is flushed during that time, Alertmanager never reports the resolution. It does not resend muted
+// alerts while they fire either, so they cannot be expired by a timeout. Only Alertmanager's API shows their
+// true state; see Alertmanager.Alerts.
 func (r *Receiver) Firing() []Alert {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,7 +128,7 @@ func (r *Receiver) Firing() []Alert {
 	return list
 }
 
-// update stores an alert, and returns it with whether its state has changed.
+// update records a received alert. It returns the alert as recorded and reports whether its state has changed.
 func (r *Receiver) update(a Alert) (Alert, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -133,7 +136,8 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 	r.heard = true
 	before := r.tracked[a.Fingerprint]
 	if before != nil && before.Firing {
-		// An alert ends in the cluster in which it began, even if a reload has changed the labels of that.
+		// An alert stays with the cluster in which it started firing, even if a reload has since changed that
+		// cluster's labels.
 		a.Cluster = cmp.Or(a.Cluster, before.Cluster)
 	}
 
@@ -159,25 +163,25 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 	return a, changed
 }
 
-// changes reports whether the state has changed from before to now. before is nil for a new alert.
-// Messages may be duplicated or delayed.
+// changes reports whether the notification now is a state change compared with before, which is nil for a new
+// alert. It allows for duplicated and delayed notifications.
 func changes(before *Alert, now Alert) bool {
 	switch {
 	case before == nil:
 		return true
 	case before.Firing == now.Firing:
-		// It is firing again, if it started after the last message: Alertmanager did not send the
-		// end in between; see Firing.
+		// An alert that started after the last notification is firing again, and Alertmanager did not report
+		// the resolution in between; see Firing.
 		return now.Firing && now.StartsAt.After(before.StartsAt) && now.StartsAt.After(before.ReceivedAt)
 	case now.Firing:
-		// It is firing again, unless this is a delayed message from before it was resolved.
+		// The alert is firing again, unless this is a delayed notification from before it was resolved.
 		late := now.ReceivedAt.Sub(before.ReceivedAt) < lateFor
 		return now.StartsAt.After(before.StartsAt) || now.StartsAt.Equal(before.StartsAt) && !late
 	}
-	return !now.StartsAt.Before(before.StartsAt) // otherwise an earlier instance was resolved
+	return !now.StartsAt.Before(before.StartsAt) // ignore the resolution of an earlier occurrence
 }
 
-// evictOldest drops the alert without news for the longest time, preferably a resolved one.
+// evictOldest drops the least recently updated alert. Resolved alerts are dropped before firing ones.
 func (r *Receiver) evictOldest() {
 	var oldest *Alert
 	for _, a := range r.tracked {
@@ -207,8 +211,8 @@ func event(a Alert) store.Event {
 	return e
 }
 
-// Refill adds changes from before a restart, oldest first, as far as there is room. It does not
-// affect which alerts are firing, as only Alertmanager knows that.
+// Refill restores state changes from before a restart, given oldest first, up to the limit Options.Keep. It
+// does not mark any alert as firing, because only Alertmanager has the current state.
 func (r *Receiver) Refill(changes []Alert) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -216,13 +220,13 @@ func (r *Receiver) Refill(changes []Alert) {
 	r.changes = slices.Concat(changes[max(len(changes)-free, 0):], r.changes)
 }
 
-// Storage stores changes of alerts permanently.
+// Storage persists the state changes of alerts.
 type Storage interface {
-	// Commit returns when the records are stored, or why they are not.
+	// Commit blocks until the records are stored, and returns an error if they could not be.
 	Commit(ctx context.Context, records ...store.Record) error
 }
 
-// queueForStorage remembers that a change must be stored.
+// queueForStorage queues a state change for the next commit.
 func (r *Receiver) queueForStorage(a Alert) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -234,8 +238,8 @@ func (r *Receiver) queueForStorage(a Alert) {
 	}
 }
 
-// commit returns when all changes of these alerts are stored, including earlier ones for
-// which that failed. Without a storage, it has nothing to do.
+// commit stores all queued changes of the given alerts, including changes whose earlier commit failed. It
+// does nothing if no storage is configured.
 func (r *Receiver) commit(ctx context.Context, alerts []Alert) error {
 	r.mu.Lock()
 	storage, unstored := r.opts.Storage, map[string][]store.Record{}
@@ -279,7 +283,7 @@ func recordOf(a Alert) (store.Record, error) {
 	return store.NewRecord(store.AlertKind, id, a.ReceivedAt, a.Cluster, a.Labels["alertname"], a)
 }
 
-// publish sends a change to the events, the storage and the log.
+// publish adds an event for a state change, queues the change for storage and, if enabled, logs it.
 func (r *Receiver) publish(a Alert) {
 	e := event(a)
 	r.opts.Events.Add(e)

@@ -16,15 +16,16 @@ import (
 )
 
 const (
-	// requestTimeout is how long all requests for one response may take together.
+	// requestTimeout is the total timeout for trying all Alertmanager instances once.
 	requestTimeout = 5 * time.Second
 	// cacheTTL is how long a response is cached.
 	cacheTTL = 3 * time.Second
-	// maxResponse is the maximum size of a response.
+	// maxResponse is the maximum size of a response, in bytes.
 	maxResponse = 16 << 20
-	// originFilter selects the alerts of our rules, as Alertmanager may have thousands of others.
+	// originFilter selects the alerts of the bundled rules, as Alertmanager may have thousands of others.
 	originFilter = `origin=~"exporter|native|apiserver"`
-	// shadowFilter leaves out EtcdFaultKnown and its twin, which only repeat other alerts to mute their consequences.
+	// shadowFilter excludes EtcdFaultKnown and its counterpart. These helper alerts only duplicate other
+	// alerts in order to inhibit follow-on alerts.
 	shadowFilter = `fault_severity=""`
 )
 
@@ -50,24 +51,25 @@ type Alertmanager struct {
 
 // cachedResponse caches a response. Concurrent callers wait for the same request.
 type cachedResponse[T any] struct {
-	mu    sync.Mutex // held during a request; guards what follows
+	mu    sync.Mutex // guards the fields below; held during a request
 	at    time.Time
 	value T
 	err   error
 }
 
-// NewAlertmanager returns nil without URLs.
+// NewAlertmanager returns a client for the Alertmanager instances at urls, or nil if urls is empty.
 func NewAlertmanager(urls []string, naming *config.Naming) *Alertmanager {
 	if len(urls) == 0 {
 		return nil
 	}
-	limit := requestTimeout / time.Duration(len(urls)) // an instance that hangs leaves time for the next
+	limit := requestTimeout / time.Duration(len(urls)) // so that a hung instance leaves time for the next
 	client := webclient.New(http.DefaultTransport, limit, maxResponse)
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return &Alertmanager{urls: urls, naming: naming, client: client, log: slog.New(slog.DiscardHandler)}
 }
 
-// LogTo logs when requests begin to fail, and when they work again. Call it before the first one.
+// LogTo sets the logger that reports when requests start failing and when they recover. Call it before the
+// first request.
 func (a *Alertmanager) LogTo(log *slog.Logger) { a.log = log }
 
 // Close closes idle connections.
@@ -77,8 +79,8 @@ func (a *Alertmanager) Close() {
 	}
 }
 
-// Alerts returns the current alerts of our rules, including silenced ones. They are at most a few
-// seconds old. Their maps are shared and must not be modified.
+// Alerts returns the current alerts of the bundled rules, including silenced ones. The result is cached for a
+// few seconds. The maps of the alerts are shared and must not be modified.
 func (a *Alertmanager) Alerts() ([]Active, error) {
 	return fetch(a, &a.alerts, "/api/v2/alerts?"+url.Values{"filter": {originFilter, shadowFilter}}.Encode(), a.activeOf)
 }
@@ -91,9 +93,9 @@ func (a *Alertmanager) Silences() ([]Silence, error) {
 	})
 }
 
-// gettable is an alert in Alertmanager's API.
+// gettable is an alert as returned by Alertmanager's API.
 type gettable struct {
-	rawAlert // whose status has another type here
+	rawAlert // its Status field is shadowed by the one below
 
 	UpdatedAt time.Time `json:"updatedAt"`
 	Status    struct {
@@ -111,8 +113,8 @@ func (a *Alertmanager) activeOf(g gettable) Active {
 	}
 }
 
-// fetch returns the cached response if it is recent enough. Otherwise it tries one instance after the
-// other, as all instances of a cluster have the same data.
+// fetch returns the cached response if it is recent enough. Otherwise it tries the instances in order until
+// one responds, since all instances of an Alertmanager cluster have the same data.
 func fetch[From, To any](a *Alertmanager, last *cachedResponse[[]To], path string, of func(From) To) ([]To, error) {
 	last.mu.Lock()
 	defer last.mu.Unlock()
@@ -149,7 +151,8 @@ func fetch[From, To any](a *Alertmanager, last *cachedResponse[[]To], path strin
 	return nil, last.err
 }
 
-// get requests a response for all waiting callers, so it does not depend on the context of one.
+// get fetches address and decodes the JSON response. It takes no context, because all waiting callers share
+// the request.
 func (a *Alertmanager) get(address string, into any) error {
 	resp, err := a.client.Get(address)
 	if err != nil {

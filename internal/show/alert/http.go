@@ -10,11 +10,11 @@ import (
 const (
 	// maxBody is the maximum size of a notification, enough for several thousand alerts.
 	maxBody = 5 << 20
-	// maxRequests is the number of requests that are read at the same time, to limit memory usage.
+	// maxRequests is the maximum number of request bodies that are read concurrently, to limit memory usage.
 	maxRequests = 4
 )
 
-// The results of a request, for Counts.
+// These are the request results that are passed to Counts.Notification.
 const (
 	accepted  = "accepted"
 	refused   = "refused"
@@ -23,9 +23,9 @@ const (
 	busy      = "busy"
 )
 
-// ServeHTTP accepts a notification. 202 means that it has been stored: permanently if there is a
-// storage, otherwise in memory. 503 makes Alertmanager retry, which it does not do after other
-// errors, not even 429.
+// ServeHTTP handles a webhook notification. Status 202 means that the notification has been stored:
+// permanently if a storage is configured, otherwise in memory. Temporary failures return 503, because
+// Alertmanager retries after that but not after other errors, not even 429.
 func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	result, code, why := r.receive(w, req)
 	r.opts.Counts.Notification(result)

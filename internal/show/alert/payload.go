@@ -17,8 +17,8 @@ import (
 
 // Alert is an alert reported by Alertmanager, or a change of its state.
 type Alert struct {
-	Fingerprint string // of the labels, same as in Alertmanager
-	Cluster     string // the etcd cluster that it is about; "" for none, see config.Naming.Cluster
+	Fingerprint string // hash of the labels, as in Alertmanager
+	Cluster     string // the affected etcd cluster, or ""; see config.Naming.Cluster
 	Firing      bool
 	StartsAt    time.Time
 	EndsAt      time.Time // zero while it is firing
@@ -31,7 +31,8 @@ type Alert struct {
 	Cut bool
 }
 
-// UnmarshalJSON reads a stored alert. Version 1.0 stored no field Cluster, and knew only one label for it.
+// UnmarshalJSON decodes a stored alert. Records written by version 1.0 have no Cluster field, so their
+// cluster is taken from the "cluster" label, the only one that version supported.
 func (a *Alert) UnmarshalJSON(text []byte) error {
 	type fields Alert
 	var stored struct {
@@ -51,15 +52,15 @@ func (a *Alert) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Limits for storing an alert. A thousand alerts need at most 16 MiB.
+// These limits bound the size of a stored alert, so that a thousand alerts need at most 16 MiB.
 const (
 	maxAlertBytes = 16 << 10
 	maxNameBytes  = 128
 	maxValueBytes = 4 << 10
 )
 
-// maxTruncated limits the number of truncated alerts that a notification may report. The number is
-// untrusted, and it increases a counter.
+// maxTruncated caps the number of truncated alerts that a notification may report, because the number is
+// untrusted input and is added to a counter.
 const maxTruncated = 100_000
 
 // notification is the request body from Alertmanager, without the fields that we do not need. The
@@ -103,7 +104,7 @@ func parse(body []byte, naming *config.Naming, now time.Time) (alerts []Alert, m
 	return alerts, missing, nil
 }
 
-// alert converts t, within the limits for storing it.
+// alert converts t to an Alert, truncating it to the size limits for stored alerts.
 func (t *rawAlert) alert(naming *config.Naming, receiver string, now time.Time) Alert {
 	a := Alert{
 		Fingerprint: fingerprint(t.Labels), Firing: t.Status == "firing",
@@ -112,7 +113,7 @@ func (t *rawAlert) alert(naming *config.Naming, receiver string, now time.Time) 
 	if !a.Firing {
 		a.EndsAt = t.EndsAt.UTC()
 		if a.EndsAt.IsZero() || a.EndsAt.After(now) {
-			a.EndsAt = a.ReceivedAt // it has been resolved, even if the clocks disagree
+			a.EndsAt = a.ReceivedAt // the end cannot be missing or in the future
 		}
 	}
 	budget := maxAlertBytes
@@ -134,7 +135,7 @@ func fingerprint(labels map[string]string) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
-// identity lists the labels that are stored first.
+// identity lists the labels that identify an alert. They are copied first, so that they survive truncation.
 var identity = []string{"alertname", "cluster", "member", "severity", "kind", "type", "origin"}
 
 func rank(name string) int {
@@ -144,7 +145,7 @@ func rank(name string) int {
 	return len(identity)
 }
 
-// copyWithin copies labels or annotations until there is no room left.
+// copyWithin copies labels or annotations until the byte budget is used up, and sets a.Cut if any do not fit.
 func (a *Alert) copyWithin(from map[string]string, budget *int) map[string]string {
 	names := slices.SortedFunc(maps.Keys(from), func(x, y string) int {
 		return cmp.Or(cmp.Compare(rank(x), rank(y)), strings.Compare(x, y))
@@ -161,7 +162,8 @@ func (a *Alert) copyWithin(from map[string]string, budget *int) map[string]strin
 	return kept
 }
 
-// truncate returns as much of s as there is room for.
+// truncate shortens s to fit both maxValueBytes and the remaining byte budget, and deducts its length from
+// the budget.
 func (a *Alert) truncate(s string, budget *int) string {
 	if limit := min(maxValueBytes, *budget); len(s) > limit {
 		a.Cut = true

@@ -57,8 +57,8 @@ func (m Matcher) matches(value string) bool {
 
 func (s *Silence) selectsClusters(m Matcher) bool { return m.Name == s.naming.Label() }
 
-// Concerns reports whether the silence selects clusters by name, and this one is among them. It is not
-// if the silence asks for the kept labels of another site.
+// Concerns reports whether the silence has a matcher on the cluster label and applies to the given cluster.
+// It does not apply if its matchers on the kept labels select another site.
 func (s *Silence) Concerns(cluster string) bool {
 	identity := s.naming.Identity(cluster)
 	excludes := func(m Matcher) bool {
@@ -68,7 +68,7 @@ func (s *Silence) Concerns(cluster string) bool {
 	return slices.ContainsFunc(s.Matchers, s.selectsClusters) && !slices.ContainsFunc(s.Matchers, excludes)
 }
 
-// Cluster returns the only cluster that the silence concerns, or "" if it may concern others.
+// Cluster returns the cluster to which the silence is restricted, or "" if it is not restricted to exactly one.
 func (s *Silence) Cluster() string {
 	for _, m := range s.Matchers {
 		if s.selectsClusters(m) && m.Operator() == "=" && s.Concerns(m.Value) {
@@ -78,7 +78,7 @@ func (s *Silence) Cluster() string {
 	return ""
 }
 
-// Conditions returns the matchers other than those for the name of the cluster.
+// Conditions returns all matchers except those on the cluster label.
 func (s *Silence) Conditions() []Matcher {
 	return slices.DeleteFunc(slices.Clone(s.Matchers), s.selectsClusters)
 }

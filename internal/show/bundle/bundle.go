@@ -1,4 +1,4 @@
-// Package bundle puts together the files that one site needs for Prometheus, Alertmanager and Grafana.
+// Package bundle generates the files that one site needs for Prometheus, Alertmanager and Grafana.
 package bundle
 
 import (
@@ -15,12 +15,12 @@ import (
 
 // A File is one file of a bundle.
 type File struct {
-	Name   string // below the bundle's directory, with slashes
+	Name   string // slash-separated path relative to the bundle's directory
 	Text   []byte
 	Secret bool
 }
 
-// Bundle is what the files of a site are made from.
+// Bundle holds the settings from which a site's files are generated.
 type Bundle struct {
 	Dir      string   // absolute, because the files refer to each other
 	Exporter *url.URL // where Prometheus reaches etcd-monitor
@@ -29,7 +29,7 @@ type Bundle struct {
 	Delivery *rules.Delivery
 }
 
-// AlertmanagerDir is the directory of a bundle that has the files of [Alertmanager].
+// AlertmanagerDir is the subdirectory of a bundle that contains the files returned by [Alertmanager].
 const AlertmanagerDir = "alertmanager"
 
 // Files returns all files of the bundle.
@@ -45,7 +45,8 @@ func (b Bundle) Files() ([]File, error) {
 	return all, nil
 }
 
-// sets returns the rule sets of the bundle. That for API servers cannot work without a quota.
+// sets returns the names of the bundle's rule sets. The API server rules are included only if a quota is
+// given, because they cannot work without one.
 func (b Bundle) sets() []string {
 	if len(b.Rules.Quotas) > 0 {
 		return rules.Names
@@ -72,8 +73,8 @@ func (b Bundle) ruleFiles() ([]File, error) {
 	return files, nil
 }
 
-// HasChannels reports whether the configuration says where alerts go. The console does not count,
-// because it is on by default and reaches no person.
+// HasChannels reports whether a notification channel for alerts is configured. The console does not count,
+// because it is on by default and notifies nobody.
 func (b Bundle) HasChannels() bool {
 	a := b.Config.Alerts()
 	return a.Email.Enabled || a.Slack.Enabled || a.PagerDuty.Enabled || a.Webhook.Enabled
@@ -113,7 +114,7 @@ func Alertmanager(d *rules.Delivery, site promql.Site) ([]File, error) {
 	}
 	for name, secret := range d.Secrets {
 		text := secret.Reveal()
-		if filepath.Base(name) != "smtp_password" { // Before 0.27, Alertmanager takes the newline for a part of it.
+		if filepath.Base(name) != "smtp_password" { // Alertmanager before 0.27 would treat the newline as part of the password.
 			text += "\n"
 		}
 		files = append(files, File{Name: "secrets/" + filepath.Base(name), Text: []byte(text), Secret: true})
@@ -129,7 +130,7 @@ func (b Bundle) dashboards() ([]File, error) {
 
 	var files []File
 	for _, d := range all {
-		if d.Name == rules.APIServer && len(b.Rules.Quotas) == 0 { // It shows only what its rules record.
+		if d.Name == rules.APIServer && len(b.Rules.Quotas) == 0 { // This dashboard needs the API server recording rules.
 			continue
 		}
 		text, err := dashboards.Render(d.Name, b.Rules.Links.Runbooks, b.Rules.Site)

@@ -17,7 +17,7 @@ import (
 //go:embed settings.tmpl
 var settingsText string
 
-// settingsFiles are the templates in settings.tmpl that become files.
+// settingsFiles lists the templates in settings.tmpl that are each rendered to a file of the same name.
 var settingsFiles = []string{
 	"prometheus/scrape.yml", "prometheus/scrape-members.yml", "prometheus/series.txt",
 	"prometheus/remote-write.yml", "prometheus/federate.yml", "grafana/provisioning/dashboards/etcd-monitor.yml",
@@ -39,8 +39,8 @@ func (b Bundle) settings() ([]File, error) {
 	return files, nil
 }
 
-// Instructions returns what to add to an existing Prometheus, Alertmanager and Grafana. check is the
-// command that tells whether that has worked.
+// Instructions returns instructions for adding the bundle to an existing Prometheus, Alertmanager and
+// Grafana. check is the command that verifies the result.
 func (b Bundle) Instructions(check string) ([]byte, error) {
 	job, err := execute("job", data{Bundle: b})
 	if err != nil {
@@ -49,7 +49,7 @@ func (b Bundle) Instructions(check string) ([]byte, error) {
 	return execute("instructions", data{Bundle: b, Check: check, Job: strings.Split(string(job), "\n")})
 }
 
-// data is what the templates read.
+// data is the input of the templates in settings.tmpl.
 type data struct {
 	Bundle
 
@@ -59,7 +59,7 @@ type data struct {
 }
 
 func execute(name string, d data) ([]byte, error) {
-	// YAML reads a string in Go's quotes as the same text.
+	// A Go-quoted string is also a valid YAML string with the same value.
 	all, err := template.New("").Funcs(template.FuncMap{"quote": strconv.Quote, "join": strings.Join}).Parse(settingsText)
 	if err != nil {
 		return nil, err
@@ -69,13 +69,14 @@ func execute(name string, d data) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// Route returns the path of one of the exporter's routes, as Prometheus must ask for it.
+// Route returns the path at which Prometheus reaches one of the exporter's routes, including any prefix.
 func (d data) Route(name string) string { return strings.TrimSuffix(d.Exporter.Path, "/") + name }
 
-// NeedsLogin reports whether the exporter refuses a Prometheus without credentials.
+// NeedsLogin reports whether Prometheus needs credentials to scrape the exporter.
 func (d data) NeedsLogin() bool { return d.Config.Access().Reading != config.Everybody }
 
-// SecretsDir returns where Alertmanager finds the secrets of the bundle, quoted for a shell, or "" if it has none.
+// SecretsDir returns the shell-quoted directory from which Alertmanager reads the bundle's secrets, or "" if
+// there are no secrets.
 func (d data) SecretsDir() string {
 	for file := range d.Delivery.Secrets {
 		return display.ShellQuote(filepath.Dir(file))
@@ -83,8 +84,8 @@ func (d data) SecretsDir() string {
 	return ""
 }
 
-// TargetLabels returns the kept labels on which all clusters agree. On the target, they also reach the
-// alerts about the exporter itself, which have no cluster to take them from.
+// TargetLabels returns the kept labels that have the same value in all clusters. Setting them on the scrape
+// target also adds them to alerts about the exporter itself, which have no cluster to inherit them from.
 func (d data) TargetLabels() map[string]string {
 	labels, clusters := map[string]string{}, d.Config.Clusters()
 	for _, name := range d.Rules.Site.OfClusters {

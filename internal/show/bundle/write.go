@@ -7,12 +7,12 @@ import (
 	"path"
 )
 
-// Write writes files below a directory, and replaces those of the same names. Others stay.
+// Write writes files under dir, replacing existing files with the same names. It leaves other files untouched.
 func Write(dir string, files []File) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(dir) // so that symbolic links cannot lead outside
+	root, err := os.OpenRoot(dir) // prevents symbolic links from escaping dir
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,8 @@ func Write(dir string, files []File) error {
 	return nil
 }
 
-// replace creates the file anew, so that nobody can have opened a secret before it had its mode.
+// replace deletes and recreates the file instead of overwriting it, so that no other process can hold a
+// secret file open from before its permissions were restricted.
 func (f File) replace(root *os.Root) error {
 	mode, dirMode := os.FileMode(0o644), os.FileMode(0o755)
 	if f.Secret {

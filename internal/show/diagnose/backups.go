@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// States of the location of a cluster's backups.
+// These are the values of Location.State.
 const (
 	BackupsNotConfigured = "not_configured"
 	BackupsNotChecked    = "not_checked"
@@ -17,18 +17,18 @@ const (
 	BackupsRead          = "read"
 )
 
-// Location is what was found at the location of a cluster's backups.
+// Location is the result of checking the place where a cluster's backups are stored.
 type Location struct {
 	State    string       `json:"state"`
-	Error    *string      `json:"error,omitempty"`  // why it is unreadable
-	Found    *int         `json:"found,omitempty"`  // how many backups; absent unless it was read
-	Newest   *time.Time   `json:"newest,omitempty"` // when that one was taken
+	Error    *string      `json:"error,omitempty"`  // why the location cannot be read
+	Found    *int         `json:"found,omitempty"`  // number of backups; nil unless the location was read
+	Newest   *time.Time   `json:"newest,omitempty"` // when the newest backup was taken
 	LeftOut  []BackupNote `json:"left_out"`
 	Unread   []BackupNote `json:"unread"`
 	Warnings []string     `json:"warnings"`
 }
 
-// BackupNote says why a file does not count as a backup, or why its content is unknown.
+// BackupNote explains why a file does not count as a backup, or why its content is unknown.
 type BackupNote struct {
 	File   string `json:"file"`
 	Reason string `json:"reason"`
@@ -68,7 +68,7 @@ func backupNotes(notes []backup.Note) []BackupNote {
 	return all
 }
 
-// shownNotes is how many files of each kind a report for people lists.
+// shownNotes is the maximum number of unread files, and of skipped files, that a text or Markdown report lists.
 const shownNotes = 10
 
 func backupSection(r Report) display.Section {

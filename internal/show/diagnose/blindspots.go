@@ -16,7 +16,7 @@ type BlindSpot struct {
 	Error   string          `json:"error"`
 }
 
-// BlindSpotsOf returns what could not be checked. It is empty, not nil, if there is nothing.
+// BlindSpotsOf lists the checks that could not be performed. The result is never nil.
 func BlindSpotsOf(v *fleet.View) []BlindSpot {
 	all := []BlindSpot{}
 	for _, b := range v.BlindSpots {
@@ -28,11 +28,11 @@ func BlindSpotsOf(v *fleet.View) []BlindSpot {
 // Unchecked describes the blind spots of one kind to the operator of etcd-monitor.
 type Unchecked struct {
 	Text    string
-	Details []string // one for each member or place
+	Details []string // one entry per affected member or location
 	Advice  string
 }
 
-// UncheckedOf combines neighbouring blind spots that have the same text.
+// UncheckedOf groups consecutive blind spots that have the same text.
 func UncheckedOf(spots []BlindSpot) []Unchecked {
 	var all []Unchecked
 	for _, s := range spots {

@@ -12,25 +12,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Clients is what the clients of one member do, apart from etcd-monitor. Unknown values are null
-// in JSON.
+// Clients describes the client activity on one member, excluding etcd-monitor's own requests. Unknown values
+// are null in JSON.
 type Clients struct {
 	Member        string    `json:"member"`
-	Versions      []Request `json:"versions"` // by version of the clients' etcd library, most frequent first
-	Methods       []Request `json:"methods"`  // by method, likewise
+	Versions      []Request `json:"versions"` // request rates by etcd client version, highest first
+	Methods       []Request `json:"methods"`  // request rates by gRPC method, highest first
 	Watchers      *float64  `json:"watchers"`
-	SlowWatchers  *float64  `json:"slow_watchers"`  // that are behind
-	PendingEvents *float64  `json:"pending_events"` // that still have to be sent to watchers
+	SlowWatchers  *float64  `json:"slow_watchers"`  // watchers that have fallen behind
+	PendingEvents *float64  `json:"pending_events"` // events not yet sent to watchers
 }
 
-// Request is how often something is requested.
+// Request is the request rate for one gRPC method or client version.
 type Request struct {
 	Name      string  `json:"name"`
 	PerSecond float64 `json:"per_second"`
-	Failed    float64 `json:"failed_per_second"` // because of etcd
+	Failed    float64 `json:"failed_per_second"` // counts only failures caused by etcd
 }
 
-// ClientsOf returns what the clients of each member do, as far as its own metrics are read.
+// ClientsOf returns the client activity of each member whose own metrics have been read.
 func ClientsOf(v *fleet.View) []Clients {
 	all := []Clients{}
 	for i := range v.Verdict.Members {
@@ -51,15 +51,15 @@ func ClientsOf(v *fleet.View) []Clients {
 	return all
 }
 
-// mayBeOurs reports whether a rate is within the error of subtracting our own requests, some of which
-// are under way whenever a member's counters are read.
+// mayBeOurs reports whether any rate is low enough to come from etcd-monitor's own probes. Subtracting the
+// probes is imprecise, because some are always in flight when a member's counters are read.
 func (c Clients) mayBeOurs() bool {
 	return slices.ContainsFunc(slices.Concat(c.Versions, c.Methods), func(r Request) bool {
 		return (r.Name == "unknown" || r.Name == "KV/Range") && r.PerSecond <= 10
 	})
 }
 
-// requests returns nil before the second reading of the member's metrics.
+// requests converts rates to their JSON form. It returns nil until the member's metrics have been read twice.
 func requests(u fleet.Usage, rates []fleet.Rate) []Request {
 	if !u.Requests.OK {
 		return nil
@@ -96,10 +96,10 @@ func clientSection(r Report) display.Section {
 	return s
 }
 
-// maxListedRequests is how many kinds of requests are listed.
+// maxListedRequests is the maximum number of methods or client versions that Frequencies lists.
 const maxListedRequests = 4
 
-// Frequencies lists the most frequent requests, with how many there are per second.
+// Frequencies formats the highest request rates, in requests per second, as a comma-separated list.
 func Frequencies(all []Request) string {
 	switch {
 	case all == nil:
@@ -133,7 +133,8 @@ func whole(n *float64) string {
 	return formatOrUnknown(n, func(n float64) string { return fmt.Sprintf("%.0f", n) })
 }
 
-// DescribeAPIServers says which clients the API servers are; "" for none.
+// DescribeAPIServers returns a sentence that maps etcd client versions to the Kubernetes versions of the API
+// servers, or "" if there are no API servers.
 func DescribeAPIServers(servers []check.APIServers) string {
 	var parts []string
 	for _, s := range servers {

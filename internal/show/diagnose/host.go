@@ -10,26 +10,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Host is what was found on the machine on which the diagnosis ran.
+// Host describes the machine on which the diagnosis ran.
 type Host struct {
 	Summary string       `json:"summary"`
 	Members []HostMember `json:"members"`
-	Notes   []string     `json:"notes"` // on what was not looked at
+	Notes   []string     `json:"notes"` // what could not be checked, and why
 }
 
-// HostMember is a member on that machine. What is unknown is left out.
+// HostMember is an etcd member on the local machine. Unknown values are omitted from the JSON.
 type HostMember struct {
 	Name       string        `json:"name"`
 	Platform   platform.Name `json:"platform,omitempty"`
 	Definition string        `json:"definition,omitempty"`
-	PID        int           `json:"pid,omitempty"` // left out if it does not run
+	PID        int           `json:"pid,omitempty"` // omitted if the member is not running
 	Version    string        `json:"version,omitempty"`
 	DataDir    string        `json:"data_dir,omitempty"`
 	Disk       string        `json:"disk,omitempty"`
 	FreeBytes  *int64        `json:"free_bytes,omitempty"`
 }
 
-// hostOf returns nil if the host was not looked at.
+// hostOf returns the host part of the report, or nil if the host was not inspected.
 func hostOf(in Input) *Host {
 	if in.Host == nil {
 		return nil
@@ -77,7 +77,7 @@ func hostMemberOf(m *host.Member) HostMember {
 	return shown
 }
 
-// found is the line below the title.
+// found returns the one-line summary of the host that is printed under the title.
 func (r Report) found() display.Section {
 	if r.Host == nil {
 		return display.Section{}
@@ -104,7 +104,8 @@ func (r Report) hostSection() display.Section {
 	return s
 }
 
-// SettledByHost reports whether the host has shown a reason for the health that no longer observation would change.
+// SettledByHost reports whether a finding from the host already determines the cluster's health, so that
+// observing for longer would not change the result.
 func (r Report) SettledByHost() bool {
 	return slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.Source == check.Host && f.ID.Has(check.DecidesHealth) })
 }

@@ -34,11 +34,11 @@ type Member struct {
 	Alarms      []string `json:"alarms,omitempty"`
 }
 
-// Slow is a 99th percentile.
+// Slow is the 99th percentile of a member's disk latency.
 type Slow struct {
 	Seconds float64 `json:"seconds"`
-	// SinceStart: there was too little activity to measure, so the value covers the whole time
-	// since the member started.
+	// SinceStart is true if the value covers the whole time since the member started, because there was too
+	// little recent activity to measure.
 	SinceStart bool `json:"since_start"`
 }
 
@@ -57,7 +57,7 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 	case cluster.IsConfirmedLeader(&e.Verdict, m):
 		out.Role = "leader"
 	case cluster.IsTrue(m.IsLeader):
-		out.Role = "voter" // No read has confirmed its claim.
+		out.Role = "voter" // No linearizable read has confirmed that it is the leader.
 	}
 
 	if q, ok := e.Quotas[m.ID]; ok {
@@ -90,7 +90,8 @@ func number(v cluster.Opt[int64]) *float64 {
 	return cluster.Map(v, func(n int64) float64 { return float64(n) }).Ptr()
 }
 
-// slow returns the measured disk latency or, if there was too little activity, that since the member started.
+// slow returns the recently measured disk latency or, if there was too little activity, the latency since the
+// member started. It returns nil if neither is known.
 func slow(measured, sinceStart cluster.Opt[float64]) *Slow {
 	if seconds, known := measured.Get(); known {
 		return &Slow{Seconds: seconds}
@@ -136,7 +137,7 @@ func (r Report) memberSection() display.Section {
 	return s
 }
 
-// MemberTable is a table with a header row and one row for each member.
+// MemberTable returns a table with a header row and one row for each member.
 func MemberTable(r Report) [][]string {
 	rows := [][]string{{"member", "health", "role", "version", "read", "fsync", "commit", "database", "memory"}}
 	for _, m := range r.Members {
@@ -152,7 +153,7 @@ func MemberTable(r Report) [][]string {
 	return rows
 }
 
-// Details is a table with all values of a member, one per row, without a header row.
+// Details returns a table of all values of a member, one per row, without a header row.
 func Details(m Member) [][]string {
 	lag, quota := unknown, size(m.Quota)
 	if m.Lag != nil {

@@ -41,7 +41,8 @@ func Write(w io.Writer, format string, colours bool, reports ...Report) error {
 	return err
 }
 
-// forPeople begins with the answer: the state, its cause, and what to do. The rest is for those who read on.
+// forPeople lays out the report for text and Markdown output. The state, its cause and the next steps come
+// first, followed by the supporting details.
 func (r Report) forPeople() display.Report {
 	allFaults, allRemarks := check.Split(r.Findings)
 	faults, remarks := check.Split(check.Condense(r.Findings))
@@ -55,7 +56,8 @@ func (r Report) forPeople() display.Report {
 	}
 }
 
-// caution is the second line, so that a reader who stops at the word healthy does not miss it.
+// caution returns the warning that is printed directly under the title, so that a reader who stops at the
+// word "healthy" does not miss it.
 func (r Report) caution() display.Section {
 	if r.Caution == "" {
 		return display.Section{}
@@ -63,8 +65,8 @@ func (r Report) caution() display.Section {
 	return display.Section{Items: []display.Item{{Text: "Caution: " + r.Caution}}}
 }
 
-// firstScreenLines is how many lines the findings may take with their figures, so that the first
-// step is still on a screen of 24. Beyond it, figures are left to the JSON.
+// firstScreenLines is the maximum number of lines for the findings and their figures, so that the first step
+// is still visible on a 24-line screen. Figures that do not fit appear only in the JSON.
 const firstScreenLines = 12
 
 func (r Report) why(faults []check.Finding) display.Section {
@@ -75,7 +77,8 @@ func (r Report) why(faults []check.Finding) display.Section {
 
 	room := firstScreenLines - len(faults)
 	for _, f := range faults {
-		// The caution is only a few lines above. A chain of causes and effects has to stay whole, though.
+		// Do not repeat the caution printed a few lines above, unless the finding is part of a chain of
+		// causes and effects.
 		if strings.HasSuffix(r.Caution, f.Text) && len(faults) == 1 {
 			f.Text = "See the caution above."
 		}
@@ -92,7 +95,7 @@ func (r Report) why(faults []check.Finding) display.Section {
 	return s
 }
 
-// itemOf shows a finding with its ID, by which the reference and the metric know it.
+// itemOf formats a finding with its ID, which identifies it in the documentation and in the metrics.
 func (r Report) itemOf(f check.Finding) display.Item {
 	return display.Item{Word: string(f.Severity), Text: f.Sentence(r.Time) + " " + check.Tags(f)}
 }
@@ -101,7 +104,7 @@ func (r Report) nextSteps(faults []check.Finding) display.Section {
 	return display.Section{Title: "Next steps", Items: display.Steps(r.withEnvironment(check.Plan(faults)))}
 }
 
-// withEnvironment puts the variables for etcdctl before the first step that needs them.
+// withEnvironment inserts a step that sets etcdctl's environment variables before the first step that uses etcdctl.
 func (r Report) withEnvironment(steps []display.Step) []display.Step {
 	i := slices.IndexFunc(steps, func(s display.Step) bool { return check.Uses([]display.Step{s}, "etcdctl") })
 	if i < 0 {
@@ -175,7 +178,7 @@ func (r Report) certificateSection() display.Section {
 	return s
 }
 
-// urgent reports whether there is a fault that the reader has to deal with first, and that no upgrade repairs.
+// urgent reports whether there is a fault that the reader must fix first and that an upgrade would not fix.
 func (r Report) urgent() bool {
 	return slices.ContainsFunc(r.Reasons, func(reason Reason) bool {
 		proven := reason.Severity != cluster.SeverityUnknown
@@ -183,8 +186,9 @@ func (r Report) urgent() bool {
 	})
 }
 
-// canWait reports whether the steps of a remark would only distract from a fault. Those on the members, their
-// addresses and our access may bear on it in ways that no check sees.
+// canWait reports whether a remark's steps should be hidden because they would distract from an urgent fault.
+// Steps about the members, their addresses and etcd-monitor's access are always shown, because they may be
+// related to the fault in ways that no check detects.
 func (r Report) canWait(remark check.Finding) bool {
 	mayBear := slices.Contains([]check.Subject{check.Members, check.Peers, check.Access}, remark.ID.Check().Subject)
 	return r.urgent() && remark.Severity == cluster.Info && !mayBear

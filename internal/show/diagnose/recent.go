@@ -1,7 +1,8 @@
 package diagnose
 
-// This file shows what a running exporter has seen. An alert is usually about something that a look of a few
-// seconds misses. None of it affects the health or the next steps.
+// This file adds the findings and events of a running exporter to the report, because an alert is usually
+// about something that a few seconds of observation would miss. They affect neither the health nor the next
+// steps.
 
 import (
 	"cmp"
@@ -17,18 +18,19 @@ import (
 )
 
 const (
-	// The text report shows this many findings and kinds of events, the most severe first.
+	// These are the maximum numbers of findings and event groups in the text report, which keeps the most
+	// severe ones.
 	maxRecentFindings, maxRecentEvents = 5, 8
-	// frequentElections is the number of leader changes in an hour that deserves a caution.
+	// frequentElections is the number of leader changes per hour at which the report shows a caution.
 	frequentElections = 3
 )
 
-// Exporter is what the exporter on this host knows about a cluster.
+// Exporter holds the findings and events that the exporter on this host reports for a cluster.
 type Exporter struct {
 	StatusPage string            `json:"status_page"`
 	Failure    string            `json:"failure,omitempty"` // why the lists are empty or incomplete
 	Findings   []ExporterFinding `json:"findings"`
-	Events     []ExporterEvent   `json:"events"` // of the last hour, newest first
+	Events     []ExporterEvent   `json:"events"` // events of the last hour, newest first
 }
 
 // ExporterFinding is a finding of the exporter, without its steps.
@@ -50,7 +52,8 @@ type ExporterEvent struct {
 	Message  string           `json:"message"`
 }
 
-// AddExporter adds the events, and those findings that the report does not have yet.
+// AddExporter adds the exporter's events to the report, along with any of its findings that the report does
+// not already contain.
 func (r *Report) AddExporter(seen Exporter) {
 	r.Exporter = &Exporter{
 		StatusPage: seen.StatusPage, Failure: seen.Failure, Findings: []ExporterFinding{}, Events: append([]ExporterEvent{}, seen.Events...),
@@ -62,7 +65,7 @@ func (r *Report) AddExporter(seen Exporter) {
 		}
 	}
 
-	// A finding that lasts has no end, so it comes before those that are over.
+	// An ongoing finding has a zero end time, so it sorts before findings that have ended.
 	slices.SortStableFunc(r.Exporter.Findings, func(a, b ExporterFinding) int {
 		return cmp.Or(a.Severity.Compare(b.Severity), a.Ended.Compare(b.Ended))
 	})
@@ -74,7 +77,8 @@ func (f ExporterFinding) coveredBy(own check.Finding) bool {
 	return own.ID == f.ID && own.Member == f.Member && own.Ended.IsZero() && own.Severity.Compare(f.Severity) <= 0
 }
 
-// caution returns the worst that the exporter has seen, if the cluster's state gives no hint of it.
+// caution describes the exporter's most severe finding or event if the cluster's current state does not
+// already reflect it. Otherwise it returns "".
 func (e *Exporter) caution(state cluster.HealthState, now time.Time) string {
 	worst := ExporterFinding{Severity: cluster.Info}
 	if len(e.Findings) > 0 {
@@ -108,12 +112,12 @@ func (f ExporterFinding) sentence(now time.Time) string {
 	return f.Text
 }
 
-// clockTime omits the date if it is that of the report.
+// clockTime formats t in UTC, omitting the date if it is the same as that of now.
 func clockTime(t, now time.Time) string {
 	return strings.TrimPrefix(t.UTC().Format(time.DateTime), now.Format(time.DateOnly)+" ") + " UTC"
 }
 
-// eventGroup is the latest of the events of one type about one member.
+// eventGroup summarises the events of one type about one member. It embeds the latest of them.
 type eventGroup struct {
 	ExporterEvent
 
@@ -121,7 +125,7 @@ type eventGroup struct {
 	first time.Time
 }
 
-// groupEvents returns the groups with the most severe first, and then the newest.
+// groupEvents groups events by type and member. The groups are sorted by severity, then newest first.
 func groupEvents(newestFirst []ExporterEvent) []eventGroup {
 	var groups []eventGroup
 	for _, e := range newestFirst {

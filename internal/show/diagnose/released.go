@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Released JSON has a list of its own for each sort of finding. This file derives those lists from
+// The released JSON format has a separate list for each kind of finding. This file derives those lists from
 // the findings, for diagnose and for the API.
 
 // Reason is one thing that keeps the cluster from being healthy.
@@ -32,20 +32,20 @@ func reasonsOf(h check.Health) []Reason {
 	return all
 }
 
-// Cause is a probable cause of a cluster that is slow, stalls or loses its leader.
+// Cause is a probable reason why a cluster is slow, stalls or loses its leader.
 type Cause struct {
 	ID      check.ID     `json:"id"`
 	Kind    cause.Kind   `json:"kind"`
 	Member  string       `json:"member"` // "" for the whole cluster
 	Text    string       `json:"text"`
-	Symptom string       `json:"symptom"` // what it explains
+	Symptom string       `json:"symptom"` // the symptom that this cause explains
 	Time    time.Time    `json:"time"`    // when it was last seen
 	Figures []string     `json:"figures"`
 	Next    display.Step `json:"next"`
 }
 
-// CausesOf returns the probable causes that are among the advised findings, the most probable first.
-// It is empty, not nil, if the cluster was not slow.
+// CausesOf returns the probable causes that also appear in findings, most probable first. The findings must
+// include their steps. The result is empty, not nil, if the cluster was not slow.
 func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
 	all := []Cause{}
 	if v.Cause == nil {
@@ -56,7 +56,7 @@ func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
 		id := check.OfCause(c.Kind)
 		i := slices.IndexFunc(findings, func(f check.Finding) bool { return f.ID == id && f.Member == c.Member && f.Source != check.Log })
 		if i < 0 {
-			continue // The cause is not unknown, because another finding bears on it.
+			continue // An "unknown cause" has no finding if another finding may explain it.
 		}
 
 		all = append(all, Cause{
@@ -67,7 +67,7 @@ func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
 	return all
 }
 
-// VersionFinding is something to know about the versions that run.
+// VersionFinding is a finding about the etcd versions that the members are running.
 type VersionFinding struct {
 	ID       check.ID         `json:"id"`
 	Severity cluster.Severity `json:"severity"` // critical, warning or info
@@ -92,14 +92,14 @@ func VersionsOf(findings []check.Finding) []VersionFinding {
 	return all
 }
 
-// Upgrade is a step to a newer version of etcd. None can be skipped.
+// Upgrade is one step on the path to a newer etcd version. Steps cannot be skipped.
 type Upgrade struct {
-	To   string `json:"to"` // or a later release of the same minor version
+	To   string `json:"to"` // target version; a later patch release also works
 	Text string `json:"text"`
 	Link string `json:"link"`
 }
 
-// UpgradesOf returns the way to the newest version. It is empty, not nil, if there is none.
+// UpgradesOf returns the upgrade path to the newest version. The result is never nil.
 func UpgradesOf(e *check.Evidence) []Upgrade {
 	all := []Upgrade{}
 	for _, u := range e.Upgrades() {
@@ -108,7 +108,7 @@ func UpgradesOf(e *check.Evidence) []Upgrade {
 	return all
 }
 
-// addLists fills the lists of mismatches and steps from the findings of the report.
+// addLists derives the report's CertificateMismatches, Access, Advice and Next lists from its findings.
 func (r *Report) addLists() {
 	r.Access, r.Advice = []display.Step{}, []display.Step{}
 	var next []check.Finding
@@ -133,7 +133,7 @@ func (r *Report) addLists() {
 	}
 }
 
-// asAdvice joins a remark and its first step.
+// asAdvice combines a remark's text and its first step into a single step.
 func asAdvice(f check.Finding) display.Step {
 	if len(f.Steps) == 0 {
 		return display.Step{Text: f.Text, Commands: []string{}}

@@ -16,21 +16,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Input is the input of a Report.
+// Input holds the observations and settings from which New builds a Report.
 type Input struct {
 	View   fleet.View
 	Config config.Cluster // with the current endpoints, for the suggested commands
-	Ctl    string         // the start of a command line of ctl for the cluster; by default with Config as flags
+	Ctl    string         // prefix of suggested ctl commands; by default derived from Config
 	Now    time.Time
-	// Compared: a comparison of the members' data was requested. HashFailure says why it is
-	// incomplete; "" if it is complete.
+	// Compared is true if a comparison of the members' data was requested. HashFailure explains why the
+	// comparison is incomplete, and is "" if it is complete.
 	Compared    bool
 	HashFailure string
 
-	Logs check.Logs // what the logs show that the user has named, or that are on this host
-	Host *host.Host // nil unless this machine was looked at
+	Logs check.Logs // analysis of the logs named by the user or found on this host
+	Host *host.Host // nil unless this machine was inspected
 
-	UnlistedPeers []cluster.UnlistedPeer // of the members on this host
+	UnlistedPeers []cluster.UnlistedPeer // unlisted peers of the members on this host
 }
 
 // Report is the diagnosis of one cluster. Unknown values are null in JSON. Durations are in
@@ -40,34 +40,34 @@ type Report struct {
 	Time        time.Time           `json:"time"`
 	Health      cluster.HealthState `json:"health"`
 	Summary     string              `json:"summary"`
-	Caution     string              `json:"caution,omitempty"` // what the health does not show
+	Caution     string              `json:"caution,omitempty"` // a risk that Health does not reflect
 	NextFailure string              `json:"next_failure"`      // what one more failure would mean
-	Tolerance   *int                `json:"failure_tolerance"` // the number behind that sentence
-	Findings    []check.Finding     `json:"findings"`          // the deepest cause of the worst fault first
+	Tolerance   *int                `json:"failure_tolerance"` // how many more members may fail
+	Findings    []check.Finding     `json:"findings"`          // the root cause of the worst fault comes first
 	Reasons     []Reason            `json:"reasons"`           // worst first
 	Causes      []Cause             `json:"probable_causes"`   // the most probable first
 	BlindSpots  []BlindSpot         `json:"blind_spots"`
 	Members     []Member            `json:"members"`
-	Clients     []Clients           `json:"clients"`     // of the members whose own metrics are read
-	APIServers  []check.APIServers  `json:"api_servers"` // among them
+	Clients     []Clients           `json:"clients"`     // only for members whose own metrics are read
+	APIServers  []check.APIServers  `json:"api_servers"` // Kubernetes API servers among the clients
 	Unreachable []Unreachable       `json:"unreachable"`
-	// Certificates are those of the endpoints and our own, ordered by expiry.
+	// Certificates lists the certificates of the endpoints and of etcd-monitor itself, ordered by expiry.
 	Certificates []Certificate `json:"certificates"`
-	// CertificateMismatches say why others may reject the certificates of members.
+	// CertificateMismatches explains why peers or clients may reject the members' certificates.
 	CertificateMismatches []string         `json:"certificate_mismatches,omitempty"`
 	Backups               Location         `json:"backups"`
 	Versions              []VersionFinding `json:"versions"`       // worst first
-	Upgrades              []Upgrade        `json:"upgrades"`       // to the newest version, in this order
-	VersionsAsOf          string           `json:"versions_as_of"` // date of the sources for both
+	Upgrades              []Upgrade        `json:"upgrades"`       // upgrade path to the newest version
+	VersionsAsOf          string           `json:"versions_as_of"` // date of the release data for Versions and Upgrades
 	Data                  *Data            `json:"data"`           // null if the data was not compared
 	Access                []display.Step   `json:"access"`         // missing permissions, with the commands to grant them
 	Environment           []string         `json:"environment"`    // variables to set before running the commands
 	Next                  []display.Step   `json:"next"`
-	Advice                []display.Step   `json:"advice"`              // on what does not change the health
-	LogNotes              []string         `json:"log_notes,omitempty"` // what was read of the logs
+	Advice                []display.Step   `json:"advice"`              // advice on issues that do not affect the health
+	LogNotes              []string         `json:"log_notes,omitempty"` // notes on which logs were read
 	Host                  *Host            `json:"host,omitempty"`
 
-	RequestLatency []RequestLatency `json:"request_latency"` // as far as the members measure it
+	RequestLatency []RequestLatency `json:"request_latency"` // only for members that measure it
 	Exporter       *Exporter        `json:"exporter,omitempty"`
 }
 
@@ -172,8 +172,9 @@ func dataOf(in Input) *Data {
 	return d
 }
 
-// environment returns the variables with which etcdctl connects to the cluster as we do.
-// Commands that need another value set the variable, not the flag: etcdctl refuses both.
+// environment returns the shell commands that export the variables etcdctl needs to connect the way
+// etcd-monitor does. A suggested command that needs a different value must override the variable instead of
+// passing a flag, because etcdctl rejects a setting that is given both ways.
 func environment(c config.Cluster) []string {
 	endpoints := make([]string, len(c.Endpoints))
 	for i, e := range c.Endpoints {

@@ -17,7 +17,7 @@ type RequestLatency struct {
 	Source string  `json:"source"` // which of etcd's histograms was used
 	Period float64 `json:"period_seconds"`
 	Count  uint64  `json:"requests"`
-	Slow   int     `json:"slow_requests"` // that took more than a second
+	Slow   int     `json:"slow_requests"` // number of requests that took over a second
 
 	// The percentiles are null if there was no request.
 	P50 *float64 `json:"p50_seconds"`
@@ -46,13 +46,13 @@ func RequestLatenciesOf(v *fleet.View) []RequestLatency {
 	return all
 }
 
-// RequestTable is the latency of client requests, formatted for people.
+// RequestTable is the latency of client requests, formatted for display.
 type RequestTable struct {
 	Rows [][]string // without a header row; the columns are those of requestSection
 	Note string
 }
 
-// RequestTableOf formats the latencies. It leaves out the kinds of request that did not occur.
+// RequestTableOf formats the latencies as a table, omitting request types that did not occur.
 func RequestTableOf(latencies []RequestLatency) RequestTable {
 	t := RequestTable{Note: "Measured by etcd, including etcd-monitor's probes. Percentiles are estimated from histogram buckets."}
 	if slices.ContainsFunc(latencies, func(l RequestLatency) bool { return l.Source == cluster.FromRangeHistogram }) {

@@ -1,5 +1,5 @@
-// Package explain prints what the logs of etcd's members show, and the progress of reading them. It
-// has no judgement of its own: package logs finds, and package check advises.
+// Package explain prints the analysis of etcd member logs, and the progress of reading them. It only formats:
+// package logs detects the problems, and package check provides the advice.
 package explain
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
-// Formats are those that Write knows.
+// Formats lists the output formats that Write supports.
 var Formats = []string{"text", "markdown", "json"}
 
 // Write prints a report in one of the Formats.
@@ -40,7 +40,8 @@ func Write(w io.Writer, format string, r logs.Report) error {
 	return err
 }
 
-// sections begin with the answer: the causes, and what to do. The rest is for those who read on.
+// sections returns the sections of the report. The causes and next steps come first, followed by the
+// supporting details.
 func sections(r logs.Report) []display.Section {
 	faults, remarks := check.Split(withTimes(r.Findings))
 	why, details := explanation(check.Folded(faults))
@@ -63,13 +64,13 @@ func sections(r logs.Report) []display.Section {
 	}
 }
 
-// withTimes returns the findings with their period as a further figure.
+// withTimes converts log findings to check findings, adding the time range of each as an extra figure.
 func withTimes(found []logs.Finding) (all []check.Finding) {
 	for _, f := range found {
 		if !f.From.IsZero() {
 			f.Figures = slices.Concat(f.Figures, []string{"When: " + span(f.From, f.To) + " UTC"})
 		}
-		f.Ended = time.Time{} // A log has no present from which an age could be counted.
+		f.Ended = time.Time{} // A log has no current time from which to compute an age.
 		all = append(all, f.Finding)
 	}
 	return all
@@ -79,7 +80,7 @@ func itemOf(f check.Finding) display.Item {
 	return display.Item{Word: string(f.Severity), Text: f.Sentence(time.Time{}) + tag(f.ID)}
 }
 
-// tag shows the ID by which the reference knows a finding.
+// tag formats the ID under which a finding is documented, or returns "" if there is no ID.
 func tag(id check.ID) string {
 	if id == "" {
 		return ""
@@ -87,11 +88,12 @@ func tag(id check.ID) string {
 	return " [" + string(id) + "]"
 }
 
-// firstScreenLines is how many lines the findings may take with their figures, so that the first
-// step is still on a screen of 24, although quoted lines are long.
+// firstScreenLines is the maximum number of lines for the findings and their figures. It keeps the first step
+// visible on a 24-line screen, even though quoted log lines are long.
 const firstScreenLines = 7
 
-// explanation returns the findings with the figures that fit the first screen, and the other figures.
+// explanation returns two sections: the findings with as many figures as fit on the first screen, and the
+// remaining figures.
 func explanation(faults []check.Finding) (why, details display.Section) {
 	why.Title, details.Title = "Why", "Details"
 	room := firstScreenLines - len(faults)
@@ -129,8 +131,9 @@ func warningSection(warnings []logs.Warning) display.Section {
 	return s
 }
 
-// versionSection has one line for all known bugs, of which an old release has twenty. One that fits a
-// finding is among the figures of that finding.
+// versionSection lists the findings about etcd versions. Known bugs that are not critical are summarised in
+// one line, because an old release has about twenty. A bug that matches another finding is shown among that
+// finding's figures.
 func versionSection(versions []check.Finding) display.Section {
 	s := display.Section{Title: "Versions"}
 	var bugs int
@@ -221,7 +224,8 @@ func describeCallers(callers []logs.Caller) string {
 	return strings.Join(words, ", ")
 }
 
-// span returns a time, or two without what they have in common.
+// span formats a time range. It omits the end if it equals the start, and the second date if both times are
+// on the same day.
 func span(from, to time.Time) string {
 	first, last := from.Format(time.DateTime), to.Format(time.DateTime)
 	switch {

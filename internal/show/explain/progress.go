@@ -13,12 +13,12 @@ import (
 
 // Progress counts the bytes that have been read.
 type Progress struct {
-	Total int64 // 0 if unknown
+	Total int64 // total input size in bytes; 0 if unknown
 
 	read atomic.Int64
 }
 
-// Count returns a reader of r that counts, and that fails once ctx has ended.
+// Count wraps r in a reader that adds the bytes read to p, and that fails once ctx is done.
 func (p *Progress) Count(ctx context.Context, r io.Reader) io.Reader {
 	return readerFunc(func(b []byte) (int, error) {
 		if err := context.Cause(ctx); err != nil {
@@ -35,7 +35,7 @@ type readerFunc func([]byte) (int, error)
 // Read implements io.Reader.
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
-// Show rewrites a line of a terminal after each interval. stop erases it.
+// Show redraws a progress line on the terminal at every interval. Calling stop ends the updates and erases the line.
 func (p *Progress) Show(terminal io.Writer, interval time.Duration) (stop func()) {
 	const width = 60
 	done := make(chan struct{})

@@ -29,7 +29,7 @@ var (
 	errNotOurAPI  = errors.New("the response is not that of etcd-monitor's API")
 )
 
-// client reads the API of an exporter on this host. It has no credentials, and follows no proxy or redirect.
+// client reads the API of an exporter on this host. It sends no credentials, uses no proxy and follows no redirects.
 type client struct {
 	api       string // the URL of /api/v1
 	transport *http.Transport
@@ -45,7 +45,7 @@ func newClient(root string, network config.Network) client {
 	}}
 }
 
-// dialAddress returns where this host reaches a listener.
+// dialAddress converts a listen address to an address that can be dialled from the same host.
 func dialAddress(listenAddress string) string {
 	host, port, err := net.SplitHostPort(listenAddress)
 	if err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
@@ -55,7 +55,8 @@ func dialAddress(listenAddress string) string {
 	return listenAddress
 }
 
-// onlyThisHost rejects other hosts, which a configuration file that was copied from there may name.
+// onlyThisHost is a dialer control function that rejects connections to other hosts. A configuration file
+// copied from another host may still contain that host's address.
 func onlyThisHost(_, address string, _ syscall.RawConn) error {
 	target, err := netip.ParseAddrPort(address)
 	if err != nil || target.Addr().IsLoopback() {
@@ -76,7 +77,7 @@ func onlyThisHost(_, address string, _ syscall.RawConn) error {
 	return nil
 }
 
-// get decodes the response to a request for a path below /api/v1.
+// get requests a path under /api/v1 and decodes the JSON response into result.
 func (c client) get(ctx context.Context, path string, result any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.api+path, nil)
 	if err != nil {

@@ -21,26 +21,28 @@ import (
 )
 
 const (
-	// maxEntries limits the events and the findings of one cluster, and maxText the characters in each.
+	// maxEntries limits the number of events and of findings per cluster. maxText limits the length of each
+	// text field, in characters.
 	maxEntries, maxText = 500, 500
-	// concurrentClusters stays far below the API's limit of concurrent requests.
+	// concurrentClusters is the number of clusters queried at once. It is far below the API's concurrency limit.
 	concurrentClusters = 4
 )
 
 var errNotMonitored = errors.New("none of its clusters matches this one")
 
-// routineEvents say nothing about a cluster's health, or repeat what an alert has said.
+// routineEvents lists the event types that are omitted because they are unrelated to a cluster's health or
+// only duplicate an alert.
 var routineEvents = []store.EventType{
 	store.ClusterConnected, store.EndpointsFound, store.KeysChanged, store.AlertFiring, store.AlertResolved, store.ConfigReloaded, store.RemedyProposed,
 }
 
-// Options says which exporter to ask about which clusters.
+// Options selects the exporter to query and the clusters to query it about.
 type Options struct {
 	ListenAddress string
-	ExternalURL   *url.URL // provides the prefix of all paths and the link for people; may be nil
+	ExternalURL   *url.URL // sets the path prefix and the status page link; may be nil
 	Network       config.Network
 	Clusters      []config.Cluster
-	// ClusterID returns the ID that our own look has found for the named cluster, or 0.
+	// ClusterID returns the ID of the named cluster as observed by diagnose itself, or 0 if it is unknown.
 	ClusterID func(ctx context.Context, name string) cluster.ID
 }
 
@@ -55,8 +57,8 @@ func (l listedCluster) sharesEndpointWith(own config.Cluster) bool {
 	return slices.ContainsFunc(l.Endpoints, func(e string) bool { return slices.Contains(own.Endpoints, e) })
 }
 
-// Ask returns what the exporter has seen of each cluster, by our name for the cluster. When ctx ends, it
-// returns what it has so far.
+// Ask returns the exporter's findings and events for each cluster, keyed by the cluster's name in o.Clusters.
+// If ctx is done first, it returns partial results.
 func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 	root := url.URL{Scheme: "http", Host: dialAddress(o.ListenAddress)}
 	if o.ExternalURL != nil {
@@ -92,8 +94,8 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 	return results
 }
 
-// candidates returns the exporter's clusters that may be ours. The whole list takes seconds while any
-// cluster has lost its quorum, so a single cluster is first looked up by its name.
+// candidates returns the exporter's clusters that may match those in own. Listing all clusters takes seconds
+// while any of them has lost its quorum, so a single cluster is first looked up by name.
 func (c client) candidates(ctx context.Context, own []config.Cluster) ([]listedCluster, error) {
 	if len(own) == 1 {
 		var namesake listedCluster
@@ -113,8 +115,8 @@ func (c client) candidates(ctx context.Context, own []config.Cluster) ([]listedC
 	return list.Clusters, err
 }
 
-// match returns the exporter's name for a cluster, or "". The name and an endpoint come first, because they
-// also fit a cluster that is down or was replaced.
+// match returns the exporter's name for a cluster, or "" if no cluster matches. It compares the name and
+// endpoints before the cluster ID, because they also match a cluster that is down or has been replaced.
 func match(listed []listedCluster, own config.Cluster, ownID func() cluster.ID) string {
 	if slices.ContainsFunc(listed, func(l listedCluster) bool { return l.Name == own.Name && l.sharesEndpointWith(own) }) {
 		return own.Name
@@ -131,8 +133,8 @@ func match(listed []listedCluster, own config.Cluster, ownID func() cluster.ID) 
 	return ""
 }
 
-// read fills in the findings and events of a cluster. Either request can be slow without the other: the
-// findings wait for etcd, and the events for the history database.
+// read fetches the findings and events of a cluster into seen. The two requests run concurrently because
+// either can be slow: the findings depend on etcd, and the events on the history database.
 func (c client) read(ctx context.Context, name string, seen *diagnose.Exporter) error {
 	if name == "" {
 		return errNotMonitored
@@ -171,7 +173,7 @@ func (c client) events(ctx context.Context, name string) ([]diagnose.ExporterEve
 		}
 	}
 
-	// With the parameter since, the request would fail while the history database is down.
+	// Filter by time here, because a request with the "since" parameter fails while the history database is down.
 	query := url.Values{"type": {strings.Join(types, ",")}, "limit": {strconv.Itoa(maxEntries)}}
 	var list struct {
 		Events []diagnose.ExporterEvent `json:"events"`
@@ -191,7 +193,7 @@ func (c client) events(ctx context.Context, name string) ([]diagnose.ExporterEve
 	return events, nil
 }
 
-// plain makes untrusted text one short line without control characters.
+// plain reduces untrusted text to one short line without control characters.
 func plain[T ~string](text T) T {
 	short := fmt.Sprintf("%.*s", maxText, text)
 	return T(textfile.Visible(strings.Join(strings.Fields(short), " ")))

@@ -27,10 +27,10 @@ type Model struct {
 	Now     time.Time
 }
 
-// Key is the action of a key.
+// Key is the action that a key press triggers.
 type Key int
 
-// The keys.
+// These are the actions. Other stands for any key that has no binding.
 const (
 	Other Key = iota
 	Up
@@ -44,7 +44,7 @@ const (
 type Line struct {
 	Text   string
 	Chosen bool
-	Tone   cluster.HealthState // "" for none
+	Tone   cluster.HealthState // selects the colour; "" for the default
 }
 
 // With returns the model with newer reports. The open cluster or member stays open if it still
@@ -106,7 +106,7 @@ func (m Model) Press(k Key) (Model, bool) {
 	return m, true
 }
 
-// choices are the names in the current list.
+// choices returns the names of the selectable clusters or members in the current list.
 func (m Model) choices() []string {
 	var names []string
 	switch r := m.report(); {
@@ -170,7 +170,7 @@ func (m Model) Screen(width, height int) []Line {
 		head, list = m.ofFleet()
 	}
 
-	room := max(height-2, 0) // without the last line and the empty line above it
+	room := max(height-2, 0) // excludes the footer and the blank line above it
 	// Reserve half of the screen for the list, as there may be many reasons above it.
 	if rest := room - min(len(list), room/2); len(head) > rest {
 		head = head[:rest]
@@ -257,7 +257,8 @@ func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
 	return head, m.list(diagnose.MemberTable(*r))
 }
 
-// findings lists the faults, with the first step after the first of them, and then names the remarks.
+// findings renders the faults, with the first recommended step under the first fault, followed by the IDs of
+// the remarks.
 func findings(r *diagnose.Report, all []check.Finding, width int) (lines []Line) {
 	faults, remarks := check.Split(check.Condense(all))
 	for i, f := range faults {

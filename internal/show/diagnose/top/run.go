@@ -67,7 +67,7 @@ func Run(ctx context.Context, look func(context.Context) []diagnose.Report) erro
 	return nil
 }
 
-// keys and letters have the actions of keys.
+// keystrokes and letters map special keys and letter keys to their actions.
 var (
 	keystrokes = map[tcell.Key]Key{
 		tcell.KeyCtrlC: Quit, tcell.KeyUp: Up, tcell.KeyDown: Down, tcell.KeyEnter: Open, tcell.KeyRight: Open,
