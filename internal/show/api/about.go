@@ -20,8 +20,8 @@ func (a *api) serveOpenAPI(*apiRequest) (any, error) {
 	return content{contentType: "application/yaml", body: openAPI}, nil
 }
 
-// health is the health of this process, not of the clusters: restarting etcd-monitor
-// does not help if etcd is down.
+// health reports the health of this process, not of the clusters, because restarting etcd-monitor does not
+// help if etcd is down.
 func (a *api) health(w http.ResponseWriter, r *http.Request) error {
 	status := "healthy"
 	if !a.Fleet.Ready() {
@@ -56,7 +56,7 @@ func (a *api) version(*apiRequest) (any, error) {
 	}{version.Version, version.GetRevision(), version.BuildDate, version.GoVersion, runtime.GOOS + "/" + runtime.GOARCH, hash}, nil
 }
 
-// setting is a value of the configuration and its origin.
+// setting is one configuration value and where it was set.
 type setting struct {
 	Key    string `json:"key"`
 	Value  string `json:"value"`
@@ -76,7 +76,7 @@ func (a *api) configuration(*apiRequest) (any, error) {
 	}{list}, nil
 }
 
-// threshold is a limit that the bundled rules compare with.
+// threshold is an alert threshold used by the bundled rules.
 type threshold struct {
 	Name   string  `json:"name"` // as in etcd_monitor_threshold
 	Value  float64 `json:"value"`

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
 
-// alertJSON is an alert, or a change of one.
+// alertJSON is the JSON form of an alert or of a change in its state.
 type alertJSON struct {
 	Level       string            `json:"level"`
 	Type        string            `json:"type"`
@@ -40,7 +40,7 @@ type alertJSON struct {
 	NotConfirmedSince *time.Time `json:"not_confirmed_since"`
 }
 
-// source is one source of alerts, and whether it could be used.
+// source reports whether one source of alerts was available.
 type source struct {
 	Name  string `json:"name"` // alertmanager, webhook
 	OK    bool   `json:"ok"`
@@ -60,8 +60,8 @@ func alertOf(a *alert.Alert, from string) alertJSON {
 	return line
 }
 
-// firing returns the firing alerts: from Alertmanager if it responds, otherwise those
-// that it has sent to the webhook. available is false if neither source is available.
+// firing returns the firing alerts from Alertmanager's API or, if that does not respond, the alerts received
+// by the webhook. available is false if neither source can be used.
 func (a *api) firing(ctx context.Context) (list []alertJSON, sources []source, available bool) {
 	if a.Alertmanager != nil {
 		active, err := a.Alertmanager.Alerts()
@@ -97,7 +97,7 @@ func (q *apiRequest) alertFilter() (clusters []string, wants func(*alertJSON) bo
 	}
 }
 
-// activeAlerts lists the firing alerts, of all clusters unless some are named.
+// activeAlerts lists the firing alerts of the requested clusters, or of all clusters by default.
 func (a *api) activeAlerts(q *apiRequest) (any, error) {
 	_, wants := q.alertFilter()
 	state := q.enumParam("state", "all", "active", "suppressed")
@@ -113,7 +113,7 @@ func (a *api) activeAlerts(q *apiRequest) (any, error) {
 	}{orEmpty(list), len(list), sources}, nil
 }
 
-// severityRank sorts severities, worst first.
+// severityRank returns the sort order of a severity, with the most severe first.
 func severityRank(severity string) int {
 	if i := slices.Index([]string{"critical", "warning", "info"}, severity); i >= 0 {
 		return i
@@ -121,8 +121,7 @@ func severityRank(severity string) int {
 	return 3
 }
 
-// alertHistory lists the last changes of alerts that Alertmanager has sent here,
-// newest first.
+// alertHistory lists the most recent alert state changes received by the webhook, newest first.
 func (a *api) alertHistory(q *apiRequest) (any, error) {
 	clusters, wants := q.alertFilter()
 	since, until := q.timeParam("since"), q.timeParam("until")
@@ -144,7 +143,7 @@ func (a *api) alertHistory(q *apiRequest) (any, error) {
 		return len(list) == limit
 	}
 
-	first := time.Now() // the oldest change in memory
+	first := time.Now() // becomes the time of the oldest change in memory
 	for _, c := range a.Alerts.Changes() {
 		first = c.ReceivedAt
 		collect(c)
@@ -163,7 +162,7 @@ func (a *api) alertHistory(q *apiRequest) (any, error) {
 	}{list, len(list), "webhook"}, nil
 }
 
-// silence is one of Alertmanager's.
+// silence is the JSON form of an Alertmanager silence.
 type silence struct {
 	ID        string    `json:"id"`
 	State     string    `json:"state"`

@@ -1,9 +1,8 @@
-// Package api serves everything over HTTP: metrics of the clusters and their
-// members, the same data as JSON, a stream of events, service discovery for
-// Prometheus, the status page, and dashboards for Grafana. It receives alerts from
-// Alertmanager, and requests for operations. openapi.yaml describes it.
+// Package api serves everything over HTTP: metrics of the clusters and their members, the same data as JSON,
+// a stream of events, service discovery for Prometheus, the status page, and dashboards for Grafana. It also
+// receives alerts from Alertmanager and requests for operations. openapi.yaml describes the API.
 //
-// It shows the content of a fleet.View, and judges nothing itself.
+// The package only presents the content of a fleet.View; it does not assess a cluster's health.
 package api
 
 import (
@@ -51,7 +50,7 @@ type Alerts interface {
 	Changes() []alert.Alert
 }
 
-// Options are the data sources, settings and permissions.
+// Options holds the data sources, settings and permissions of the API.
 type Options struct {
 	Fleet        Fleet
 	Exporter     *collector.Exporter
@@ -65,32 +64,32 @@ type Options struct {
 	Archive      store.Archive // history that is no longer in memory; nil for none
 
 	Access  func() config.Access // the current permissions
-	Login   *httpserver.Login    // of users of the page; nil for none
+	Login   *httpserver.Login    // login flow for status page users; nil if disabled
 	Auditor *Auditor
 
 	Settings       config.API
-	Site           promql.Site                 // labels the targets and dashboards
+	Site           promql.Site                 // label settings for discovery targets and dashboards
 	DefaultCluster func() string               // for requests that name no cluster
-	Ctl            func(cluster string) string // the start of a command line of ctl for a cluster; nil for one without flags
-	Configuration  func() *config.File         // the active one; nil for none
+	Ctl            func(cluster string) string // returns the ctl command prefix for a cluster; nil for one without flags
+	Configuration  func() *config.File         // returns the active configuration, or nil if there is none
 	Reload         func() error                // reloads the configuration
-	ScrapeCap      func() time.Duration        // maximum duration of a scrape, whatever its header says
+	ScrapeCap      func() time.Duration        // caps the scrape timeout requested in the header
 
 	NoExport    bool     // serve no metrics
 	Dashboards  bool     // serve the Grafana dashboards
-	Prefix      string   // of all routes, as in /etcd; "" for none
-	ExternalURL *url.URL // at which clients reach etcd-monitor; nil to use that of the request
+	Prefix      string   // path prefix of all routes, such as /etcd; "" for none
+	ExternalURL *url.URL // URL at which clients reach etcd-monitor; nil to derive it from the request
 }
 
 type api struct {
 	Options
 	startTime time.Time
-	proxied   chan struct{} // a slot for each member whose metrics are being read
+	proxied   chan struct{} // semaphore that limits concurrent reads for /proxy
 	probes    sync.Map      // http.Handler by cluster name
 	limits    *limits
 	cache     responseCache
-	streams   *concurrencyLimiter // of events
-	updates   *concurrencyLimiter // streams of pages, which must not use up the slots for events
+	streams   *concurrencyLimiter // limits event streams
+	updates   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
 	scopes    *scopes
 }
 
@@ -110,9 +109,10 @@ func newAPI(o Options) *api {
 	}
 }
 
-// OpenPaths returns the paths that need no authentication, even if the server requires a
-// password for all others: they only show the state of etcd-monitor itself. Without the prefix,
-// they only name the right path, which a probe that has no password must see too.
+// OpenPaths returns the paths that need no authentication even if the server requires a password for all
+// others, because they only show the state of etcd-monitor itself. The unprefixed paths are included too:
+// they respond with an error that gives the correct path, which a probe without a password must be able to
+// see.
 func OpenPaths(prefix string) []string {
 	var paths []string
 	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
@@ -126,10 +126,10 @@ func VitalPaths(prefix string) []string {
 	return append(OpenPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
 }
 
-// AnyHost returns a function that reports whether a request may have an unknown host name,
-// although the listener is on loopback. These are the first routes that etcd-monitor had,
-// with what the status page loads: programs read them through proxies that pass on the name
-// of their own host. All others are protected against DNS rebinding.
+// AnyHost returns a function that reports whether a request is exempt from the Host header check on a
+// loopback listener. The exemption covers etcd-monitor's original routes and the files that the status page
+// loads, because programs read them through proxies that forward their own host name. All other routes are
+// protected against DNS rebinding.
 func AnyHost(prefix string) func(*http.Request) bool {
 	paths := []string{"/", "/metrics", "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
 	return func(r *http.Request) bool {
@@ -144,19 +144,19 @@ const (
 	root              = "/api/v1"
 )
 
-// route is one route and the permission that it requires.
+// route is an HTTP route with its handler and the permission that it requires.
 type route struct {
 	pattern    string // method and path, as in http.ServeMux
 	handler    http.Handler
-	permission permission // that the caller must have
-	// perCluster means that the route is about one cluster, and also served below /api/v1/clusters/{cluster}.
+	permission permission
+	// perCluster is true if the route is about one cluster and is also served under /api/v1/clusters/{cluster}.
 	perCluster bool
-	// page means that the route is for browsers, and not in openapi.yaml.
+	// page is true if the route is for browsers and is not listed in openapi.yaml.
 	page bool
 }
 
 func (a *api) routes() []route {
-	// Both apply the limits of the API.
+	// Both wrappers apply the API's rate and concurrency limits.
 	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.limited(a.cachedHandler(f)) }
 	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler { return a.limited(a.jsonErrors(f)) }
 	table := []route{
@@ -207,8 +207,8 @@ func (a *api) routes() []route {
 	return slices.Concat(table, a.pages(), a.exports(), a.profiles())
 }
 
-// exports returns the routes for Prometheus. If they are disabled, they say so, which
-// explains a failing scrape.
+// exports returns the routes for Prometheus. If the export is disabled, the routes return an error that
+// explains why the scrape failed.
 func (a *api) exports() []route {
 	if a.NoExport {
 		var table []route
@@ -232,8 +232,8 @@ func notExported(w http.ResponseWriter, _ *http.Request) {
 	http.Error(w, "Metrics are not served: features.prometheus_export is false in the configuration.", http.StatusNotFound)
 }
 
-// newMux serves the routes, each to callers with its permission. Unknown paths and
-// methods below /api/ get errors in the format of the API.
+// newMux returns a handler that serves each route to the callers that have its permission. Unknown paths and
+// methods under /api/ get errors in the API's JSON format.
 func (a *api) newMux() http.Handler {
 	mux := http.NewServeMux()
 	methods := map[string][]string{}
@@ -264,7 +264,7 @@ func (a *api) newMux() http.Handler {
 
 // handler serves all routes. Callers see only the clusters that they may read.
 func (a *api) handler() http.Handler {
-	// Pages of other sites must not make a user's browser send changes.
+	// Reject cross-site requests that change something (CSRF protection).
 	csrf := http.NewCrossOriginProtection()
 	for _, origin := range a.Settings.CORS.Origins {
 		if origin != "*" {
@@ -286,7 +286,7 @@ func (a *api) handler() http.Handler {
 	return a.belowPrefix(splitByAPI(shared, everything))
 }
 
-// errorsFor serves f, with errors in JSON below the API and as text elsewhere.
+// errorsFor wraps f so that its errors are sent as JSON on API paths and as plain text elsewhere.
 func (a *api) errorsFor(f func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return splitByAPI(a.jsonErrors(f), httpserver.Handler(a.Logger, f))
 }

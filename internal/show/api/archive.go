@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// defaultPoints is the approximate number of points of a series from the archive if
-// the request has no step.
+// defaultPoints is the approximate number of points per series to read from the archive if the request
+// specifies no step.
 const defaultPoints = 1000
 
 // readArchive reads the archive, and adds the latest points, which are only in memory.
@@ -35,8 +35,9 @@ func rowsOf(points []store.Point) []store.Row {
 	return rows
 }
 
-// readNewest is readArchive for the newest maxPoints steps that have data; truncated means that it did not
-// read older ones. Everything could take much memory, and Prometheus rejects such requests.
+// readNewest is like readArchive, but reads only the newest maxPoints steps that have data. truncated is true
+// if older steps were skipped. Reading the whole range could use a lot of memory, and Prometheus rejects such
+// queries.
 func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (past store.Past, truncated bool, err error) {
 	if span.Step <= 0 || span.To.Sub(span.From)/span.Step < maxPoints {
 		past, err = a.readArchive(q, span, points)
@@ -50,8 +51,8 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 		return past, true, err
 	}
 
-	// The data end earlier. The first query finds the end approximately, the second one
-	// exactly enough.
+	// The newest steps are empty, so search for the end of the data. The first query locates it roughly, and
+	// the second refines the result.
 	partial := past.Partial
 	for range 2 {
 		rough, err := a.readArchive(q, store.Span{Cluster: span.Cluster, From: whole.From, To: whole.To, Most: defaultPoints}, nil)
@@ -75,8 +76,8 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 	return past, len(past.Rows) > 0, err
 }
 
-// unavailable is the error for an archive that fails. The cause is only logged, because
-// it names hosts.
+// unavailable returns the API error for a failed archive query. The cause is only logged, because it contains
+// host names.
 func unavailable(err error) error {
 	return refuse(http.StatusBadGateway, "storage_unavailable", "the history storage is not responding, "+
 		"and the requested data is no longer in memory").because(err)
@@ -104,10 +105,12 @@ func (c *historyMetric) series(past *store.Past, aggregate store.Aggregate, labe
 	return list
 }
 
-// scanArchive passes records of the archive to visit until that returns true. Some filters are not
-// applied by the database, so the number of records read is limited. That limit and a failing
-// archive are errors if required is set; otherwise the newest records are sufficient. If there are
-// none in memory, a failing archive is always an error: what is unknown is not empty.
+// scanArchive passes archived records to visit until visit returns true. The number of records read is
+// limited, because the database does not apply all filters.
+//
+// If required is set, reaching that limit or failing to read the archive is an error. Otherwise the newest
+// records are sufficient. A failed read is also an error if inMemory, the number of matching records in
+// memory, is 0, because an empty result would wrongly suggest that there are no records.
 func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMemory int, visit func(T) (done bool)) error {
 	a := q.api.Archive
 	if a == nil {
@@ -166,7 +169,7 @@ func (s scopedArchive) Past(ctx context.Context, span store.Span) (store.Past, e
 // Records implements store.Archive.
 func (s scopedArchive) Records(ctx context.Context, f store.RecordFilter) ([]store.Record, error) {
 	f.Clusters = slices.DeleteFunc(slices.Sorted(maps.Keys(s.visible)), func(name string) bool { return !selects(f.Clusters, name) })
-	if len(f.Clusters) == 0 { // which would select all
+	if len(f.Clusters) == 0 { // an empty filter would select all clusters
 		return nil, nil
 	}
 	return s.all.Records(ctx, f)

@@ -18,18 +18,18 @@ import (
 type Auditor struct {
 	log     *slog.Logger // nil to log nothing
 	changes *store.Audit
-	// anonymousLimiter limits the log lines about unauthenticated callers, which anybody can
-	// cause in any number.
+	// anonymousLimiter rate-limits log lines about unauthenticated callers, because any client can cause an
+	// unlimited number of them.
 	anonymousLimiter *rate.Limiter
 }
 
-// NewAuditor returns an Auditor that keeps changes in memory and in k, and logs them. Both may be
-// nil.
+// NewAuditor returns an Auditor that keeps changes in memory, persists them to k and writes them to log. Both
+// log and k may be nil.
 func NewAuditor(log *slog.Logger, k store.Keeper) *Auditor {
 	return &Auditor{log: log, changes: store.NewAudit(time.Now(), k), anonymousLimiter: rate.NewLimiter(1, 20)}
 }
 
-// Kept returns the changes in memory.
+// Kept returns the in-memory audit log.
 func (a *Auditor) Kept() *store.Audit { return a.changes }
 
 // isReadOnly reports whether a method changes nothing.
@@ -72,8 +72,8 @@ func changeOf(r *http.Request, action string) *store.Change {
 	return c
 }
 
-// auditRecordOf returns the audit record of a request; for a request that changes nothing,
-// one that is discarded.
+// auditRecordOf returns the audit record of a request. If the request is not audited, it returns a throwaway
+// record, so that callers need no nil check.
 func auditRecordOf(r *http.Request) *store.Change {
 	if c, ok := r.Context().Value(changeKey{}).(*store.Change); ok {
 		return c
@@ -81,13 +81,13 @@ func auditRecordOf(r *http.Request) *store.Change {
 	return &store.Change{}
 }
 
-// audited records the outcome of requests that change something. Alerts from
-// Alertmanager change no cluster, so only rejected ones are recorded.
+// audited wraps next to record the outcome of requests that change something. Notifications from Alertmanager
+// do not change a cluster, so they are recorded only if they are rejected.
 func (a *api) audited(pattern string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := changeOf(r, pattern)
 		answer := &httpserver.Recorder{ResponseWriter: w}
-		defer func() { // also if the connection breaks
+		defer func() { // deferred, so that aborted requests are recorded too
 			c.Status, c.Outcome, c.Request = answer.Status, outcomeOf(answer.Status), w.Header().Get(requestIDHeader)
 			if c.Outcome != store.Refused && pattern == "POST "+WebhookPath {
 				return
@@ -98,7 +98,7 @@ func (a *api) audited(pattern string, next http.Handler) http.Handler {
 	})
 }
 
-// outcomeOf returns the outcome of a change with this status; 0 means no response.
+// outcomeOf maps an HTTP status to an audit outcome. A status of 0 means that no response was sent.
 func outcomeOf(status int) store.Outcome {
 	switch {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusMisdirectedRequest:
@@ -123,8 +123,8 @@ type changeJSON struct {
 	RequestID string        `json:"request_id"`
 }
 
-// auditLog lists the last changes, newest first. An admin of some clusters sees only
-// the changes to those.
+// auditLog lists the most recent changes, newest first. An admin of only some clusters sees only the changes
+// to those clusters.
 func (a *api) auditLog(q *apiRequest) (any, error) {
 	limit := q.intParam("limit", 100, 1000)
 	may, list := rightsOf(q.Request), []changeJSON{}
@@ -133,8 +133,8 @@ func (a *api) auditLog(q *apiRequest) (any, error) {
 		administered[c.Name] = may.hasRole(c.Name, c.Labels, config.Admin)
 	}
 
-	// The latest changes are only in memory, older ones only in the archive, and many in
-	// both.
+	// Memory and the archive overlap, so remove duplicates. The latest changes are only in memory, and older
+	// ones only in the archive.
 	seen := map[changeJSON]bool{}
 	collect := func(c store.Change) {
 		line := changeJSON{

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// WebhookPath is where Alertmanager sends alerts, below the prefix.
+// WebhookPath is the path to which Alertmanager sends alerts, relative to the route prefix.
 const WebhookPath = "/api/v1/alerts/webhook"
 
 // permission is the permission that a route requires before its handler runs. The default
@@ -23,26 +23,26 @@ type permission int
 
 const (
 	permReadAll    permission = iota // read every cluster, for data that cannot be filtered
-	permRead                         // read some cluster; the handler sees only those
+	permRead                         // read at least one cluster; the handler sees only readable clusters
 	permNone                         // for probes and the login
-	permChange                       // change some cluster; the handler checks which
-	permAudit                        // see what others have changed
-	permReload                       // without credentials, also allowed from this host
-	permSendAlerts                   // the same, and allowed with the token
-	permProfile                      // like permReload, but once there are bindings, only for admins
+	permChange                       // change at least one cluster; the handler checks the specific one
+	permAudit                        // read the audit log
+	permReload                       // reload the configuration; also allowed from this host without credentials
+	permSendAlerts                   // send alerts; like permReload, and also allowed with the webhook token
+	permProfile                      // use the profiler; like permReload, but only for admins if there are bindings
 )
 
 // rights are the permissions of the caller of a request.
 type rights struct {
 	caller      httpserver.Caller
-	bindings    []config.Binding // that apply to the caller
-	hasBindings bool             // there are bindings, if only for others
+	bindings    []config.Binding // the bindings that apply to the caller
+	hasBindings bool             // whether any bindings are configured, even for other users
 	readsAll    bool             // the caller may read every cluster
 }
 
 type rightsKey struct{}
 
-// rightsOf returns the permissions of the caller of r; none if they were not determined.
+// rightsOf returns the permissions of the caller of r, or no permissions if the request context has none.
 func rightsOf(r *http.Request) *rights {
 	if may, ok := r.Context().Value(rightsKey{}).(*rights); ok {
 		return may
@@ -85,8 +85,9 @@ func (may *rights) hasRoleOnAll(role config.Role) bool {
 // reconnect and authenticate again, without missing events.
 const maxStreamDuration = 10 * time.Minute
 
-// stillAuthorized reports whether the caller still has these permissions: the configuration
-// may have changed, or the session expired.
+// stillAuthorized returns a function that reports whether the caller of a stream still has its initial
+// permissions. They are lost if a configuration change revokes them, or if an authenticated caller's stream
+// exceeds maxStreamDuration.
 func (a *api) stillAuthorized(initial *rights) func() bool {
 	began := time.Now()
 	return func() bool {
@@ -96,8 +97,8 @@ func (a *api) stillAuthorized(initial *rights) func() bool {
 	}
 }
 
-// require returns the error for a missing permission, or nil if it is there. The error must not
-// reveal which clusters exist.
+// require returns nil if granted is true, and otherwise a 401 or 403 error with the message what. The message
+// must not reveal which clusters exist.
 func (may *rights) require(granted bool, what string) error {
 	if granted {
 		return nil
@@ -112,7 +113,7 @@ func (may *rights) require(granted bool, what string) error {
 func (a *api) authorize(r *http.Request, n permission) error {
 	may := rightsOf(r)
 	switch n {
-	case permNone, permSendAlerts: // the receiver of alerts decides with MayNotify, and counts rejected requests
+	case permNone, permSendAlerts: // the alert receiver calls MayNotify itself, so that it can count rejections
 		return nil
 	case permRead:
 		return may.require(may.readsAll || len(may.bindings) > 0, "read access must be granted in the configuration (api.auth)")
@@ -146,8 +147,8 @@ func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) e
 	return nil
 }
 
-// mayChange returns nil if the caller may change some cluster. Requests from this host
-// get no special permission.
+// mayChange returns nil if the caller may change at least one cluster. Requests from this host get no special
+// permission.
 func (a *api) mayChange(may *rights) error {
 	if !a.Settings.Admin {
 		return refuse(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
@@ -155,8 +156,7 @@ func (a *api) mayChange(may *rights) error {
 	return may.require(may.hasRoleOnAny(config.Operator), "changing a cluster requires the operator role (api.auth.bindings)")
 }
 
-// authorizeChange is mayChangeCluster for the caller of r. It also adds the cluster to the
-// audit record.
+// authorizeChange checks that the caller of r may change the named cluster, and adds the cluster to the audit record.
 func (a *api) authorizeChange(r *http.Request, name string) error {
 	if slices.Contains(a.Fleet.Names(), name) {
 		auditRecordOf(r).Cluster = name
@@ -164,7 +164,8 @@ func (a *api) authorizeChange(r *http.Request, name string) error {
 	return a.mayChangeCluster(rightsOf(r), name)
 }
 
-// mayChangeCluster returns nil if the caller, who may read the cluster, may change it.
+// mayChangeCluster returns nil if the caller may change the named cluster. It assumes that the caller has
+// read access to the cluster.
 func (a *api) mayChangeCluster(may *rights, name string) error {
 	if err := a.mayChange(may); err != nil {
 		return err
@@ -188,8 +189,8 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 	return a.errorsFor(func(w http.ResponseWriter, r *http.Request) error {
 		err := a.authorize(r, rt.permission)
 		if err == nil {
-			// Handlers that use URL.Query would ignore the malformed part, such as the
-			// name of a cluster, and use the default.
+			// Reject a malformed query. URL.Query would silently drop the malformed parameter, such as the
+			// cluster name, and the handler would use the default.
 			if _, malformed := url.ParseQuery(r.URL.RawQuery); malformed != nil && rt.permission != permNone {
 				return refuse(http.StatusBadRequest, "invalid_parameter", "the query string is malformed: percent-encode any '%%' or ';' in parameter values")
 			}
@@ -202,7 +203,8 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 			case caller.Method == httpserver.ByOIDC:
 				return a.Login.Refuse(w, caller.Name)
 			case !caller.Known:
-				// The query selects the time range of the page, and names keep their escapes.
+				// Use RequestURI to keep the query, which selects the page's time range, and the escaping of
+				// names in the path.
 				http.Redirect(w, r, a.Prefix+httpserver.LoginPath+"?to="+url.QueryEscape(a.Prefix+r.URL.RequestURI()), http.StatusFound)
 				return nil
 			}
@@ -215,9 +217,10 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 	})
 }
 
-// MayNotify says whether a request may send alerts: with the role, with the token, or
-// authenticated if there are no bindings; if neither is configured, from this host. The
-// code is 0 if it may.
+// MayNotify decides whether a request may send alerts. It returns a code of 0 if so, and otherwise an HTTP
+// status code and the reason. The caller needs the operator role or the webhook token; if there are no
+// bindings, any authenticated caller is accepted. If neither a token nor authentication is configured, the
+// request must come from this host.
 func MayNotify(r *http.Request) (code int, why string) {
 	err := rightsOf(r).requireRoleOrTrusted(r.Context(), config.Operator)
 	if err == nil {

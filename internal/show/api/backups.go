@@ -21,8 +21,8 @@ type backupJSON struct {
 	Proven   *time.Time `json:"proven_at"`
 }
 
-// backups lists the backups of a cluster, newest first: those on disk, and with a
-// database also those that were deleted.
+// backups lists the backups of a cluster, newest first. If a history database is configured, the list
+// includes backups that have been deleted.
 func (a *api) backups(q *apiRequest) (any, error) {
 	limit := q.intParam("limit", 100, 1000)
 	view, err := q.view()
@@ -30,7 +30,7 @@ func (a *api) backups(q *apiRequest) (any, error) {
 		return nil, err
 	}
 
-	// Without the location, even a stored backup cannot be said to exist or to be gone.
+	// Unless the backup location has been read, it is unknown whether the recorded backups still exist.
 	switch {
 	case view.BackupsPending:
 		return nil, refuse(http.StatusServiceUnavailable, "not_ready", "the backups have not been checked yet").after(time.Second)

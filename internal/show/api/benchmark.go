@@ -14,27 +14,28 @@ import (
 
 // Benchmarks runs benchmarks, one at a time for each cluster, and keeps the last results.
 type Benchmarks interface {
-	// Defaults are the default settings of a run, without a cluster.
+	// Defaults returns the default settings of a run, with no cluster set.
 	Defaults() benchmark.Config
-	// Start begins a run on a cluster; by names the user. Errors are
-	// jobs.ErrRunning, fleet.ErrUnknownCluster and those of benchmark.Config.Validate.
+	// Start begins a run on a cluster for the user named by. It fails with jobs.ErrRunning,
+	// fleet.ErrUnknownCluster or an error from benchmark.Config.Validate.
 	Start(cluster, by string, c benchmark.Config) (jobs.Run, error)
 	// Runs lists current and recent runs, newest first.
 	Runs() []jobs.Run
 	// Cancel ends a run as soon as it has removed its keys. It returns false if no run
 	// with this ID is in progress.
 	Cancel(id string) bool
-	// Ended is closed when the run has ended; nil if there is no such run.
+	// Ended returns a channel that is closed when the run has ended, or nil if there is no such run.
 	Ended(id string) <-chan struct{}
 }
 
 const (
-	// Limits for benchmarks over the API, besides the number of operations.
+	// These limits apply to benchmarks started through the API, in addition to the limit on the number of operations.
 	maxBenchmarkClients = 1000 // concurrent requests
 	maxBenchmarkValue   = 64 << 10
 )
 
-// benchmarkRequest has the settings of a run. The configuration has the defaults.
+// benchmarkRequest is the body of a request to start a benchmark. Omitted settings take their defaults from
+// the configuration.
 type benchmarkRequest struct {
 	Cluster      string   `json:"cluster"`
 	Type         *string  `json:"type"`
@@ -78,7 +79,7 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 	}
 	c.Ops = min(c.Ops, maxOps)
 	setIfGiven(&c.Ops, b.Operations)
-	c.Fuse.Alarm, c.Fuse.LeaderChange = true, true // No operator attends the run.
+	c.Fuse.Alarm, c.Fuse.LeaderChange = true, true // The run is unattended, so stop it on an alarm or leader change.
 
 	switch {
 	case c.Ops <= 0:
@@ -98,8 +99,7 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 	return c, nil
 }
 
-// fieldNames replaces the names of settings in errors of benchmark.Config by those of the
-// request's fields.
+// fieldNames rewrites the setting names in benchmark.Config errors to the field names of the request.
 var fieldNames = strings.NewReplacer(
 	"\nrate: ", "\nrate_limit: ",
 	"\nkey size: ", "\nkey_size: ",
@@ -107,7 +107,7 @@ var fieldNames = strings.NewReplacer(
 	"\nread ratio: ", "\nread_ratio: ",
 )
 
-// startBenchmark begins a run. If the request says so, it waits for the end of the run.
+// startBenchmark begins a run. If the request sets "wait", it waits for the run to end.
 func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
 	var b benchmarkRequest
@@ -143,8 +143,8 @@ func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 	return a.sendCreated(w, run, "/performance/benchmark/"+run.ID, code)
 }
 
-// awaitBenchmark waits until the run ends, or nearly for the timeout of the API. A paced preparation
-// does not count, because it can take longer than that by itself.
+// awaitBenchmark waits until the run ends or the API timeout has almost expired. If the run is rate-limited
+// (paced), the time spent populating keys does not count, because that phase alone can exceed the timeout.
 func (a *api) awaitBenchmark(w http.ResponseWriter, r *http.Request, run jobs.Run, paced bool) {
 	limit := a.Settings.Timeout * 9 / 10
 	expired := time.NewTimer(limit)
@@ -181,13 +181,13 @@ func (a *api) runOf(id string, fallback jobs.Run) jobs.Run {
 
 func (a *api) benchmarks(q *apiRequest) (any, error) {
 	list := a.Benchmarks.Runs()
-	if len(list) == 0 && a.Archive != nil { // otherwise earlier ones were loaded at the start
+	if len(list) == 0 && a.Archive != nil { // an empty list may mean that loading stored runs failed at startup
 		if _, err := a.Archive.Records(q.Context(), store.RecordFilter{Kind: store.BenchmarkKind, Limit: 1}); err != nil {
 			return nil, unavailable(err)
 		}
 	}
 	for i := range list {
-		list[i].Report = nil // it can have megabytes; request a single run to get it
+		list[i].Report = nil // a report can be megabytes, so only the single-run route returns it
 	}
 	return struct {
 		Runs  []jobs.Run `json:"runs"`

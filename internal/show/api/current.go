@@ -11,19 +11,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// memberData is what the metrics of a member are computed from.
+// memberData holds the inputs from which a member's metrics are computed.
 type memberData struct {
 	*cluster.Member
 	view   *fleet.View
-	status cluster.Status // zero if it does not answer
-	digest cluster.Digest // zero if it is outdated
+	status cluster.Status // zero if the member is not responding
+	digest cluster.Digest // zero if the member's metrics are outdated
 	usage  fleet.Usage
 	disk   cluster.Disk
 	quota  cluster.Opt[float64] // bytes
 	rtt    cluster.Opt[float64] // milliseconds
 }
 
-// metricSpec is a value of each member and, combined, of the cluster.
+// metricSpec defines how a metric is computed for each member and aggregated for the cluster.
 type metricSpec struct {
 	name       string
 	combine    func(a, b float64) float64 // combines the values of two members
@@ -44,8 +44,8 @@ const (
 	tooShort   = "less than a minute of history"
 )
 
-// currentMetrics lists what /api/v1/metrics/current returns. Sizes and latencies of a cluster are those of its worst
-// member.
+// currentMetrics lists the metrics that /api/v1/metrics/current returns. For sizes and latencies, the
+// cluster's value is that of its worst member.
 var currentMetrics = []metricSpec{
 	{name: "request_rate", combine: add, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
 		return s.usage.Requests
@@ -121,12 +121,12 @@ var currentMetrics = []metricSpec{
 	}},
 }
 
-// reported returns a value from the member's own metrics.
+// reported returns a function that reads the named value from the member's own metrics.
 func reported(name string) func(*memberData) cluster.Opt[float64] {
 	return func(s *memberData) cluster.Opt[float64] { return s.digest.Value(name) }
 }
 
-// latency returns a quantile of the probe latency, in milliseconds.
+// latency returns a function that reads a quantile of the member's probe latency, in milliseconds.
 func latency(op string, quantile float64) func(*memberData) cluster.Opt[float64] {
 	return func(s *memberData) cluster.Opt[float64] {
 		for _, l := range s.view.Latency {
@@ -147,14 +147,15 @@ func asFloat(o cluster.Opt[int64]) cluster.Opt[float64] {
 	return cluster.Map(o, func(n int64) float64 { return float64(n) })
 }
 
-// needs reports whether the metric of the cluster is unknown without that of a member. Members
-// that are down are ignored. A sum would be too low without one that may be running.
+// needs reports whether the cluster-wide value is unknown if member m's value is missing. Members that are
+// down are ignored. A member whose state is unknown is required only for sums, which would be too low without
+// it.
 func (f metricSpec) needs(m *cluster.Member) bool {
 	isSum := f.combine(1, 1) > 1
 	return m.Up.Or(isSum && m.Started)
 }
 
-// current returns the current metrics. Some come from earlier rounds, as in /metrics.
+// current returns the current metrics. As in /metrics, some values come from earlier observation rounds.
 func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
 	v := &view.Verdict
 	members, unavailable := []map[string]any{}, unknownFields{}
@@ -174,7 +175,7 @@ func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
 		}
 		for _, f := range currentMetrics {
 			value, why := f.value(s), f.whyUnknown
-			if cluster.IsFalse(s.Up) { // what is left is from before
+			if cluster.IsFalse(s.Up) { // any remaining values are stale
 				value, why = cluster.Opt[float64]{}, "the member is not responding"
 			}
 			line[f.name] = finite(&g, f.name, value, why)
@@ -218,7 +219,7 @@ func memberDataOf(view *fleet.View, m *cluster.Member) *memberData {
 	return s
 }
 
-// latencyWindow has the recent latencies of one kind of request, in milliseconds.
+// latencyWindow summarises the recent latencies of one kind of request, in milliseconds.
 type latencyWindow struct {
 	P50         *float64      `json:"p50"`
 	P95         *float64      `json:"p95"`
@@ -230,8 +231,7 @@ type latencyWindow struct {
 	Unavailable unknownFields `json:"unavailable"`
 }
 
-// latencyWindowOf combines the windows of all members: quantiles are those of the slowest
-// member.
+// latencyWindowOf combines the latency windows of all members. Each quantile is taken from the slowest member.
 func latencyWindowOf(view *fleet.View, op, why string) latencyWindow {
 	w := latencyWindow{Unavailable: unknownFields{}}
 	var low, high, mean cluster.Opt[float64]

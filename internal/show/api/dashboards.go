@@ -11,7 +11,7 @@ import (
 
 // dashboard serves a Grafana dashboard as JSON. The page /dashboards/ lists them.
 func (a *api) dashboard(w http.ResponseWriter, r *http.Request) {
-	// The labels are those from the start, as in the metrics. The limits follow a reload.
+	// Label settings are fixed at startup, as they are for the metrics, but the limits are updated on reload.
 	site := a.Site
 	if file := a.Configuration(); file != nil {
 		site.Limits = file.Prometheus().Limits

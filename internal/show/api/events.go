@@ -66,7 +66,7 @@ func eventTypes() []string {
 	return names
 }
 
-// eventID parses the value of a parameter or header; 0 if it is empty.
+// eventID parses an event ID from a parameter or header. It returns 0 if the value is empty.
 func (q *apiRequest) eventID(name, id string) uint64 {
 	n, err := strconv.ParseUint(id, 10, 64)
 	if err != nil && id != "" {
@@ -75,8 +75,8 @@ func (q *apiRequest) eventID(name, id string) uint64 {
 	return n
 }
 
-// events lists the last events, newest first. With after, it lists the events that follow
-// that one, with before those that precede it, so that a client can read all of them.
+// events lists the most recent events, newest first. A client can page through all events with the "after"
+// and "before" parameters, which take an event ID.
 func (a *api) events(q *apiRequest) (any, error) {
 	filter, wants := q.eventFilter()
 	filter.Since, filter.Until = q.timeParam("since"), q.timeParam("until")
@@ -127,8 +127,8 @@ func (a *api) events(q *apiRequest) (any, error) {
 	}{list, len(list)}, nil
 }
 
-// storedEvents passes selected events that are no longer in memory to take, until that
-// returns true: newest first, or oldest first if there is f.After.
+// storedEvents passes matching events that are no longer in memory to take, until take returns true. The
+// order is newest first, or oldest first if f.After is set.
 func (a *api) storedEvents(q *apiRequest, f store.EventFilter, inMemory int, take func(store.Event) (enough bool)) error {
 	required := f.After > 0 || f.Before > 0 || !f.Since.IsZero() || !f.Until.IsZero()
 	f.Before = cmp.Or(f.Before, math.MaxUint64)
@@ -152,15 +152,15 @@ const (
 	// heartbeat is how often an idle stream sends a comment, so that proxies keep it
 	// open and both sides notice a broken connection.
 	heartbeat = 15 * time.Second
-	// observeInterval is how often the clusters are observed while a client waits for
-	// events. Otherwise that is rare, unless Prometheus scrapes.
+	// observeInterval is how often the clusters are observed while an event stream is open. Without a stream,
+	// they are observed only rarely unless Prometheus is scraping.
 	observeInterval = 5 * time.Second
 	// retryMillis is how long browsers wait before they reconnect, in milliseconds.
 	retryMillis = 2000
 )
 
-// eventStream sends events as they happen (server-sent events). Clients that reconnect
-// continue where the stream ended, as far as events are kept.
+// eventStream sends events as they happen, using server-sent events. A client that reconnects resumes where
+// it left off, provided that the missed events are still in memory.
 func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
 	filter, wants := q.eventFilter()
@@ -171,8 +171,8 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	// An ID from the future is from a process whose clock was ahead. A client that
-	// waits for later events would receive none.
+	// An ID beyond the latest event comes from a process whose clock was ahead. Reset it, or the client would
+	// receive no events.
 	if last := a.Events.Last(); filter.After == 0 || filter.After > last {
 		filter.After = last
 	}
@@ -204,8 +204,8 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-// observe observes clusters for a stream; none means all. Streams share the
-// observations with each other and with the rest of the API.
+// observe refreshes the given clusters for an event stream, or all clusters if the list is empty, and returns
+// the delay until the next refresh. Streams share observations with each other and with the rest of the API.
 func (a *api) observe(ctx context.Context, clusters []string) (pause time.Duration) {
 	if len(clusters) == 0 {
 		a.Fleet.Recent(ctx, observeInterval/2)

@@ -10,12 +10,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// historyMetric is a metric with a history. Its name is the one in /metrics, without
-// etcd_monitor_.
+// historyMetric is a metric whose history is recorded. Its name is the same as in /metrics, without the
+// etcd_monitor_ prefix.
 type historyMetric struct {
 	name   string
 	metric store.Metric
-	member bool // it is a metric of members, and otherwise one of the cluster
+	member bool // true for a per-member metric, false for a per-cluster metric
 }
 
 var historyMetrics = []historyMetric{
@@ -47,9 +47,9 @@ type historyResponse struct {
 	Series    []series  `json:"series"`
 }
 
-const maxPoints = 11_000 // of a series, as in Prometheus
+const maxPoints = 11_000 // points per series; the same limit as in Prometheus
 
-// period returns the time that is asked for: the last hour by default.
+// period returns the requested time range, which defaults to the last hour.
 func (q *apiRequest) period() (from, to time.Time) {
 	from, to, length := q.timeParam("from"), q.timeParam("to"), q.durationParam("duration", time.Hour)
 	if to.IsZero() {
@@ -111,7 +111,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 			continue
 		}
 		for _, s := range c.series(&past, span.Aggregate, labels) {
-			if len(s.Points) > limit { // the newest stay
+			if len(s.Points) > limit { // keep the newest points
 				s.Points, answer.Truncated = s.Points[len(s.Points)-limit:], true
 			}
 			answer.Series = append(answer.Series, s)
@@ -137,7 +137,8 @@ func (h *historyResponse) csv() (content, error) {
 	return t, err
 }
 
-// encodeCSV encodes rows as CSV. Numbers stay numbers, and text stays text.
+// encodeCSV encodes rows as CSV. It escapes non-numeric cells so that a spreadsheet does not interpret them
+// as formulas.
 func encodeCSV(rows [][]string) (content, error) {
 	for _, row := range rows {
 		for i, cell := range row {

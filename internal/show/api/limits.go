@@ -19,8 +19,8 @@ import (
 
 const requestIDHeader = "X-Request-ID"
 
-// withRequestID sets the request ID of the client, or a new one, in the response, so that
-// both sides can find the request in their logs.
+// withRequestID echoes the client's request ID in the response, or generates one, so that both sides can find
+// the request in their logs.
 func withRequestID(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id := r.Header.Get(requestIDHeader)
@@ -75,12 +75,11 @@ func withCORS(c config.CORS, next http.Handler) http.Handler {
 	})
 }
 
-// maxClients is how many clients are tracked. Beyond that, idle clients are dropped,
-// or all if none is idle.
+// maxClients is the maximum number of clients tracked for rate limiting. At the limit, idle clients are
+// evicted, or all clients if none is idle.
 const maxClients = 10_000
 
-// limits are the limits of the API: the request rate of each client, and the number of
-// concurrent requests.
+// limits enforces the API's per-client rate limit and its limit on concurrent requests.
 type limits struct {
 	settings    config.API
 	concurrency *concurrencyLimiter
@@ -89,8 +88,8 @@ type limits struct {
 	clients map[string]*rate.Limiter
 }
 
-// concurrencyLimiter limits concurrent requests. If all slots are taken, a client that has none still
-// gets one, so that no client can use them up; there are at most as many again.
+// concurrencyLimiter limits concurrent requests. When all slots are taken, a client that holds no slot still
+// gets one, so that a single client cannot lock out the others. The total never exceeds twice the limit.
 type concurrencyLimiter struct {
 	limit int
 
@@ -125,11 +124,11 @@ func (p *concurrencyLimiter) release(client string) {
 	}
 }
 
-// admitStream takes a slot for the stream that r requests. The caller must call release at its end.
+// admitStream takes a slot for the stream that r requests. The caller must call release when the stream ends.
 func (p *concurrencyLimiter) admitStream(w http.ResponseWriter, r *http.Request) (release func(), err error) {
 	client := clientOf(r)
 	if !p.acquire(client) {
-		w.Header().Set("Connection", "close") // it would count against the connections of other clients
+		w.Header().Set("Connection", "close") // an idle connection would count towards the limit shared with other clients
 		return nil, refuse(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").after(heartbeat)
 	}
 	return func() { p.release(client) }, nil
@@ -139,7 +138,7 @@ func newLimits(c config.API) *limits {
 	return &limits{settings: c, concurrency: newConcurrencyLimiter(c.MaxConcurrent), clients: map[string]*rate.Limiter{}}
 }
 
-// limited serves next within the limits.
+// limited wraps next with the rate and concurrency limits.
 func (a *api) limited(next http.Handler) http.Handler {
 	l := a.limits
 	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
@@ -178,8 +177,8 @@ func (l *limits) wait(client string) time.Duration {
 	return time.Duration(float64(time.Second) / l.settings.Rate)
 }
 
-// evictClients drops idle clients, whose burst is available in full again, or all clients if
-// none is idle. The caller holds mu.
+// evictClients drops idle clients, meaning those whose token bucket is full, or all clients if none is idle.
+// The caller must hold mu.
 func (l *limits) evictClients() {
 	maps.DeleteFunc(l.clients, func(_ string, c *rate.Limiter) bool { return c.Tokens() >= float64(l.settings.Burst) })
 	if len(l.clients) >= maxClients {

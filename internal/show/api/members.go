@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// member is the response about one member.
+// member is the JSON form of one member's status.
 type member struct {
 	ID                 string              `json:"id"`
 	Name               string              `json:"name"`
@@ -103,7 +103,7 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	return a
 }
 
-// whyUnknown says why a member's own data is unknown.
+// whyUnknown returns the reason why the values that a member reports about itself are unknown.
 func whyUnknown(m *cluster.Member, failed []endpointError) string {
 	switch {
 	case !m.Started:
@@ -116,7 +116,7 @@ func whyUnknown(m *cluster.Member, failed []endpointError) string {
 	return "the member does not report it"
 }
 
-// certificateOf returns when the certificate of a member expires.
+// certificateOf returns the earliest expiry time of the server certificates presented at urls.
 func certificateOf(view *fleet.View, urls []string) cluster.Opt[time.Time] {
 	var first time.Time
 	for _, c := range view.Certificates {

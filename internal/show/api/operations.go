@@ -16,23 +16,23 @@ import (
 type Operations interface {
 	// Plan plans an operation for the current state of the cluster.
 	Plan(ctx context.Context, c config.Cluster, by string, o ops.Operation) (ops.Job, error)
-	// Start runs a plan for a cluster, and returns at once.
+	// Start starts running a plan on a cluster, and returns without waiting for it to finish.
 	Start(c config.Cluster, id, by string) (ops.Job, error)
 	// List lists the plans and operations, newest first.
 	List() []ops.Job
-	// Cancel ends an operation after its current step; false if it is not running.
+	// Cancel stops an operation after its current step. It returns false if the operation is not running.
 	Cancel(id string) bool
 }
 
-// operationRequest is a request about a cluster.
+// operationRequest is the body of a request to plan an operation on a cluster.
 type operationRequest struct {
 	ops.Request
 
 	Cluster string `json:"cluster"`
 }
 
-// planOperation creates a plan. It changes nothing, but reads the cluster with the login
-// for operations, so it requires the same permission as running the plan.
+// planOperation creates a plan. It changes nothing, but it reads the cluster with the credentials for
+// operations, so it requires the same permission as running the plan.
 func (a *api) planOperation(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
 	var b operationRequest
@@ -60,8 +60,8 @@ func (a *api) planOperation(w http.ResponseWriter, r *http.Request) error {
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusCreated)
 }
 
-// clusterToChange returns a cluster that the caller may change. Changes to its members require
-// the role admin.
+// clusterToChange returns the configuration of the named cluster, or an error if the caller may not change
+// it. Membership changes require the admin role.
 func (a *api) clusterToChange(r *http.Request, name string, membership bool) (config.Cluster, error) {
 	if err := a.authorizeChange(r, name); err != nil {
 		return config.Cluster{}, err
@@ -81,7 +81,8 @@ func (a *api) configOf(name string) (c config.Cluster, ok bool) {
 
 func callerName(r *http.Request) string { return cmp.Or(httpserver.CallerOf(r.Context()).Name, "api") }
 
-// sendCreated sends something that the API has created, with its path below the API.
+// sendCreated responds with a newly created resource, and sets the Location header to path, which is relative
+// to the API root.
 func (a *api) sendCreated(w http.ResponseWriter, v any, path string, code int) error {
 	e, err := encode(v)
 	if err != nil {
@@ -101,8 +102,7 @@ func (a *api) jobOf(id string) (job ops.Job, ok bool) {
 	return find(a.Operations.List(), func(j ops.Job) bool { return j.ID == id })
 }
 
-// redacted returns an operation for the caller of r. Names of keys are only for callers who
-// may change the cluster.
+// redacted removes the key prefixes from an operation unless the caller of r may change the cluster.
 func (a *api) redacted(r *http.Request, job ops.Job) ops.Job {
 	if a.mayChangeCluster(rightsOf(r), job.Cluster) != nil {
 		job.Plan.Prefixes = nil

@@ -45,7 +45,7 @@ func (a *api) pages() (table []route) {
 	return table
 }
 
-// limitedUpdates serves the stream that updates a page, if there is a slot for it.
+// limitedUpdates wraps the handler of a page update stream with the limit on concurrent streams.
 func (a *api) limitedUpdates(serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		leave, err := a.updates.admitStream(w, r)

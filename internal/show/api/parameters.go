@@ -7,14 +7,14 @@ import (
 	"sync"
 )
 
-// Limits for the log about ignored parameters.
+// These limits bound the logging of ignored parameters.
 const (
-	maxParameters    = 20 // clients can send any number
+	maxParameters    = 20 // distinct names, since clients can send any number
 	maxParameterName = 64 // bytes
 )
 
-// parameters logs unknown parameters of scrapes, once for each. They are ignored, such
-// as collect[] of other exporters, and the response does not show that.
+// parameters logs each unknown scrape parameter once. Such parameters, for example the collect[] of other
+// exporters, are ignored without any sign of that in the response.
 type parameters struct {
 	log *slog.Logger
 
@@ -22,7 +22,7 @@ type parameters struct {
 	logged []string
 }
 
-// supporting serves next, which supports the named parameters.
+// supporting wraps next, and logs any query parameter that is not listed in names.
 func (p *parameters) supporting(next http.Handler, names ...string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name := range r.URL.Query() {

@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// belowPrefix serves routes below the prefix. Other paths, which worked before there was a
-// prefix, are answered with the new one.
+// belowPrefix serves routes under the configured prefix. A request outside the prefix, which may have worked
+// before the prefix was set, gets a response that gives the new path.
 func (a *api) belowPrefix(routes http.Handler) http.Handler {
 	if a.Prefix == "" {
 		return routes
@@ -26,8 +26,9 @@ func (a *api) belowPrefix(routes http.Handler) http.Handler {
 	})
 }
 
-// moved names the path with the prefix. Only the start page is redirected: curl --fail takes a
-// redirection for success, and so would pass a health check or a reload that did not happen.
+// moved responds to a request outside the prefix with an error that gives the prefixed path. Only the start
+// page is redirected, because curl --fail treats a redirect as success and would report a health check or
+// reload that never happened.
 func (a *api) moved(w http.ResponseWriter, r *http.Request) error {
 	// A proxy that removes the prefix would be redirected forever.
 	proxied := r.Header.Get("X-Forwarded-For") != "" || r.Header.Get("Forwarded") != ""

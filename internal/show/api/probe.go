@@ -24,9 +24,8 @@ func parameter(q url.Values, name string) (string, error) {
 	}
 }
 
-// probe serves the metrics of one cluster, named by target or cluster, like a
-// multi-target exporter. The name must be a configured one; etcd-monitor never
-// connects to an address from the URL.
+// probe serves the metrics of the cluster named by the "target" or "cluster" parameter, like a multi-target
+// exporter. The cluster must be configured: etcd-monitor never connects to an address taken from the URL.
 func (a *api) probe(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	name, err := parameter(q, "target")
@@ -66,7 +65,8 @@ func (a *api) metricsOf(name string) http.Handler {
 	return h.(http.Handler)
 }
 
-// unknownCluster does not repeat the requested name, which is untrusted input.
+// unknownCluster responds with 404 and the list of configured clusters. It does not echo the requested name,
+// which is untrusted input.
 func (a *api) unknownCluster(w http.ResponseWriter) {
 	names := slices.Sorted(slices.Values(a.Fleet.Names()))
 	http.Error(w, "there is no cluster with this name; configured clusters: "+strings.Join(names, ", "), http.StatusNotFound)

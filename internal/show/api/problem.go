@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// problem is an error with a code and details for programs.
+// problem is an API error with a machine-readable code and details.
 type problem struct {
 	answer  httpserver.Error
 	code    string // stable, in snake_case; "" for the default code of the status
@@ -22,7 +22,7 @@ type problem struct {
 // Error implements error.
 func (p *problem) Error() string { return p.answer.Error() }
 
-// Unwrap returns the error with the status of the response.
+// Unwrap returns the underlying httpserver.Error, which carries the HTTP status.
 func (p *problem) Unwrap() error { return &p.answer }
 
 func refuse(status int, code, format string, args ...any) *problem {
@@ -45,7 +45,7 @@ func (p *problem) because(err error) *problem {
 	return p
 }
 
-// codes has the default code for each status.
+// codes maps each HTTP status to its default error code.
 var codes = map[int]string{
 	http.StatusBadRequest:            "invalid_request",
 	http.StatusUnauthorized:          "unauthenticated",
@@ -70,7 +70,7 @@ type envelope struct {
 	Timestamp time.Time      `json:"timestamp"`
 }
 
-// sendProblem sends an error in the format of the API.
+// sendProblem sends an error in the API's JSON format.
 func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, err error) {
 	auditRecordOf(r).Reason = e.Message
 	v := envelope{
@@ -82,7 +82,7 @@ func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, er
 	}
 	body, err := json.Marshal(v)
 	if err != nil {
-		body = []byte(`{"error":"the error cannot be encoded"}`) // details have only strings and lists of strings
+		body = []byte(`{"error":"the error cannot be encoded"}`) // unreachable: details contain only strings and string lists
 	}
 	h := w.Header()
 	e.SetHeader(h)

@@ -10,14 +10,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Remedies has the state of the remediation policies. *remedy.Controller implements it.
+// Remedies provides the state of the remediation policies. *remedy.Controller implements it.
 type Remedies interface {
 	Report(cluster string) remedy.Report
 	// Approve carries out what a policy proposes.
 	Approve(ctx context.Context, cluster, policy, by string) (ops.Job, error)
 }
 
-// remedyJSON is what a remediation policy would do now.
+// remedyJSON is the action that a remediation policy currently proposes.
 type remedyJSON struct {
 	Policy    string       `json:"policy"`
 	Trigger   string       `json:"trigger"`
@@ -33,7 +33,7 @@ type remedyJSON struct {
 	Failure   string       `json:"last_failure"`
 }
 
-// outcomeJSON is a remedy that any etcd-monitor has begun.
+// outcomeJSON is the outcome of a remedy started by this or another etcd-monitor instance.
 type outcomeJSON struct {
 	Policy  string     `json:"policy"`
 	Result  string     `json:"result"`
@@ -44,7 +44,7 @@ type outcomeJSON struct {
 	Host    string     `json:"host"`
 }
 
-// recordJSON is what the cluster keeps about operations.
+// recordJSON is the record of remedies and operation locks that is stored in the etcd cluster itself.
 type recordJSON struct {
 	Remedies   []outcomeJSON `json:"remedies"`
 	Locks      []ops.Holder  `json:"locks"`
@@ -63,7 +63,8 @@ func outcomesJSON(list []remedy.Outcome) []outcomeJSON {
 	return lines
 }
 
-// recordOf returns nil if no reading of the record has ended.
+// recordOf converts the cluster's operations record to JSON form. It returns nil until an attempt to read the
+// record has finished.
 func recordOf(r *remedy.Report) *recordJSON {
 	if !r.Record.Read && r.Record.Err == nil {
 		return nil
@@ -83,7 +84,7 @@ func unlessZero(t time.Time) *time.Time {
 	return new(t.UTC())
 }
 
-// figureJSON is a value that a condition compares.
+// figureJSON is a measured value and the policy condition that it is tested against.
 type figureJSON struct {
 	Name      string  `json:"name"`
 	Value     float64 `json:"value"`
@@ -102,7 +103,7 @@ func (a *api) remedies(_ *apiRequest, view *fleet.View) (any, error) {
 			Until: unlessZero(p.Until), Unchecked: orEmpty(p.Unchecked),
 		}
 		for _, f := range p.Figures {
-			if value, ok := f.Value.Get(); ok { // A policy proposes nothing while one is unknown.
+			if value, ok := f.Value.Get(); ok { // A policy makes no proposal while any value is unknown.
 				line.Figures = append(line.Figures, figureJSON{Name: f.Figure, Value: value, Member: f.Member, Condition: f.Comparison.String()})
 			}
 		}
@@ -117,7 +118,7 @@ func (a *api) remedies(_ *apiRequest, view *fleet.View) (any, error) {
 	}{view.Verdict.Cluster, lines, len(lines), outcomesJSON(report.Failures), recordOf(&report)}, nil
 }
 
-// approveRemedy carries out what a policy proposes, if the policy may act at all.
+// approveRemedy starts the remedy that a policy proposes, provided that the policy's mode allows it to act.
 func (a *api) approveRemedy(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
 	name := q.cluster()

@@ -26,8 +26,8 @@ const maxObservationAge = time.Second
 // maxBody is the maximum size of the body of a request, in bytes.
 const maxBody = 64 << 10
 
-// apiRequest is a request to the API. Its methods parse the parameters, and remember the
-// first invalid one. Handlers that change something must call check before they do.
+// apiRequest is a request to the API. Its methods parse the parameters and record the first error. A handler
+// must call check before it changes anything.
 type apiRequest struct {
 	*http.Request
 	api        *api
@@ -100,7 +100,7 @@ func (q *apiRequest) enumParam(name string, allowed ...string) string {
 	return v
 }
 
-// intParam returns a positive integer, limited to limit.
+// intParam returns a positive integer parameter, capped at limit, or def if the parameter is missing.
 func (q *apiRequest) intParam(name string, def, limit int) int {
 	v := q.stringParam(name)
 	if v == "" {
@@ -154,8 +154,8 @@ func (q *apiRequest) cluster() string {
 	return cmp.Or(q.stringParam("cluster"), q.api.DefaultCluster())
 }
 
-// clusters returns the clusters in the path or in the parameter, none for all. Each must exist:
-// an empty response would look as if all were well.
+// clusters returns the clusters named in the path or in the "cluster" parameter; an empty result means all
+// clusters. An unknown name is an error, because an empty response would suggest that all is well.
 func (q *apiRequest) clusters() []string {
 	names, configured := q.listParam("cluster"), q.api.Fleet.Names()
 	if name := q.PathValue("cluster"); name != "" {
@@ -172,8 +172,8 @@ func (q *apiRequest) view() (fleet.View, error) {
 	return q.useView(q.api.Fleet.RecentView(q.Context(), q.cluster(), maxObservationAge))
 }
 
-// withView returns a handler that needs the requested cluster. It must read no parameters, which
-// would be unknown if there is no such cluster.
+// withView adapts a handler that needs the View of the requested cluster. f must not read any parameters: it
+// is not called if the cluster does not exist, and they would then be reported as unsupported.
 func withView(f func(*apiRequest, *fleet.View) (any, error)) func(*apiRequest) (any, error) {
 	return func(q *apiRequest) (any, error) {
 		view, err := q.view()
@@ -187,11 +187,12 @@ func withView(f func(*apiRequest, *fleet.View) (any, error)) func(*apiRequest) (
 // freshView returns the requested cluster, from an observation that begins after the call.
 func (q *apiRequest) freshView() (fleet.View, error) {
 	view, err := q.useView(q.api.Fleet.View(q.Context(), q.cluster()))
-	q.observedAt = time.Time{} // keeps the response out of the cache: the next caller needs a new one, too
+	q.observedAt = time.Time{} // prevents caching, because the next caller also needs a fresh observation
 	return view, err
 }
 
-// useView prepares the result of an observation for the response.
+// useView returns an API error if the observation failed, is stuck or has not happened yet. Otherwise it
+// records the observation time for caching and returns v.
 func (q *apiRequest) useView(v fleet.View, err error) (fleet.View, error) {
 	if err != nil {
 		return v, q.mapError(err)
@@ -206,14 +207,14 @@ func (q *apiRequest) useView(v fleet.View, err error) (fleet.View, error) {
 	return v, nil
 }
 
-// noteObservation records that the response contains this View.
+// noteObservation records that the response is based on v, so that it is not cached for longer than v is fresh.
 func (q *apiRequest) noteObservation(v fleet.View) {
 	if q.observedAt.IsZero() || v.Verdict.Start.Before(q.observedAt) {
 		q.observedAt = v.Verdict.Start
 	}
 }
 
-// mapError converts an error of the fleet into one of the API.
+// mapError converts an error from the fleet package to an API error.
 func (q *apiRequest) mapError(err error) error {
 	if errors.Is(err, fleet.ErrUnknownCluster) {
 		return q.noCluster()
@@ -221,13 +222,14 @@ func (q *apiRequest) mapError(err error) error {
 	return err
 }
 
-// noCluster does not repeat the requested name, which is untrusted input.
+// noCluster returns the 404 error for an unknown cluster. It does not echo the requested name, which is
+// untrusted input.
 func (q *apiRequest) noCluster() *problem {
 	return refuse(http.StatusNotFound, "unknown_cluster", "there is no cluster with this name").with("clusters", q.api.Fleet.Names())
 }
 
-// parseBody reads the body of a request about a cluster, whose name is one of its fields. If that is
-// empty, it is set as for other requests.
+// parseBody decodes the JSON request body into body. name points to the body's cluster field; if that is
+// empty, it is filled from the path, the query or the default cluster.
 func (q *apiRequest) parseBody(w http.ResponseWriter, body any, name *string) error {
 	if err := readJSON(w, q.Request, body); err != nil {
 		return err
@@ -271,7 +273,7 @@ func strictJSON(body []byte, into any) error {
 			return errors.New("the body is not valid JSON")
 		}
 		name, _ := key.(string) // a key is always a string
-		// encoding/json ignores case, and takes ſ for s, too.
+		// encoding/json matches keys case-insensitively, and even treats ſ as s.
 		name = strings.ToLower(strings.ToUpper(name))
 		if seen[name] {
 			return fmt.Errorf("duplicate key %q", truncate(name))

@@ -18,15 +18,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// content is the content of a response. Handlers return it for what is not JSON.
+// content is a response body with its content type. Handlers return it for responses that are not JSON.
 type content struct {
 	contentType string
 	body        []byte
 	partial     bool // as in historyResponse, but sent as a header
 }
 
-// cachedHandler serves the result of f. Responses made from Views are cached for as long as the
-// Views are, because most clients send the same requests.
+// cachedHandler serves the result of f. A response built from Views is cached for as long as those Views are
+// fresh, because most clients send the same requests.
 func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
 	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
 		key := r.URL.Path + "?" + r.URL.RawQuery
@@ -56,7 +56,7 @@ func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
 	})
 }
 
-// jsonErrors serves f. Errors are sent in the format of the API.
+// jsonErrors wraps f so that its errors are sent in the API's JSON format.
 func (a *api) jsonErrors(f func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return httpserver.HandlerWithFormat(a.Logger, f, sendProblem)
 }
@@ -65,7 +65,7 @@ func (a *api) jsonErrors(f func(http.ResponseWriter, *http.Request) error) http.
 type encodedResponse struct {
 	content
 	etag    string
-	expires time.Time // after that, it must not be reused
+	expires time.Time // when the cached response expires
 }
 
 var tagSeed = maphash.MakeSeed()
@@ -100,7 +100,7 @@ func (e *encodedResponse) write(w http.ResponseWriter, r *http.Request) {
 	}
 
 	h.Set("Content-Type", e.contentType)
-	if len(e.body) >= minCompressSize { // for HEAD too, which has the Content-Length of GET
+	if len(e.body) >= minCompressSize { // also for HEAD, which must report the same Content-Length as GET
 		_ = httpserver.Send(w, r, e.body) // compressing in memory cannot fail
 		return
 	}
@@ -108,7 +108,7 @@ func (e *encodedResponse) write(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(e.body)
 }
 
-// etagMatches reports whether a list of tags contains this one.
+// etagMatches reports whether the If-None-Match header value list matches tag.
 func etagMatches(list, tag string) bool {
 	for t := range strings.SplitSeq(list, ",") {
 		if t = strings.TrimSpace(t); t == "*" || strings.TrimPrefix(t, "W/") == strings.TrimPrefix(tag, "W/") {
@@ -124,12 +124,12 @@ const (
 	maxCacheEntries = 256
 	maxCachedBody   = 64 << 10
 	maxCacheKey     = 256
-	// minCacheTime is the minimum time in the cache. Without a quorum, rounds take seconds,
-	// and responses would otherwise be outdated at once.
+	// minCacheTime is the minimum time for which a response is cached. Without a quorum, an observation round
+	// takes seconds, so responses would otherwise expire immediately.
 	minCacheTime = 100 * time.Millisecond
 )
 
-// responseCache is a cache of responses.
+// responseCache caches encoded responses by path and query.
 type responseCache struct {
 	mu      sync.RWMutex // guards what follows
 	entries map[string]*encodedResponse
@@ -158,14 +158,14 @@ func (a *responseCache) put(key string, e *encodedResponse, seen time.Time) {
 	a.entries[key] = e
 }
 
-// reset empties the cache, because the configuration has changed.
+// reset empties the cache. It is called when the configuration has changed.
 func (a *responseCache) reset() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.entries = nil
 }
 
-// unknownField says why a field of a response is null.
+// unknownField explains why a field of a response is null.
 type unknownField struct {
 	Field  string `json:"field"`
 	Reason string `json:"reason"`
@@ -177,7 +177,8 @@ type unknownFields []unknownField
 
 func (g *unknownFields) add(field, reason string) { *g = append(*g, unknownField{field, reason}) }
 
-// nullable returns the value of a field, or records why it is unknown.
+// nullable returns a pointer to the value of o. If the value is unknown, it adds the field and reason to g
+// and returns nil.
 func nullable[T any](g *unknownFields, field string, o cluster.Opt[T], reason string) *T {
 	if !o.OK {
 		g.add(field, reason)
@@ -218,7 +219,8 @@ func nullableTime(t time.Time) *time.Time {
 	return new(timeOf(t))
 }
 
-// timeOf formats a time that is never null. Remote input may have the zero time.
+// timeOf converts t to UTC with millisecond precision, for fields that are never null. It keeps a zero time,
+// which remote input may contain.
 func timeOf(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 
 // orEmpty turns nil into an empty list, because null means unknown.

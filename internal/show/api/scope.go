@@ -21,25 +21,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
 )
 
-// maxScopes is the maximum number of cluster sets for which an api is kept.
+// maxScopes is the maximum number of distinct sets of visible clusters for which a handler is cached.
 const maxScopes = 64
 
-// scopes are the APIs for callers who may not see every cluster. Each is complete, but its
-// data sources contain only the visible clusters. So no handler can reveal other
-// clusters, and none needs its own check. Only gaps in the IDs of events reveal that
-// there are others.
+// scopes caches the API handlers for callers that may not see every cluster. Each handler serves all routes,
+// but its data sources contain only the visible clusters, so no route can reveal another cluster or needs its
+// own check. Only gaps in the event IDs reveal that other clusters exist.
 type scopes struct {
 	mu       sync.Mutex // guards what follows
 	handlers map[string]http.Handler
 }
 
-// forCaller serves the api with the clusters that the caller may see.
+// forCaller returns a handler that determines the caller's permissions and serves the API restricted to the
+// clusters that the caller may see.
 func (a *api) forCaller(whole http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, outer *http.Request) {
 		may := newRights(a.Access(), httpserver.CallerOf(outer.Context()))
 		ctx := context.WithValue(outer.Context(), rightsKey{}, may)
 		r := outer.WithContext(httpserver.StreamWhile(ctx, a.stillAuthorized(may)))
-		defer func() { outer.Pattern = r.Pattern }() // for the log
+		defer func() { outer.Pattern = r.Pattern }() // lets the request log show the matched route
 		if may.readsAll {
 			whole.ServeHTTP(w, r)
 			return
@@ -72,7 +72,8 @@ func (a *api) scope(may *rights) http.Handler {
 	return h
 }
 
-// restrictedTo returns an api like this one for the visible clusters. It shares the limits.
+// restrictedTo returns a copy of the api that sees only the visible clusters. The copy shares the original's
+// rate and concurrency limits.
 func (a *api) restrictedTo(visible clusterSet) *api {
 	o := a.Options
 	o.Fleet = scopedFleet{a.Fleet, visible}
@@ -114,7 +115,7 @@ func filterVisible[T any](visible clusterSet, list []T, name func(*T) string) []
 	return kept
 }
 
-// ifVisible returns what get returns, if the cluster is visible.
+// ifVisible calls get if the named cluster is visible, and returns fleet.ErrUnknownCluster otherwise.
 func ifVisible[T any](visible clusterSet, name string, get func() (T, error)) (T, error) {
 	if !visible[name] {
 		var none T
@@ -125,7 +126,8 @@ func ifVisible[T any](visible clusterSet, name string, get func() (T, error)) (T
 
 func viewName(v *fleet.View) string { return v.Verdict.Cluster }
 
-// scopedFleet embeds nothing, so that each new method needs its own filter.
+// scopedFleet is a Fleet limited to the visible clusters. It deliberately does not embed Fleet, so that a new
+// method cannot be added without a filter.
 type scopedFleet scoped[Fleet]
 
 func (f scopedFleet) Ready() bool { return f.all.Ready() }
@@ -187,8 +189,8 @@ func (f scopedFleet) MemberMetrics(ctx context.Context, name string, member clus
 	return ifVisible(f.visible, name, func() (io.ReadCloser, error) { return f.all.MemberMetrics(ctx, name, member) })
 }
 
-// scopedEvents also hides events of etcd-monitor itself, because they count and name
-// clusters.
+// scopedEvents limits events to the visible clusters. It also hides events about etcd-monitor itself, because
+// they include cluster names and counts.
 type scopedEvents scoped[page.Events]
 
 func (e scopedEvents) Last() uint64 { return e.all.Last() }
@@ -225,8 +227,8 @@ func (s scopedAlertmanager) Alerts() ([]alert.Active, error) {
 	return filterVisible(s.visible, list, func(a *alert.Active) string { return alertName(&a.Alert) }), err
 }
 
-// Silences returns the silences that name a visible cluster. Others may concern any
-// cluster.
+// Silences returns only the silences that are restricted to one visible cluster, because any other silence
+// may apply to a hidden cluster.
 func (s scopedAlertmanager) Silences() ([]alert.Silence, error) {
 	list, err := s.all.Silences()
 	return filterVisible(s.visible, list, (*alert.Silence).Cluster), err

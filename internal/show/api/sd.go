@@ -16,9 +16,9 @@ type targetGroup struct {
 	Labels  map[string]string `json:"labels"`
 }
 
-// discovery lists the metrics of every member as targets behind /proxy. Until every
-// cluster has been observed once, also after a reload, it responds with 503, so that Prometheus keeps its
-// previous list.
+// discovery serves Prometheus HTTP service discovery, with one /proxy target per member. At startup and after
+// a reload, it responds with 503 until every cluster has been observed once, so that Prometheus keeps its
+// previous targets.
 func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
 	views := a.Fleet.Latest()
 	if !a.Fleet.Ready() || slices.ContainsFunc(views, func(v fleet.View) bool { return v.Verdict.Start.IsZero() }) {
@@ -55,8 +55,8 @@ func hasMetrics(v *fleet.View, m *cluster.Member) bool {
 	return !m.Unreached || slices.ContainsFunc(v.Digests, func(d fleet.Digest) bool { return d.Member == m.Label && d.Failure == "" })
 }
 
-// memberTarget includes the labels of the cluster. The configuration ensures that their
-// names do not collide with these.
+// memberTarget returns the target group for one member, including the cluster's configured labels.
+// Configuration validation ensures that those do not collide with the labels set here.
 func (a *api) memberTarget(host, scheme, prefix string, v *fleet.View, m *cluster.Member) targetGroup {
 	name, id := v.Verdict.Cluster, m.ID.String()
 	labels := map[string]string{

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// stall is a period of seconds in which a member did not work.
+// stall is a period of several seconds during which a member made no progress.
 type stall struct {
 	Time    time.Time          `json:"time"`
 	Seconds float64            `json:"seconds"`

@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// clusterStatus is the response about one cluster.
+// clusterStatus is the JSON form of one cluster's status.
 type clusterStatus struct {
 	Cluster          string                    `json:"cluster"`
 	State            cluster.HealthState       `json:"state"`
@@ -103,7 +103,7 @@ const (
 func (a *api) status(q *apiRequest) (any, error) {
 	strict := q.boolParam("fail_on_unhealthy")
 	getView := q.view
-	if strict { // scripts decide by this response, so an earlier observation will not do
+	if strict { // scripts act on this response, so it needs a fresh observation
 		getView = q.freshView
 	}
 	view, err := getView()
@@ -165,8 +165,8 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	return s
 }
 
-// findings returns the findings about a cluster, with their steps. Those name no file with a secret,
-// which is no business of a caller who may only read.
+// findings returns the findings about a cluster, with their steps. The steps omit the paths of files that
+// contain secrets, which a read-only caller should not see.
 func (a *api) findings(view *fleet.View) []check.Finding {
 	name := view.Verdict.Cluster
 	var connection config.Cluster
@@ -250,8 +250,8 @@ func (a *api) alarms(v *cluster.Verdict) []alarmStatus {
 	return list
 }
 
-// leaderChanges returns the last observed leader changes of a cluster, oldest first. Those
-// from before the start come from stored events, which do not have the IDs of the leaders.
+// leaderChanges returns the most recent leader changes of a cluster, oldest first. Changes from before this
+// process started come from stored events, which do not include the leader IDs.
 func (a *api) leaderChanges(q *apiRequest, name string) ([]cluster.Change, error) {
 	changes, err := a.Fleet.Changes(name)
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// UniformErrors returns a wrapper for the whole server. On the paths of the API, it gives the
-// form of the API to errors of code that does not know it: the checks of the server, the receiver
-// of alerts, the handlers of net/http, and panics.
+// UniformErrors returns middleware for the whole server. On API paths, it converts errors from other code to
+// the API's JSON format. This covers the server's own checks, the alert receiver, net/http's handlers and
+// panics.
 func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		uniform := withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -34,11 +34,12 @@ func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Hand
 	}
 }
 
-// errorHolder holds back an error that is not JSON, and passes on all other responses.
+// errorHolder is a ResponseWriter that captures error responses that are not JSON, and passes all other
+// responses through.
 type errorHolder struct {
 	httpserver.Recorder
 
-	problem *problem // nil if nothing is held back
+	problem *problem // the captured error, or nil
 }
 
 // WriteHeader implements http.ResponseWriter.
@@ -46,7 +47,7 @@ func (h *errorHolder) WriteHeader(status int) {
 	switch {
 	case status < http.StatusBadRequest, h.Header().Get("Content-Type") == "application/json":
 		h.Recorder.WriteHeader(status)
-	case status == http.StatusServiceUnavailable: // The default code would blame the load.
+	case status == http.StatusServiceUnavailable: // The default code, "overloaded", would be misleading.
 		h.problem = refuse(status, "unavailable", "")
 	default:
 		h.problem = refuse(status, "", "")
@@ -62,8 +63,8 @@ func (h *errorHolder) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// serve calls next, and holds an error if that panics. Once the response has begun, only a broken
-// connection shows that it is incomplete, so the panic is left to net/http.
+// serve calls next and converts a panic to a 500 error. If the response has already begun, it leaves the
+// panic to net/http, because only an aborted connection can show the client that the response is incomplete.
 func (h *errorHolder) serve(next http.Handler, r *http.Request, log *slog.Logger) {
 	defer func() {
 		reason := recover()
