@@ -30,7 +30,8 @@ const (
 	maxAlertsAge = 30 * time.Second
 )
 
-// refresh queries Alertmanager, which must be configured.
+// refresh fetches the alerts and silences, and returns the delay until the next refresh. It must be called
+// only if an Alertmanager is configured.
 func (a *alerts) refresh(ctx context.Context) (pause time.Duration) {
 	active, err := a.manager.Alerts()
 	var silences []alert.Silence
@@ -43,7 +44,7 @@ func (a *alerts) refresh(ctx context.Context) (pause time.Duration) {
 	return alertsInterval
 }
 
-// alertsPart is the part of a page about the alerts of its cluster.
+// alertsPart is the section of a cluster's page that lists its alerts and silences.
 type alertsPart struct {
 	Firing   []alertRow
 	Silences []string
@@ -56,8 +57,8 @@ type alertRow struct {
 	Silenced                                bool
 }
 
-// forCluster returns the alerts and silences of one cluster: those that Alertmanager
-// returns, otherwise those that it has sent to the webhook. Those may have ended: see
+// forCluster returns the alerts and silences of one cluster from Alertmanager's API. Without a recent API
+// response, it falls back to the alerts received by the webhook, which may already be resolved; see
 // alert.Receiver.Firing.
 func (a *alerts) forCluster(cluster string, now time.Time) alertsPart {
 	a.mu.Lock()

@@ -19,14 +19,15 @@ import (
 //go:embed static
 var assets embed.FS
 
-// assetURL returns the path of a file below the root. It changes with the content.
+// assetURL returns the URL of a static file, relative to the root. The URL includes a hash of the content,
+// for cache busting.
 func assetURL(name string) string { return "static/" + name + "?v=" + versions()[name] }
 
-// versions has a hash of each file. It is computed on first use, because reading the files
-// makes them resident.
+// versions returns the content hash of each static file. The hashes are computed on first use, because
+// reading the embedded files increases resident memory.
 var versions = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
-	entries, _ := assets.ReadDir("static") // what is embedded can be read
+	entries, _ := assets.ReadDir("static") // reading embedded files cannot fail
 	for _, e := range entries {
 		content, _ := assets.ReadFile("static/" + e.Name())
 		sum := fnv.New64a()
@@ -36,7 +37,7 @@ var versions = sync.OnceValue(func() map[string]string {
 	return all
 })
 
-// serveAsset serves a file. At the address with its version, the file never changes.
+// serveAsset serves a static file. The response is marked immutable if the URL contains the file's current hash.
 func serveAsset(w http.ResponseWriter, r *http.Request) error {
 	name := r.PathValue("file")
 	content, err := assets.ReadFile("static/" + name)

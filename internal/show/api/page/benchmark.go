@@ -16,7 +16,7 @@ type benchmarkRow struct {
 	Running                                   bool
 }
 
-// shownBenchmarks is how many runs the table has at most.
+// shownBenchmarks is the maximum number of benchmark runs that the page lists.
 const shownBenchmarks = 10
 
 func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {

@@ -19,17 +19,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// clusterPage is the content of a cluster's page, as text. html/template escapes
-// all of it: much of it is remote input.
+// clusterPage is the template data for a cluster's page. Much of it is remote input, which html/template escapes.
 type clusterPage struct {
 	headline
 
 	Name           string
-	Path           string // of its page, escaped, below clusters/
+	Path           string // URL-escaped path of the page, relative to clusters/
 	Labels         map[string]string
 	State          cluster.HealthState
 	NextFailure    string
-	Runbook        string // for the headline
+	Runbook        string // name of the runbook that the headline links to
 	Findings       findingsPart
 	BlindSpots     []diagnose.Unchecked
 	Facts          []fact
@@ -38,7 +37,7 @@ type clusterPage struct {
 	Failed         []failure
 	Requests       diagnose.RequestTable
 	Clients        []clientRow
-	APIServers     string // which versions of clients they are
+	APIServers     string // Kubernetes versions of the API servers among the clients
 	Upgrades       []diagnose.Upgrade
 	ReleasesAsOf   string
 	Alerts         alertsPart
@@ -46,37 +45,37 @@ type clusterPage struct {
 	Benchmarks     []benchmarkRow
 	BenchmarkTypes []string
 	Operations     []operationRow
-	Outage         bool // a defragmentation makes all clients wait, which the user has to accept
+	Outage         bool // defragmentation would block all clients, so the user must confirm it
 	MayChange      bool // the user may approve remedies, and start and cancel benchmarks and operations
 	Events         []eventRow
-	Window         window // that the charts show
+	Window         window // time range of the charts
 }
 
-// fact is one value that describes the whole cluster.
+// fact is a labelled value about a cluster or member, with an optional note and usage bar.
 type fact struct {
 	Name, Value, Note string
 	State             cluster.HealthState // "" for no colour
-	Used              int                 // percent for a bar
+	Used              int                 // fill level of the bar, in percent
 	Bar               bool
 }
 
 type memberRow struct {
 	Name, Path, Role string
 	State            cluster.HealthState
-	Says             string // whether it serves requests, or why not
-	Bad              bool   // it does not serve requests
+	Says             string // "serving", or why the member is not serving requests
+	Bad              bool   // the member is unhealthy and not serving requests
 	Version          string
 	Size, Memory     string
 	Used             int // percent of the quota
 	HasQuota         bool
-	Space            cluster.HealthState // of the database; "" for no colour
-	Answer           string              // round trip of Status from here
-	Trend            string              // of the round trip, as an SVG path
+	Space            cluster.HealthState // colour of the database size; "" for none
+	Answer           string              // round-trip time of etcd-monitor's Status request
+	Trend            string              // sparkline of the round-trip time, as an SVG path
 	Fsync            string
 	Lag              string
 }
 
-// clientRow is what the clients of one member request.
+// clientRow summarises the client activity on one member.
 type clientRow struct{ Member, Path, Versions, Methods, Watchers, Slow, Pending string }
 
 // failure is an endpoint to which a request failed.
@@ -141,7 +140,7 @@ func countOf(v *float64) string {
 	return formatCount(*v)
 }
 
-// factsOf leaves out certificates and backups if there are none.
+// factsOf returns the key figures of a cluster. It omits certificates and backups if there are none to report.
 func factsOf(view *fleet.View, events []store.Event, now time.Time) []fact {
 	return slices.DeleteFunc([]fact{
 		quorumFact(view), leaderFact(view, events, now), readFact(view), databaseFact(view, now), certificateFact(view, now), backupFact(view, now),
@@ -172,8 +171,8 @@ func backupFact(view *fleet.View, now time.Time) fact {
 	return f
 }
 
-// backupRemarks names what could not be read or is not counted, without the usual logs and
-// checksums beside the backups.
+// backupRemarks describes hazards, and files that could not be read or do not count as backups. It ignores
+// the logs and checksum files that usually sit next to backups.
 func backupRemarks(b *fleet.Backups) string {
 	var text strings.Builder
 	for _, g := range backup.Groups(b.Unread) {
@@ -218,7 +217,7 @@ func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 		f.Value = m.Label
 	}
 	since, changed := view.Track.LeaderSince.Get()
-	for i := range events { // a stored event may be from before the start
+	for i := range events { // a stored event may predate this process
 		if e := &events[i]; !changed && e.Type == store.LeaderChanged && v.Term == cluster.Known(e.Number("term")) {
 			since, changed = e.Time, true
 		}
@@ -234,8 +233,8 @@ func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 	return f
 }
 
-// readFact is the slowest member's latency of linearizable reads. Percentiles cannot be merged,
-// and a common sample would hide one slow member.
+// readFact describes the linearizable read latency of the slowest member. Percentiles cannot be merged, and
+// pooling all samples would hide a single slow member.
 func readFact(view *fleet.View) fact {
 	f := fact{Name: "Slowest reads", Value: unknown, Note: "too few samples yet"}
 	switch v := &view.Verdict; {
@@ -289,7 +288,7 @@ func databaseFact(view *fleet.View, now time.Time) fact {
 	return f
 }
 
-// colourOf returns the state that a subject gives a member or the cluster, and "" if that is healthy.
+// colourOf returns the health state of a member or the cluster for one subject, or "" (no colour) if it is healthy.
 func colourOf(h check.Health, subject check.Subject, member string) cluster.HealthState {
 	if state := h.StateOf(subject, member); state != cluster.Healthy {
 		return state
@@ -297,11 +296,12 @@ func colourOf(h check.Health, subject check.Subject, member string) cluster.Heal
 	return ""
 }
 
-// farAhead is the limit beyond which a forecast based on a few hours is meaningless.
+// farAhead is the furthest that a forecast may reach. Beyond it, extrapolating from a few hours of data is
+// meaningless.
 const farAhead = 5 * 365 * 24 * time.Hour
 
-// fullWhen says when a database will reach its quota, and how long its growth was observed:
-// after a few minutes that may have been a burst.
+// fullWhen describes when a database will reach its quota. The text includes how long the growth was
+// observed, because a few minutes of growth may have been only a burst.
 func fullWhen(size int64, quota float64, growth map[cluster.ID]cluster.Growth, m *cluster.Member, now time.Time) string {
 	g, ok := growth[m.ID]
 	switch left := cluster.SecondsToQuota(size, quota, g); {
@@ -360,8 +360,7 @@ func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) me
 	return r
 }
 
-// roleOf returns the role of a member. Without a member list, nothing shows
-// whether it still is one.
+// roleOf returns the role of a member. A member is reported as removed only if a member list is available.
 func roleOf(m *cluster.Member, v *cluster.Verdict) string {
 	switch {
 	case !m.Started:
@@ -380,7 +379,7 @@ func roleOf(m *cluster.Member, v *cluster.Verdict) string {
 
 const serving = "serving"
 
-// servingStatusOf says whether a member serves requests, or why not.
+// servingStatusOf returns "serving", or a short description of why the member is not serving requests.
 func servingStatusOf(m *cluster.Member, v *cluster.Verdict) string {
 	switch {
 	case !m.Started:

@@ -15,7 +15,7 @@ type eventRow struct {
 	Clock string
 }
 
-// shownEvents is how many events are listed at most.
+// shownEvents is the maximum number of events that the page lists.
 const shownEvents = 50
 
 // eventRows lists the events, newest first.
@@ -30,8 +30,8 @@ func eventRows(events []store.Event, now time.Time) []eventRow {
 	return rows
 }
 
-// repeats reports whether an event says about an endpoint what another event says
-// about the member behind it.
+// repeats reports whether e is an endpoint event that duplicates an up or down event for the same member
+// within 10 seconds.
 func repeats(e store.Event, events []store.Event) bool {
 	kind := store.MemberDown
 	switch e.Type {
@@ -58,8 +58,8 @@ var startEvents = map[check.ID]store.EventType{
 	check.MemberUnstarted:    store.MemberAdded,
 }
 
-// since says how long a finding has applied, "" if that is not known. An event may be
-// from before etcd-monitor was started.
+// since describes how long a finding has applied, or returns "" if that is unknown. It prefers the time of
+// the matching event, which may predate this process.
 func since(r check.Finding, events []store.Event, now time.Time) string {
 	from := r.Since
 	if kind, ok := startEvents[r.ID]; ok {

@@ -11,19 +11,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// findingsPart has what the page shows of the findings below its headline.
+// findingsPart holds the steps and remarks that the page shows under its headline.
 type findingsPart struct {
-	Steps    []display.Step // for all faults together
-	Remarks  []findingRow   // below the history
-	Versions []findingRow   // with the upgrades
+	Steps    []display.Step // combined next steps for all faults
+	Remarks  []findingRow   // shown under the history
+	Versions []findingRow   // shown with the upgrades
 }
 
 // findingRow is a finding in a list.
 type findingRow struct {
 	check.Finding
-	Sentence string     // its text, as it stands among others
+	Sentence string     // the text as worded for a list of findings
 	Merged   []check.ID // the findings that restate this one
-	Lasts    string     // for how long; "" if that is unknown
+	Lasts    string     // how long the finding has applied; "" if unknown
 	Help     string     // the name of the runbook that this server shows; "" if there is none
 }
 

@@ -15,24 +15,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// fleetPage is the content of the page of all clusters: those that need
-// attention, worst first, then a compact list of the healthy ones.
+// fleetPage is the template data for the overview of all clusters. It lists the clusters that need attention,
+// worst first, followed by a compact list of the healthy ones.
 type fleetPage struct {
-	State   cluster.HealthState // of the worst
+	State   cluster.HealthState // state of the least healthy cluster
 	Summary string
 	Query   string
-	Labels  []label // offered as filters, from the clusters on the page
+	Labels  []label // labels of the listed clusters, offered as filters
 	Troubled,
 	Healthy []clusterRow
 }
 
-// clusterRow is a cluster among others.
+// clusterRow is one cluster's row in the overview.
 type clusterRow struct {
 	headline
 
 	Name, Path string
 	State      cluster.HealthState
-	More       int    // how many faults the row omits; it shows the worst effect and one more
+	More       int    // number of faults omitted; the row shows the worst effect and one other
 	Members    string // serving members and all voting members, as in 2/3
 }
 
@@ -89,10 +89,10 @@ func fleetSummary(troubled, all int, query string) string {
 	return fmt.Sprintf("%d of %d clusters need attention.", troubled, all)
 }
 
-// maxLabels is how many labels are offered as filters.
+// maxLabels is the maximum number of labels offered as filters.
 const maxLabels = 12
 
-// commonLabels returns the labels that some of the clusters have, but not all.
+// commonLabels returns the most frequent labels for use as filters. It omits labels that all clusters share.
 func commonLabels(views []fleet.View) []label {
 	count := map[label]int{}
 	for i := range views {
@@ -108,8 +108,8 @@ func commonLabels(views []fleet.View) []label {
 	return labels
 }
 
-// matching returns the clusters that match a query: each of its words is part of
-// the name, or a label such as env=prod.
+// matching returns the clusters that match every word of a query. A word matches if it is part of the
+// cluster's name or equals a label, such as env=prod.
 func matching(views []fleet.View, query string) []fleet.View {
 	words := strings.Fields(strings.ToLower(query))
 	return slices.DeleteFunc(slices.Clone(views), func(v fleet.View) bool {

@@ -33,7 +33,7 @@ func formatTime(t, now time.Time) string {
 	return t.Format("2 Jan 15:04")
 }
 
-// formatForecast formats the time of a forecast; the further ahead, the less precise.
+// formatForecast formats a forecast time, with less precision the further ahead it is.
 func formatForecast(t, now time.Time) string {
 	t, now = t.UTC(), now.UTC()
 	switch left := t.Sub(now); {
@@ -52,12 +52,12 @@ func percent(ratio float64) string {
 	return fmt.Sprintf("%d %%", display.Percent(ratio))
 }
 
-// formatCount formats a number with separated thousands.
+// formatCount formats a number with thousands separators.
 func formatCount(n float64) string {
 	if n != math.Trunc(n) || math.Abs(n) >= 1e15 {
 		return fmt.Sprintf("%.4g", n)
 	}
-	return strings.ReplaceAll(humanize.Comma(int64(n)), ",", "\u202f") // a narrow space that does not break
+	return strings.ReplaceAll(humanize.Comma(int64(n)), ",", "\u202f") // narrow no-break space
 }
 
 func formatNumber[T int | int64 | uint64](o cluster.Opt[T]) string {

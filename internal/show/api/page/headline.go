@@ -10,7 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// headline states the worst effect on a cluster, or that the cluster is healthy.
+// headline is the summary at the top of a page. It describes the worst effect of the cluster's faults, or
+// states that the cluster is healthy.
 type headline struct {
 	Summary string      // one sentence
 	Detail  string      // the rest of the finding's text
@@ -45,7 +46,8 @@ func headlineOf(health check.Health, events []store.Event, now time.Time) headli
 	return h
 }
 
-// sentenceBreak requires a capital letter, because a certificate's subject may contain "Inc. ".
+// sentenceBreak matches the boundary between two sentences. It requires a capital letter to follow, because a
+// certificate's subject may contain "Inc. ".
 var sentenceBreak = regexp.MustCompile(`\. \p{Lu}`)
 
 // cutSentence splits a text after its first sentence.

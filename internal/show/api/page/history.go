@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	trendLength = time.Hour // of the small lines beside the members, at most
+	trendLength = time.Hour // maximum time span of the members' sparklines
 	trendSteps  = 60
 	trendWidth  = 90
 	trendHeight = 18
-	// chartPoints is how many points a chart has at most: one for each pixel or two.
+	// chartPoints is the maximum number of points in a chart, about one for every pixel or two.
 	chartPoints = 600
-	// chartEvents is how many events from the archive it has at most.
+	// chartEvents is the maximum number of archived events in a chart.
 	chartEvents = 200
 )
 
-// trendsOf draws the recent response times of each member, as SVG paths. All use
-// the same scale, so that a slow member stands out. Each step shows the slowest
-// response; a step without a response or a timeout leaves a gap in the line.
+// trendsOf draws a sparkline of each member's recent response times, as an SVG path. All sparklines use the
+// same scale, so that a slow member stands out. Each step shows its slowest response. A step with neither a
+// response nor a timeout leaves a gap in the line.
 func trendsOf(points []store.Point) map[cluster.ID]string {
 	trends := map[cluster.ID]string{}
 	if len(points) == 0 {
@@ -60,7 +60,8 @@ func trendsOf(points []store.Point) map[cluster.ID]string {
 	return trends
 }
 
-// lineThrough is the path of a line through the steps; those of 0 are gaps.
+// lineThrough returns an SVG path through the values in steps, scaled so that top is the full height. A value
+// of 0 leaves a gap.
 func lineThrough(steps []int64, top int64) string {
 	var b strings.Builder
 	for i, s := range steps {
@@ -78,38 +79,37 @@ func lineThrough(steps []int64, top int64) string {
 	return b.String()
 }
 
-// history is the data of the charts: columns of equal length. Unknown values are
-// null.
+// history is the data for the charts, as columns of equal length. Unknown values are null.
 type history struct {
 	From    int64        `json:"from"` // Unix time
 	To      int64        `json:"to"`
 	Members []string     `json:"members"`
 	Times   []int64      `json:"times"`
 	Outage  []bool       `json:"outage"` // no quorum, or no member responds
-	Answer  []column     `json:"answer"` // by member, in milliseconds
-	Fsync   []column     `json:"fsync"`  // likewise
+	Answer  []column     `json:"answer"` // round-trip time by member, in milliseconds
+	Fsync   []column     `json:"fsync"`  // fsync latency by member, in milliseconds
 	Lag     []column     `json:"lag"`    // by member, in raft entries
-	Size    column       `json:"size"`   // of the largest database, in bytes
-	InUse   column       `json:"inUse"`  // of the same
+	Size    column       `json:"size"`   // size of the largest database, in bytes
+	InUse   column       `json:"inUse"`  // bytes in use in that database
 	Quota   *float64     `json:"quota"`  // in bytes
 	Events  []chartEvent `json:"events"`
-	Partial bool         `json:"partial"` // something is missing, because the archive did not respond completely
+	Partial bool         `json:"partial"` // true if the archive returned incomplete data
 }
 
 type column []*float64
 
-// chartEvent is an event on the axis of the charts.
+// chartEvent is an event marker on the charts' time axis.
 type chartEvent struct {
 	Time     float64        `json:"time"`
 	Severity store.Severity `json:"severity"`
 	Text     string         `json:"text"`
 }
 
-// shortestChart is how long the time of a chart is at least.
+// shortestChart is the minimum time span to which a chart is shortened.
 const shortestChart = time.Minute
 
-// historyOf returns the data of the charts for a period. If the history begins later, so do
-// the charts: soon after the first start, they would look empty otherwise.
+// historyOf returns the chart data for a time range. If the history starts later than from, the range is
+// shortened to match, so that the charts do not look empty shortly after the first start.
 func historyOf(view *fleet.View, points []store.Point, events []store.Event, from, to time.Time) history {
 	points = slices.DeleteFunc(points, func(p store.Point) bool { return p.At.Before(from) || p.At.After(to) })
 	if len(points) > 0 && points[0].At.After(from) && to.Sub(from) > shortestChart {
@@ -190,15 +190,14 @@ func downsample(points []store.Point, n int) []store.Point {
 	return kept
 }
 
-// outage reports whether the quorum was lost, or every member down. Either is false
-// if it is unknown.
+// outage reports whether the quorum was lost or every member was down. Unknown values do not count as an outage.
 func outage(p *store.Point) bool {
 	no := cluster.Known[int64](0)
 	works := func(m store.MemberPoint) bool { return m.Values[store.Up] != no }
 	return p.Values[store.Confirmed] == no || len(p.Members) > 0 && !slices.ContainsFunc(p.Members, works)
 }
 
-// rounded returns a value for a chart, in that unit; nil if it is unknown.
+// rounded returns v divided by unit and rounded to two decimal places, or nil if v is unknown.
 func rounded(v cluster.Opt[int64], unit float64) *float64 {
 	return cluster.Map(v, func(n int64) float64 { return math.Round(float64(n)/unit*100) / 100 }).Ptr()
 }

@@ -17,14 +17,14 @@ const (
 	// roundWait is how long a page waits for a round before it shows the members
 	// that have not responded as failed. The round continues without the page.
 	roundWait = 3 * time.Second
-	// firstWait is how long a page waits for a round before it shows what is already
-	// certain: a refused connection is known at once, but the round takes two
-	// more seconds to find out what that means for the quorum.
+	// firstWait is how long a page waits for an observation round before it shows the results that are
+	// already certain. A refused connection is detected immediately, but the round needs two more seconds to
+	// determine the effect on the quorum.
 	firstWait = 250 * time.Millisecond
 )
 
-// live keeps open pages up to date: one round every 2 s for each cluster that is
-// on display, however many pages are open. If no page is open, it does nothing.
+// live keeps open pages up to date. It runs one observation round every 2 s for each displayed cluster,
+// regardless of how many pages are open. If no page is open, it does nothing.
 type live struct {
 	fleet Fleet
 
@@ -33,10 +33,10 @@ type live struct {
 	changed       chan struct{} // closed and replaced with each new View
 }
 
-// subscription is the state of one cluster on display.
+// subscription is the refresh state of one cluster, shared by all pages that display it.
 type subscription struct {
 	readers int
-	view    *fleet.View // nil before the first one, and after the cluster was removed
+	view    *fleet.View // nil before the first round, and after the cluster is removed
 	stop    context.CancelFunc
 	done    chan struct{}
 }
@@ -82,7 +82,7 @@ func (l *live) unsubscribe(names []string) {
 	}
 }
 
-// refreshLoop gets a new View every 2 s until ctx ends; the first one after start.
+// refreshLoop waits for the delay start, and then fetches a new View every 2 s until ctx is done.
 func (l *live) refreshLoop(ctx context.Context, name string, w *subscription, start time.Duration) {
 	defer close(w.done)
 	for wait := start; background.Sleep(ctx, wait) && ctx.Err() == nil; {
@@ -91,20 +91,21 @@ func (l *live) refreshLoop(ctx context.Context, name string, w *subscription, st
 		pause, cancel := context.WithDeadline(ctx, began.Add(refreshInterval))
 		l.fleet.AwaitDisconnect(pause, name)
 		cancel()
-		wait = time.Until(began.Add(firstWait)) // a flapping member must not cause rounds without a pause
+		wait = time.Until(began.Add(firstWait)) // prevents back-to-back rounds if a member is flapping
 	}
 }
 
-// refresh publishes the result of a round, or what is known once roundWait has run out.
-// If the round takes longer than firstWait, what is already certain is published first.
+// refresh runs one observation round and publishes its result, or the partial result once roundWait has
+// expired. If the round takes longer than firstWait, any conclusive partial result is published early.
 func (l *live) refresh(ctx context.Context, name string, w *subscription) {
-	// No deadline: it would apply to the round, which others share.
+	// Cancel with a timer instead of a deadline, because a deadline would also apply to the round, which
+	// other callers share.
 	roundCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer time.AfterFunc(roundWait, cancel).Stop()
 
 	result := make(chan *fleet.View, 1)
-	go func() { // Its result is awaited below
+	go func() { // The loop below waits for this goroutine's result.
 		view, err := l.fleet.View(roundCtx, name)
 		if err != nil { // the cluster is no longer configured
 			result <- nil
@@ -131,7 +132,8 @@ func (l *live) refresh(ctx context.Context, name string, w *subscription) {
 	}
 }
 
-// publish shows a View; nil means that the cluster no longer exists.
+// publish stores a subscription's new View and wakes the waiting pages. A nil View means that the cluster has
+// been removed.
 func (l *live) publish(w *subscription, view *fleet.View) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -154,8 +156,8 @@ func (l *live) views(names []string) ([]fleet.View, <-chan struct{}) {
 	return views, l.changed
 }
 
-// current returns a View for a page that is being opened: a new one if it is available
-// within firstWait, otherwise that of the last round.
+// current returns a View for a page that is being opened. It waits up to firstWait for a new View, and then
+// falls back to the result of the last round.
 func (l *live) current(ctx context.Context, name string) (fleet.View, error) {
 	names := []string{name}
 	defer l.subscribe(names)()
@@ -182,7 +184,8 @@ func (l *live) last(name string) (fleet.View, error) {
 	return fleet.View{}, errNoCluster // it has just been removed
 }
 
-// fillFromLatest adds the Views of the last rounds for clusters without a newer one.
+// fillFromLatest returns a View for each named cluster, taken from views if present and otherwise from the
+// cluster's last round.
 func (l *live) fillFromLatest(names []string, views []fleet.View) []fleet.View {
 	byName := map[string]fleet.View{}
 	for _, v := range slices.Concat(l.fleet.Latest(), views) {

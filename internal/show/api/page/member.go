@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// memberPage is the content of a member's page, as text.
+// memberPage is the template data for a member's page.
 type memberPage struct {
 	Cluster, ClusterPath string
 	memberRow
@@ -33,11 +33,11 @@ type group struct {
 	Facts []fact
 }
 
-// call counts the requests for one method since the member started, and its recent ones by
-// clients other than etcd-monitor.
+// call holds the statistics of one gRPC method: the request counts since the member started, and the recent
+// request rate of clients other than etcd-monitor.
 type call struct{ Method, Rate, Answered, Failed string }
 
-// shownCalls is how many methods are listed.
+// shownCalls is the maximum number of gRPC methods that the page lists.
 const shownCalls = 10
 
 func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage {
@@ -102,7 +102,7 @@ func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now ti
 	for _, a := range view.Advertised {
 		if a.Member == m.Label {
 			note := ""
-			switch { // it was checked minutes ago
+			switch { // the reachability check may be minutes old
 			case !a.Reachable:
 				note = "not reachable from etcd-monitor"
 			case cluster.IsTrue(m.Up):
@@ -155,7 +155,7 @@ func raftGroup(m *cluster.Member, d cluster.Digest) group {
 	return g
 }
 
-// value adds a value of the digest, if the member reports it.
+// value adds a metric from the member's digest to the group, if the member reports it.
 func (g *group) value(d cluster.Digest, name, metric, note string) {
 	if v, known := d.Value(metric).Get(); known {
 		g.add(name, formatCount(v), note)

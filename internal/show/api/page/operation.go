@@ -12,10 +12,10 @@ type operationRow struct {
 
 	Clock, Gain      string
 	Planned, Running bool
-	States           []string // of the steps; "" before one begins
+	States           []string // state of each step; "" if it has not started
 }
 
-// shownOperations is how many operations are listed at most.
+// shownOperations is the maximum number of operations that the page lists.
 const shownOperations = 5
 
 func operationRows(list []ops.Job, now time.Time) (rows []operationRow) {

@@ -1,15 +1,14 @@
-// Package page serves the status page: all clusters, worst first; one cluster with
-// its problems and what to do about them; one member; the runbooks. Templates
-// render everything except the history charts. Updates arrive as server-sent
-// events, and a short script inserts them. Without scripts the page reloads itself.
-// The page is needed while etcd is in trouble, perhaps without internet access, so the
-// libraries it uses (idiomorph, uPlot) are files in this repository.
+// Package page serves the status page: an overview of all clusters, a page for each cluster with its problems
+// and next steps, a page for each member, and the runbooks. Templates render everything except the history
+// charts. Updates arrive as server-sent events, and a short script inserts them. If scripts are disabled, the
+// page reloads itself. The page is needed during etcd incidents, possibly without internet access, so its
+// libraries (idiomorph, uPlot) are vendored in this repository.
 //
-// It shows what is known before a round is over: a refused connection is known after a
-// millisecond, its effect on the quorum after two seconds. For a moment, that is less than
-// /metrics will show.
+// The page shows partial results before an observation round ends: a refused connection is detected within a
+// millisecond, but its effect on the quorum only after two seconds. The page may therefore briefly show less
+// than /metrics will.
 //
-// States and problem descriptions come from cluster.Health; nothing is judged here.
+// States and problem descriptions come from check.Health; this package does not assess health.
 package page
 
 import (
@@ -78,14 +77,14 @@ type Options struct {
 	Dashboards bool // /dashboards/ exists
 	Login      bool // users can log in at /login, and log out at /logout
 
-	Alerts       Alerts       // that Alertmanager has sent
-	Alertmanager Alertmanager // to query; nil for none
+	Alerts       Alerts       // alerts received by the webhook
+	Alertmanager Alertmanager // client for Alertmanager's API; nil if none is configured
 
 	Archive    store.Archive                      // history that is no longer in memory; nil for none
-	Benchmarks func(cluster string) []jobs.Run    // the last ones, newest first
-	Operations func(cluster string) []ops.Job     // likewise
-	Remedies   func(cluster string) remedy.Report // of the remediation policies
-	Findings   func(*fleet.View) []check.Finding  // with their steps
+	Benchmarks func(cluster string) []jobs.Run    // recent benchmark runs, newest first
+	Operations func(cluster string) []ops.Job     // recent operations, newest first
+	Remedies   func(cluster string) remedy.Report // state of the remediation policies
+	Findings   func(*fleet.View) []check.Finding  // the cluster's findings, with their steps
 	// Metrics reports whether the user may read /metrics.
 	Metrics func(r *http.Request) bool
 	// MayChange reports whether the user may start and cancel benchmarks and operations.
@@ -106,12 +105,12 @@ var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{"asset": assetURL}).ParseFS(templateFiles, "templates/*.tmpl"))
 })
 
-// policy lets a page load files from this server only.
+// policy is the Content-Security-Policy, which lets a page load files only from this server.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// Routes calls get for each page and for the files that pages load. Paths are as in
-// http.ServeMux.
+// Routes registers the pages, their update streams and the static files by calling get for each route. The
+// paths are http.ServeMux patterns.
 func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *http.Request) error)) {
 	p := &pages{Options: o, live: newLive(o.Fleet), alerts: &alerts{received: o.Alerts, manager: o.Alertmanager}}
 	get("/{$}", p.fleetPage)
@@ -130,12 +129,12 @@ func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *ht
 	get("/clusters/{cluster}/members/{member}/live", p.memberStream)
 }
 
-// frame is a whole page, around the part that is updated.
+// frame is the template data for the page layout that surrounds the live-updated content.
 type frame struct {
 	Root    string // relative path from this page to the root, which may have a prefix
 	Part    string // name of the template for the part that is updated
 	Title   string
-	Stream  string    // path below Root, with its query; "" for a static page
+	Stream  string    // URL of the update stream, relative to Root; "" for a static page
 	Seen    time.Time // start of the oldest observation that it shows; zero for none
 	Site    *Options
 	Metrics bool
@@ -178,7 +177,8 @@ func renderPart(name, root string, model any) ([]byte, error) {
 	return render(name, frame{Root: root, Model: model})
 }
 
-// render executes a template. No text in the result can reorder the text around it.
+// render executes a template. It escapes bidirectional control characters, so that remote input cannot
+// reorder the surrounding text.
 func render(name string, f frame) ([]byte, error) {
 	var b strings.Builder
 	err := templates().ExecuteTemplate(&b, name, f)
@@ -212,7 +212,7 @@ func (p *pages) fleetModel(views []fleet.View, query string) fleetPage {
 	return fleetPageOf(views, events, query, time.Now())
 }
 
-// view returns the cluster in the path, as recent as is available at once.
+// view returns the most recent View that is quickly available for the cluster named in the request path.
 func (p *pages) view(r *http.Request) (fleet.View, error) {
 	name := r.PathValue("cluster")
 	if !slices.Contains(p.Fleet.Names(), name) {
@@ -221,7 +221,8 @@ func (p *pages) view(r *http.Request) (fleet.View, error) {
 	return p.live.current(r.Context(), name)
 }
 
-// selectOnlyCluster reports whether there is only one cluster, and makes it that of the path.
+// selectOnlyCluster reports whether exactly one cluster is configured. If so, it sets the request's "cluster"
+// path value to that cluster.
 func (p *pages) selectOnlyCluster(r *http.Request) bool {
 	names := p.Fleet.Names()
 	if len(names) == 1 {
@@ -234,8 +235,8 @@ func (p *pages) clusterPage(w http.ResponseWriter, r *http.Request) error {
 	return p.showCluster(w, r, "../", "clusters/"+url.PathEscape(r.PathValue("cluster"))+"/live")
 }
 
-// showCluster shows the cluster in the path. root and stream are as in frame, the stream
-// without its query.
+// showCluster sends the page of the cluster named in the request path. root becomes frame.Root, and stream
+// becomes frame.Stream once the query is appended.
 func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream string) error {
 	span, err := windowOf(r.URL.Query(), time.Now(), p.Archive != nil)
 	if err != nil {

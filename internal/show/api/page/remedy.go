@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 )
 
-// shownOutcomes is how many of the last remedies the page shows.
+// shownOutcomes is the number of recent remedy outcomes that the page shows.
 const shownOutcomes = 5
 
 // remedies is the state of remediation on a cluster.
@@ -18,14 +18,15 @@ type remedies struct {
 	Proposed   []remedyRow
 	Last       []string // newest first
 	LeftBehind []ops.Holder
-	Unlock     string // the command that releases those locks
-	Unreadable error  // why the last remedies and the lock are unknown
+	Unlock     string // the command that releases the locks in LeftBehind
+	Unreadable error  // why the recent remedies and the lock could not be read
 }
 
 func remediesOf(r remedy.Report, now time.Time) remedies {
 	shown := remedies{Proposed: remedyRows(r.Proposals, now), LeftBehind: r.LeftBehind, Unlock: r.Unlock, Unreadable: r.Record.Err}
 
-	// A failure of this process is missing in the cluster if it could not be recorded there.
+	// Add this process's own failures, which are missing from the cluster's record if they could not be
+	// written to it.
 	outcomes := slices.Clone(r.Outcomes[max(0, len(r.Outcomes)-shownOutcomes):])
 	for _, failure := range r.Failures {
 		if !slices.Contains(outcomes, failure) {
@@ -60,7 +61,8 @@ type remedyRow struct {
 
 	Text, Lasting string
 	HeldUntil     string // "" if that is unknown
-	// Approval is the path below /api/v1/remedies/ at which a user can approve it, "" for none.
+	// Approval is the path under /api/v1/remedies/ at which a user can approve the proposal, or "" if it
+	// cannot be approved.
 	Approval string
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// runbookLinks turns links between the files into links between the pages.
+// runbookLinks rewrites links between Markdown files to point at the corresponding served pages.
 type runbookLinks struct{}
 
 // Transform implements parser.ASTTransformer.
@@ -86,7 +86,7 @@ func (p *pages) runbooks(w http.ResponseWriter, r *http.Request) error {
 	return p.sendPage(w, r, frame{Root: "../", Part: "runbooks", Title: "Runbooks", Model: runbookIndex{docs.Runbooks(), commands}})
 }
 
-// runbookIndex has the names of all runbooks, and the preparation for their commands.
+// runbookIndex holds the names of all runbooks and the setup instructions that their commands require.
 type runbookIndex struct {
 	Names    []string
 	Commands template.HTML
@@ -102,6 +102,6 @@ func renderMarkdown(page []byte) (template.HTML, error) {
 	if err := markdown.Convert(page, &html); err != nil {
 		return "", err
 	}
-	// Commands wider than the screen can be scrolled, with the keyboard too.
+	// tabindex lets keyboard users scroll commands that are wider than the screen.
 	return template.HTML(strings.ReplaceAll(html.String(), "<pre>", `<pre tabindex="0">`)), nil // The source is a bundled file, so it is trusted.
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// stallGroup is empty for a member that has not stalled.
+// stallGroup describes a member's stalls. The group is empty if the member has not stalled.
 func stallGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
 	g, stalls := group{Name: "Stalls"}, view.Stalls[m.ID]
 	if last := stalls.Last; last.Length > 0 {

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// batchDelay is how long a page of this many clusters waits for further updates before
-// it is rendered again, because rounds end one after the other.
+// batchDelay returns how long a page that shows the given number of clusters waits for further updates before
+// it is rendered again. The clusters' rounds finish at different times.
 func batchDelay(clusters int) time.Duration {
 	return min(50*time.Millisecond+time.Duration(clusters)*10*time.Millisecond, time.Second/2)
 }
@@ -39,7 +39,7 @@ func (p *pages) clusterStream(w http.ResponseWriter, r *http.Request) error {
 	return p.streamCluster(w, r, "../")
 }
 
-// streamCluster updates a page of showCluster.
+// streamCluster streams the updates for a page served by showCluster.
 func (p *pages) streamCluster(w http.ResponseWriter, r *http.Request, root string) error {
 	span, err := windowOf(r.URL.Query(), time.Now(), p.Archive != nil)
 	if err != nil {
@@ -69,9 +69,9 @@ func (p *pages) streamOne(w http.ResponseWriter, r *http.Request, render func(*f
 	return p.stream(w, r, []string{name}, func(views []fleet.View) ([]byte, error) { return render(&views[0]) })
 }
 
-// stream sends the output of render whenever it changes, as an event of type
-// "part", and after each round an event "seen" with the time, so that a page knows
-// how old it is. It ends when clusters are added or removed; the browser reconnects.
+// stream sends a "part" event whenever the output of render changes. After each round it also sends a "seen"
+// event with the time, so that the page can show the age of its data. The stream ends when clusters are added
+// or removed, and the browser then reconnects.
 func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, render func([]fleet.View) ([]byte, error)) error {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-cache")
@@ -135,7 +135,8 @@ func newestOf(views []fleet.View) time.Time {
 	return newest
 }
 
-// eventOf formats a part, if there is one, and the time as server-sent events.
+// eventOf formats the server-sent events for one update: a "part" event unless html is nil, and a "seen"
+// event with the time.
 func eventOf(html []byte, now time.Time) []byte {
 	var b bytes.Buffer
 	if html != nil {

@@ -11,21 +11,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// topology is the picture of a cluster: its members, which of them can reach the
-// leader, and the round trips between them. Coordinates are in units of the SVG.
+// topology is the diagram of a cluster. It shows the members, which of them can reach the leader, and the
+// round-trip times between them. Coordinates are in SVG units.
 type topology struct {
 	Width, Height int
 	Links         []link
 	Nodes         []node
-	Text          string // the same as text, for screen readers
+	Text          string // text alternative for screen readers
 }
 
-// node is a member. Its position never changes.
+// node is a member in the topology diagram. Its position does not depend on its state.
 type node struct {
 	X, Y        int
 	Name, Short string
 	Note        string // its role or problem, unless it is an ordinary follower
-	NameY       int    // of the name; the note is below it
+	NameY       int    // y coordinate of the name; the note is under it
 	State       cluster.HealthState
 	Leader      bool
 	Down        bool // it does not respond, or has never started
@@ -36,7 +36,7 @@ type link struct {
 	X1, Y1, X2, Y2 int
 	Cut            bool
 	RoundTrip      string // "" if unknown
-	X, Y           int    // of the round trip's text
+	X, Y           int    // position of the round-trip time label
 }
 
 const (
@@ -150,8 +150,7 @@ func shorten(name string) string {
 // pair is the connection from one member to another.
 type pair struct{ from, to cluster.ID }
 
-// roundTrips returns the mean round trips between members, as they have measured
-// them since they started.
+// roundTrips returns the mean round-trip times between members, as measured by each member since it started.
 func roundTrips(view *fleet.View) map[pair]string {
 	trips := map[pair]string{}
 	ids := map[string]cluster.ID{}

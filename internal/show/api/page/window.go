@@ -15,9 +15,9 @@ import (
 // so that a link shows the same range.
 type window struct {
 	From, To time.Time
-	Fixed    bool     // otherwise it always ends now
-	Query    string   // that selects the same window
-	Last     string   // its length as it was given; "" if it is fixed
+	Fixed    bool     // if false, the window always ends at the current time
+	Query    string   // query string that selects this window
+	Last     string   // the requested length, such as "1h"; "" if Fixed
 	Choices  []string // lengths that the page offers
 }
 
