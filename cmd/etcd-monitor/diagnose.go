@@ -139,7 +139,7 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 		allStopped = allStopped && r.hosts[c.Name].noMemberRunning()
 	}
 	if allStopped {
-		if reports := collectReports(); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.SettledByHost() }) {
+		if reports := collectReports(); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.HealthDecidedByHost() }) {
 			return reports, nil
 		}
 	}

@@ -167,7 +167,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 
 	alerts := alert.Options{
 		Logger: o.Logger, Naming: naming, Console: o.Alerts.Log, Keep: o.Alerts.Keep,
-		May: api.MayNotify, Counts: exporter.Notifications(), Events: events,
+		Authorize: api.MayNotify, Counts: exporter.Notifications(), Events: events,
 	}
 	if stored.history != nil {
 		alerts.Storage = stored.history
@@ -179,7 +179,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	a.am = alert.NewAlertmanager(o.Alertmanagers, naming)
 	var source page.Alertmanager
 	if a.am != nil {
-		a.am.LogTo(o.Logger)
+		a.am.SetLogger(o.Logger)
 		source = a.am
 	}
 

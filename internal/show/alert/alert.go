@@ -26,10 +26,10 @@ type Options struct {
 	Console bool
 	// Keep is the number of state changes to keep in memory; 0 means 1000.
 	Keep int
-	// May decides whether a request may send alerts. It returns a code of 0 to accept the request, or an HTTP
+	// Authorize decides whether a request may send alerts. It returns a code of 0 to accept the request, or an HTTP
 	// status code and a reason to reject it.
-	May    func(r *http.Request) (code int, why string)
-	Counts Counts
+	Authorize func(r *http.Request) (code int, why string)
+	Counts    Counts
 	// Events receives an event when an alert starts firing or is resolved; may be nil.
 	Events *store.Events
 	// Storage persists state changes across restarts; nil keeps them only in memory.
@@ -50,15 +50,15 @@ type Counts interface {
 }
 
 const (
-	defaultKeep = 1000
+	defaultMaxChanges = 1000
 	// maxTracked limits the number of tracked alerts. Above the limit, the least recently updated alerts are evicted.
 	maxTracked = 2000
-	// lateFor is how long after an alert is resolved a delayed notification may still report it as firing. In
+	// maxNotificationDelay is how long after an alert is resolved a delayed notification may still report it as firing. In
 	// an Alertmanager cluster, each instance waits a multiple of 15 s for its peers.
-	lateFor = time.Minute
-	// commitLimit limits how long a request waits for its alerts to be stored. After a timeout, the request
+	maxNotificationDelay = time.Minute
+	// commitTimeout limits how long a request waits for its alerts to be stored. After a timeout, the request
 	// fails and Alertmanager retries.
-	commitLimit = 5 * time.Second
+	commitTimeout = 5 * time.Second
 )
 
 // Receiver handles webhook notifications from Alertmanager and tracks the state of each alert. It is safe for
@@ -66,25 +66,25 @@ const (
 type Receiver struct {
 	opts  Options
 	slots chan struct{} // limits the number of requests that are read at the same time
-	// rejections rate-limits the logging of rejected requests, because any client can cause them.
-	rejections *rate.Limiter
+	// rejectionLogLimit rate-limits the logging of rejected requests, because any client can cause them.
+	rejectionLogLimit *rate.Limiter
 
 	mu sync.Mutex // guards what follows
 	// unstored holds the state changes that the storage has not confirmed yet, keyed by fingerprint.
 	unstored map[string][]store.Record
 	tracked  map[string]*Alert
 	changes  []Alert // oldest first
-	heard    bool    // whether any valid alert has been received
+	notified bool    // whether any valid alert has been received
 }
 
 // New returns a Receiver with no alerts, using defaults for the options that are not set.
 func New(o Options) *Receiver {
-	o.Keep = cmp.Or(o.Keep, defaultKeep)
+	o.Keep = cmp.Or(o.Keep, defaultMaxChanges)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	return &Receiver{
-		opts: o, slots: make(chan struct{}, maxRequests), rejections: rate.NewLimiter(rate.Every(time.Minute), 1),
+		opts: o, slots: make(chan struct{}, maxRequests), rejectionLogLimit: rate.NewLimiter(rate.Every(time.Minute), 1),
 		tracked: map[string]*Alert{}, unstored: map[string][]store.Record{},
 	}
 }
@@ -103,7 +103,7 @@ func (r *Receiver) Changes() []Alert {
 func (r *Receiver) Heard() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.heard
+	return r.notified
 }
 
 // Firing returns the alerts that Alertmanager has not reported as resolved, newest first. The maps of the
@@ -133,7 +133,7 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	r.heard = true
+	r.notified = true
 	before := r.tracked[a.Fingerprint]
 	if before != nil && before.Firing {
 		// An alert stays with the cluster in which it started firing, even if a reload has since changed that
@@ -141,7 +141,7 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 		a.Cluster = cmp.Or(a.Cluster, before.Cluster)
 	}
 
-	changed := changes(before, a)
+	changed := stateChanged(before, a)
 	switch {
 	case changed, before == nil:
 		r.tracked[a.Fingerprint] = &a
@@ -163,9 +163,9 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 	return a, changed
 }
 
-// changes reports whether the notification now is a state change compared with before, which is nil for a new
+// stateChanged reports whether the notification now is a state change compared with before, which is nil for a new
 // alert. It allows for duplicated and delayed notifications.
-func changes(before *Alert, now Alert) bool {
+func stateChanged(before *Alert, now Alert) bool {
 	switch {
 	case before == nil:
 		return true
@@ -175,7 +175,7 @@ func changes(before *Alert, now Alert) bool {
 		return now.Firing && now.StartsAt.After(before.StartsAt) && now.StartsAt.After(before.ReceivedAt)
 	case now.Firing:
 		// The alert is firing again, unless this is a delayed notification from before it was resolved.
-		late := now.ReceivedAt.Sub(before.ReceivedAt) < lateFor
+		late := now.ReceivedAt.Sub(before.ReceivedAt) < maxNotificationDelay
 		return now.StartsAt.After(before.StartsAt) || now.StartsAt.Equal(before.StartsAt) && !late
 	}
 	return !now.StartsAt.Before(before.StartsAt) // ignore the resolution of an earlier occurrence
@@ -194,7 +194,7 @@ func (r *Receiver) evictOldest() {
 	delete(r.unstored, oldest.Fingerprint)
 }
 
-func event(a Alert) store.Event {
+func eventOf(a Alert) store.Event {
 	e := store.Event{
 		Time: a.ReceivedAt, Type: store.AlertFiring, Severity: store.Warning, Cluster: a.Cluster, Member: a.Labels["member"],
 		Message: cmp.Or(a.Annotations["summary"], a.Labels["alertname"]),
@@ -255,7 +255,7 @@ func (r *Receiver) commit(ctx context.Context, alerts []Alert) error {
 	if len(records) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, commitLimit)
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
 	if err := storage.Commit(ctx, records...); err != nil {
 		return err
@@ -285,7 +285,7 @@ func recordOf(a Alert) (store.Record, error) {
 
 // publish adds an event for a state change, queues the change for storage and, if enabled, logs it.
 func (r *Receiver) publish(a Alert) {
-	e := event(a)
+	e := eventOf(a)
 	r.opts.Events.Add(e)
 	r.queueForStorage(a)
 	if !r.opts.Console {

@@ -58,7 +58,7 @@ func newReceiver(t *testing.T, alter ...func(*Options)) *receiver {
 	r := &receiver{t: t, now: epoch, counted: &counted{notifications: map[string]int{}, alerts: map[bool]int{}}}
 	o := Options{
 		Logger: slog.New(slog.NewTextHandler(&r.log, nil)), Console: true, Counts: r.counted,
-		May: func(*http.Request) (int, string) { return 0, "" }, Now: func() time.Time { return r.now },
+		Authorize: func(*http.Request) (int, string) { return 0, "" }, Now: func() time.Time { return r.now },
 	}
 	for _, f := range alter {
 		f(&o)
@@ -131,7 +131,7 @@ func (r *receiver) expect(want string) {
 
 // Repeated notifications cause one change and late ones none. An alert that
 // fires again is a new change.
-func TestChanges(t *testing.T) {
+func TestReceiverIgnoresRepeatedAndLateAlerts(t *testing.T) {
 	a, b := epoch.Add(-10*time.Minute), epoch.Add(-5*time.Minute)
 	for name, c := range map[string]struct {
 		sent []map[string]any
@@ -160,7 +160,7 @@ func TestChanges(t *testing.T) {
 
 // If Alertmanager resolved an alert because Prometheus was down, the alert fires
 // again with its original start time.
-func TestFiresAgainAfterAGap(t *testing.T) {
+func TestAlertRefiresWithOriginalStartTime(t *testing.T) {
 	r := newReceiver(t)
 	since := epoch.Add(-time.Hour)
 	r.sends(firing("A", since))
@@ -175,7 +175,7 @@ func TestFiresAgainAfterAGap(t *testing.T) {
 
 // Alertmanager does not send the end of an alert that is muted. If the alert fires again after
 // that, it is a new one.
-func TestFiresAgainAfterAMutedEnd(t *testing.T) {
+func TestAlertRefiresAfterUnreportedResolution(t *testing.T) {
 	r := newReceiver(t)
 	r.sends(firing("A", epoch.Add(-time.Hour)))
 	r.now = r.now.Add(2 * time.Hour)
@@ -187,7 +187,7 @@ func TestFiresAgainAfterAMutedEnd(t *testing.T) {
 	}
 }
 
-func TestKeptChanges(t *testing.T) {
+func TestReceiverKeepsOnlyLatestChanges(t *testing.T) {
 	r := newReceiver(t, func(o *Options) { o.Keep = 3 })
 	for i := range 5 {
 		r.sends(firing(fmt.Sprint("A", i), epoch.Add(time.Duration(i)*time.Second)))
@@ -237,7 +237,7 @@ func payload(t testing.TB) []byte {
 	return text
 }
 
-func TestRealNotification(t *testing.T) {
+func TestReceiverAcceptsRealAlertmanagerPayload(t *testing.T) {
 	r := newReceiver(t)
 	if code := r.post(bytes.NewReader(payload(t))); code != http.StatusAccepted {
 		t.Fatalf("status %d", code)
@@ -271,7 +271,7 @@ func TestRealNotification(t *testing.T) {
 
 // An invalid body is rejected with a status that is not retried. If only some
 // alerts are invalid, the others are accepted.
-func TestHostileBodies(t *testing.T) {
+func TestReceiverHandlesMalformedBodies(t *testing.T) {
 	deep := strings.Repeat(`{"a":`, 100_000) + "1" + strings.Repeat("}", 100_000)
 	wide := `{"alerts":[` + strings.Repeat(`{"status":"firing","labels":{"alertname":"A","x":"`+strings.Repeat("y", 100_000)+`"}},`, 40) + `{}]}`
 	good := `{"status":"firing","labels":{"alertname":"A"},"startsAt":"2026-01-01T00:00:00Z"}`
@@ -357,7 +357,7 @@ func TestLargeAlertsAreTruncated(t *testing.T) {
 	checkKept(t, r.Receiver)
 }
 
-func TestRequests(t *testing.T) {
+func TestReceiverChecksAuthAndContentHeaders(t *testing.T) {
 	body := func() io.Reader { return strings.NewReader(`{"alerts":[]}`) }
 	for name, c := range map[string]struct {
 		may    int
@@ -365,16 +365,16 @@ func TestRequests(t *testing.T) {
 		code   int
 		result string
 	}{
-		"welcome":              {0, nil, 202, accepted},
-		"with a charset":       {0, []string{"Content-Type", "application/json; charset=utf-8"}, 202, accepted},
-		"a form":               {0, []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, malformed},
-		"compressed":           {0, []string{"Content-Encoding", "gzip"}, 415, malformed},
-		"a stranger":           {403, nil, 403, refused},
-		"no token":             {401, nil, 401, refused},
-		"token cannot be read": {503, nil, 503, busy},
+		"welcome":              {0, nil, 202, resultAccepted},
+		"with a charset":       {0, []string{"Content-Type", "application/json; charset=utf-8"}, 202, resultAccepted},
+		"a form":               {0, []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, resultMalformed},
+		"compressed":           {0, []string{"Content-Encoding", "gzip"}, 415, resultMalformed},
+		"a stranger":           {403, nil, 403, resultRefused},
+		"no token":             {401, nil, 401, resultRefused},
+		"token cannot be read": {503, nil, 503, resultBusy},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newReceiver(t, func(o *Options) { o.May = func(*http.Request) (int, string) { return c.may, "no" } })
+			r := newReceiver(t, func(o *Options) { o.Authorize = func(*http.Request) (int, string) { return c.may, "no" } })
 			for range 3 {
 				if code := r.post(body(), c.header...); code != c.code {
 					t.Errorf("status %d, want %d", code, c.code)
@@ -401,7 +401,7 @@ func (s stalled) Read([]byte) (int, error) {
 
 // Above the limit of concurrent requests, the next one gets 503, so that
 // Alertmanager retries.
-func TestBusy(t *testing.T) {
+func TestReceiverReturns503AboveConcurrencyLimit(t *testing.T) {
 	r := newReceiver(t)
 	s := stalled{make(chan struct{}), make(chan struct{})}
 	var wg sync.WaitGroup

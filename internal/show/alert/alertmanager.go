@@ -24,9 +24,9 @@ const (
 	maxResponse = 16 << 20
 	// originFilter selects the alerts of the bundled rules, as Alertmanager may have thousands of others.
 	originFilter = `origin=~"exporter|native|apiserver"`
-	// shadowFilter excludes EtcdFaultKnown and its counterpart. These helper alerts only duplicate other
+	// helperAlertFilter excludes EtcdFaultKnown and its counterpart. These helper alerts only duplicate other
 	// alerts in order to inhibit follow-on alerts.
-	shadowFilter = `fault_severity=""`
+	helperAlertFilter = `fault_severity=""`
 )
 
 // Active is the current state of an alert in Alertmanager.
@@ -68,9 +68,9 @@ func NewAlertmanager(urls []string, naming *config.Naming) *Alertmanager {
 	return &Alertmanager{urls: urls, naming: naming, client: client, log: slog.New(slog.DiscardHandler)}
 }
 
-// LogTo sets the logger that reports when requests start failing and when they recover. Call it before the
+// SetLogger sets the logger that reports when requests start failing and when they recover. Call it before the
 // first request.
-func (a *Alertmanager) LogTo(log *slog.Logger) { a.log = log }
+func (a *Alertmanager) SetLogger(log *slog.Logger) { a.log = log }
 
 // Close closes idle connections.
 func (a *Alertmanager) Close() {
@@ -82,7 +82,7 @@ func (a *Alertmanager) Close() {
 // Alerts returns the current alerts of the bundled rules, including silenced ones. The result is cached for a
 // few seconds. The maps of the alerts are shared and must not be modified.
 func (a *Alertmanager) Alerts() ([]Active, error) {
-	return fetch(a, &a.alerts, "/api/v2/alerts?"+url.Values{"filter": {originFilter, shadowFilter}}.Encode(), a.activeOf)
+	return fetch(a, &a.alerts, "/api/v2/alerts?"+url.Values{"filter": {originFilter, helperAlertFilter}}.Encode(), a.activeOf)
 }
 
 // Silences returns all silences, including expired ones.
@@ -93,8 +93,8 @@ func (a *Alertmanager) Silences() ([]Silence, error) {
 	})
 }
 
-// gettable is an alert as returned by Alertmanager's API.
-type gettable struct {
+// gettableAlert is an alert as returned by Alertmanager's API.
+type gettableAlert struct {
 	rawAlert // its Status field is shadowed by the one below
 
 	UpdatedAt time.Time `json:"updatedAt"`
@@ -105,7 +105,7 @@ type gettable struct {
 	} `json:"status"`
 }
 
-func (a *Alertmanager) activeOf(g gettable) Active {
+func (a *Alertmanager) activeOf(g gettableAlert) Active {
 	g.rawAlert.Status = "firing"
 	return Active{
 		Alert: g.alert(a.naming, "", g.UpdatedAt),

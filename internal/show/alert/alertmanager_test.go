@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestFirstInstanceHangs: if one Alertmanager accepts connections but never responds,
+// TestAlertmanagerFailsOverFromHungInstance: if one Alertmanager accepts connections but never responds,
 // the next one is used.
-func TestFirstInstanceHangs(t *testing.T) {
+func TestAlertmanagerFailsOverFromHungInstance(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		simulated.ReplaceDefaultTransport(t)
 		hangs, err := simulated.Listen(t, "127.0.0.1:0") // accepts nothing

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-func TestClusterOfStoredAlerts(t *testing.T) {
+func TestStoredAlertKeepsItsCluster(t *testing.T) {
 	stored := func(cluster string) store.Record {
 		record, err := recordOf(Alert{Cluster: cluster, Firing: true, Labels: map[string]string{"cluster": "paris"}})
 		if err != nil {
@@ -28,7 +28,7 @@ func TestClusterOfStoredAlerts(t *testing.T) {
 	}
 }
 
-func TestAlertEndsInItsClusterAfterAChangeOfLabels(t *testing.T) {
+func TestResolvedAlertKeepsClusterAfterLabelChange(t *testing.T) {
 	configured := map[string]string{"team": "db"}
 	r := newReceiver(t, func(o *Options) {
 		o.Naming = &config.Naming{

@@ -26,9 +26,9 @@ func (s *storage) Commit(_ context.Context, records ...store.Record) error {
 	return s.err
 }
 
-// TestAcceptedIsStored: Alertmanager repeats an alert until it is stored permanently, also if
+// TestAlertIsAcceptedOnlyOnceStored: Alertmanager repeats an alert until it is stored permanently, also if
 // its repetition brings nothing new.
-func TestAcceptedIsStored(t *testing.T) {
+func TestAlertIsAcceptedOnlyOnceStored(t *testing.T) {
 	t.Parallel()
 	s := &storage{}
 	r := newReceiver(t, func(o *Options) { o.Storage = s })

@@ -16,11 +16,11 @@ const (
 
 // These are the request results that are passed to Counts.Notification.
 const (
-	accepted  = "accepted"
-	refused   = "refused"
-	malformed = "malformed"
-	tooLarge  = "too_large"
-	busy      = "busy"
+	resultAccepted  = "accepted"
+	resultRefused   = "refused"
+	resultMalformed = "malformed"
+	resultTooLarge  = "too_large"
+	resultBusy      = "busy"
 )
 
 // ServeHTTP handles a webhook notification. Status 202 means that the notification has been stored:
@@ -33,7 +33,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		w.WriteHeader(code)
 		return
 	}
-	if r.rejections.AllowN(r.opts.Now(), 1) {
+	if r.rejectionLogLimit.AllowN(r.opts.Now(), 1) {
 		r.opts.Logger.Warn("notification from Alertmanager rejected", "reason", why, "status", code, "remote", req.RemoteAddr)
 	}
 	http.Error(w, why, code)
@@ -41,22 +41,22 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 // receive processes a notification and returns the result.
 func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result string, code int, why string) {
-	code, why = r.opts.May(req)
+	code, why = r.opts.Authorize(req)
 	switch {
 	case code == http.StatusServiceUnavailable:
-		return busy, code, why
+		return resultBusy, code, why
 	case code == http.StatusUnauthorized:
 		w.Header().Set("WWW-Authenticate", "Bearer")
-		return refused, code, why
+		return resultRefused, code, why
 	case code != 0:
-		return refused, code, why
+		return resultRefused, code, why
 	}
 
 	if kind, _, err := mime.ParseMediaType(req.Header.Get("Content-Type")); err != nil || kind != "application/json" {
-		return malformed, http.StatusUnsupportedMediaType, "Content-Type must be application/json"
+		return resultMalformed, http.StatusUnsupportedMediaType, "Content-Type must be application/json"
 	}
 	if req.Header.Get("Content-Encoding") != "" {
-		return malformed, http.StatusUnsupportedMediaType, "Content-Encoding is not supported"
+		return resultMalformed, http.StatusUnsupportedMediaType, "Content-Encoding is not supported"
 	}
 
 	select {
@@ -64,19 +64,19 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result str
 		defer func() { <-r.slots }()
 	default:
 		w.Header().Set("Retry-After", "1")
-		return busy, http.StatusServiceUnavailable, "too many concurrent notifications"
+		return resultBusy, http.StatusServiceUnavailable, "too many concurrent notifications"
 	}
 
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
 	if err != nil {
 		if _, large := errors.AsType[*http.MaxBytesError](err); large {
-			return tooLarge, http.StatusRequestEntityTooLarge, "the request body is larger than 5 MiB"
+			return resultTooLarge, http.StatusRequestEntityTooLarge, "the request body is larger than 5 MiB"
 		}
-		return malformed, http.StatusBadRequest, "the request body is incomplete"
+		return resultMalformed, http.StatusBadRequest, "the request body is incomplete"
 	}
 	alerts, missing, err := parse(body, r.opts.Naming, r.opts.Now())
 	if err != nil {
-		return malformed, http.StatusBadRequest, err.Error()
+		return resultMalformed, http.StatusBadRequest, err.Error()
 	}
 
 	r.opts.Counts.LeftOut(missing)
@@ -90,7 +90,7 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result str
 
 	if err := r.commit(req.Context(), alerts); err != nil {
 		r.opts.Logger.Debug("alerts cannot be stored yet", "err", err)
-		return busy, http.StatusServiceUnavailable, "the history cannot be written, so the alerts are not stored yet"
+		return resultBusy, http.StatusServiceUnavailable, "the history cannot be written, so the alerts are not stored yet"
 	}
-	return accepted, http.StatusAccepted, ""
+	return resultAccepted, http.StatusAccepted, ""
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // The filter must let the alerts of every bundled file pass.
-func TestOriginFilter(t *testing.T) {
+func TestOriginFilterMatchesAllBundledRules(t *testing.T) {
 	passes := regexp.MustCompile("^(" + strings.Trim(strings.TrimPrefix(originFilter, "origin=~"), `"`) + ")$")
 	files, err := filepath.Glob("../../../rules/*.rules.yml")
 	if err != nil || len(files) < 3 {

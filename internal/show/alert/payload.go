@@ -118,10 +118,10 @@ func (t *rawAlert) alert(naming *config.Naming, receiver string, now time.Time) 
 	}
 	budget := maxAlertBytes
 	a.Cluster = a.truncate(naming.Cluster(t.Labels), &budget)
-	a.Labels = a.copyWithin(t.Labels, &budget)
+	a.Labels = a.copyWithinBudget(t.Labels, &budget)
 	a.Generator = a.truncate(t.GeneratorURL, &budget)
 	a.Receiver = a.truncate(receiver, &budget)
-	a.Annotations = a.copyWithin(t.Annotations, &budget)
+	a.Annotations = a.copyWithinBudget(t.Annotations, &budget)
 	return a
 }
 
@@ -135,20 +135,20 @@ func fingerprint(labels map[string]string) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
-// identity lists the labels that identify an alert. They are copied first, so that they survive truncation.
-var identity = []string{"alertname", "cluster", "member", "severity", "kind", "type", "origin"}
+// identityLabels lists the labels that identify an alert. They are copied first, so that they survive truncation.
+var identityLabels = []string{"alertname", "cluster", "member", "severity", "kind", "type", "origin"}
 
-func rank(name string) int {
-	if i := slices.Index(identity, name); i >= 0 {
+func labelRank(name string) int {
+	if i := slices.Index(identityLabels, name); i >= 0 {
 		return i
 	}
-	return len(identity)
+	return len(identityLabels)
 }
 
-// copyWithin copies labels or annotations until the byte budget is used up, and sets a.Cut if any do not fit.
-func (a *Alert) copyWithin(from map[string]string, budget *int) map[string]string {
+// copyWithinBudget copies labels or annotations until the byte budget is used up, and sets a.Cut if any do not fit.
+func (a *Alert) copyWithinBudget(from map[string]string, budget *int) map[string]string {
 	names := slices.SortedFunc(maps.Keys(from), func(x, y string) int {
-		return cmp.Or(cmp.Compare(rank(x), rank(y)), strings.Compare(x, y))
+		return cmp.Or(cmp.Compare(labelRank(x), labelRank(y)), strings.Compare(x, y))
 	})
 	kept := make(map[string]string, min(len(names), 32))
 	for _, name := range names {

@@ -57,9 +57,9 @@ func (m Matcher) matches(value string) bool {
 
 func (s *Silence) selectsClusters(m Matcher) bool { return m.Name == s.naming.Label() }
 
-// Concerns reports whether the silence has a matcher on the cluster label and applies to the given cluster.
+// AppliesTo reports whether the silence has a matcher on the cluster label and applies to the given cluster.
 // It does not apply if its matchers on the kept labels select another site.
-func (s *Silence) Concerns(cluster string) bool {
+func (s *Silence) AppliesTo(cluster string) bool {
 	identity := s.naming.Identity(cluster)
 	excludes := func(m Matcher) bool {
 		value, known := identity[m.Name]
@@ -71,7 +71,7 @@ func (s *Silence) Concerns(cluster string) bool {
 // Cluster returns the cluster to which the silence is restricted, or "" if it is not restricted to exactly one.
 func (s *Silence) Cluster() string {
 	for _, m := range s.Matchers {
-		if s.selectsClusters(m) && m.Operator() == "=" && s.Concerns(m.Value) {
+		if s.selectsClusters(m) && m.Operator() == "=" && s.AppliesTo(m.Value) {
 			return m.Value
 		}
 	}

@@ -119,7 +119,7 @@ func options(t testing.TB, s Fleet) Options {
 	return Options{
 		Fleet: s, Exporter: exporter, Logger: slog.New(slog.DiscardHandler),
 		ScrapeCap: func() time.Duration { return time.Second }, Reload: func() error { return nil },
-		Alerts: alert.New(alert.Options{Logger: slog.New(slog.DiscardHandler), May: MayNotify, Counts: exporter.Notifications()}), Events: store.NewEvents(0, time.Now(), nil),
+		Alerts: alert.New(alert.Options{Logger: slog.New(slog.DiscardHandler), Authorize: MayNotify, Counts: exporter.Notifications()}), Events: store.NewEvents(0, time.Now(), nil),
 		Benchmarks: &runs{}, Operations: ops.NewJobs(slog.New(slog.DiscardHandler)), Remedies: noPolicies{},
 		Auditor: NewAuditor(nil, nil), Access: func() config.Access {
 			return config.Access{Reading: config.Everybody, Bindings: []config.Binding{{Role: config.Operator, Users: []string{"token:operator"}}}}
@@ -363,7 +363,7 @@ func TestAlertsAreAccepted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	alerts := alert.New(alert.Options{Logger: logger, Console: true, Counts: exporter.Notifications(), May: MayNotify})
+	alerts := alert.New(alert.Options{Logger: logger, Console: true, Counts: exporter.Notifications(), Authorize: MayNotify})
 	h := serve(t, &stub{}, func(o *Options) { o.Alerts, o.Prefix = alerts, "/etcd" })
 	notify := func(status, from string) int {
 		const body = `{"version":"4","receiver":"webhook","alerts":[{"status":"STATUS","labels":{"alertname":"EtcdQuorumLost","cluster":"prod","severity":"critical"},"startsAt":"2026-01-01T00:00:00Z","endsAt":"0001-01-01T00:00:00Z"}]}`

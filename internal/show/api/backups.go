@@ -39,11 +39,11 @@ func (a *api) backups(q *apiRequest) (any, error) {
 	}
 
 	answer := struct {
-		Cluster  string            `json:"cluster"`
-		Backups  []backupJSON      `json:"backups"`
-		Count    int               `json:"count"`
-		Location diagnose.Location `json:"location"`
-	}{Cluster: view.Verdict.Cluster, Backups: []backupJSON{}, Location: diagnose.LocationOf(&view)}
+		Cluster  string                  `json:"cluster"`
+		Backups  []backupJSON            `json:"backups"`
+		Count    int                     `json:"count"`
+		Location diagnose.BackupLocation `json:"location"`
+	}{Cluster: view.Verdict.Cluster, Backups: []backupJSON{}, Location: diagnose.BackupLocationOf(&view)}
 
 	present := map[string]bool{}
 	collect := func(b store.Backup, exists bool) {

@@ -45,7 +45,7 @@ func TestScopeFollowsTheLabelsOfTheSite(t *testing.T) {
 	}
 	h, _ := closed(t, func(o *Options) {
 		o.Alertmanager = alert.NewAlertmanager([]string{am.URL}, naming)
-		o.Alerts = alert.New(alert.Options{Logger: o.Logger, Naming: naming, May: MayNotify, Counts: o.Exporter.Notifications()})
+		o.Alerts = alert.New(alert.Options{Logger: o.Logger, Naming: naming, Authorize: MayNotify, Counts: o.Exporter.Notifications()})
 	})
 	body, err := json.Marshal(map[string]any{"alerts": sent})
 	if err != nil {

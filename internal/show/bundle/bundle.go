@@ -35,7 +35,7 @@ const AlertmanagerDir = "alertmanager"
 // Files returns all files of the bundle.
 func (b Bundle) Files() ([]File, error) {
 	var all []File
-	for _, part := range []func() ([]File, error){b.ruleFiles, b.alertmanager, b.dashboards, b.settings} {
+	for _, part := range []func() ([]File, error){b.ruleFiles, b.alertmanagerFiles, b.dashboardFiles, b.renderSettings} {
 		files, err := part()
 		if err != nil {
 			return nil, err
@@ -45,9 +45,9 @@ func (b Bundle) Files() ([]File, error) {
 	return all, nil
 }
 
-// sets returns the names of the bundle's rule sets. The API server rules are included only if a quota is
+// ruleSets returns the names of the bundle's rule sets. The API server rules are included only if a quota is
 // given, because they cannot work without one.
-func (b Bundle) sets() []string {
+func (b Bundle) ruleSets() []string {
 	if len(b.Rules.Quotas) > 0 {
 		return rules.Names
 	}
@@ -59,7 +59,7 @@ func (b Bundle) Path(name string) string { return filepath.Join(b.Dir, filepath.
 
 func (b Bundle) ruleFiles() ([]File, error) {
 	var files []File
-	for _, set := range b.sets() {
+	for _, set := range b.ruleSets() {
 		options := b.Rules
 		if set != rules.APIServer {
 			options.Quotas = nil
@@ -80,7 +80,7 @@ func (b Bundle) HasChannels() bool {
 	return a.Email.Enabled || a.Slack.Enabled || a.PagerDuty.Enabled || a.Webhook.Enabled
 }
 
-func (b Bundle) additions() ([]byte, error) {
+func (b Bundle) alertmanagerAdditions() ([]byte, error) {
 	if b.HasChannels() {
 		return b.Delivery.Additions(b.Path(AlertmanagerDir + "/templates/*.tmpl"))
 	}
@@ -90,9 +90,9 @@ func (b Bundle) additions() ([]byte, error) {
 	return b.Delivery.Mutes()
 }
 
-func (b Bundle) alertmanager() ([]File, error) {
+func (b Bundle) alertmanagerFiles() ([]File, error) {
 	files, err := Alertmanager(b.Delivery, b.Rules.Site)
-	additions, failed := b.additions()
+	additions, failed := b.alertmanagerAdditions()
 
 	files = append(files, File{Name: "additions.yml", Text: additions})
 	for i := range files {
@@ -122,7 +122,7 @@ func Alertmanager(d *rules.Delivery, site promql.Site) ([]File, error) {
 	return files, nil
 }
 
-func (b Bundle) dashboards() ([]File, error) {
+func (b Bundle) dashboardFiles() ([]File, error) {
 	all, err := dashboards.All()
 	if err != nil {
 		return nil, err

@@ -23,8 +23,8 @@ var settingsFiles = []string{
 	"prometheus/remote-write.yml", "prometheus/federate.yml", "grafana/provisioning/dashboards/etcd-monitor.yml",
 }
 
-func (b Bundle) settings() ([]File, error) {
-	series, err := promcheck.Series(b.sets()...)
+func (b Bundle) renderSettings() ([]File, error) {
+	series, err := promcheck.Series(b.ruleSets()...)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (b Bundle) settings() ([]File, error) {
 	files := make([]File, len(settingsFiles))
 	for i, name := range settingsFiles {
 		files[i].Name = name
-		if files[i].Text, err = execute(name, data{Bundle: b, Series: series}); err != nil {
+		if files[i].Text, err = executeTemplate(name, templateData{Bundle: b, Series: series}); err != nil {
 			return nil, err
 		}
 	}
@@ -42,15 +42,15 @@ func (b Bundle) settings() ([]File, error) {
 // Instructions returns instructions for adding the bundle to an existing Prometheus, Alertmanager and
 // Grafana. check is the command that verifies the result.
 func (b Bundle) Instructions(check string) ([]byte, error) {
-	job, err := execute("job", data{Bundle: b})
+	job, err := executeTemplate("job", templateData{Bundle: b})
 	if err != nil {
 		return nil, err
 	}
-	return execute("instructions", data{Bundle: b, Check: check, Job: strings.Split(string(job), "\n")})
+	return executeTemplate("instructions", templateData{Bundle: b, Check: check, Job: strings.Split(string(job), "\n")})
 }
 
-// data is the input of the templates in settings.tmpl.
-type data struct {
+// templateData is the input of the templates in settings.tmpl.
+type templateData struct {
 	Bundle
 
 	Series []string
@@ -58,7 +58,7 @@ type data struct {
 	Job    []string // the lines of the scrape job
 }
 
-func execute(name string, d data) ([]byte, error) {
+func executeTemplate(name string, d templateData) ([]byte, error) {
 	// A Go-quoted string is also a valid YAML string with the same value.
 	all, err := template.New("").Funcs(template.FuncMap{"quote": strconv.Quote, "join": strings.Join}).Parse(settingsText)
 	if err != nil {
@@ -70,14 +70,16 @@ func execute(name string, d data) ([]byte, error) {
 }
 
 // Route returns the path at which Prometheus reaches one of the exporter's routes, including any prefix.
-func (d data) Route(name string) string { return strings.TrimSuffix(d.Exporter.Path, "/") + name }
+func (d templateData) Route(name string) string {
+	return strings.TrimSuffix(d.Exporter.Path, "/") + name
+}
 
 // NeedsLogin reports whether Prometheus needs credentials to scrape the exporter.
-func (d data) NeedsLogin() bool { return d.Config.Access().Reading != config.Everybody }
+func (d templateData) NeedsLogin() bool { return d.Config.Access().Reading != config.Everybody }
 
 // SecretsDir returns the shell-quoted directory from which Alertmanager reads the bundle's secrets, or "" if
 // there are no secrets.
-func (d data) SecretsDir() string {
+func (d templateData) SecretsDir() string {
 	for file := range d.Delivery.Secrets {
 		return display.ShellQuote(filepath.Dir(file))
 	}
@@ -86,7 +88,7 @@ func (d data) SecretsDir() string {
 
 // TargetLabels returns the kept labels that have the same value in all clusters. Setting them on the scrape
 // target also adds them to alerts about the exporter itself, which have no cluster to inherit them from.
-func (d data) TargetLabels() map[string]string {
+func (d templateData) TargetLabels() map[string]string {
 	labels, clusters := map[string]string{}, d.Config.Clusters()
 	for _, name := range d.Rules.Site.OfClusters {
 		value := clusters[0].Labels[name]

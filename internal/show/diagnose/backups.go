@@ -17,8 +17,8 @@ const (
 	BackupsRead          = "read"
 )
 
-// Location is the result of checking the place where a cluster's backups are stored.
-type Location struct {
+// BackupLocation is the result of checking the place where a cluster's backups are stored.
+type BackupLocation struct {
 	State    string       `json:"state"`
 	Error    *string      `json:"error,omitempty"`  // why the location cannot be read
 	Found    *int         `json:"found,omitempty"`  // number of backups; nil unless the location was read
@@ -35,9 +35,9 @@ type BackupNote struct {
 	Text   string `json:"text"`
 }
 
-// LocationOf describes the backups in a View.
-func LocationOf(v *fleet.View) Location {
-	l := Location{State: BackupsNotConfigured, LeftOut: []BackupNote{}, Unread: []BackupNote{}, Warnings: []string{}}
+// BackupLocationOf describes the backups in a View.
+func BackupLocationOf(v *fleet.View) BackupLocation {
+	l := BackupLocation{State: BackupsNotConfigured, LeftOut: []BackupNote{}, Unread: []BackupNote{}, Warnings: []string{}}
 	b := v.Backups
 	switch {
 	case b == nil && v.BackupsPending:
@@ -68,8 +68,8 @@ func backupNotes(notes []backup.Note) []BackupNote {
 	return all
 }
 
-// shownNotes is the maximum number of unread files, and of skipped files, that a text or Markdown report lists.
-const shownNotes = 10
+// maxListedNotes is the maximum number of unread files, and of skipped files, that a text or Markdown report lists.
+const maxListedNotes = 10
 
 func backupSection(r Report) display.Section {
 	s, l := display.Section{Title: "Backups"}, r.Backups
@@ -92,10 +92,10 @@ func backupSection(r Report) display.Section {
 
 func noteItems(word string, notes []BackupNote) []display.Item {
 	var items []display.Item
-	for _, n := range notes[:min(len(notes), shownNotes)] {
+	for _, n := range notes[:min(len(notes), maxListedNotes)] {
 		items = append(items, display.Item{Word: word, Text: n.File + ": " + n.Text})
 	}
-	if more := len(notes) - shownNotes; more > 0 {
+	if more := len(notes) - maxListedNotes; more > 0 {
 		items = append(items, display.Item{Word: word, Text: fmt.Sprintf("%d more; use --format=json to list them", more)})
 	}
 	return items

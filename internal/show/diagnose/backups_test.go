@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestBackupsInReport(t *testing.T) {
+func TestReportDescribesBackupState(t *testing.T) {
 	hazard := backup.Hazard{Text: "records endanger k3s", Backups: []string{"/my snapshots/a"}}
-	many := make([]backup.Note, shownNotes+2)
+	many := make([]backup.Note, maxListedNotes+2)
 	many[0] = backup.Note{File: "a.db", Text: "it is empty"}
 	for want, view := range map[string]fleet.View{
 		"nothing is known about the backups": {BackupsPending: true},

@@ -32,8 +32,8 @@ type Unchecked struct {
 	Advice  string
 }
 
-// UncheckedOf groups consecutive blind spots that have the same text.
-func UncheckedOf(spots []BlindSpot) []Unchecked {
+// GroupBlindSpots groups consecutive blind spots that have the same text.
+func GroupBlindSpots(spots []BlindSpot) []Unchecked {
 	var all []Unchecked
 	for _, s := range spots {
 		b := cluster.BlindSpot{Subject: s.Subject, Member: s.Member, Where: s.Where, Reason: s.Reason, Err: s.Error}
@@ -48,9 +48,9 @@ func UncheckedOf(spots []BlindSpot) []Unchecked {
 	return all
 }
 
-func blindSection(r Report) display.Section {
+func blindSpotSection(r Report) display.Section {
 	s := display.Section{Title: "Not checked"}
-	for _, u := range UncheckedOf(r.BlindSpots) {
+	for _, u := range GroupBlindSpots(r.BlindSpots) {
 		s.Items = append(s.Items, display.Item{Text: u.Text + " " + u.Advice, Details: u.Details})
 	}
 	return s

@@ -42,7 +42,7 @@ func ClientsOf(v *fleet.View) []Clients {
 		}
 		d := v.Digests[at].Digest
 		all = append(all, Clients{
-			Member: m.Label, Versions: requests(usage, usage.Versions), Methods: requests(usage, usage.Methods),
+			Member: m.Label, Versions: requestRatesOf(usage, usage.Versions), Methods: requestRatesOf(usage, usage.Methods),
 			Watchers: rounded(d.Value(cluster.DigestWatchers)), SlowWatchers: rounded(d.Value(cluster.DigestSlowWatchers)),
 			PendingEvents: rounded(d.Value(cluster.DigestPendingEvents)),
 		})
@@ -51,16 +51,16 @@ func ClientsOf(v *fleet.View) []Clients {
 	return all
 }
 
-// mayBeOurs reports whether any rate is low enough to come from etcd-monitor's own probes. Subtracting the
+// mayIncludeOwnProbes reports whether any rate is low enough to come from etcd-monitor's own probes. Subtracting the
 // probes is imprecise, because some are always in flight when a member's counters are read.
-func (c Clients) mayBeOurs() bool {
+func (c Clients) mayIncludeOwnProbes() bool {
 	return slices.ContainsFunc(slices.Concat(c.Versions, c.Methods), func(r Request) bool {
 		return (r.Name == "unknown" || r.Name == "KV/Range") && r.PerSecond <= 10
 	})
 }
 
-// requests converts rates to their JSON form. It returns nil until the member's metrics have been read twice.
-func requests(u fleet.Usage, rates []fleet.Rate) []Request {
+// requestRatesOf converts rates to their JSON form. It returns nil until the member's metrics have been read twice.
+func requestRatesOf(u fleet.Usage, rates []fleet.Rate) []Request {
 	if !u.Requests.OK {
 		return nil
 	}
@@ -84,9 +84,9 @@ func clientSection(r Report) display.Section {
 		if s.Table == nil {
 			s.Table = [][]string{{"member", "requests/s by client version", "requests/s by method", "watchers", "behind"}}
 		}
-		s.Table = append(s.Table, []string{c.Member, Frequencies(c.Versions), Frequencies(c.Methods), whole(c.Watchers), whole(c.SlowWatchers)})
+		s.Table = append(s.Table, []string{c.Member, FormatRates(c.Versions), FormatRates(c.Methods), formatInteger(c.Watchers), formatInteger(c.SlowWatchers)})
 	}
-	if slices.ContainsFunc(r.Clients, Clients.mayBeOurs) {
+	if slices.ContainsFunc(r.Clients, Clients.mayIncludeOwnProbes) {
 		s.Items = append(s.Items, display.Item{Text: "Over such a short period, " +
 			"up to 10 requests per second listed under version unknown or under KV/Range may be our own probes."})
 	}
@@ -99,8 +99,8 @@ func clientSection(r Report) display.Section {
 // maxListedRequests is the maximum number of methods or client versions that Frequencies lists.
 const maxListedRequests = 4
 
-// Frequencies formats the highest request rates, in requests per second, as a comma-separated list.
-func Frequencies(all []Request) string {
+// FormatRates formats the highest request rates, in requests per second, as a comma-separated list.
+func FormatRates(all []Request) string {
 	switch {
 	case all == nil:
 		return unknown
@@ -109,17 +109,17 @@ func Frequencies(all []Request) string {
 	}
 	var parts []string
 	for _, r := range all[:min(len(all), maxListedRequests)] {
-		part := r.Name + ": " + Frequency(r.PerSecond)
+		part := r.Name + ": " + FormatRate(r.PerSecond)
 		if r.Failed > 0 {
-			part += " (" + Frequency(r.Failed) + " failed)"
+			part += " (" + FormatRate(r.Failed) + " failed)"
 		}
 		parts = append(parts, part)
 	}
 	return strings.Join(parts, ", ")
 }
 
-// Frequency formats a number of requests per second.
-func Frequency(perSecond float64) string {
+// FormatRate formats a number of requests per second.
+func FormatRate(perSecond float64) string {
 	switch {
 	case perSecond < 0.1:
 		return "< 0.1"
@@ -129,7 +129,7 @@ func Frequency(perSecond float64) string {
 	return fmt.Sprintf("%.0f", perSecond)
 }
 
-func whole(n *float64) string {
+func formatInteger(n *float64) string {
 	return formatOrUnknown(n, func(n float64) string { return fmt.Sprintf("%.0f", n) })
 }
 

@@ -17,7 +17,7 @@ import (
 
 // Names of members are untrusted: they must not inject shell code into suggested
 // commands, or control characters into a terminal.
-func TestHostileNames(t *testing.T) {
+func TestReportEscapesUntrustedText(t *testing.T) {
 	view := checktest.Of(checktest.Holds(checktest.GiB), checktest.Runs("3.7.3\x1b[2J")).With(func(v *fleet.View) {
 		v.Endpoints = map[cluster.ID]string{1: "http://a';reboot;'\x1b]0;"}
 	}).Judged()
@@ -41,7 +41,7 @@ func TestHostileNames(t *testing.T) {
 }
 
 // The errors of several members are joined by line breaks, which a report must not show as invalid characters.
-func TestFailuresOfSeveralHashes(t *testing.T) {
+func TestHashFailuresAreJoinedOnOneLine(t *testing.T) {
 	r := New(Input{View: checktest.Three().Judged(), Compared: true, HashFailure: "endpoint a: denied\nendpoint b: denied"})
 	if want := "endpoint a: denied; endpoint b: denied"; r.Data.Failure != want {
 		t.Errorf("%q, want %q", r.Data.Failure, want)
@@ -62,7 +62,7 @@ func textOf(t *testing.T, r Report) string {
 }
 
 // The state, the deepest cause and the first step are on a screen of 24 lines, and no table is before them.
-func TestAnswerFitsTheFirstScreen(t *testing.T) {
+func TestStateCauseAndFirstStepFitIn24Lines(t *testing.T) {
 	for _, e := range checktest.Examples {
 		r := reportOf(e.Cluster)
 		faults, _ := check.Split(r.Findings)
@@ -81,7 +81,7 @@ func TestAnswerFitsTheFirstScreen(t *testing.T) {
 }
 
 // During an outage, the reader needs the next step, and no list of defects.
-func TestOutage(t *testing.T) {
+func TestOutageHidesMinorDefectsAndUpgrades(t *testing.T) {
 	old := func(a *cluster.Answer, l *cluster.ListedMember) {
 		checktest.Leaderless(a, l)
 		a.Status.Version = "3.5.2"
@@ -94,11 +94,11 @@ func TestOutage(t *testing.T) {
 	}
 }
 
-func TestUnrelatedAdviceWaitsDuringAFault(t *testing.T) {
+func TestUnrelatedAdviceIsHiddenDuringFault(t *testing.T) {
 	old := checktest.Runs("3.6.8")
 	for _, seconds := range []float64{0.001, 3} {
 		r := reportOf(checktest.Of(old, old, old, old).With(checktest.ReadsTake(30, seconds, "m1")))
-		even := those(r.Findings, func(f check.Finding) bool { return f.ID == check.EvenVoters })[0]
+		even := filterFindings(r.Findings, func(f check.Finding) bool { return f.ID == check.EvenVoters })[0]
 
 		text := textOf(t, r)
 		for _, advice := range []string{r.Upgrades[0].To + " or later", r.Versions[0].Text, even.Steps[0].Text} {
@@ -131,7 +131,7 @@ func TestReleasedLists(t *testing.T) {
 	}
 }
 
-func TestFiguresOfAMemberThatIsDownAreUnknown(t *testing.T) {
+func TestMemoryOfDownMemberIsUnknown(t *testing.T) {
 	memory := map[string]float64{cluster.DigestResidentMemory: 5 << 20}
 	r := reportOf(checktest.Of(checktest.Well, checktest.Killed).Metrics(1, memory).Metrics(2, memory))
 	if table := MemberTable(r); table[1][8] != "5.0 MiB" || table[2][8] != unknown {
@@ -176,7 +176,7 @@ func TestSplitBrainShowsEachHalfWithItsLeader(t *testing.T) {
 	}
 }
 
-func TestLeaderlessMembersLeadToTheirDisks(t *testing.T) {
+func TestLeaderlessClusterReportSuspectsStalledDisks(t *testing.T) {
 	buckets := []cluster.DigestBucket{{Upper: 1.024, Count: 990}, {Upper: 8.192, Count: 1000}}
 	syncs := cluster.DigestHistogram{Name: cluster.DigestWALFsync, Count: 1000, Buckets: buckets}
 

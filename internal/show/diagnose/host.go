@@ -77,8 +77,8 @@ func hostMemberOf(m *host.Member) HostMember {
 	return shown
 }
 
-// found returns the one-line summary of the host that is printed under the title.
-func (r Report) found() display.Section {
+// hostSummarySection returns the one-line summary of the host that is printed under the title.
+func (r Report) hostSummarySection() display.Section {
 	if r.Host == nil {
 		return display.Section{}
 	}
@@ -104,8 +104,8 @@ func (r Report) hostSection() display.Section {
 	return s
 }
 
-// SettledByHost reports whether a finding from the host already determines the cluster's health, so that
+// HealthDecidedByHost reports whether a finding from the host already determines the cluster's health, so that
 // observing for longer would not change the result.
-func (r Report) SettledByHost() bool {
+func (r Report) HealthDecidedByHost() bool {
 	return slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.Source == check.Host && f.ID.Has(check.DecidesHealth) })
 }

@@ -34,8 +34,8 @@ func rendered(t *testing.T, name string) (tags []string, text string) {
 	return tag.FindAllString(page.String(), -1), html.UnescapeString(tag.ReplaceAllString(page.String(), ""))
 }
 
-// TestMarkdownKeepsNames renders the report as GitHub does: a name changes nothing but its own text.
-func TestMarkdownKeepsNames(t *testing.T) {
+// TestMarkdownRendersNamesLiterally renders the report as GitHub does: a name changes nothing but its own text.
+func TestMarkdownRendersNamesLiterally(t *testing.T) {
 	names := []string{
 		"a&copy;b", "&#65;", "<b>a</b>", "<!-- a", "[a](b)", "![a](b)", "[ ] a", "[a]: b", `a\|b`, `\\u202e`, "1. a", "12) a", "    a", "a  ", "a\tb",
 		"a\nb", "a\n\n# b", "a\n```\nb", "a\n===", "www.example.com", "https://example.com/a_b*c", "a@example.com", "(ftp://a.b/~c~)",

@@ -25,17 +25,17 @@ type Member struct {
 	Quota         *float64 `json:"quota_bytes"`           // -1 for no limit
 	Memory        *float64 `json:"resident_memory_bytes"` // includes the parts of the database that are mapped
 
-	Lag         *uint64  `json:"raft_lag_entries"`
-	WALFsync    *Slow    `json:"wal_fsync_p99"`
-	Commit      *Slow    `json:"backend_commit_p99"`
-	LongSyncs   int      `json:"long_syncs,omitempty"` // since the member started
-	ReadMedian  *float64 `json:"read_median_seconds"`  // of linearizable reads
-	ReadSlowest *float64 `json:"read_slowest_seconds"`
-	Alarms      []string `json:"alarms,omitempty"`
+	Lag         *uint64      `json:"raft_lag_entries"`
+	WALFsync    *DiskLatency `json:"wal_fsync_p99"`
+	Commit      *DiskLatency `json:"backend_commit_p99"`
+	LongSyncs   int          `json:"long_syncs,omitempty"` // since the member started
+	ReadMedian  *float64     `json:"read_median_seconds"`  // of linearizable reads
+	ReadSlowest *float64     `json:"read_slowest_seconds"`
+	Alarms      []string     `json:"alarms,omitempty"`
 }
 
-// Slow is the 99th percentile of a member's disk latency.
-type Slow struct {
+// DiskLatency is the 99th percentile of a member's disk latency.
+type DiskLatency struct {
 	Seconds float64 `json:"seconds"`
 	// SinceStart is true if the value covers the whole time since the member started, because there was too
 	// little recent activity to measure.
@@ -49,7 +49,7 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 	}
 	if st := m.Status; st != nil {
 		out.Version, out.Role = cluster.SafeLabel(st.Version), "follower"
-		out.DatabaseSize, out.DatabaseInUse = number(st.DBSize), number(st.DBInUse)
+		out.DatabaseSize, out.DatabaseInUse = floatPtr(st.DBSize), floatPtr(st.DBInUse)
 	}
 	switch {
 	case m.Learner:
@@ -74,8 +74,8 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 	disk, digest := e.Disks[m.ID], e.Digests[m.ID]
 	out.Memory = digest.Value(cluster.DigestResidentMemory).Ptr()
 	out.LongSyncs = cluster.LongSyncs(digest)
-	out.WALFsync = slow(disk.WALFsync, digest.SinceStart(0.99, cluster.DigestWALFsync))
-	out.Commit = slow(disk.BackendCommit, digest.SinceStart(0.99, cluster.DigestBackendCommit))
+	out.WALFsync = diskLatencyOf(disk.WALFsync, digest.SinceStart(0.99, cluster.DigestWALFsync))
+	out.Commit = diskLatencyOf(disk.BackendCommit, digest.SinceStart(0.99, cluster.DigestBackendCommit))
 
 	if reads := e.Reads[m.ID]; reads.Count > 0 {
 		if median, ok := reads.Quantiles[0.5]; ok {
@@ -86,24 +86,24 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 	return out
 }
 
-func number(v cluster.Opt[int64]) *float64 {
+func floatPtr(v cluster.Opt[int64]) *float64 {
 	return cluster.Map(v, func(n int64) float64 { return float64(n) }).Ptr()
 }
 
-// slow returns the recently measured disk latency or, if there was too little activity, the latency since the
+// diskLatencyOf returns the recently measured disk latency or, if there was too little activity, the latency since the
 // member started. It returns nil if neither is known.
-func slow(measured, sinceStart cluster.Opt[float64]) *Slow {
+func diskLatencyOf(measured, sinceStart cluster.Opt[float64]) *DiskLatency {
 	if seconds, known := measured.Get(); known {
-		return &Slow{Seconds: seconds}
+		return &DiskLatency{Seconds: seconds}
 	}
 	if seconds, known := sinceStart.Get(); known {
-		return &Slow{Seconds: seconds, SinceStart: true}
+		return &DiskLatency{Seconds: seconds, SinceStart: true}
 	}
 	return nil
 }
 
 // String formats the value, with an asterisk if it covers the time since the member started.
-func (s *Slow) String() string {
+func (s *DiskLatency) String() string {
 	switch {
 	case s == nil:
 		return unknown
@@ -121,7 +121,7 @@ func (r Report) memberSection() display.Section {
 
 	s.Table = MemberTable(r)
 	s.Items = []display.Item{{Text: "read: median latency of linearizable reads; fsync, commit: 99th percentile disk latency, or - with fewer than 100 syncs"}}
-	sinceStart := func(s *Slow) bool { return s != nil && s.SinceStart }
+	sinceStart := func(s *DiskLatency) bool { return s != nil && s.SinceStart }
 	if slices.ContainsFunc(r.Members, func(m Member) bool { return sinceStart(m.WALFsync) || sinceStart(m.Commit) }) {
 		s.Items = append(s.Items, display.Item{Text: "* since the member started, because there was too little activity during the diagnosis"})
 	}
@@ -141,21 +141,21 @@ func (r Report) memberSection() display.Section {
 func MemberTable(r Report) [][]string {
 	rows := [][]string{{"member", "health", "role", "version", "read", "fsync", "commit", "database", "memory"}}
 	for _, m := range r.Members {
-		database := size(m.DatabaseSize)
+		database := formatSize(m.DatabaseSize)
 		if m.DatabaseSize != nil && m.Quota != nil && *m.Quota > 0 {
-			database += " of " + size(m.Quota)
+			database += " of " + formatSize(m.Quota)
 		}
 		rows = append(rows, []string{
 			m.Name, string(m.Health), m.Role, cmp.Or(m.Version, unknown),
-			duration(m.ReadMedian), m.WALFsync.String(), m.Commit.String(), database, size(m.Memory),
+			formatDuration(m.ReadMedian), m.WALFsync.String(), m.Commit.String(), database, formatSize(m.Memory),
 		})
 	}
 	return rows
 }
 
-// Details returns a table of all values of a member, one per row, without a header row.
-func Details(m Member) [][]string {
-	lag, quota := unknown, size(m.Quota)
+// MemberDetails returns a table of all values of a member, one per row, without a header row.
+func MemberDetails(m Member) [][]string {
+	lag, quota := unknown, formatSize(m.Quota)
 	if m.Lag != nil {
 		lag = fmt.Sprintf("%d entries", *m.Lag)
 	}
@@ -168,22 +168,22 @@ func Details(m Member) [][]string {
 		{"role", m.Role},
 		{"version", cmp.Or(m.Version, unknown)},
 		{"alarms", cmp.Or(strings.Join(m.Alarms, ", "), unknown)},
-		{"database", size(m.DatabaseSize)},
-		{"database in use", size(m.DatabaseInUse)},
+		{"database", formatSize(m.DatabaseSize)},
+		{"database in use", formatSize(m.DatabaseInUse)},
 		{"quota", quota},
-		{"memory", size(m.Memory)},
+		{"memory", formatSize(m.Memory)},
 		{"raft lag", lag},
 		{"WAL fsync, p99", m.WALFsync.String()},
 		{"backend commit, p99", m.Commit.String()},
-		{"linearizable read, median", duration(m.ReadMedian)},
-		{"linearizable read, slowest", duration(m.ReadSlowest)},
+		{"linearizable read, median", formatDuration(m.ReadMedian)},
+		{"linearizable read, slowest", formatDuration(m.ReadSlowest)},
 	}
 }
 
 const unknown = "-"
 
-func size(bytes *float64) string       { return formatOrUnknown(bytes, display.Bytes) }
-func duration(seconds *float64) string { return formatOrUnknown(seconds, display.Seconds) }
+func formatSize(bytes *float64) string       { return formatOrUnknown(bytes, display.Bytes) }
+func formatDuration(seconds *float64) string { return formatOrUnknown(seconds, display.Seconds) }
 
 func formatOrUnknown(v *float64, format func(float64) string) string {
 	if v == nil {

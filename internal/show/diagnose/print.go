@@ -32,33 +32,33 @@ func Write(w io.Writer, format string, colours bool, reports ...Report) error {
 	texts := make([]string, len(reports))
 	for i, r := range reports {
 		if format == "markdown" {
-			texts[i] = r.forPeople().Markdown()
+			texts[i] = r.displayReport().Markdown()
 		} else {
-			texts[i] = r.forPeople().Text(colours)
+			texts[i] = r.displayReport().Text(colours)
 		}
 	}
 	_, err := io.WriteString(w, strings.Join(texts, "\n"))
 	return err
 }
 
-// forPeople lays out the report for text and Markdown output. The state, its cause and the next steps come
+// displayReport lays out the report for text and Markdown output. The state, its cause and the next steps come
 // first, followed by the supporting details.
-func (r Report) forPeople() display.Report {
+func (r Report) displayReport() display.Report {
 	allFaults, allRemarks := check.Split(r.Findings)
 	faults, remarks := check.Split(check.Condense(r.Findings))
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.caution(), r.found(), r.why(faults), r.nextSteps(allFaults), r.exporterSection(),
-			r.memberSection(), blindSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r), requestSection(r),
+			r.cautionSection(), r.hostSummarySection(), r.whySection(faults), r.nextSteps(allFaults), r.exporterSection(),
+			r.memberSection(), blindSpotSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r), requestSection(r),
 			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
 	}
 }
 
-// caution returns the warning that is printed directly under the title, so that a reader who stops at the
+// cautionSection returns the warning that is printed directly under the title, so that a reader who stops at the
 // word "healthy" does not miss it.
-func (r Report) caution() display.Section {
+func (r Report) cautionSection() display.Section {
 	if r.Caution == "" {
 		return display.Section{}
 	}
@@ -69,7 +69,7 @@ func (r Report) caution() display.Section {
 // is still visible on a 24-line screen. Figures that do not fit appear only in the JSON.
 const firstScreenLines = 12
 
-func (r Report) why(faults []check.Finding) display.Section {
+func (r Report) whySection(faults []check.Finding) display.Section {
 	s := display.Section{Title: "Why"}
 	if len(r.Reasons) == 0 {
 		s.Items = []display.Item{{Text: r.Summary}}
@@ -115,10 +115,10 @@ func (r Report) withEnvironment(steps []display.Step) []display.Step {
 
 func (r Report) remarkSection(remarks []check.Finding) display.Section {
 	s := display.Section{Title: "Remarks"}
-	for _, f := range slices.DeleteFunc(slices.Clone(remarks), AboutVersions) {
+	for _, f := range slices.DeleteFunc(slices.Clone(remarks), IsVersionFinding) {
 		item := r.itemOf(f)
 		item.Details = slices.Clone(f.Figures)
-		if r.canWait(f) {
+		if r.shouldHideSteps(f) {
 			f.Steps = nil
 		}
 		for _, step := range r.withEnvironment(f.Steps) {
@@ -178,28 +178,28 @@ func (r Report) certificateSection() display.Section {
 	return s
 }
 
-// urgent reports whether there is a fault that the reader must fix first and that an upgrade would not fix.
-func (r Report) urgent() bool {
+// hasUrgentFault reports whether there is a fault that the reader must fix first and that an upgrade would not fix.
+func (r Report) hasUrgentFault() bool {
 	return slices.ContainsFunc(r.Reasons, func(reason Reason) bool {
 		proven := reason.Severity != cluster.SeverityUnknown
 		return reason.Code.Has(check.Outage) || (proven && reason.Code.Check().Subject != check.Versions)
 	})
 }
 
-// canWait reports whether a remark's steps should be hidden because they would distract from an urgent fault.
+// shouldHideSteps reports whether a remark's steps should be hidden because they would distract from an urgent fault.
 // Steps about the members, their addresses and etcd-monitor's access are always shown, because they may be
 // related to the fault in ways that no check detects.
-func (r Report) canWait(remark check.Finding) bool {
+func (r Report) shouldHideSteps(remark check.Finding) bool {
 	mayBear := slices.Contains([]check.Subject{check.Members, check.Peers, check.Access}, remark.ID.Check().Subject)
-	return r.urgent() && remark.Severity == cluster.Info && !mayBear
+	return r.hasUrgentFault() && remark.Severity == cluster.Info && !mayBear
 }
 
 func (r Report) defectSection(remarks []check.Finding) display.Section {
 	s := display.Section{Title: "Known issues in these versions (as of " + r.VersionsAsOf + ")"}
-	all := those(remarks, AboutVersions)
+	all := filterFindings(remarks, IsVersionFinding)
 	var steps []display.Step
 	for _, f := range all {
-		if f.Severity == cluster.Critical || !r.urgent() {
+		if f.Severity == cluster.Critical || !r.hasUrgentFault() {
 			item := r.itemOf(f)
 			item.Text += " " + f.Link
 			s.Items, steps = append(s.Items, item), append(steps, f.Steps...)
@@ -217,7 +217,7 @@ func (r Report) defectSection(remarks []check.Finding) display.Section {
 
 func (r Report) upgradeSection() display.Section {
 	s := display.Section{Title: "Upgrades (as of " + r.VersionsAsOf + ")"}
-	if r.urgent() {
+	if r.hasUrgentFault() {
 		return s
 	}
 

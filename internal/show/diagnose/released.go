@@ -76,15 +76,15 @@ type VersionFinding struct {
 	Link     string           `json:"link"`
 }
 
-// AboutVersions reports whether a finding is listed with the upgrades.
-func AboutVersions(f check.Finding) bool {
+// IsVersionFinding reports whether a finding is listed with the upgrades.
+func IsVersionFinding(f check.Finding) bool {
 	return f.ID.Check().Subject == check.Versions && !f.ID.Has(check.DecidesHealth)
 }
 
 // VersionsOf returns the findings about versions, the worst first. It is empty, not nil, if there are none.
 func VersionsOf(findings []check.Finding) []VersionFinding {
 	all := []VersionFinding{}
-	for _, f := range those(findings, AboutVersions) {
+	for _, f := range filterFindings(findings, IsVersionFinding) {
 		all = append(all, VersionFinding{ID: f.ID, Severity: f.Severity, Members: f.Members, Text: f.Text, Link: f.Link})
 	}
 
@@ -108,8 +108,8 @@ func UpgradesOf(e *check.Evidence) []Upgrade {
 	return all
 }
 
-// addLists derives the report's CertificateMismatches, Access, Advice and Next lists from its findings.
-func (r *Report) addLists() {
+// fillDerivedLists derives the report's CertificateMismatches, Access, Advice and Next lists from its findings.
+func (r *Report) fillDerivedLists() {
 	r.Access, r.Advice = []display.Step{}, []display.Step{}
 	var next []check.Finding
 	for _, f := range r.Findings {
@@ -122,7 +122,7 @@ func (r *Report) addLists() {
 			r.Access = append(r.Access, f.Steps...)
 		case !f.Remark, f.Mismatch(), subject == check.Backup:
 			next = append(next, f)
-		case subject != check.Causes && !AboutVersions(f) && f.Source != check.Log:
+		case subject != check.Causes && !IsVersionFinding(f) && f.Source != check.Log:
 			r.Advice = append(r.Advice, asAdvice(f))
 		}
 	}
@@ -141,6 +141,6 @@ func asAdvice(f check.Finding) display.Step {
 	return display.Step{Text: strings.TrimSpace(f.Text + " " + f.Steps[0].Text), Commands: f.Steps[0].AsReleased().Commands}
 }
 
-func those(findings []check.Finding, are func(check.Finding) bool) []check.Finding {
+func filterFindings(findings []check.Finding, are func(check.Finding) bool) []check.Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(f check.Finding) bool { return !are(f) })
 }

@@ -55,7 +55,7 @@ type Report struct {
 	Certificates []Certificate `json:"certificates"`
 	// CertificateMismatches explains why peers or clients may reject the members' certificates.
 	CertificateMismatches []string         `json:"certificate_mismatches,omitempty"`
-	Backups               Location         `json:"backups"`
+	Backups               BackupLocation   `json:"backups"`
 	Versions              []VersionFinding `json:"versions"`       // worst first
 	Upgrades              []Upgrade        `json:"upgrades"`       // upgrade path to the newest version
 	VersionsAsOf          string           `json:"versions_as_of"` // date of the release data for Versions and Upgrades
@@ -100,8 +100,8 @@ func New(in Input) Report {
 	r := Report{
 		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second),
 		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(), RequestLatency: RequestLatenciesOf(v),
-		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: LocationOf(v),
-		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataOf(in), Environment: environment(in.Config),
+		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: BackupLocationOf(v),
+		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: etcdctlEnvironment(in.Config),
 	}
 
 	more, notes := in.Logs.Beside(e)
@@ -122,7 +122,7 @@ func New(in Input) Report {
 		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
 	})
 	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)
-	r.addLists()
+	r.fillDerivedLists()
 
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]
@@ -159,8 +159,8 @@ func certificatesOf(v *fleet.View) []Certificate {
 	return all
 }
 
-// dataOf returns nil if no comparison was requested.
-func dataOf(in Input) *Data {
+// dataComparisonOf returns nil if no comparison was requested.
+func dataComparisonOf(in Input) *Data {
 	if !in.Compared {
 		return nil
 	}
@@ -172,10 +172,10 @@ func dataOf(in Input) *Data {
 	return d
 }
 
-// environment returns the shell commands that export the variables etcdctl needs to connect the way
+// etcdctlEnvironment returns the shell commands that export the variables etcdctl needs to connect the way
 // etcd-monitor does. A suggested command that needs a different value must override the variable instead of
 // passing a flag, because etcdctl rejects a setting that is given both ways.
-func environment(c config.Cluster) []string {
+func etcdctlEnvironment(c config.Cluster) []string {
 	endpoints := make([]string, len(c.Endpoints))
 	for i, e := range c.Endpoints {
 		endpoints[i] = cluster.SafeEndpoint(e)

@@ -62,7 +62,7 @@ func RequestTableOf(latencies []RequestLatency) RequestTable {
 	for _, l := range latencies {
 		if l.Count > 0 {
 			t.Rows = append(t.Rows, []string{
-				l.Member, l.Op, strconv.FormatUint(l.Count, 10), duration(l.P50), duration(l.P95), duration(l.P99), strconv.Itoa(l.Slow),
+				l.Member, l.Op, strconv.FormatUint(l.Count, 10), formatDuration(l.P50), formatDuration(l.P95), formatDuration(l.P99), strconv.Itoa(l.Slow),
 			})
 		}
 	}

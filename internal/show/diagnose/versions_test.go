@@ -23,7 +23,7 @@ func versionsOf(c checktest.Cluster) ([]VersionFinding, []Upgrade) {
 	return r.Versions, r.Upgrades
 }
 
-func TestVersions(t *testing.T) {
+func TestVersionFindingsAndUpgradePaths(t *testing.T) {
 	for _, c := range []struct {
 		versions string
 		says     []string // one for each finding
@@ -71,7 +71,7 @@ func TestVersions(t *testing.T) {
 }
 
 // A downgrade that is still enabled is reported with its members.
-func TestDowngradeOpen(t *testing.T) {
+func TestEnabledDowngradeIsReported(t *testing.T) {
 	v := running("3.6.18", "3.6.18")
 	v.Verdict.Members[1].Status.DowngradeEnabled = cluster.Known(true)
 	if found, steps := versionsOf(v); len(steps) > 0 || len(found) != 1 || found[0].Severity != cluster.Warning || !slices.Equal(found[0].Members, []string{"m2"}) {
@@ -80,7 +80,7 @@ func TestDowngradeOpen(t *testing.T) {
 }
 
 // What the versions of API servers mean for etcd, and for its next upgrades.
-func TestKubernetesVersions(t *testing.T) {
+func TestAPIServerVersionsAffectUpgradeAdvice(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		etcd    string

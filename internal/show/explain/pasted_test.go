@@ -28,7 +28,7 @@ func printed(t *testing.T, log string) (found, text string) {
 	return kinds(r), out.String()
 }
 
-func TestAnyPrefixBeforeAnyForm(t *testing.T) {
+func TestEveryLogFormatParsesAfterAnyLinePrefix(t *testing.T) {
 	const text = `rejected connection from "127.0.0.1:5" (error "EOF", ServerName "main")`
 	zap := line(0, "warn", "rejected connection", `,"remote-addr":"127.0.0.1:5","server-name":"main","error":"EOF"`)
 	for _, form := range []string{
@@ -96,7 +96,7 @@ func TestLinesAreQuotedAndExplained(t *testing.T) {
 	}
 }
 
-func TestNoticesThatCanExplainLostDataAreNotCalledHarmless(t *testing.T) {
+func TestDataLossHintsAreNotCalledHarmless(t *testing.T) {
 	for _, message := range []string{
 		"'data-dir' was empty; using default",
 		"it isn't recommended to use default name, please set a value for --name",
@@ -108,7 +108,7 @@ func TestNoticesThatCanExplainLostDataAreNotCalledHarmless(t *testing.T) {
 	}
 }
 
-func TestPastedLines(t *testing.T) {
+func TestPastedLogLinesAreExplained(t *testing.T) {
 	stall := line(0, "warn", "slow fdatasync", `,"took":"2s"`)
 	for _, c := range []struct{ log, kinds, text string }{
 		{line(0, "warn", "failed to lock file", `,"error":"fileutil: file already locked"`), "", "harmless"},
@@ -156,7 +156,7 @@ func TestPastedLines(t *testing.T) {
 }
 
 // Reports are pasted into tickets.
-func TestQuotesHaveNoSecrets(t *testing.T) {
+func TestSecretsAreRedactedFromQuotedLines(t *testing.T) {
 	for _, text := range []string{
 		`etcd login failed: {"name":"root","password":"hunter2"}`, `etcd login failed: body="{\"password\":\"hunter2\"}"`, "etcd failed, password: hunter2",
 		"failed: etcdctl --user root:hunter2 get a", "failed: etcdctl --user=root:hunter2 get a", "ERROR: Invalid auth token: hunter2.12",

@@ -43,8 +43,8 @@ func Write(w io.Writer, format string, r logs.Report) error {
 // sections returns the sections of the report. The causes and next steps come first, followed by the
 // supporting details.
 func sections(r logs.Report) []display.Section {
-	faults, remarks := check.Split(withTimes(r.Findings))
-	why, details := explanation(check.Folded(faults))
+	faults, remarks := check.Split(withTimeRanges(r.Findings))
+	why, details := faultSections(check.Folded(faults))
 	if r.Unread != "" && r.Unread != r.Summary {
 		why.Items = append(why.Items, display.Item{Text: r.Unread})
 	}
@@ -59,16 +59,16 @@ func sections(r logs.Report) []display.Section {
 		{Title: "Requests that only waited", Table: requestTable(r.Victims)},
 		warningSection(r.Warnings),
 		versionSection(r.Versions),
-		{Title: "Notes", Items: lines(r.Notes)},
+		{Title: "Notes", Items: textItems(r.Notes)},
 		inputSection(r),
 	}
 }
 
-// withTimes converts log findings to check findings, adding the time range of each as an extra figure.
-func withTimes(found []logs.Finding) (all []check.Finding) {
+// withTimeRanges converts log findings to check findings, adding the time range of each as an extra figure.
+func withTimeRanges(found []logs.Finding) (all []check.Finding) {
 	for _, f := range found {
 		if !f.From.IsZero() {
-			f.Figures = slices.Concat(f.Figures, []string{"When: " + span(f.From, f.To) + " UTC"})
+			f.Figures = slices.Concat(f.Figures, []string{"When: " + formatTimeRange(f.From, f.To) + " UTC"})
 		}
 		f.Ended = time.Time{} // A log has no current time from which to compute an age.
 		all = append(all, f.Finding)
@@ -77,11 +77,11 @@ func withTimes(found []logs.Finding) (all []check.Finding) {
 }
 
 func itemOf(f check.Finding) display.Item {
-	return display.Item{Word: string(f.Severity), Text: f.Sentence(time.Time{}) + tag(f.ID)}
+	return display.Item{Word: string(f.Severity), Text: f.Sentence(time.Time{}) + formatID(f.ID)}
 }
 
-// tag formats the ID under which a finding is documented, or returns "" if there is no ID.
-func tag(id check.ID) string {
+// formatID formats the ID under which a finding is documented, or returns "" if there is no ID.
+func formatID(id check.ID) string {
 	if id == "" {
 		return ""
 	}
@@ -92,9 +92,9 @@ func tag(id check.ID) string {
 // visible on a 24-line screen, even though quoted log lines are long.
 const firstScreenLines = 7
 
-// explanation returns two sections: the findings with as many figures as fit on the first screen, and the
+// faultSections returns two sections: the findings with as many figures as fit on the first screen, and the
 // remaining figures.
-func explanation(faults []check.Finding) (why, details display.Section) {
+func faultSections(faults []check.Finding) (why, details display.Section) {
 	why.Title, details.Title = "Why", "Details"
 	room := firstScreenLines - len(faults)
 	for _, f := range faults {
@@ -103,7 +103,7 @@ func explanation(faults []check.Finding) (why, details display.Section) {
 		why.Items = append(why.Items, item)
 
 		if shown < len(f.Figures) || f.Runbook != "" {
-			details.Items = append(details.Items, display.Item{Text: strings.TrimSpace(f.Member + tag(f.ID)), Details: f.Figures[shown:], Runbook: f.Runbook})
+			details.Items = append(details.Items, display.Item{Text: strings.TrimSpace(f.Member + formatID(f.ID)), Details: f.Figures[shown:], Runbook: f.Runbook})
 		}
 	}
 	return why, details
@@ -126,7 +126,7 @@ func warningSection(warnings []logs.Warning) display.Section {
 	s := display.Section{Title: "Other warnings and errors"}
 	for _, w := range warnings {
 		quoted := display.Count(w.Count, "line") + " like: " + strings.TrimSuffix(w.Text, ".") + ". "
-		s.Items = append(s.Items, display.Item{Text: quoted + cmp.Or(w.Meaning, "etcd-monitor does not recognise this message.") + tag(w.ID)})
+		s.Items = append(s.Items, display.Item{Text: quoted + cmp.Or(w.Meaning, "etcd-monitor does not recognise this message.") + formatID(w.ID)})
 	}
 	return s
 }
@@ -151,9 +151,9 @@ func versionSection(versions []check.Finding) display.Section {
 
 	if bugs > 0 {
 		text := "Later releases fix " + display.Count(bugs, "known bug") + " that can lose or leak data, or stall clients; --format=json lists them."
-		s.Items = append(s.Items, display.Item{Word: string(cluster.Warning), Text: text + tag(check.KnownDefect)})
+		s.Items = append(s.Items, display.Item{Word: string(cluster.Warning), Text: text + formatID(check.KnownDefect)})
 	}
-	s.Items = append(s.Items, lines(steps)...)
+	s.Items = append(s.Items, textItems(steps)...)
 	return s
 }
 
@@ -163,7 +163,7 @@ func inputSection(r logs.Report) display.Section {
 		s.Items = append(s.Items, display.Item{Text: in.Name + ", " + in.Describe()})
 	}
 	if !r.From.IsZero() {
-		s.Items = append(s.Items, display.Item{Text: "Period: " + span(r.From, r.To) + " UTC"})
+		s.Items = append(s.Items, display.Item{Text: "Period: " + formatTimeRange(r.From, r.To) + " UTC"})
 	}
 	return s
 }
@@ -184,7 +184,7 @@ func timelineTable(events []logs.Event) [][]string {
 		case e.LongestSeconds > 0:
 			text += ": " + display.Seconds(e.LongestSeconds)
 		}
-		table = append(table, []string{span(e.From, e.To), e.Member, text})
+		table = append(table, []string{formatTimeRange(e.From, e.To), e.Member, text})
 	}
 	return table
 }
@@ -224,9 +224,9 @@ func describeCallers(callers []logs.Caller) string {
 	return strings.Join(words, ", ")
 }
 
-// span formats a time range. It omits the end if it equals the start, and the second date if both times are
+// formatTimeRange formats a time range. It omits the end if it equals the start, and the second date if both times are
 // on the same day.
-func span(from, to time.Time) string {
+func formatTimeRange(from, to time.Time) string {
 	first, last := from.Format(time.DateTime), to.Format(time.DateTime)
 	switch {
 	case from.IsZero():
@@ -239,7 +239,7 @@ func span(from, to time.Time) string {
 	return first + " to " + last
 }
 
-func lines(texts []string) (items []display.Item) {
+func textItems(texts []string) (items []display.Item) {
 	for _, text := range texts {
 		items = append(items, display.Item{Text: text})
 	}

@@ -49,7 +49,7 @@ func slowRead(second float64, key string, took time.Duration, size int) string {
 		fmt.Sprintf(`,"took":%q,"request":%q,"response":"range_response_count:1 size:%d"`, took, fmt.Sprintf("key:%q ", key), size))
 }
 
-func TestKeysStayText(t *testing.T) {
+func TestKeysAreEscapedInTextAndMarkdown(t *testing.T) {
 	r := explain(t, slowRead(0, "/\x1b[2J\n\u202e<b>|`x`/", 2*time.Second, 9<<20))
 	for format, want := range map[string]string{"text": `/\u001b[2J\u000a\u202e<b>|`, "markdown": "&lt;b&gt;\\|\\`x"} {
 		var out strings.Builder

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestProgress(t *testing.T) {
+func TestProgressLineIsDrawnAndErased(t *testing.T) {
 	p := &Progress{Total: 4096}
 	if _, err := io.Copy(io.Discard, p.Count(t.Context(), strings.NewReader(strings.Repeat("x", 1024)))); err != nil {
 		t.Fatal(err)

@@ -86,7 +86,7 @@ func (a *alerts) forCluster(cluster string, now time.Time) alertsPart {
 		}
 	}
 	for _, s := range silences {
-		if s.Status.State == "active" && s.Concerns(cluster) {
+		if s.Status.State == "active" && s.AppliesTo(cluster) {
 			p.Silences = append(p.Silences, silenceText(s, now))
 		}
 	}

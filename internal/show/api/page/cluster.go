@@ -95,7 +95,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	if !check.StatesTolerance(view.Health.Findings) {
 		p.NextFailure = v.NextFailure()
 	}
-	p.BlindSpots = diagnose.UncheckedOf(diagnose.BlindSpotsOf(view))
+	p.BlindSpots = diagnose.GroupBlindSpots(diagnose.BlindSpotsOf(view))
 
 	if v.Start.IsZero() {
 		return p
@@ -118,7 +118,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	p.APIServers = diagnose.DescribeAPIServers(evidence.APIServers())
 	for _, c := range diagnose.ClientsOf(view) {
 		p.Clients = append(p.Clients, clientRow{
-			Member: c.Member, Path: url.PathEscape(c.Member), Versions: diagnose.Frequencies(c.Versions), Methods: diagnose.Frequencies(c.Methods),
+			Member: c.Member, Path: url.PathEscape(c.Member), Versions: diagnose.FormatRates(c.Versions), Methods: diagnose.FormatRates(c.Methods),
 			Watchers: countOf(c.Watchers), Slow: countOf(c.SlowWatchers), Pending: countOf(c.PendingEvents),
 		})
 	}

@@ -33,7 +33,7 @@ func findingsPartOf(advised []check.Finding, events []store.Event, now time.Time
 
 	_, remarks := check.Split(check.Condense(advised))
 	for _, row := range findingRows(remarks, events, now) {
-		if diagnose.AboutVersions(row.Finding) {
+		if diagnose.IsVersionFinding(row.Finding) {
 			part.Versions = append(part.Versions, row)
 		} else {
 			part.Remarks = append(part.Remarks, row)

@@ -192,7 +192,7 @@ func processGroup(d cluster.Digest) group {
 func clientGroup(d cluster.Digest, versions []fleet.Rate) group {
 	g := group{Name: "Clients"}
 	for _, v := range versions {
-		g.add("Client version "+v.Name, diagnose.Frequency(v.PerSecond)+"/s", "requests")
+		g.add("Client version "+v.Name, diagnose.FormatRate(v.PerSecond)+"/s", "requests")
 	}
 	g.value(d, "Watchers", cluster.DigestWatchers, "")
 	g.value(d, "Watch streams", cluster.DigestWatchStreams, "")
@@ -264,7 +264,7 @@ func callsOf(d cluster.Digest, recent []fleet.Rate) []call {
 	for _, m := range methods[:min(len(methods), shownCalls)] {
 		c := call{Method: m, Answered: formatCount(sums[m].all), Failed: formatCount(sums[m].failed)}
 		if i := slices.IndexFunc(recent, func(r fleet.Rate) bool { return r.Name == m }); i >= 0 {
-			c.Rate = diagnose.Frequency(recent[i].PerSecond)
+			c.Rate = diagnose.FormatRate(recent[i].PerSecond)
 		}
 		calls = append(calls, c)
 	}

@@ -265,7 +265,7 @@ func TestSilencesOfACluster(t *testing.T) {
 	} {
 		s := alert.Silence{}
 		s.Matchers = append(s.Matchers, c.matcher)
-		if got := s.Concerns("prod"); got != c.want {
+		if got := s.AppliesTo("prod"); got != c.want {
 			t.Errorf("%+v: %t", c.matcher, got)
 		}
 	}

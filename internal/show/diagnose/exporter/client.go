@@ -21,12 +21,12 @@ const maxResponse = 4 << 20
 
 // These errors never quote a response, because any program may be listening on the port.
 var (
-	errOtherHost  = errors.New("that is not an address of this host")
-	errNoResponse = errors.New("no exporter responds there")
-	errTooSlow    = errors.New("it did not respond in time")
-	errTLS        = errors.New("it seems to require TLS")
-	errLogin      = errors.New("it requires a login")
-	errNotOurAPI  = errors.New("the response is not that of etcd-monitor's API")
+	errOtherHost          = errors.New("that is not an address of this host")
+	errNoResponse         = errors.New("no exporter responds there")
+	errTimeout            = errors.New("it did not respond in time")
+	errTLSRequired        = errors.New("it seems to require TLS")
+	errLoginRequired      = errors.New("it requires a login")
+	errUnexpectedResponse = errors.New("the response is not that of etcd-monitor's API")
 )
 
 // client reads the API of an exporter on this host. It sends no credentials, uses no proxy and follows no redirects.
@@ -36,7 +36,7 @@ type client struct {
 }
 
 func newClient(root string, network config.Network) client {
-	dialer := &net.Dialer{Control: onlyThisHost}
+	dialer := &net.Dialer{Control: rejectRemoteAddress}
 	return client{api: root + "/api/v1", transport: &http.Transport{
 		DialContext: func(ctx context.Context, protocol, address string) (net.Conn, error) {
 			return etcd.DialHost(ctx, network, dialer, protocol, address)
@@ -55,9 +55,9 @@ func dialAddress(listenAddress string) string {
 	return listenAddress
 }
 
-// onlyThisHost is a dialer control function that rejects connections to other hosts. A configuration file
+// rejectRemoteAddress is a dialer control function that rejects connections to other hosts. A configuration file
 // copied from another host may still contain that host's address.
-func onlyThisHost(_, address string, _ syscall.RawConn) error {
+func rejectRemoteAddress(_, address string, _ syscall.RawConn) error {
 	target, err := netip.ParseAddrPort(address)
 	if err != nil || target.Addr().IsLoopback() {
 		return err
@@ -89,29 +89,29 @@ func (c client) get(ctx context.Context, path string, result any) error {
 		return errOtherHost
 	}
 	if err != nil {
-		return unlessTooSlow(ctx, errNoResponse)
+		return timeoutOr(ctx, errNoResponse)
 	}
 	defer func() { _ = response.Body.Close() }()
 
 	switch response.StatusCode {
 	case http.StatusOK:
 	case http.StatusBadRequest: // This is how Go's TLS server responds to plain HTTP.
-		return errTLS
+		return errTLSRequired
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return errLogin
+		return errLoginRequired
 	default:
 		return fmt.Errorf("the HTTP status is %d", response.StatusCode)
 	}
 
 	if err := json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(result); err != nil {
-		return unlessTooSlow(ctx, errNotOurAPI)
+		return timeoutOr(ctx, errUnexpectedResponse)
 	}
 	return nil
 }
 
-func unlessTooSlow(ctx context.Context, err error) error {
+func timeoutOr(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		return errTooSlow
+		return errTimeout
 	}
 	return err
 }

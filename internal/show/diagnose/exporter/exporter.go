@@ -67,7 +67,7 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 	c := newClient(root.String(), o.Network)
 
 	listed, listErr := c.candidates(ctx, o.Clusters)
-	if errors.Is(listErr, errTLS) {
+	if errors.Is(listErr, errTLSRequired) {
 		root.Scheme = "https"
 	}
 
@@ -83,7 +83,7 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 			defer func() { <-slots }()
 			err := listErr
 			if err == nil {
-				err = c.read(ctx, match(listed, own, func() cluster.ID { return o.ClusterID(ctx, own.Name) }), seen)
+				err = c.read(ctx, matchCluster(listed, own, func() cluster.ID { return o.ClusterID(ctx, own.Name) }), seen)
 			}
 			if err != nil {
 				seen.Failure = fmt.Sprintf("Could not ask %s: %v.", root.Host, err)
@@ -110,14 +110,14 @@ func (c client) candidates(ctx context.Context, own []config.Cluster) ([]listedC
 	}
 	err := c.get(ctx, "/clusters", &list)
 	if err == nil && list.Clusters == nil {
-		return nil, errNotOurAPI
+		return nil, errUnexpectedResponse
 	}
 	return list.Clusters, err
 }
 
-// match returns the exporter's name for a cluster, or "" if no cluster matches. It compares the name and
+// matchCluster returns the exporter's name for a cluster, or "" if no cluster matches. It compares the name and
 // endpoints before the cluster ID, because they also match a cluster that is down or has been replaced.
-func match(listed []listedCluster, own config.Cluster, ownID func() cluster.ID) string {
+func matchCluster(listed []listedCluster, own config.Cluster, ownID func() cluster.ID) string {
 	if slices.ContainsFunc(listed, func(l listedCluster) bool { return l.Name == own.Name && l.sharesEndpointWith(own) }) {
 		return own.Name
 	}
@@ -159,8 +159,8 @@ func (c client) findings(ctx context.Context, name string) ([]diagnose.ExporterF
 	findings := status.Findings[:min(len(status.Findings), maxEntries)]
 	for i := range findings {
 		f := &findings[i]
-		f.ID, f.Severity = plain(f.ID), knownSeverity(f.Severity)
-		f.Member, f.Text = plain(f.Member), plain(f.Text)
+		f.ID, f.Severity = sanitise(f.ID), normaliseSeverity(f.Severity)
+		f.Member, f.Text = sanitise(f.Member), sanitise(f.Text)
 	}
 	return findings, nil
 }
@@ -185,21 +185,21 @@ func (c client) events(ctx context.Context, name string) ([]diagnose.ExporterEve
 	var events []diagnose.ExporterEvent
 	for _, e := range list.Events[:min(len(list.Events), maxEntries)] {
 		if time.Since(e.Time) <= time.Hour {
-			e.Type, e.Severity = plain(e.Type), knownSeverity(e.Severity)
-			e.Member, e.Message = plain(e.Member), plain(e.Message)
+			e.Type, e.Severity = sanitise(e.Type), normaliseSeverity(e.Severity)
+			e.Member, e.Message = sanitise(e.Member), sanitise(e.Message)
 			events = append(events, e)
 		}
 	}
 	return events, nil
 }
 
-// plain reduces untrusted text to one short line without control characters.
-func plain[T ~string](text T) T {
+// sanitise reduces untrusted text to one short line without control characters.
+func sanitise[T ~string](text T) T {
 	short := fmt.Sprintf("%.*s", maxText, text)
 	return T(textfile.Visible(strings.Join(strings.Fields(short), " ")))
 }
 
-func knownSeverity(s cluster.Severity) cluster.Severity {
+func normaliseSeverity(s cluster.Severity) cluster.Severity {
 	if s == cluster.Critical || s == cluster.Warning || s == cluster.SeverityUnknown {
 		return s
 	}

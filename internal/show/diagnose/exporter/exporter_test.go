@@ -31,7 +31,7 @@ func TestMatchFindsOnlyTheSameCluster(t *testing.T) {
 		"a shared ID, with endpoint": {name: "default", endpoint: "twin-2", id: 0xb, want: "other twin"},
 	} {
 		own := config.Cluster{Name: c.name, Endpoints: []string{c.endpoint}}
-		if got := match(listed, own, func() cluster.ID { return c.id }); got != c.want {
+		if got := matchCluster(listed, own, func() cluster.ID { return c.id }); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
@@ -40,7 +40,7 @@ func TestMatchFindsOnlyTheSameCluster(t *testing.T) {
 // This calls only the guard, and opens no connection.
 func TestOnlyThisHostIsDialled(t *testing.T) {
 	for address, want := range map[string]error{":80": nil, "[::]:80": nil, "[::1]:80": nil, "203.0.113.77:80": errOtherHost} {
-		if err := onlyThisHost("tcp", dialAddress(address), nil); !errors.Is(err, want) {
+		if err := rejectRemoteAddress("tcp", dialAddress(address), nil); !errors.Is(err, want) {
 			t.Errorf("%s: %v, want %v", address, err, want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestOnlyThisHostIsDialled(t *testing.T) {
 func FuzzPlainTextIsOneShortLine(f *testing.F) {
 	f.Add("a\x1b[2J\r\nNEXT STEPS\u009b\xff" + strings.Repeat("x", 100*maxText))
 	f.Fuzz(func(t *testing.T, text string) {
-		if got := plain(text); strings.ContainsFunc(got, unicode.IsControl) || len(got) > 10*maxText {
+		if got := sanitise(text); strings.ContainsFunc(got, unicode.IsControl) || len(got) > 10*maxText {
 			t.Errorf("%q", got)
 		}
 	})

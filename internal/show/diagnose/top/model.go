@@ -20,11 +20,11 @@ import (
 // Model is the state of the screen. It is a value: key presses and new reports return a new
 // Model.
 type Model struct {
-	Reports []diagnose.Report // worst first
-	Cluster string            // the open cluster; "" for the list of clusters
-	Member  string            // the open member; "" for the whole cluster
-	Chosen  string            // the selected cluster or member in the list
-	Now     time.Time
+	Reports  []diagnose.Report // worst first
+	Cluster  string            // the open cluster; "" for the list of clusters
+	Member   string            // the open member; "" for the whole cluster
+	Selected string            // the selected cluster or member in the list
+	Now      time.Time
 }
 
 // Key is the action that a key press triggers.
@@ -42,9 +42,9 @@ const (
 
 // Line is a line of the screen.
 type Line struct {
-	Text   string
-	Chosen bool
-	Tone   cluster.HealthState // selects the colour; "" for the default
+	Text     string
+	Selected bool
+	Health   cluster.HealthState // selects the colour; "" for the default
 }
 
 // With returns the model with newer reports. The open cluster or member stays open if it still
@@ -64,8 +64,8 @@ func (m Model) With(reports []diagnose.Report, now time.Time) Model {
 	if m.member() == nil {
 		m.Member = ""
 	}
-	if names := m.choices(); !slices.Contains(names, m.Chosen) {
-		m.Chosen = first(names)
+	if names := m.choices(); !slices.Contains(names, m.Selected) {
+		m.Selected = first(names)
 	}
 	return m
 }
@@ -73,34 +73,34 @@ func (m Model) With(reports []diagnose.Report, now time.Time) Model {
 // Press returns the model after a key press, and false if the user wants to quit.
 func (m Model) Press(k Key) (Model, bool) {
 	names := m.choices()
-	at := slices.Index(names, m.Chosen)
+	at := slices.Index(names, m.Selected)
 
 	switch k {
 	case Quit:
 		return m, false
 	case Up:
 		if at > 0 {
-			m.Chosen = names[at-1]
+			m.Selected = names[at-1]
 		}
 	case Down:
 		if at+1 < len(names) {
-			m.Chosen = names[at+1]
+			m.Selected = names[at+1]
 		}
 	case Open:
 		switch {
 		case at < 0:
 		case m.Cluster == "":
-			m.Cluster = m.Chosen
-			m.Chosen = first(m.choices())
+			m.Cluster = m.Selected
+			m.Selected = first(m.choices())
 		default:
-			m.Member = m.Chosen
+			m.Member = m.Selected
 		}
 	case Back:
 		switch {
 		case m.Member != "":
-			m.Chosen, m.Member = m.Member, ""
+			m.Selected, m.Member = m.Member, ""
 		case len(m.Reports) > 1:
-			m.Chosen, m.Cluster = cmp.Or(m.Cluster, m.Chosen), ""
+			m.Selected, m.Cluster = cmp.Or(m.Cluster, m.Selected), ""
 		}
 	}
 	return m, true
@@ -160,14 +160,14 @@ func (m Model) Screen(width, height int) []Line {
 	case m.Reports == nil:
 		head = []Line{{Text: "Waiting for the first results ..."}}
 	case member != nil:
-		head, keys = ofMember(m.report(), member, width), "esc: back   q: quit"
+		head, keys = renderMember(m.report(), member, width), "esc: back   q: quit"
 	case m.Cluster != "":
-		head, list = m.ofCluster(m.report(), width)
+		head, list = m.renderCluster(m.report(), width)
 		if len(m.Reports) == 1 {
 			keys = "up, down: select   enter: open   q: quit"
 		}
 	default:
-		head, list = m.ofFleet()
+		head, list = m.renderFleet()
 	}
 
 	room := max(height-2, 0) // excludes the footer and the blank line above it
@@ -175,7 +175,7 @@ func (m Model) Screen(width, height int) []Line {
 	if rest := room - min(len(list), room/2); len(head) > rest {
 		head = head[:rest]
 	}
-	lines := append(head, window(list, room-len(head))...)
+	lines := append(head, visibleRows(list, room-len(head))...)
 
 	for len(lines) < height-1 {
 		lines = append(lines, Line{})
@@ -183,25 +183,25 @@ func (m Model) Screen(width, height int) []Line {
 	lines = append(lines, Line{Text: keys + m.Now.Format("   15:04:05")})
 
 	for i := range lines {
-		lines[i].Text = cut(textfile.Visible(lines[i].Text), width)
+		lines[i].Text = truncate(textfile.Visible(lines[i].Text), width)
 	}
 	return lines[max(len(lines)-max(height, 0), 0):]
 }
 
-// window returns the header of a list and as many rows as fit, including the selected one.
-func window(list []Line, room int) []Line {
+// visibleRows returns the header of a list and as many rows as fit, including the selected one.
+func visibleRows(list []Line, room int) []Line {
 	if len(list) <= room {
 		return list
 	}
 	if room < 2 {
 		return list[:max(room, 0)]
 	}
-	at := max(slices.IndexFunc(list, func(l Line) bool { return l.Chosen }), 1)
+	at := max(slices.IndexFunc(list, func(l Line) bool { return l.Selected }), 1)
 	from := max(min(at-room/2, len(list)-room+1), 1)
 	return append([]Line{list[0]}, list[from:from+room-1]...)
 }
 
-func (m Model) ofFleet() (head, list []Line) {
+func (m Model) renderFleet() (head, list []Line) {
 	well := 0
 	table := [][]string{{"cluster", "health", "members", "leader", "why"}}
 	for _, r := range m.Reports {
@@ -231,35 +231,35 @@ func (m Model) list(table [][]string) []Line {
 	for i, text := range display.Table(table) {
 		l := Line{Text: text}
 		if i > 0 {
-			l.Chosen, l.Tone = table[i][0] == m.Chosen, cluster.HealthState(table[i][1])
+			l.Selected, l.Health = table[i][0] == m.Selected, cluster.HealthState(table[i][1])
 		}
 		lines = append(lines, l)
 	}
 	return lines
 }
 
-func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
-	head = []Line{{Text: fmt.Sprintf("%s is %s.", r.Cluster, r.Health), Tone: r.Health}}
+func (m Model) renderCluster(r *diagnose.Report, width int) (head, list []Line) {
+	head = []Line{{Text: fmt.Sprintf("%s is %s.", r.Cluster, r.Health), Health: r.Health}}
 	if r.Caution != "" {
 		head = append(head, wrap("Caution: "+r.Caution, width)...)
 	}
 	if len(r.Reasons) == 0 {
 		head = append(head, wrap(r.Summary, width)...)
 	}
-	head = append(head, findings(r, r.Findings, width)...)
+	head = append(head, findingLines(r, r.Findings, width)...)
 	if r.NextFailure != "" && !check.StatesTolerance(r.Findings) {
 		head = append(head, wrap(r.NextFailure, width)...)
 	}
 	head = append(head, Line{})
 	if len(r.Members) == 0 {
-		return append(head, unreachable(r, "", width)...), nil
+		return append(head, unreachableLines(r, "", width)...), nil
 	}
 	return head, m.list(diagnose.MemberTable(*r))
 }
 
-// findings renders the faults, with the first recommended step under the first fault, followed by the IDs of
+// findingLines renders the faults, with the first recommended step under the first fault, followed by the IDs of
 // the remarks.
-func findings(r *diagnose.Report, all []check.Finding, width int) (lines []Line) {
+func findingLines(r *diagnose.Report, all []check.Finding, width int) (lines []Line) {
 	faults, remarks := check.Split(check.Condense(all))
 	for i, f := range faults {
 		lines = append(lines, wrap(fmt.Sprintf("%s: %s %s", f.Severity, f.Sentence(r.Time), check.Tags(f)), width)...)
@@ -280,9 +280,9 @@ func findings(r *diagnose.Report, all []check.Finding, width int) (lines []Line)
 	return lines
 }
 
-// unreachable lists the endpoints of a member that do not answer, with the reasons. A
+// unreachableLines lists the endpoints of a member that do not answer, with the reasons. A
 // member that never answered has no name.
-func unreachable(r *diagnose.Report, member string, width int) []Line {
+func unreachableLines(r *diagnose.Report, member string, width int) []Line {
 	var lines []Line
 	for _, u := range r.Unreachable {
 		if u.Member == member {
@@ -292,12 +292,12 @@ func unreachable(r *diagnose.Report, member string, width int) []Line {
 	return lines
 }
 
-func ofMember(r *diagnose.Report, m *diagnose.Member, width int) []Line {
-	lines := []Line{{Text: fmt.Sprintf("Member %s of %s is %s.", m.Name, r.Cluster, m.Health), Tone: m.Health}}
+func renderMember(r *diagnose.Report, m *diagnose.Member, width int) []Line {
+	lines := []Line{{Text: fmt.Sprintf("Member %s of %s is %s.", m.Name, r.Cluster, m.Health), Health: m.Health}}
 	its := slices.DeleteFunc(slices.Clone(r.Findings), func(f check.Finding) bool { return !f.About(m.Name) })
-	lines = append(lines, findings(r, its, width)...)
-	lines = append(append(lines, unreachable(r, m.Name, width)...), Line{})
-	for _, text := range display.Table(diagnose.Details(*m)) {
+	lines = append(lines, findingLines(r, its, width)...)
+	lines = append(append(lines, unreachableLines(r, m.Name, width)...), Line{})
+	for _, text := range display.Table(diagnose.MemberDetails(*m)) {
 		lines = append(lines, Line{Text: text})
 	}
 	return lines
@@ -319,7 +319,7 @@ func wrap(text string, width int) []Line {
 	return append(lines, Line{Text: line})
 }
 
-func cut(s string, width int) string {
+func truncate(s string, width int) string {
 	r := []rune(s)
 	return string(r[:min(len(r), max(width, 0))])
 }

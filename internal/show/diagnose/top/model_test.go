@@ -33,7 +33,7 @@ func reports() []diagnose.Report {
 func shown(m Model, width, height int) string {
 	var b strings.Builder
 	for _, l := range m.Screen(width, height) {
-		if l.Chosen {
+		if l.Selected {
 			b.WriteString("> ")
 		}
 		b.WriteString(l.Text + "\n")
@@ -43,7 +43,7 @@ func shown(m Model, width, height int) string {
 
 // Keys lead from the list of clusters to the member that is down and back. The
 // worst entry is always first, so Enter alone is enough.
-func TestNavigation(t *testing.T) {
+func TestKeysNavigateClustersAndMembers(t *testing.T) {
 	m := Model{}.With(reports(), time.Time{})
 	for i, step := range []struct {
 		key  Key
@@ -73,13 +73,13 @@ func TestNavigation(t *testing.T) {
 }
 
 // The open cluster or member may disappear.
-func TestOpenClusterDisappears(t *testing.T) {
+func TestModelHandlesRemovalOfOpenClusterOrMember(t *testing.T) {
 	m := Model{}.With(reports(), time.Time{})
 	m, _ = m.Press(Open)
 	m, _ = m.Press(Open)
 	r := reports()
 	r[1].Members = r[1].Members[:1]
-	if m = m.With(r, time.Time{}); m.Member != "" || m.Cluster != "ill" || m.Chosen != "i1" {
+	if m = m.With(r, time.Time{}); m.Member != "" || m.Cluster != "ill" || m.Selected != "i1" {
 		t.Errorf("the member is gone, but the model is %+v", m)
 	}
 	if m = m.With(r[:1], time.Time{}); m.Cluster != "well" {
@@ -88,7 +88,7 @@ func TestOpenClusterDisappears(t *testing.T) {
 }
 
 // For any size, the output fits the screen, and the selected row is visible.
-func TestSizes(t *testing.T) {
+func TestScreenFitsAnyTerminalSize(t *testing.T) {
 	many := reports()
 	for i := range 100 {
 		many[1].Members = append(many[1].Members, diagnose.Member{Name: fmt.Sprintf("m%03d", i), Health: cluster.Healthy})
@@ -102,7 +102,7 @@ func TestSizes(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {200, 60}, {40, 10}, {1, 1}, {0, 0}} {
 		lines, marked := m.Screen(size[0], size[1]), false
 		for _, l := range lines {
-			marked = marked || l.Chosen
+			marked = marked || l.Selected
 			if utf8.RuneCountInString(l.Text) > size[0] {
 				t.Errorf("%v: %q is too wide", size, l.Text)
 			}

@@ -15,13 +15,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// interval is how often the reports are refreshed.
-const interval = 2 * time.Second
+// refreshInterval is how often the reports are refreshed.
+const refreshInterval = 2 * time.Second
 
 // Run shows the reports that look returns, refreshed every two seconds, until the user quits or
 // ctx ends. It then restores the terminal. It returns an error if there is no usable terminal.
 // tcell handles all terminals, also on Windows, and adds 0.7 MB to the binary.
-func Run(ctx context.Context, look func(context.Context) []diagnose.Report) error {
+func Run(ctx context.Context, fetchReports func(context.Context) []diagnose.Report) error {
 	screen, err := tcell.NewScreen()
 	if err != nil {
 		return fmt.Errorf("terminal: %w", err)
@@ -37,9 +37,9 @@ func Run(ctx context.Context, look func(context.Context) []diagnose.Report) erro
 	news := make(chan []diagnose.Report)
 	looking.Go(func() {
 		for {
-			next := time.Now().Add(interval)
+			next := time.Now().Add(refreshInterval)
 			select {
-			case news <- look(ctx):
+			case news <- fetchReports(ctx):
 			case <-ctx.Done():
 				return
 			}
@@ -90,5 +90,5 @@ var colours = map[cluster.HealthState]color.Color{
 }
 
 func style(l Line) tcell.Style {
-	return tcell.StyleDefault.Reverse(l.Chosen).Bold(l.Tone == cluster.Unhealthy).Foreground(colours[l.Tone])
+	return tcell.StyleDefault.Reverse(l.Selected).Bold(l.Health == cluster.Unhealthy).Foreground(colours[l.Health])
 }
