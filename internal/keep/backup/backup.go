@@ -1,5 +1,5 @@
-// Package backup finds the backups of a cluster: those that etcd-monitor made, and those
-// that other tools made. It also writes backups, and the records that describe them.
+// Package backup finds the backups of a cluster, whether etcd-monitor or another tool took them. It also
+// writes backups and their records, which are JSON files with metadata.
 package backup
 
 import "time"
@@ -10,8 +10,8 @@ const RecordSuffix = ".json"
 // maxRecord is the maximum size of a record, in bytes.
 const maxRecord = 1 << 20
 
-// recordFormat is the version of the format of records. Increase it when an earlier
-// version of etcd-monitor would misunderstand a record.
+// recordFormat is the version of the record format. Increase it if an earlier version of etcd-monitor would
+// misinterpret a record.
 const recordFormat = 1
 
 // Record describes a backup. It is stored as JSON; see [location].
@@ -19,41 +19,39 @@ type Record struct {
 	Format    int       `json:"format,omitempty"`     // set by WriteRecord; 0 in the oldest records, which have version 1
 	Cluster   string    `json:"cluster,omitempty"`    // name in the configuration
 	ClusterID string    `json:"cluster_id,omitempty"` // hexadecimal
-	Endpoint  string    `json:"endpoint,omitempty"`   // of the member that the backup comes from
+	Endpoint  string    `json:"endpoint,omitempty"`   // endpoint of the member that was backed up
 	Version   string    `json:"etcd_version,omitempty"`
 	TakenAt   time.Time `json:"taken_at"`
 	By        string    `json:"by,omitempty"` // user and host that took it
 	Size      int64     `json:"size_bytes"`
-	SHA256    string    `json:"sha256"` // of the whole file, as sha256sum prints it
-	// Tail has the last 32 bytes of the file in hexadecimal, which are the hash of a
-	// snapshot: a file with another tail is not the one that is described. It is empty in
-	// old records.
+	SHA256    string    `json:"sha256"` // hash of the whole file, as printed by sha256sum
+	// Tail is the last 32 bytes of the file in hexadecimal. In a snapshot, these bytes are its hash, so a
+	// file with a different tail is not the file that this record describes. Tail is empty in old records.
 	Tail string `json:"tail,omitempty"`
-	// Revision is the last one in the backup. Without a test restore, it is the one
-	// that the cluster had confirmed before. Zero means unknown.
+	// Revision is the last revision in the backup. If there was no test restore, it is the revision that the
+	// cluster confirmed before the backup was taken. Zero means unknown.
 	Revision int64 `json:"revision,omitempty"`
-	Keys     int   `json:"keys"` // found by a test restore; zero if there was none
-	// ProvenAt is when a test restore of the backup last succeeded. It is zero if
-	// there was none, or if the last one failed.
+	Keys     int   `json:"keys"` // keys counted by a test restore; zero if untested
+	// ProvenAt is when a test restore of the backup last succeeded. It is zero if the backup is untested or
+	// the last test failed.
 	ProvenAt time.Time `json:"proven_at,omitzero"`
-	// Copied is true if it is no snapshot, but a copied database file, whose content no hash
-	// protects. Only a test restore finds this out.
+	// Copied is true if the backup is a copy of a database file rather than a snapshot, so no hash protects
+	// its content. Only a test restore detects this.
 	Copied bool `json:"copied,omitempty"`
-	// Doubt says why the data of the member may have been wrong. A test restore cannot find
-	// that out. It is empty if there was no sign of it.
+	// Doubt explains why the member's data may have been wrong, which a test restore cannot detect. It is
+	// empty if nothing indicated a problem.
 	Doubt string `json:"doubt,omitempty"`
-	// Members are the members of the cluster at that time, for a restore after
-	// the cluster is lost.
+	// Members lists the cluster's members at the time of the backup, so that a lost cluster can be restored.
 	Members []Member `json:"members,omitempty"`
-	// Replaces is the record of the file that this one is about to replace. It describes the
-	// file as long as that has not happened, because a process died.
+	// Replaces is the record of the file that this backup is about to overwrite. If the process dies before
+	// overwriting the file, Replaces still describes it.
 	Replaces *Record `json:"replaces,omitempty"`
 }
 
 // SavedByUs reports whether etcd-monitor took the backup. Otherwise, TakenAt is an estimate.
 func (r Record) SavedByUs() bool { return r.ClusterID != "" || r.By != "" }
 
-// Member is what a restore needs to know about a member.
+// Member is the information about a member that a restore needs.
 type Member struct {
 	Name     string   `json:"name"`
 	PeerURLs []string `json:"peer_urls"`

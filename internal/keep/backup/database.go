@@ -24,55 +24,56 @@ const (
 	// HashSize is the size of the SHA-256 that etcd appends to a snapshot. The size of
 	// a database alone is a multiple of 512.
 	HashSize = 32
-	// maxUnused is how much longer than its content a database file can be: bbolt
-	// enlarges it by 16 MiB and a page (DB.grow), and its first page may describe the
-	// state before the last commit.
+	// maxUnused is the maximum number of bytes by which a database file can exceed its declared size. bbolt
+	// grows the file by 16 MiB plus a page (DB.grow), and the first page may describe the state before the
+	// last commit.
 	maxUnused = 64 << 20
-	// maxLayers allows for a compressed database in a compressed archive.
+	// maxLayers limits the nesting of compression and archives. It is enough for a compressed database in a
+	// compressed archive.
 	maxLayers = 4
-	// maxWindow is the memory for zstd, and enough for zstd --ultra and --long.
+	// maxWindow is the maximum zstd window size, in bytes. It is enough for zstd --ultra and --long.
 	maxWindow = 128 << 20
 )
 
-// ErrNoDatabase means that a file contains no database of etcd.
+// ErrNoDatabase means that a file does not contain an etcd database.
 var ErrNoDatabase = errors.New("the file contains no etcd database")
 
 // A SealedError means that a file can only be read with a key or another program.
 type SealedError struct {
 	Form   string // such as "encrypted with gpg"
-	Remedy string // a command without the file's name
+	Remedy string // the command to run, without the file name
 }
 
 func (e *SealedError) Error() string {
 	return fmt.Sprintf("the file is %s: first run %s", e.Form, e.Remedy)
 }
 
-// Database is the database in a backup, from its first byte.
+// Database reads the etcd database in a backup, starting at its first byte.
 type Database struct {
 	io.Reader
 
-	// Size is what the database itself says. The reader returns HashSize bytes more if
-	// it is a snapshot, or some unused space if the file was copied from a data
-	// directory, and an error if there is more than that.
+	// Size is the size that the database declares in its header, in bytes. The reader returns HashSize more
+	// bytes for a snapshot, or some unused space for a file copied from a data directory. It returns an error
+	// if the content is longer than that.
 	Size int64
-	// Packing says how the database is packed, outermost first. It is empty for a plain
-	// database.
+	// Packing lists the layers of compression and archives around the database, outermost first. It is empty
+	// for a plain database.
 	Packing []Layer
 
 	limits  *limits
 	closers []func()
-	next    func() string // finds a further database in the archive
-	copied  bool          // an archive has a copied file, which was passed over
-	sealed  *SealedError  // an archive has a file that may be a database
+	next    func() string // returns the name of another database in the archive, or ""
+	copied  bool          // a copied database file in an archive was skipped
+	sealed  *SealedError  // set if an unreadable archive entry may be a database
 }
 
-// Layer is a form of compression or an archive.
+// Layer is one layer of compression or archiving around a database.
 type Layer struct {
 	Form string // bzip2, gzip, tar, zip or zstd
-	Path string // in an archive
+	Path string // path of the entry if the layer is an archive
 }
 
-// Close releases memory. The content stays open.
+// Close releases the decompressors' memory. It does not close the underlying file.
 func (d *Database) Close() {
 	for _, end := range d.closers {
 		end()
@@ -80,8 +81,8 @@ func (d *Database) Close() {
 	d.closers = nil
 }
 
-// CheckOnly returns an error if an archive has a further backup, so that nobody can
-// know which one is meant. The database cannot be read afterwards.
+// CheckOnly returns an error if the archive contains another backup, because it is then unclear which backup
+// is meant. The database cannot be read afterwards.
 func (d *Database) CheckOnly() error {
 	if d.next == nil {
 		return nil
@@ -96,8 +97,8 @@ func (d *Database) CheckOnly() error {
 	return fmt.Errorf("the archive contains several backups, such as %q and %q: unpack it and specify one of them", d.Packing[i].Path, other)
 }
 
-// isFurtherBackup reports whether a file of an archive has a database. The temporary files
-// of a data directory do not count.
+// isFurtherBackup reports whether an archive entry contains a database. It ignores the temporary files of a
+// data directory.
 func (l *limits) isFurtherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
 	if strings.HasSuffix(name, ".snap.db") || strings.Contains(name, "db.tmp") {
 		return false
@@ -122,7 +123,7 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 	if errors.Is(err, ErrNoDatabase) && d.sealed != nil {
 		err = d.sealed
 	}
-	if errors.Is(err, ErrNoDatabase) { // The search passes over the errors of files in archives.
+	if errors.Is(err, ErrNoDatabase) { // The search ignores errors in archive entries.
 		err = cmp.Or(d.limits.unpacked.err(), d.limits.gaveUp, err)
 	}
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
@@ -142,8 +143,8 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 	return d, nil
 }
 
-// find looks for a database at the beginning of r, below at most that many layers of
-// packing. In archives, it passes over copied database files unless copies is set.
+// find looks for a database at the start of r, unpacking at most the given number of layers. In archives, it
+// skips copied database files unless copies is set.
 func (d *Database) find(r io.Reader, layers int, copies bool) error {
 	b := bufio.NewReader(d.limits.unpacked.limit(r))
 	head, err := b.Peek(tarMagicAt + len(tarMagic)) // shorter at the end of the file
@@ -170,7 +171,7 @@ func (d *Database) find(r io.Reader, layers int, copies bool) error {
 	case "tar":
 		return d.findInTar(b, layers-1, copies)
 	case "zip":
-		if section, ok := r.(*io.SectionReader); ok { // its directory is at the end
+		if section, ok := r.(*io.SectionReader); ok { // a zip file's directory is at its end
 			return d.findInZip(section, layers-1, copies)
 		}
 		if len(d.Packing) > 1 {
@@ -213,7 +214,7 @@ func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
 			search.left = math.MaxInt64 // the database has its own limit
 			d.next = func() string {
 				search.left = maxSearch
-				// Damage behind the database does not make it worse, and ends the search.
+				// Damage after the database does not affect it and only ends the search.
 				for h, err := t.Next(); err == nil; h, err = t.Next() {
 					if d.limits.isFurtherBackup(t, h.Name, h.Size, layers, copies) {
 						return h.Name
@@ -249,7 +250,7 @@ func (d *Database) findInZip(r *io.SectionReader, layers int, copies bool) error
 	return ErrNoDatabase
 }
 
-// noteSealedZip remembers a file that cannot be read, if it may be a backup.
+// noteSealedZip records that a zip entry cannot be read, if the entry may be a backup.
 func (d *Database) noteSealedZip(f *zip.File, encrypted bool) {
 	switch {
 	case notBackupReason(File{Name: f.Name, Size: int64(f.UncompressedSize64)}) != "":
@@ -260,7 +261,7 @@ func (d *Database) noteSealedZip(f *zip.File, encrypted bool) {
 	}
 }
 
-// furtherInZip returns the name of the first file that has a database, or "".
+// furtherInZip returns the name of the first zip entry that contains a database, or "".
 func (l *limits) furtherInZip(files []*zip.File, layers int, copies bool) string {
 	for _, f := range files {
 		c, err := f.Open()
@@ -277,10 +278,10 @@ func (l *limits) furtherInZip(files []*zip.File, layers int, copies bool) string
 	return ""
 }
 
-// inArchive looks for the database in a file of an archive, which has size bytes.
+// inArchive looks for the database in an archive entry of size bytes and reports whether it was found.
 func (d *Database) inArchive(r io.Reader, name string, size int64, layers int, copies bool) (found bool) {
 	inner := &Database{limits: d.limits}
-	err := inner.find(r, layers, copies) // if the archive itself is damaged, the next file shows it
+	err := inner.find(r, layers, copies) // damage to the archive itself shows up at the next entry
 	if err == nil && !copies && len(inner.Packing) == 0 && size%sector != HashSize {
 		d.copied, err = true, ErrNoDatabase
 	}
@@ -306,10 +307,10 @@ const (
 	sector = 512
 )
 
-// databaseSize returns the size of the database that begins with these bytes, or 0 if
-// none does. The first page of a bbolt database has a header of 16 bytes, and then in
-// the byte order of the machine: magic, version, page size and flags with 4 bytes
-// each; the root bucket with 16 bytes, the free list with 8, and the number of pages.
+// databaseSize returns the size of the bbolt database that starts with head, or 0 if head is not the start of
+// a database. The first page begins with a 16-byte header. The following fields are in native byte order:
+// magic, version, page size and flags (4 bytes each), root bucket (16 bytes), free list (8 bytes) and the
+// number of pages.
 func databaseSize(head []byte) int64 {
 	if len(head) < 64 || binary.NativeEndian.Uint32(head[16:]) != boltMagic {
 		return 0
@@ -321,9 +322,9 @@ func databaseSize(head []byte) int64 {
 	return int64(page * pages) // less than 2^60
 }
 
-// ofEtcd reports whether a plain database has etcd's buckets. Their names are in the
-// root page, whose number is in the first page. It returns true if that page is missing:
-// the file is incomplete then.
+// ofEtcd reports whether a plain database contains etcd's buckets. It looks for their names in the root page,
+// whose number is stored in the first page. If the root page is missing, the file is merely incomplete, so
+// the result is true.
 func ofEtcd(c io.ReaderAt, size int64) bool {
 	head := make([]byte, 64)
 	if _, err := c.ReadAt(head, 0); err != nil {

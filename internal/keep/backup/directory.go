@@ -16,13 +16,12 @@ import (
 )
 
 const (
-	// maxDepth is how many levels of subdirectories are searched, for backups in
-	// year/month/day.
+	// maxDepth is how many levels of subdirectories are searched. It is enough for a year/month/day layout.
 	maxDepth = 3
-	// maxFiles guards against a backend like the root of a disk.
+	// maxFiles limits the size of a listing, in case the path is something like the root of a disk.
 	maxFiles = 100_000
-	// memberDirectory is the name of etcd's own directory for the data of a running
-	// member, whose database always looks new.
+	// memberDirectory is the name of the directory in which etcd keeps a member's live data. It is skipped
+	// because its database would always look like a fresh backup.
 	memberDirectory = "member"
 )
 
@@ -33,7 +32,7 @@ type Directory struct {
 	pattern string // relative to root; empty means everything
 }
 
-// At returns the backend with that path, which may be a pattern as in filepath.Match.
+// At returns the backend for a path, which may be a pattern in the syntax of filepath.Match.
 func At(path string) Directory {
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
@@ -54,17 +53,17 @@ func At(path string) Directory {
 	return Directory{root, pattern}
 }
 
-// metaCharacters begin the parts of a pattern that match more than themselves.
+// metaCharacters are the characters that start a wildcard in a pattern.
 const metaCharacters = `*?[`
 
-// escape returns the pattern that matches only that path. It uses brackets, because a backslash
-// separates directories on Windows, and escapes nothing there.
+// escape returns a pattern that matches only the given path. It escapes with brackets, because on Windows a
+// backslash is a path separator and not an escape character.
 func escape(name string) string {
 	escaped := strings.NewReplacer(`\`, `\\`, `*`, `[*]`, `?`, `[?]`, `[`, `[[]`).Replace(filepath.ToSlash(name))
 	return filepath.FromSlash(escaped)
 }
 
-// Of returns the directory of a file, and its name there.
+// Of splits the path of a file into its directory, as a backend, and its base name.
 func Of(file string) (Directory, string) {
 	return Directory{root: filepath.Dir(file)}, filepath.Base(file)
 }
@@ -79,7 +78,7 @@ func (d Directory) List(ctx context.Context) ([]File, error) {
 	return files, err
 }
 
-// walk returns the files, and what it has skipped.
+// walk returns the files in the directory, and a note for each path that it skipped.
 func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 	entries, err := os.ReadDir(d.root) // Glob would ignore an error
 	if len(entries) == 0 {
@@ -115,9 +114,9 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 		l.add(path, -1, false, false)
 	}
 
-	// Glob is silent about a directory on the way that it cannot read.
+	// Glob silently ignores unreadable parent directories, so look for them here.
 	for above := filepath.Dir(d.pattern); above != "."; above = filepath.Dir(above) {
-		directories, _ := Directory{d.root, above}.matches() // a part of a valid pattern
+		directories, _ := Directory{d.root, above}.matches() // a prefix of a valid pattern is valid too
 		for _, path := range directories {
 			if _, err := os.ReadDir(path); errors.Is(err, fs.ErrPermission) {
 				l.unreadable(path, err)
@@ -216,16 +215,16 @@ func (l *listing) skip(path string, reason Reason, text string) {
 	l.skipped = append(l.skipped, Note{File: l.name(path), Reason: reason, Text: text})
 }
 
-// unreadable notes what could not be looked at. Only root can read lost+found, which is at
-// the top of most volumes.
+// unreadable records a path that could not be read. It ignores lost+found, which exists at the top of most
+// volumes and is readable only by root.
 func (l *listing) unreadable(path string, err error) {
-	if filepath.Base(path) != "lost+found" && !errors.Is(err, fs.ErrNotExist) { // removed in the meantime
+	if filepath.Base(path) != "lost+found" && !errors.Is(err, fs.ErrNotExist) { // a missing file was removed during the listing
 		l.skip(path, Unreadable, err.Error())
 		l.skipped[len(l.skipped)-1].cause = unreadNote("", err).Reason
 	}
 }
 
-// directory adds the content of a directory.
+// directory adds the entries of a directory to the listing, descending at most depth more levels.
 func (l *listing) directory(path string, depth int, linked bool) {
 	if depth < 0 {
 		l.skip(path, NotSearched, fmt.Sprintf("it is more than %d directories deep", maxDepth))
@@ -277,7 +276,7 @@ func (l *listing) add(path string, depth int, linked, named bool) {
 	}
 }
 
-// files returns the files by name, each only once, and what was skipped.
+// files returns the files sorted by name and without duplicates, and the notes on skipped paths.
 func (l *listing) files() ([]File, []Note, error) {
 	if len(l.found)+len(l.skipped) > maxFiles {
 		return nil, nil, fmt.Errorf("%s has more than %d files: specify the backup directory itself, or a file name pattern", l.root, maxFiles)
@@ -289,7 +288,7 @@ func (l *listing) files() ([]File, []Note, error) {
 	}
 	alike := map[sizeAndTime][]found{}
 	var files []File
-	for _, linked := range []bool{false, true} { // the file itself before links to it
+	for _, linked := range []bool{false, true} { // prefer a file to the links that point to it
 		for _, f := range l.found {
 			if f.linked != linked {
 				continue

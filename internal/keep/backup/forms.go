@@ -2,12 +2,12 @@ package backup
 
 import "bytes"
 
-// form is a way in which files are packed.
+// form is a compression, archive or encryption format that is recognised by its magic bytes.
 type form struct {
 	name   string
 	at     int // position of the magic bytes
 	magic  string
-	remedy string // for what we cannot unpack
+	remedy string // command that unpacks the format; empty if we can unpack it
 }
 
 const (
@@ -33,7 +33,8 @@ var forms = []form{
 
 var gpg = form{name: "encrypted with gpg", magic: "-----BEGIN PGP MESSAGE-----", remedy: "gpg -d"}
 
-// formOf returns nil for a file that is not packed, or in a way that we do not know.
+// formOf returns the format of the file that starts with head, or nil if the file is not packed or the format
+// is unknown.
 func formOf(head []byte) *form {
 	for i := range forms {
 		f := &forms[i]

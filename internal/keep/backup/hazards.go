@@ -12,19 +12,19 @@ import (
 	"slices"
 )
 
-// A Hazard is a set of records that earlier versions wrote, and that mislead another tool.
+// A Hazard is a set of record files, written by earlier versions of etcd-monitor, that mislead another backup tool.
 type Hazard struct {
-	Records []string // their names in the backend
-	// Backups has the path of a backup in each of their directories, or of a record where none
-	// is left. Checking these moves all records.
+	Records []string // names of the record files in the backend
+	// Backups contains one path for each directory with such records: a backup, or a record if no backup is
+	// left. Running a snapshot check on these paths moves all the records.
 	Backups []string
-	Text    string // what the tool does with them
+	Text    string // describes what the other tool does with the records
 
 	tool *tool
 }
 
-// Hazards returns the records among the files of a backend that endanger another tool's backups.
-// A record stays dangerous after the tool has removed its backup.
+// Hazards finds the records among files that endanger another tool's backups. A record remains dangerous
+// after the tool has removed the backup that it describes.
 func Hazards(ctx context.Context, backend Backend, files []File) []Hazard {
 	ofK3s := map[string]bool{} // by directory
 	for _, f := range files {
@@ -76,7 +76,7 @@ func onePerDirectory(backend Backend, records []string, files []File) []string {
 	return slices.Sorted(maps.Values(chosen))
 }
 
-// mayBeOurs reports whether a file is a record of ours, or cannot be read at present.
+// mayBeOurs reports whether a file is an etcd-monitor record or might be one, because it cannot currently be read.
 func mayBeOurs(ctx context.Context, l location) bool {
 	r, err := readAt(ctx, l)
 	if _, invalid := errors.AsType[contentError](err); invalid || errors.Is(err, fs.ErrNotExist) {
@@ -85,7 +85,8 @@ func mayBeOurs(ctx context.Context, l location) bool {
 	return err != nil || r.ours()
 }
 
-// ours tells a record from other JSON. Every version has written these fields.
+// ours reports whether r is an etcd-monitor record rather than unrelated JSON. Every version has written the
+// fields that it checks.
 func (r Record) ours() bool { return r.SHA256 != "" && !r.TakenAt.IsZero() }
 
 // HazardsNear returns the hazards in the directory of a backup.
@@ -107,7 +108,7 @@ func HazardsNear(ctx context.Context, backend Backend, name string) ([]Hazard, e
 	return Hazards(ctx, backend, files), nil
 }
 
-// neighbours returns the files in the directory of a backup. Those on disk have only names.
+// neighbours returns the files in the same directory as a backup. For files on disk, only Name is set.
 func neighbours(ctx context.Context, backend Backend, name string) ([]File, error) {
 	if _, local := backend.(onDisk); !local {
 		files, err := backend.List(ctx)
@@ -122,8 +123,8 @@ func neighbours(ctx context.Context, backend Backend, name string) ([]File, erro
 	return files, err
 }
 
-// Move moves the records to where the tool does not see them, and returns how many it has
-// moved. A file that is not a record of ours stays, whatever its name.
+// Move moves the records to a location that the other tool ignores, and returns how many were moved. A file
+// that is not an etcd-monitor record stays in place, whatever its name.
 func (h Hazard) Move(ctx context.Context, backend Backend) (moved int, err error) {
 	var errs []error
 	for _, record := range h.Records {
@@ -147,8 +148,8 @@ func move(ctx context.Context, backend Backend, name string, to location) error 
 		return errors.New("the file is not an etcd-monitor backup record")
 	}
 
-	// A record that is there already is the newer one, unless an earlier version has tested the
-	// backup again since.
+	// Keep an existing record at the destination. It is the newer one, unless an earlier version has since
+	// tested the backup again.
 	if newer, err := readAt(ctx, to); err != nil || r.ProvenAt.After(newer.ProvenAt) {
 		if err := writeAt(ctx, to, r, backend.Path(name)); err != nil {
 			return err
@@ -157,10 +158,11 @@ func move(ctx context.Context, backend Backend, name string, to location) error 
 	return keepingTime(backend, name, func() error { return backend.Remove(ctx, from.name) })
 }
 
-// RemoveOrphans removes our hidden and outside records in the directory of a backup on disk if
-// their backups are gone, because the tool that prunes those does not know them.
+// RemoveOrphans removes the hidden and outside records (see [location]) of deleted backups, for the directory
+// on disk that contains the named backup. The tool that prunes the backups is unaware of these records and
+// leaves them behind.
 func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
-	if _, local := backend.(onDisk); !local { // it would need a listing, and the permission to delete
+	if _, local := backend.(onDisk); !local { // an object store would require a listing and permission to delete
 		return nil
 	}
 	files, err := neighbours(ctx, backend, name)

@@ -14,9 +14,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A verdict says whether a file is a backup. The notes are zero if they do not apply.
+// A verdict is the decision on whether a file is a backup. A note that does not apply is zero.
 type verdict struct {
-	leftOut Note // why it is none
+	leftOut Note // why the file does not count as a backup
 	unread  Note // why its content is unknown
 }
 
@@ -26,7 +26,7 @@ func leftOut(f File, reason Reason, text string) verdict {
 	return verdict{leftOut: Note{File: f.Name, Reason: reason, Text: text}}
 }
 
-// judgeByName returns the verdict on a file that need not be opened.
+// judgeByName classifies a file by its name and size alone. obvious is false if the file must be opened to decide.
 func judgeByName(f File) (v verdict, obvious bool) {
 	switch {
 	case strings.HasSuffix(f.Name, RecordSuffix):
@@ -39,8 +39,8 @@ func judgeByName(f File) (v verdict, obvious bool) {
 	return verdict{}, false
 }
 
-// judgeContent says whether a file is a backup, as far as its beginning and its end show it.
-// The error is one of reading, and says nothing about the file.
+// judgeContent decides whether a file is a backup by reading its beginning and its end. An error means that
+// reading failed, not that the file is invalid.
 func judgeContent(ctx context.Context, backend Backend, f File) (verdict, error) {
 	if temporary(f.Name) {
 		return leftOut(f, Incomplete, "it has a temporary name, which marks a file that is still being written"), nil
@@ -64,8 +64,8 @@ func judgeContent(ctx context.Context, backend Backend, f File) (verdict, error)
 	return verdict{}, r.err
 }
 
-// judgeWithoutDatabase judges a file in which no database was found. One that needs a key or
-// another program counts unless something shows that it is no backup.
+// judgeWithoutDatabase classifies a file in which no database was found. A file that can only be read with a
+// key or another program counts as a backup, unless there is evidence to the contrary.
 func judgeWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
 	form := "encrypted, or packed in a format that etcd-monitor does not recognise"
 	sealed, isSealed := errors.AsType[*SealedError](why)
@@ -84,18 +84,18 @@ func judgeWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
 	return verdict{unread: Note{File: f.Name, Reason: Sealed, Text: "it is " + form + ", and counts as a backup although its content is unknown"}}
 }
 
-// recognisable reports whether a file begins with something that is not encrypted: a form that
-// we can unpack, or words such as the error of the command that should have written it.
+// recognisable reports whether a file is evidently not encrypted: it starts with a known format or with plain
+// text, such as the error message of the command that should have written the backup.
 func recognisable(content io.ReaderAt) bool {
 	head := make([]byte, sector)
-	n, _ := content.ReadAt(head, 0) // it is shorter at the end of the file
+	n, _ := content.ReadAt(head, 0) // a short file fills only part of head
 	head = head[:n]
 
 	text := !slices.ContainsFunc(head, func(c byte) bool { return c > '~' || c < '\t' })
 	return formOf(head) != nil || text && slices.Contains(head, ' ')
 }
 
-// judgeUnread judges a file that could not be read by its name and size.
+// judgeUnread classifies an unreadable file by its name and size.
 func judgeUnread(f File, err error) verdict {
 	v := verdict{unread: unreadNote(f.Name, err)}
 	switch against := notBackupReason(f); {
@@ -108,7 +108,7 @@ func judgeUnread(f File, err error) verdict {
 	return v
 }
 
-// errorTrackingReader remembers the first error of reading, which says nothing about the file.
+// errorTrackingReader records the first read error, so that an I/O failure is not mistaken for a damaged file.
 type errorTrackingReader struct {
 	io.ReaderAt
 
@@ -123,8 +123,8 @@ func (n *errorTrackingReader) ReadAt(p []byte, at int64) (int, error) {
 	return count, err
 }
 
-// complete reports whether the file does not end too early, because it is still being
-// written or its disk was full. Archives were read to where the database begins.
+// complete reports whether the file is complete. A file is truncated if it is still being written or the disk
+// was full. Archives are only checked up to the start of the database.
 func (d *Database) complete(c io.ReaderAt, size int64, local bool) bool {
 	if len(d.Packing) == 0 {
 		return size >= d.Size
@@ -133,15 +133,14 @@ func (d *Database) complete(c io.ReaderAt, size int64, local bool) bool {
 	case "gzip":
 		return len(d.Packing) > 1 || d.gzipComplete(c, size)
 	case "zstd":
-		return !local || zstdComplete(c, size) // an object store never has half a file, and charges for each read
+		return !local || zstdComplete(c, size) // objects are never partial, and each read is billed
 	}
 	return true
 }
 
-// gzipComplete reports whether a gzip file has its end, which is the size of its content,
-// modulo 4 GiB (RFC 1952). In
-// files of several parts, as bgzip writes them, that is only the last one; their parts
-// have extra fields.
+// gzipComplete reports whether a gzip file ends with a plausible trailer, which holds the uncompressed size
+// modulo 4 GiB (RFC 1952). In a multi-member file, such as bgzip writes, the trailer covers only the last
+// member. Such files are recognised by their extra fields and accepted.
 func (d *Database) gzipComplete(c io.ReaderAt, size int64) bool {
 	end := make([]byte, 4)
 	if _, err := c.ReadAt(end, size-4); err != nil {
@@ -151,7 +150,8 @@ func (d *Database) gzipComplete(c io.ReaderAt, size int64) bool {
 	return err == nil && (len(z.Extra) > 0 || binary.LittleEndian.Uint32(end)-uint32(d.Size) <= maxUnused)
 }
 
-// zstdComplete follows the sizes in a zstd file from block to block (RFC 8878, 3.1.1).
+// zstdComplete reports whether a zstd file is complete, by following the sizes in the block headers to the
+// end of the file (RFC 8878, 3.1.1).
 func zstdComplete(c io.ReaderAt, size int64) bool {
 	at := int64(0)
 	for at < size {
@@ -176,7 +176,7 @@ func zstdComplete(c io.ReaderAt, size int64) bool {
 			b := binary.LittleEndian.Uint32(block)
 			last = b&1 == 1
 			at += 3 + int64(b>>3)
-			if b>>1&3 == 1 { // one byte, repeated
+			if b>>1&3 == 1 { // an RLE block stores a single byte
 				at += 1 - int64(b>>3)
 			}
 		}

@@ -7,11 +7,12 @@ import (
 )
 
 const (
-	// maxSearch is how much of an archive is read until the database begins. A data
-	// directory has up to six log files of 64 MiB.
+	// maxSearch is how many bytes of an archive are searched for the start of the database. A data directory
+	// contains up to six log files of 64 MiB each.
 	maxSearch = 512 << 20
-	// All layers of a file together may have unpackedBase bytes, and its database maxRatio more for each
-	// byte of the file. The size that a database claims is no limit, because it is part of the input.
+	// All layers of a file together may unpack to unpackedBase bytes. The database may add maxRatio bytes for
+	// each byte of the file. The size that a database declares cannot serve as a limit, because it is part of
+	// the input.
 	unpackedBase = 2 << 30
 	maxRatio     = 10_000
 )
@@ -24,17 +25,18 @@ var (
 		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", unpackedBase>>30, maxRatio)
 )
 
-// limits are those of a whole file, because nested archives multiply what each of them may read.
+// limits holds the unpacking limits for a whole file. Nested archives would multiply limits that applied to
+// each archive separately.
 type limits struct {
 	unpacked allowance
-	gaveUp   error // why the search of an archive has ended early; nil if none has
+	gaveUp   error // why the search of an archive was abandoned, or nil
 }
 
 func newLimits() *limits {
 	return &limits{unpacked: allowance{left: unpackedBase, exceeded: errUnpackedLimit}}
 }
 
-// allowance is a number of bytes that several readers share.
+// allowance is a budget of bytes that is shared by several readers.
 type allowance struct {
 	left     int64 // negative once it is exceeded
 	exceeded error

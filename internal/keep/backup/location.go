@@ -11,15 +11,15 @@ const (
 	// HiddenDirectory holds the hidden records in an object store. k3s keeps its own metadata
 	// there, and lists every other object as a snapshot.
 	HiddenDirectory = ".metadata"
-	// outsideDirectory is a neighbour of the directories whose records it holds.
+	// outsideDirectory is the name of a directory that holds the records for its sibling directories.
 	outsideDirectory = ".etcd-monitor"
 )
 
-// A location is where the record of a backup may be. There are three:
+// A location is a place where the record of a backup may be stored. There are three:
 //
-//   - beside: NAME.json, for the backups that we save. Scripts read it.
-//   - hidden: .NAME.json, or .metadata/.NAME.json in an object store, for the backups of others.
-//   - outside: ../.etcd-monitor/DIRECTORY/NAME.json, if a tool owns the whole directory.
+//   - beside: NAME.json, for backups that etcd-monitor saves. Scripts read this file.
+//   - hidden: .NAME.json, or .metadata/.NAME.json in an object store, for other tools' backups.
+//   - outside: ../.etcd-monitor/DIRECTORY/NAME.json, if another tool owns the whole directory.
 type location struct {
 	backend Backend
 	name    string
@@ -27,7 +27,7 @@ type location struct {
 
 func (l location) String() string { return l.backend.Path(l.name) }
 
-// onDisk is implemented by [Directory].
+// onDisk identifies a backend on the local file system, which is a [Directory].
 type onDisk interface{ isOnDisk() }
 
 func (Directory) isOnDisk() {}
@@ -47,8 +47,8 @@ func outside(backend Backend, name string) location {
 	return location{Directory{root: filepath.Join(parent, outsideDirectory, directory)}, path.Base(name) + RecordSuffix}
 }
 
-// locations returns where to look for the record of a backup. Earlier versions always wrote it
-// beside the backup, so that one is the oldest if there are several.
+// locations returns the possible locations of a backup's record, in order of precedence. Earlier versions
+// always wrote the record next to the backup, so if there are several records, that one is the oldest.
 func locations(backend Backend, name string) []location {
 	if _, local := backend.(onDisk); local {
 		return []location{outside(backend, name), hidden(backend, name), beside(backend, name)}
@@ -56,7 +56,7 @@ func locations(backend Backend, name string) []location {
 	return []location{hidden(backend, name), beside(backend, name)}
 }
 
-// safeLocation returns where a record does not mislead the tool, which is nil if it is unknown.
+// safeLocation returns a location where a record does not mislead the tool t. t is nil if the tool is unknown.
 func safeLocation(backend Backend, name string, t *tool) location {
 	if _, local := backend.(onDisk); local && t != nil && t.ownsDirectory {
 		return outside(backend, name)
@@ -72,8 +72,8 @@ func ownLocation(ctx context.Context, backend Backend, name string) location {
 	return beside(backend, name)
 }
 
-// Described returns the name of the backup that a file describes, if its name is that of a
-// record.
+// Described returns the name of the backup that a record file describes. isRecord is false if name is not the
+// name of a record.
 func Described(name string) (backup string, isRecord bool) {
 	backup, isRecord = strings.CutSuffix(name, RecordSuffix)
 	if !isRecord {

@@ -12,8 +12,8 @@ import (
 // ends. It returns an error at once if another process holds the lock.
 func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
 
-// claim reserves a file or directory for removal until the result is closed. It fails if a process
-// has locked it.
+// claim reserves a file or directory for removal until the returned file is closed. It fails if another
+// process has locked the path.
 func claim(path string) (*os.File, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -25,16 +25,16 @@ func claim(path string) (*os.File, error) {
 	return f, nil
 }
 
-// release calls change, which renames or removes a locked file, and closes the file. The lock lasts
-// until then, so that no other process takes the file for a stale one.
+// release calls change, which renames or removes a locked file, and then closes the file. The lock is held
+// during the change so that no other process treats the file as stale.
 func release(f *os.File, change func() error) error {
 	err := change()
 	return errors.Join(err, f.Close())
 }
 
-// InUse reports whether a file is the database of a running member, which locks it.
+// InUse reports whether a file is the database of a running member, by checking whether it is locked.
 func InUse(name string) bool {
-	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // opening a pipe could wait
+	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // opening a pipe could block
 		return false
 	}
 	f, err := os.Open(name)

@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// lock has nothing to do, because [claim] fails for as long as the file is open.
+// lock does nothing on Windows, because [claim] already fails while the file is open.
 func lock(*os.File) error { return nil }
 
-// claim reserves a file or directory for removal until the result is closed. It fails if a process has
-// it open, because os.Open does not share the right to delete.
+// claim reserves a file or directory for removal until the returned file is closed. It fails if a process has
+// the path open, because os.Open does not grant FILE_SHARE_DELETE.
 func claim(path string) (*os.File, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err != nil {
@@ -37,13 +37,13 @@ func release(f *os.File, change func() error) error {
 	return change()
 }
 
-// InUse reports whether a file is the database of a running member, which locks it.
+// InUse reports whether a file is the database of a running member, by checking whether it is locked.
 func InUse(name string) bool {
 	f, err := os.Open(name)
 	if err != nil {
 		return false
 	}
-	defer func() { _ = f.Close() }() // This also ends our lock.
+	defer func() { _ = f.Close() }() // This also releases our lock.
 
 	// bbolt locks only the last byte that a file could have, so that its content stays readable.
 	lastByte := windows.Overlapped{Offset: math.MaxUint32, OffsetHigh: math.MaxUint32}

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// The mounts that Linux should have, and those that it has. Both have the mount point in their
-// second column. Other systems and containers lack the first file, or have nothing in it.
+// These Linux files list the configured and the active mounts, with the mount point in the second column. On
+// other systems and in containers, the first file is missing or empty.
 var wantedMounts, presentMounts = "/etc/fstab", "/proc/self/mounts"
 
-// missingMount returns the mount point above a directory on which nothing is mounted although
-// something should be, or "". The directory looks empty then.
+// missingMount returns a mount point at or above directory that is configured but not mounted, or "" if there
+// is none. A missing mount makes the directory look empty.
 func missingMount(directory string) string {
 	present := mountPoints(presentMounts)
 	if len(present) == 0 {

@@ -7,26 +7,27 @@ import (
 	"strings"
 )
 
-// minSealed is less than any packed database, and more than what most programs write when they
-// encrypt or compress the empty output of a command that has failed. It is in bytes.
+// minSealed is the minimum size of an encrypted or compressed backup, in bytes. It is smaller than any packed
+// database, but larger than what most programs produce from the empty output of a failed command.
 const minSealed = 256
 
 var (
-	// sealedExtension matches the extensions of programs that encrypt or compress. Their files
-	// need not begin with anything that we know.
+	// sealedExtension matches the file extensions of encryption and compression programs, whose files may not
+	// start with magic bytes that we recognise.
 	sealedExtension = regexp.MustCompile(`\.(enc|encrypted|crypt|cpt|aes|age|gpg|pgp|kms|xz|txz|lz|lz4|lzma|lzo|br|sz|snappy|7z|rar|z|zlib)$`)
-	// otherContent matches the names of what people keep beside their backups, also with the
-	// extensions of packing and rotation.
+	// otherContent matches the names of other files that are commonly kept next to backups, even if
+	// compression or log rotation has added a suffix.
 	otherContent = regexp.MustCompile(`\.(log|txt|md|csv|json|ya?ml|conf|env|sh|sql|key|crt|pem|sig|md5|sha\d*)(sum)?([-.].*)?$|` +
 		`^(pki|certs?|certificates|manifests|static_kuberesources|kubeconfig|token|syslog|messages|readme|notes|sha\d+sums)([-_.]|$)`)
 )
 
-// temporary reports whether the name is one that programs use while they write a file.
+// temporary reports whether name has a suffix that programs use for a file that is still being written.
 func temporary(name string) bool {
 	return slices.ContainsFunc([]string{partSuffix, ".partial", ".filepart", ".tmp", ".temp", "~"}, func(end string) bool { return strings.HasSuffix(name, end) })
 }
 
-// notBackupReason returns what shows that a file whose content cannot be seen is no backup, or "".
+// notBackupReason returns why the name or size of an unreadable file rules it out as a backup, or "" if it
+// may be one.
 func notBackupReason(f File) string {
 	switch {
 	case f.Named:
@@ -39,11 +40,10 @@ func notBackupReason(f File) string {
 	return ""
 }
 
-// sealedByName reports whether the name says that a file is encrypted, or packed in a way that
-// we cannot unpack.
+// sealedByName reports whether the file extension indicates encryption, or a format that we cannot unpack.
 func sealedByName(name string) bool { return sealedExtension.MatchString(strings.ToLower(name)) }
 
-// likeBackup reports whether name and size of a file that cannot be read are those of a backup.
+// likeBackup reports whether the name and size of an unreadable file are typical of a backup.
 func likeBackup(f File) bool {
 	base := path.Base(f.Name)
 	typical := f.Size%sector == HashSize || strings.Contains(base, ".db") || Stem(base) != base || sealedByName(base)

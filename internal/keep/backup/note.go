@@ -7,43 +7,43 @@ import (
 	"strings"
 )
 
-// A Note says why a file does not count as a backup, or why its content is unknown.
+// A Note explains why a file does not count as a backup, or why its content is unknown.
 type Note struct {
-	File   string // its name in the backend
+	File   string // name of the file in the backend
 	Reason Reason
-	Text   string // the same for people, without the name
+	Text   string // human-readable reason, without the file name
 
-	cause Reason // why it could not be read, if a directory is left out for that
+	cause Reason // why a path that was skipped as Unreadable could not be read
 }
 
 // Reason is the kind of a [Note]. Its values are part of metrics and of the API.
 type Reason string
 
-// Why a file is left out.
+// Reasons why a file does not count as a backup.
 const (
 	NoBackup     Reason = "no_backup"     // its content or its name shows that it is something else
-	Incomplete   Reason = "incomplete"    // it is still being written, or was cut off
+	Incomplete   Reason = "incomplete"    // it is still being written or is truncated
 	NotSearched  Reason = "not_searched"  // it is hidden, or too deep in subdirectories
-	Link         Reason = "link"          // it is another name of a file that was looked at
+	Link         Reason = "link"          // it is a link to a file that was already listed
 	Unreadable   Reason = "unreadable"    // it could not be read, and its name is not that of a backup
 	OtherCluster Reason = "other_cluster" // its record has another cluster ID
 	OtherName    Reason = "other_name"    // its record has the name of another cluster
-	OtherHistory Reason = "other_history" // its revision does not fit those of the cluster
+	OtherHistory Reason = "other_history" // its revision does not fit the cluster's history
 )
 
 // Foreign reports whether the reason is that a backup belongs to another cluster.
 func (r Reason) Foreign() bool { return r == OtherCluster || r == OtherName || r == OtherHistory }
 
-// Why a file could not be read.
+// Reasons why a file could not be read.
 const (
 	Denied   Reason = "denied"
 	Archived Reason = "archived"
 	Sealed   Reason = "sealed" // it is encrypted, or compressed in a way that we cannot unpack
 	Failed   Reason = "failed"
-	NoRecord Reason = "record" // its record could not be read, so it may have been tested or not
+	NoRecord Reason = "record" // its record is unreadable, so its test status is unknown
 )
 
-// unreadNote describes an error of reading a file.
+// unreadNote returns a note for an error that occurred while reading a file.
 func unreadNote(name string, err error) Note {
 	n := Note{File: name, Reason: Failed, Text: err.Error()}
 	switch {
@@ -55,13 +55,13 @@ func unreadNote(name string, err error) Note {
 	return n
 }
 
-// A Group has the notes with one reason.
+// A Group summarises the notes that have the same reason.
 type Group struct {
 	First Note
 	Count int
 }
 
-// Groups summarizes notes, ordered by reason.
+// Groups groups notes by reason. The result is sorted by reason.
 func Groups(notes []Note) []Group {
 	var all []Group
 	for _, n := range notes {

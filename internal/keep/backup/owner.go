@@ -6,31 +6,31 @@ import (
 	"time"
 )
 
-// unnamed is the name of a cluster that is given with --endpoints only.
+// unnamed is the name given to a cluster that is specified only with --endpoints.
 const unnamed = "default"
 
-// Owner is the cluster whose backups are meant. Fields that are not known are zero.
+// Owner identifies the cluster whose backups are being searched for. Unknown fields are zero.
 type Owner struct {
-	Name string // in the configuration
+	Name string // cluster name in the configuration
 	ID   string // hexadecimal
-	// Revision is what the cluster had reached at the time Seen. Its backups from
-	// before cannot have later ones.
+	// Revision is the cluster's revision at the time Seen. A backup of the cluster taken before then cannot
+	// have a higher revision.
 	Revision int64
 	Seen     time.Time
-	// Configured has the names of all clusters of the configuration.
+	// Configured lists the names of all configured clusters.
 	Configured []string
 }
 
-// seenMargin covers differences between clocks, and the time that a backup takes.
+// seenMargin allows for clock skew and for the time that a backup takes.
 const seenMargin = time.Minute
 
-// partition separates the backups of the cluster from those that something shows to be of another.
-// Without a record, the configuration is right that a backup belongs to it.
+// partition separates the cluster's own backups from those that evidently belong to another cluster. A backup
+// without a record is assumed to belong to the cluster, as configured.
 func (o Owner) partition(all []Found) (own []Found, others []Note) {
 	byTime := slices.Clone(all)
 	slices.SortStableFunc(byTime, func(a, b Found) int { return Compare(a.Record, b.Record) })
 
-	var first *Record // the oldest under the present name
+	var first *Record // the oldest record with the current cluster name
 	for i := range byTime {
 		if r := &byTime[i].Record; r.Cluster != "" && r.Cluster == o.Name && !differ(o.ID, r.ClusterID) && !o.ahead(*r) {
 			first = r
@@ -39,7 +39,7 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 	}
 
 	foreign := map[string]Note{}
-	var last Found // the newest so far whose revision is known
+	var last Found // the newest backup so far with a known revision
 	for _, f := range byTime {
 		reason, text := o.foreignReason(f.Record, first, last)
 		if reason != "" {
@@ -59,8 +59,8 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 	return own, others
 }
 
-// foreignReason returns what shows that a backup is not from the present history of the cluster,
-// whose revisions never fall, or "".
+// foreignReason returns why a backup cannot belong to the cluster's current history, in which revisions never
+// decrease. It returns "" if the backup may belong to it.
 func (o Owner) foreignReason(r Record, first *Record, last Found) (Reason, string) {
 	if differ(o.ID, r.ClusterID) {
 		return OtherCluster, fmt.Sprintf("its cluster ID is %s, not %s: it is from another cluster, or from before a restore",
@@ -81,9 +81,9 @@ func (o Owner) foreignReason(r Record, first *Record, last Found) (Reason, strin
 	return "", ""
 }
 
-// notRenamed returns why another name in a record cannot be an earlier name of the cluster, or "".
-// The ID is not enough: two clusters have the same if they were created with the same peer URLs
-// and token. first is the oldest record with the present name, if there is one.
+// notRenamed returns why a different cluster name in r cannot be explained by a rename, or "" if it can.
+// Comparing IDs is not enough, because two clusters created with the same peer URLs and token have the same
+// ID. first is the oldest record with the current name, or nil.
 func (o Owner) notRenamed(r Record, first *Record) string {
 	sameID := r.ClusterID != "" && r.ClusterID == o.ID
 	switch {
@@ -101,10 +101,10 @@ func (o Owner) notRenamed(r Record, first *Record) string {
 	return ""
 }
 
-// ahead reports whether a backup has a revision that the cluster had not reached afterwards.
+// ahead reports whether a backup's revision is higher than the revision that the cluster had at a later time.
 func (o Owner) ahead(r Record) bool {
 	return o.Revision > 0 && r.Revision > o.Revision && r.TakenAt.Add(seenMargin).Before(o.Seen)
 }
 
-// differ reports whether two values are known, and different.
+// differ reports whether a and b are both non-empty and different.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }

@@ -12,13 +12,15 @@ import (
 )
 
 const (
-	// unpackingBudget is how long a scan begins to unpack further files. The next one continues.
+	// unpackingBudget is the time after which a scan stops unpacking further files. The next scan continues
+	// with the rest.
 	unpackingBudget = 10 * time.Second
-	// unpackingTimeout is for one file, which otherwise stays untested: a scan must end.
+	// unpackingTimeout limits the time for unpacking one file, so that a scan always finishes. A file that
+	// takes longer counts as untested.
 	unpackingTimeout = 3 * time.Minute
 )
 
-// Stem returns the name of a backup without the extensions of compression and archives.
+// Stem returns the name of a backup without compression and archive extensions.
 func Stem(name string) string {
 	for _, end := range []string{".gz", ".bz2", ".zst", ".zip", ".tgz", ".tar"} {
 		name = strings.TrimSuffix(name, end)
@@ -26,7 +28,7 @@ func Stem(name string) string {
 	return name
 }
 
-// originalNames returns the names that a packed backup may have had before.
+// originalNames returns the names that a backup may have had before it was compressed or archived.
 func originalNames(name string) []string {
 	if Stem(name) == name {
 		return nil
@@ -34,8 +36,9 @@ func originalNames(name string) []string {
 	return []string{Stem(name), Stem(name) + ".db"}
 }
 
-// inheritRecords gives backups that were packed later the records of their originals, the newest
-// first. A name proves nothing: the whole content must have the SHA-256 in the record.
+// inheritRecords assigns to each backup that was packed after it was taken the record of the original file,
+// newest backup first. A matching name is not enough: the unpacked content must have the SHA-256 given in the
+// record.
 func (d Directory) inheritRecords(ctx context.Context, findings []finding) {
 	var packed []*finding
 	for i := range findings {
@@ -57,7 +60,7 @@ func (d Directory) inheritRecords(ctx context.Context, findings []finding) {
 				f.content, f.unpacked = d.contentHash(ctx, f.file)
 			}
 			if f.content == r.SHA256 {
-				r.Size, r.SHA256, r.Tail, r.Replaces = f.file.Size, "", "", nil // they describe the original
+				r.Size, r.SHA256, r.Tail, r.Replaces = f.file.Size, "", "", nil // these fields describe the original file
 				f.record, f.recordErr = r, nil
 				break
 			}
@@ -75,7 +78,7 @@ func (d Directory) contentHash(ctx context.Context, file File) (sum string, fina
 
 	limit, cancel := context.WithTimeout(ctx, unpackingTimeout)
 	defer cancel()
-	context.AfterFunc(limit, func() { _ = f.Close() }) // which also ends the reading
+	context.AfterFunc(limit, func() { _ = f.Close() }) // closing the file also aborts the read
 
 	r, h := &errorTrackingReader{ReaderAt: f}, sha256.New()
 	database, err := FindDatabase(r, file.Size)

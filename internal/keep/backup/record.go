@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// ReadRecord reads the record of a backup. The error is fs.ErrNotExist if there is none, or
-// if it describes other content than the file has. A file with the size 0 is not compared.
+// ReadRecord reads the record of a backup. It returns fs.ErrNotExist if there is no record or the record does
+// not match the file's content. If file.Size is 0, the record is not compared with the file.
 func ReadRecord(ctx context.Context, backend Backend, file File) (Record, error) {
 	r, _, err := readFirst(ctx, locations(backend, file.Name))
 	if err != nil || file.Size == 0 {
@@ -24,22 +24,23 @@ func ReadRecord(ctx context.Context, backend Backend, file File) (Record, error)
 
 	tail := ""
 	if r.Tail != "" {
-		tail, _ = readTail(ctx, backend, file) // if the file may not be read, its size decides
+		tail, _ = readTail(ctx, backend, file) // if the file is unreadable, only sizes are compared
 	}
 	return r.describing(file, tail)
 }
 
-// RecordPath returns where the record of a backup is, for messages.
+// RecordPath returns the path of a backup's record, for use in messages.
 func RecordPath(ctx context.Context, backend Backend, name string) string {
-	_, l, _ := readFirst(ctx, locations(backend, name)) // a record that cannot be read has a path too
+	_, l, _ := readFirst(ctx, locations(backend, name)) // the location is valid even if the record is unreadable
 	return l.String()
 }
 
-// Describe returns the record of a backup on disk. Without one, it has only the time when the
-// backup was taken, as far as the file shows it.
+// Describe returns the record of a backup on disk. If there is no record, the result contains only TakenAt,
+// estimated from the file's name and modification time.
 func Describe(ctx context.Context, file string) (Record, error) { return describe(ctx, file, 0) }
 
-// DescribeCurrent is [Describe], but passes over the record of a file that was overwritten since.
+// DescribeCurrent is like [Describe], but ignores the record if the file has been overwritten since the
+// record was written.
 func DescribeCurrent(ctx context.Context, file string) (Record, error) {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -48,7 +49,7 @@ func DescribeCurrent(ctx context.Context, file string) (Record, error) {
 	return describe(ctx, file, info.Size())
 }
 
-// describe compares the record with the file, unless size is 0.
+// describe implements [Describe] and [DescribeCurrent]. It checks that the record matches the file, unless size is 0.
 func describe(ctx context.Context, file string, size int64) (Record, error) {
 	at, name := Of(file)
 	r, err := ReadRecord(ctx, at, File{Name: name, Size: size})
@@ -66,9 +67,9 @@ func describe(ctx context.Context, file string, size int64) (Record, error) {
 	return r, err
 }
 
-// readFirst returns the first record that exists, whatever its backup is now. A location that
-// may not be read is passed over: it may be empty, and to access keys that may not list,
-// an object store denies what does not exist.
+// readFirst returns the first record that exists among the candidates, without checking that it matches the
+// backup. It skips a location to which access is denied, because there may be no record there: without
+// permission to list, an object store reports a missing object as denied.
 func readFirst(ctx context.Context, candidates []location) (r Record, from location, err error) {
 	err = fs.ErrNotExist
 	for _, from = range candidates {
@@ -105,12 +106,12 @@ func readAt(ctx context.Context, l location) (Record, error) {
 	return r, nil
 }
 
-// contentError means that a record was read, but not understood.
+// contentError means that a record file was read but is invalid or has an unsupported format.
 type contentError struct{ error }
 
-// Store stores a backup with put, and its record. Two files cannot be replaced at once: the
-// new record first comes together with the old one, so that put alone decides which of them
-// describes the file. If only the record fails, the backup is stored all the same.
+// Store saves a backup by calling put and writes its record. The two files cannot be replaced atomically, so
+// Store first writes a record that contains both the new and the old one. Whether or not put succeeds, one of
+// the two then describes the file. If only writing the record fails, the backup is still saved.
 func Store(ctx context.Context, backend Backend, name string, r Record, put func() error) error {
 	old, from, err := readFirst(ctx, locations(backend, name))
 	replaces := err == nil
@@ -140,8 +141,8 @@ func WriteRecord(ctx context.Context, backend Backend, name string, r Record) er
 	return writeAt(ctx, ownLocation(ctx, backend, name), r, "")
 }
 
-// UpdateRecord writes the record of a backup that existed before, and that may belong to any
-// tool. The record is only visible if it was so already, and does no harm there.
+// UpdateRecord writes the record of an existing backup, which may belong to any tool. The record is written
+// as a visible file only if it already was one and no other tool is misled by it.
 func UpdateRecord(ctx context.Context, backend Backend, name string, r Record) error {
 	t := toolOf(ctx, backend, name)
 	to := safeLocation(backend, name, t)
@@ -154,7 +155,8 @@ func UpdateRecord(ctx context.Context, backend Backend, name string, r Record) e
 	return writeAt(ctx, to, r, backend.Path(name))
 }
 
-// CopyRecord gives a file on disk the record of the backup that it is a copy of, if there is one.
+// CopyRecord copies the record of the named backup, if it has one, so that it also describes file, a copy of
+// that backup on disk.
 func CopyRecord(ctx context.Context, from Backend, name, file string) error {
 	r, l, err := readFirst(ctx, locations(from, name))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) { // see readFirst
@@ -171,8 +173,9 @@ func CopyRecord(ctx context.Context, from Backend, name, file string) error {
 	return UpdateRecord(ctx, to, local, r)
 }
 
-// writeAt writes a record. If it describes a file of another tool on disk, it gets the time of
-// that file, and the directory keeps its own: tools date backups by either.
+// writeAt writes a record to l. foreign is the path of the backup if it belongs to another tool, and
+// otherwise "". On disk, the record then gets the backup's modification time and the directory's time is
+// preserved, because tools use either to date backups.
 func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 	r.Format = recordFormat
 	text, err := json.MarshalIndent(r, "", "  ")
@@ -204,8 +207,8 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 	return os.Chtimes(l.String(), time.Time{}, taken)
 }
 
-// describing returns the record that describes a file with that size and tail: r, or the one
-// that it should have replaced. An empty tail is unknown.
+// describing returns the record that matches the file's size and tail: either r or the record that r was
+// about to replace. An empty tail means unknown.
 func (r Record) describing(file File, tail string) (Record, error) {
 	for c := &r; c != nil; c = c.Replaces {
 		if c.Size == file.Size && (c.Tail == "" || tail == "" || c.Tail == tail) {
@@ -217,7 +220,7 @@ func (r Record) describing(file File, tail string) (Record, error) {
 	return Record{}, fmt.Errorf("the backup record for %s describes a different file: %w", file.Name, fs.ErrNotExist)
 }
 
-// readTail returns the tail of a file, or "" and an error.
+// readTail opens a file and returns its [Tail]. It returns "" if there is an error.
 func readTail(ctx context.Context, backend Backend, file File) (string, error) {
 	c, err := backend.Open(ctx, file.Name)
 	if err != nil {
@@ -227,7 +230,7 @@ func readTail(ctx context.Context, backend Backend, file File) (string, error) {
 	return Tail(c, file.Size)
 }
 
-// Tail returns [Record.Tail] of a file with that size, in bytes.
+// Tail returns the last 32 bytes of a file of size bytes in hexadecimal, as stored in [Record.Tail].
 func Tail(f io.ReaderAt, size int64) (string, error) {
 	end := make([]byte, min(size, HashSize))
 	if n, err := f.ReadAt(end, size-int64(len(end))); n < len(end) {

@@ -17,52 +17,53 @@ import (
 type State struct {
 	Count       int
 	Last        time.Time // when the newest backup was taken; zero if there is none
-	Size        int64     // of the newest backup, in bytes
+	Size        int64     // size of the newest backup, in bytes
 	CountProven int       // backups whose test restore is known to have succeeded
-	Proven      time.Time // when the newest of those was taken; zero if there is none
-	All         []Found   // by name
+	Proven      time.Time // when the newest tested backup was taken; zero if there is none
+	All         []Found   // sorted by name
 
-	LeftOut []Note // the files that do not count, by name
-	Unread  []Note // the files whose content or record is unknown, whether they count or not
+	LeftOut []Note // files that do not count as backups, sorted by name
+	Unread  []Note // files whose content or record is unknown, even if they count as backups
 	Hazards []Hazard
 }
 
-// ProofKnown reports whether it is known if any backup has passed a test restore.
+// ProofKnown reports whether the test status is known: either a backup has passed a test restore, or all
+// records could be read.
 func (s *State) ProofKnown() bool {
 	return s.CountProven > 0 || !slices.ContainsFunc(s.Unread, func(n Note) bool { return n.Reason == NoRecord })
 }
 
-// Found is a backup in a backend.
+// Found is a backup that a scan found in a backend.
 type Found struct {
-	Name   string // of its file
-	Record Record // has only TakenAt and Size if the file has none
+	Name   string // file name
+	Record Record // only TakenAt and Size are set if there is no record file
 }
 
-// Finder finds backups. It remembers what is in a file until its size or time changes.
-// The zero value is ready for use, but not by several goroutines at once.
+// Finder finds backups. It caches the result for each file until the file's size or time changes. The zero
+// value is ready to use. A Finder is not safe for concurrent use.
 type Finder struct {
 	cache    map[string]cacheEntry
-	unpackMu sync.Mutex // held while a file is looked into
+	unpackMu sync.Mutex // held while a file's content is examined
 }
 
-// maxConcurrentReads is how many records are read at a time. An object store takes its time for each.
+// maxConcurrentReads is how many records are read in parallel, because each request to an object store is slow.
 const maxConcurrentReads = 16
 
-// retryAfter is when an object that was denied or archived is tried again. A store charges
-// for each request.
+// retryAfter is how long to wait before retrying an object that was denied or archived, because object stores
+// charge for each request.
 const retryAfter = time.Hour
 
-// A cacheEntry is what earlier scans have found out about a file.
+// A cacheEntry holds the results of earlier scans for a file.
 type cacheEntry struct {
 	verdict
 
 	file     File
 	seen     time.Time // when the file was first listed
 	read     time.Time // when it was last read
-	recorded bool      // only its tail was read, to compare it with its record
+	recorded bool      // only the tail was read, for comparison with the record
 	tail     string    // see [Record]; "" if it is unknown
 
-	unpacked bool   // all of it was read, see inheritRecords
+	unpacked bool   // the whole file was unpacked; see inheritRecords
 	content  string // SHA-256 of the database in it; "" if unknown
 }
 
@@ -74,9 +75,9 @@ type finding struct {
 	recordErr error // why its record could not be read
 }
 
-// Scan finds the backups of a cluster in a backend: whatever contains a database of etcd,
-// compressed or in an archive, whatever has a record, and what cannot be read but looks like a
-// backup. It returns an error, and not an empty state, if backups may be there unseen.
+// Scan finds the backups of a cluster in a backend. A file counts if it contains an etcd database (possibly
+// compressed or in an archive), if it has a record, or if it is unreadable but looks like a backup. If Scan
+// finds nothing but could have missed backups, it returns an error rather than an empty state.
 func (f *Finder) Scan(ctx context.Context, backend Backend, of Owner) (State, error) {
 	files, skipped, err := listFiles(ctx, backend)
 	if err != nil {
@@ -100,7 +101,7 @@ func (f *Finder) Scan(ctx context.Context, backend Backend, of Owner) (State, er
 	return s, ctx.Err()
 }
 
-// listFiles lists the files of a backend, and what a directory does not search.
+// listFiles lists the files of a backend. For a directory, it also returns the paths that were skipped.
 func listFiles(ctx context.Context, backend Backend) (files []File, skipped []Note, err error) {
 	if d, local := backend.(Directory); local {
 		return d.walk(ctx)
@@ -109,8 +110,8 @@ func listFiles(ctx context.Context, backend Backend) (files []File, skipped []No
 	return files, nil, err
 }
 
-// examineAll returns a finding for each file that is not the record of another one. After an
-// error, those that were not examined are zero.
+// examineAll returns a finding for each file, except for the records of other files. After an error, the
+// findings for unexamined files are zero.
 func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) ([]finding, error) {
 	listed, originals := map[string]bool{}, map[string]bool{}
 	for _, file := range files {
@@ -145,8 +146,8 @@ func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) 
 	return findings, context.Cause(ctx)
 }
 
-// recordsOf returns where the record of a backup may be. An object store charges for each
-// request, so there it must be in the list.
+// recordsOf returns the possible locations of a backup's record. An object store charges for each request, so
+// only locations that appear in its listing are returned.
 func recordsOf(backend Backend, name string, listed map[string]bool) []location {
 	all := locations(backend, name)
 	if _, local := backend.(onDisk); local {
@@ -155,8 +156,8 @@ func recordsOf(backend Backend, name string, listed map[string]bool) []location 
 	return slices.DeleteFunc(all, func(l location) bool { return !listed[l.name] })
 }
 
-// examine returns an error only if the backend no longer answers: without one file, the others
-// still count.
+// examine classifies a file and reads its record. It returns an error only if the backend has stopped
+// responding, because one unreadable file must not prevent the others from being counted.
 func (f *Finder) examine(ctx context.Context, backend Backend, file File, records []location) (finding, error) {
 	if v, obvious := judgeByName(file); obvious {
 		return finding{cacheEntry: cacheEntry{verdict: v, file: file, seen: time.Now()}}, nil
@@ -193,7 +194,7 @@ func backendDown(ctx context.Context, err error) bool {
 	return network || err != nil && ctx.Err() != nil
 }
 
-// cached returns what is remembered of a file, and whether that is still valid.
+// cached returns the cache entry for a file and reports whether it is still valid.
 func (f *Finder) cached(backend Backend, file File, recorded bool) (j cacheEntry, valid bool) {
 	now := time.Now()
 	j, ok := f.cache[file.Name]
@@ -201,7 +202,7 @@ func (f *Finder) cached(backend Backend, file File, recorded bool) (j cacheEntry
 		return cacheEntry{file: file, seen: now, read: now, recorded: recorded}, false
 	}
 
-	// Permissions and storage classes change without a trace in size or time.
+	// Permissions and storage classes can change without affecting a file's size or time.
 	_, local := backend.(onDisk)
 	final := j.unread.Reason == "" || j.unread.Reason == Sealed
 	waiting := !local && j.unread.Reason != Failed && now.Sub(j.read) < retryAfter
@@ -212,7 +213,7 @@ func (f *Finder) cached(backend Backend, file File, recorded bool) (j cacheEntry
 	return j, false
 }
 
-// compare reads the tail of a file that has a record, unless it is known.
+// compare returns the cache entry for a file that has a record, reading the file's tail unless it is cached.
 func (f *Finder) compare(ctx context.Context, backend Backend, file File, r Record) (cacheEntry, error) {
 	j, valid := f.cached(backend, file, true)
 	if valid && (j.tail != "" || j.unread.Reason != "") {
@@ -234,8 +235,8 @@ func (f *Finder) compare(ctx context.Context, backend Backend, file File, r Reco
 	return j, nil
 }
 
-// judge returns what is known of a file, or else looks into it, one file at a time because
-// some need much memory to unpack.
+// judge returns the cached verdict for a file, or examines its content. It examines one file at a time,
+// because unpacking can need a lot of memory.
 func (f *Finder) judge(ctx context.Context, backend Backend, file File) (cacheEntry, error) {
 	j, valid := f.cached(backend, file, false)
 	if valid {
@@ -257,8 +258,8 @@ func (f *Finder) judge(ctx context.Context, backend Backend, file File) (cacheEn
 	return j, nil
 }
 
-// updateCache keeps what was found out, also by a scan that has failed, so that the next one
-// continues where it stopped.
+// updateCache caches the findings of a scan, even a failed one, so that the next scan continues where this
+// one stopped.
 func (f *Finder) updateCache(findings []finding) {
 	cache := make(map[string]cacheEntry, len(findings))
 	complete := true
@@ -280,7 +281,7 @@ func (f *Finder) updateCache(findings []finding) {
 	f.cache = cache
 }
 
-// summarize summarizes the backups of a cluster.
+// summarize builds the State of a cluster's backups from the findings of a scan.
 func summarize(findings []finding, skipped []Note, of Owner) State {
 	s := State{LeftOut: skipped}
 	for _, n := range skipped {
@@ -329,7 +330,7 @@ func (s *State) add(r Record) {
 	}
 }
 
-// Compare orders records by time, and those of the same second by revision.
+// Compare orders records by time, and by revision if their times are equal.
 func Compare(a, b Record) int {
 	return cmp.Or(a.TakenAt.Compare(b.TakenAt), cmp.Compare(a.Revision, b.Revision))
 }

@@ -8,29 +8,29 @@ import (
 )
 
 var (
-	// timeInName matches seconds or milliseconds since 1970, as k3s and Gardener write them, or
-	// a date that may be followed by a time of day and a zone, in any separators.
+	// timeInName matches a Unix time in seconds or milliseconds, as k3s and Gardener write it, or a date with
+	// an optional time of day and time zone. Various separators are accepted.
 	timeInName = regexp.MustCompile(`(?P<unix>1\d{9})(?:\d{3})?` + notADigit + `|` +
 		`(?P<year>20\d\d)[-_.]?(?P<month>[01]\d)[-_.]?(?P<day>[0-3]\d)` +
 		`(?:[-_T. ]?(?P<hour>[0-2]\d)[-:_.]?(?P<minute>[0-5]\d)(?:[-:_.]?(?P<second>[0-5]\d)(?:\.\d+)?)?(?P<zone>Z|[-+][01]\d:[0-5]\d|\+[01]\d[0-5]\d)?)?` + notADigit)
 
-	// kubespray has the time in the name of the directory. In other directories, a time may as
-	// well be part of the name of the cluster.
+	// kubesprayDirectory matches the directories of kubespray, which puts the backup time in the directory
+	// name. A time in any other directory name could just as well be part of the cluster name.
 	kubesprayDirectory = regexp.MustCompile(`^etcd-\d{4}-\d\d-\d\d_\d\d:\d\d:\d\d$`)
 )
 
 const notADigit = `(?:\D|$)`
 
-// maxZone is how far the time of a file and the one in its name can differ because of time
-// zones and slow copies.
+// maxZone is the largest difference between a file's modification time and the time in its name that time
+// zones and slow copying can explain.
 const maxZone = 15 * time.Hour
 
-// firstEtcd is before all backups. A smaller number in a name is not a time.
+// firstEtcd is earlier than any backup. A number in a name that gives an earlier time is not a timestamp.
 var firstEtcd = time.Date(2016, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// TakenAt returns when a backup without a record was taken. That is the time of its file,
-// unless the name has another one: copies get new times, and some network file systems
-// have none. seen is when the file was first seen; it cannot be newer.
+// TakenAt estimates when a backup without a record was taken. It uses the modification time unless the name
+// contains a different time, because copying resets modification times and some network file systems do not
+// keep them. The result is never later than seen, the time when the file was first seen.
 func TakenAt(f File, seen time.Time) time.Time {
 	named, exact := lastTime(path.Base(f.Name))
 	if directory := path.Base(path.Dir(f.Name)); named.IsZero() && kubesprayDirectory.MatchString(directory) {
@@ -54,9 +54,9 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// lastTime returns the last time in a name, because tools append it to the name of the node or
-// cluster, which may hold another one. It is exact if its zone is known. The result is zero if
-// there is none, or only a date, which is too coarse to replace the time of the file.
+// lastTime returns the last timestamp in a name. Tools append the backup time to the node or cluster name,
+// which may contain a timestamp too. exact is true if the time zone is known. The result is zero if the name
+// contains no timestamp, or only a date, which is too coarse to replace the modification time.
 func lastTime(name string) (t time.Time, exact bool) {
 	var last []string
 	for i := 0; i < len(name); i++ {
@@ -92,8 +92,9 @@ func lastTime(name string) (t time.Time, exact bool) {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// dated corrects the time in the record of another tool's backup. That time was not measured:
-// earlier versions took it from the first date in the name, which may be that of the node.
+// dated returns r with TakenAt corrected if it describes another tool's backup. That time is only an
+// estimate, and earlier versions took it from the first date in the file name, which may be part of the node
+// name.
 func (r Record) dated(f File, seen time.Time) Record {
 	if r.SavedByUs() {
 		return r

@@ -10,29 +10,30 @@ import (
 	"strings"
 )
 
-// A tool is another program that lists, dates and prunes backups by rules of its own. What we
-// write near its backups must escape those rules; TestGuestChecksAreInvisibleToOtherBackupTools has them in full.
+// A tool is another program that lists, dates and prunes backups by its own rules. Files that we write near
+// its backups must not match those rules, which TestGuestChecksAreInvisibleToOtherBackupTools spells out in
+// full.
 type tool struct {
 	name string
 	// backup matches the path of one of its backups.
 	backup *regexp.Regexp
-	// ownsDirectory is true if, on disk, even a hidden file in the directory of a backup misleads it.
+	// ownsDirectory is true if even a hidden file in a backup's directory on disk misleads the tool.
 	ownsDirectory bool
-	// danger says what the tool does with a record NAME.json. It is empty if moving the record
-	// would do no good.
+	// danger describes what the tool does with a record named NAME.json. It is empty if moving the record
+	// would not help.
 	danger string
 }
 
 var (
-	// Gardener ignores whatever follows the time in a name, but also a name with another
-	// beginning (etcd-backup-restore, ParseSnapshot).
+	// Gardener accepts any suffix after the time in a name, but ignores names with a different prefix
+	// (etcd-backup-restore, ParseSnapshot).
 	gardener = &tool{
 		name:   "Gardener",
 		backup: regexp.MustCompile(`/(Full|Incr)-\d+-\d+-\d+(\.[^/]*)?$`),
 		danger: "takes them for snapshots, and may try to restore one",
 	}
-	// k3s lists every file below its directory as a snapshot, and keeps the newest of those whose
-	// names have its prefix, which users can choose (pkg/etcd/snapshot.go). RKE2 uses that code.
+	// k3s lists every file under its directory as a snapshot. Among the files with its configurable name
+	// prefix, it keeps only the newest ones (pkg/etcd/snapshot.go). RKE2 uses the same code.
 	k3s = &tool{
 		name:          "k3s or RKE2",
 		backup:        regexp.MustCompile(`/([^/]+-[^/]+-1\d{9}|etcd-snapshot-1\d{9})(\.zip)?$`),
@@ -46,22 +47,22 @@ var (
 		backup: regexp.MustCompile(`/snapshot_\d{4}-\d\d-\d\d_\d{6}[^/]*\.db$`),
 		danger: "dates a backup by the newest file in its directory, and may remove newer backups first",
 	}
-	// kubespray prunes directories by their ctime, which every new or removed entry changes for
-	// good (roles/etcd/handlers/backup_cleanup.yml).
+	// kubespray prunes directories by their ctime, which changes irreversibly whenever an entry is added or
+	// removed (roles/etcd/handlers/backup_cleanup.yml).
 	kubespray = &tool{
 		name:          "kubespray",
 		backup:        regexp.MustCompile(`/etcd-\d{4}-\d\d-\d\d_\d\d:\d\d:\d\d/[^/]+$`),
 		ownsDirectory: true,
 	}
 
-	// The names of Gardener would also match k3s.
+	// Gardener comes first, because its names also match the k3s pattern.
 	tools = []*tool{gardener, k3s, openShift, kubespray}
 )
 
-// k3sPrefixes begin the names that k3s prunes unless it was given others.
+// k3sPrefixes are the default prefixes of the snapshot names that k3s prunes.
 var k3sPrefixes = []string{"etcd-snapshot", "on-demand"}
 
-// toolByName returns the tool that gives its backups such names, or nil.
+// toolByName returns the tool whose naming scheme matches the backup, or nil.
 func toolByName(backend Backend, name string) *tool {
 	full := backend.Path(name)
 	if _, local := backend.(onDisk); local {
@@ -79,22 +80,22 @@ func toolByName(backend Backend, name string) *tool {
 	return nil
 }
 
-// toolOf returns the tool that would be misled by a record beside a file, or nil. That is the
-// one that made the file, or k3s if the file is among its snapshots.
+// toolOf returns the tool that a record next to the file would mislead, or nil. That is the tool that created
+// the file, or k3s if the directory contains k3s snapshots.
 func toolOf(ctx context.Context, backend Backend, name string) *tool {
 	if t := toolByName(backend, name); t != nil {
 		return t
 	}
 
 	if _, local := backend.(onDisk); local {
-		entries, _ := os.ReadDir(filepath.Dir(backend.Path(name))) // a directory that only allows writing is not that of k3s
+		entries, _ := os.ReadDir(filepath.Dir(backend.Path(name))) // a write-only directory does not belong to k3s
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return madeByK3s(backend, path.Join(path.Dir(name), e.Name())) }) {
 			return k3s
 		}
 		return nil
 	}
 
-	// Access keys may be allowed to write only, so the name alone must protect what k3s keeps.
+	// The access keys may only permit writing, so k3s snapshots must be protected without a listing, by name alone.
 	if slices.ContainsFunc(k3sPrefixes, func(prefix string) bool { return strings.HasPrefix(path.Base(name), prefix) }) {
 		return k3s
 	}
@@ -115,8 +116,8 @@ func madeByK3s(backend Backend, name string) bool {
 	return k3s.backup.MatchString("/"+name) && toolByName(backend, name) == k3s
 }
 
-// ToolOf returns the name of the program that takes a file on disk for one of its backups, such
-// as "k3s or RKE2", or "" if we know none.
+// ToolOf returns the name of the program that treats a file on disk as one of its backups, such as "k3s or
+// RKE2", or "" if no known program does.
 func ToolOf(ctx context.Context, file string) string {
 	at, name := Of(file)
 	if t := toolOf(ctx, at, name); t != nil {
@@ -125,9 +126,9 @@ func ToolOf(ctx context.Context, file string) string {
 	return ""
 }
 
-// WorkDirectory returns where to unpack and restore a backup on disk unless the user names a
-// directory. That is its own, whose disk is known to be large enough, but not if another tool
-// would take the temporary files for backups.
+// WorkDirectory returns the default directory for unpacking and restoring a backup on disk. It is the
+// backup's own directory, whose disk is known to be large enough. If another tool would mistake the temporary
+// files there for backups, it is the system's temporary directory.
 func WorkDirectory(ctx context.Context, file string) string {
 	if ToolOf(ctx, file) != "" {
 		return os.TempDir()
@@ -135,7 +136,7 @@ func WorkDirectory(ctx context.Context, file string) string {
 	return filepath.Dir(file)
 }
 
-// realPath returns an absolute path without links, so that all ways to a directory lead to
+// realPath returns the absolute path with symbolic links resolved, so that every path to a directory leads to
 // the same records.
 func realPath(directory string) string {
 	if absolute, err := filepath.Abs(directory); err == nil {

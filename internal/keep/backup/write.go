@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 )
 
-// partSuffix ends the names of files that are still being written.
+// partSuffix is the suffix of files that are still being written.
 const partSuffix = ".part"
 
 // Part is a file that is being written. It appears under its final name only when
@@ -23,8 +23,8 @@ type Part struct {
 	name string // final name
 }
 
-// NewPart creates the file. It also removes what processes that died left behind
-// when writing a file of the same name.
+// NewPart creates a temporary file that will be published as name. It also removes temporary files for the
+// same name that crashed processes left behind.
 func NewPart(name string) (*Part, error) {
 	directory, base := filepath.Split(name)
 	prefix := "." + base + "."
@@ -44,14 +44,13 @@ func NewPart(name string) (*Part, error) {
 	return &Part{f, name}, nil
 }
 
-// TempDir creates a directory for work on the backup with that name, and
-// removes those that processes left behind when they died. The caller must call
-// done.
+// TempDir creates a temporary directory for working on the backup named base, and removes any that crashed
+// processes left behind. The caller must call done.
 func TempDir(directory, base string) (path string, done func(), err error) {
 	prefix := "." + base + "."
 	removeStale(directory, prefix)
 
-	// Until the new directory is locked, another process can take it for a stale one, and remove it.
+	// Retry, because another process can remove the new directory as stale before it is locked.
 	for range tempDirAttempts {
 		if path, done, err = lockedTempDir(directory, base, prefix); err == nil {
 			break
@@ -93,8 +92,8 @@ func lockedTempDir(directory, base, prefix string) (path string, done func(), er
 	return path, done, nil
 }
 
-// removeStale removes files and directories whose process has died. A live
-// process holds a lock on them.
+// removeStale removes the temporary files and directories of processes that have died. A running process
+// holds a lock on its own.
 func removeStale(directory, prefix string) {
 	entries, err := os.ReadDir(directory)
 	if err != nil {
@@ -147,8 +146,8 @@ func Remove(ctx context.Context, backend Backend, name string) error {
 	return record.backend.Remove(ctx, record.name)
 }
 
-// keepingTime changes the entries of the directory of a file, and gives the directory its time
-// back. Scripts that keep a directory for each day prune them by that time.
+// keepingTime calls change, which modifies the directory that contains the named file, and then restores the
+// directory's modification time. Scripts that keep one directory per day prune by that time.
 func keepingTime(backend Backend, name string, change func() error) error {
 	if _, local := backend.(onDisk); !local {
 		return change()
@@ -156,7 +155,7 @@ func keepingTime(backend Backend, name string, change func() error) error {
 
 	directory := filepath.Dir(backend.Path(name))
 	if before, err := os.Stat(directory); err == nil {
-		defer func() { _ = os.Chtimes(directory, time.Time{}, before.ModTime()) }() // only its owner may
+		defer func() { _ = os.Chtimes(directory, time.Time{}, before.ModTime()) }() // fails unless we own the directory
 	}
 	return change()
 }

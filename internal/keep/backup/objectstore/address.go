@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Of returns the backend of an object, and its name there. The address is taken literally: a key
-// may contain the characters of patterns, begin with a slash, or have two in a row.
+// Of splits the address of an object into a backend and the object's name within it. The address is taken
+// literally: the key may contain wildcard characters, a leading slash or consecutive slashes.
 func Of(address string, c config.ObjectStore) (*Backend, string, error) {
 	scheme, rest, _ := strings.Cut(address, "://")
 	bucket, key, _ := strings.Cut(rest, "/")
@@ -27,8 +27,8 @@ func Of(address string, c config.ObjectStore) (*Backend, string, error) {
 	return b, name, nil
 }
 
-// CheckTarget returns an error if a new backup should not have that address, because it would
-// not be where its owner looks for it.
+// CheckTarget returns an error if address is unsuitable for a new backup, because the backup would not end up
+// where the user expects it.
 func CheckTarget(address string) error {
 	_, key, err := config.ParseObjectAddress(address)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore/access"
 )
 
-// attempts is how often a request is sent if the store is busy or the connection breaks.
+// attempts is the maximum number of times that a request is sent if the store is busy or the connection breaks.
 const attempts = 3
 
 // connect returns a client. It sends no request yet. The client follows no redirects, so
@@ -39,7 +39,7 @@ func connect(c config.ObjectStore) (*minio.Client, error) {
 	return client, nil
 }
 
-// transport returns connections that trust the CAs in the file, or those of the system.
+// transport returns an HTTP transport that trusts the CAs in caFile, or the system's CAs if caFile is empty.
 func transport(caFile string) (*http.Transport, error) {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.DisableCompression = true // a compressed backup must arrive as it is stored

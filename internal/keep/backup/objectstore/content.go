@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	firstBlock = 64 << 10 // bytes; enough for a record, or to see what a file is
-	nextBlock  = 8 << 20  // so that a database takes few requests
+	firstBlock = 64 << 10 // bytes; enough to read a record or identify a file
+	nextBlock  = 8 << 20  // bytes; large, so that a database needs few requests
 
-	// maxStalls is how often the store may stall within one block, whatever it sends between.
+	// maxStalls is the number of stalls after which reading a block fails, even if data arrives between them.
 	maxStalls = 2
 )
 
-// content reads an object in blocks, so that small reads at many positions, as of an
-// archive, need few requests.
+// content reads an object in blocks, so that many small reads at different offsets, as in an archive, need
+// few requests.
 type content struct {
 	object
 
-	block []byte // the last one that was read
-	start int64  // of block, in bytes
-	next  int64  // position of Read
+	block []byte // the most recently read block
+	start int64  // offset of block, in bytes
+	next  int64  // offset of the next Read
 }
 
 // Open implements [backup.Backend].
@@ -46,8 +46,8 @@ func (b *Backend) Open(ctx context.Context, name string) (backup.Content, error)
 	return c, nil
 }
 
-// Stat implements [backup.Backend]. It asks for the first byte, because the answer to HEAD has no
-// body: a wrong secret, a missing bucket and an archived object would have no reason.
+// Stat implements [backup.Backend]. It requests the first byte instead of sending HEAD, whose response has no
+// body and so could not explain a wrong secret key, a missing bucket or an archived object.
 func (b *Backend) Stat(ctx context.Context, name string) (backup.File, error) {
 	o := b.object(ctx, name)
 	defer o.closeBody()
@@ -68,8 +68,8 @@ func (b *Backend) Stat(ctx context.Context, name string) (backup.File, error) {
 	return backup.File{Name: name, Size: o.size, Time: o.modified}, nil
 }
 
-// load reads the block at a position. It is empty after the end of the object. If the
-// connection breaks, it continues where it was.
+// load reads the block at the given offset. The block is empty if the offset is past the end of the object.
+// If the connection breaks, load resumes where it stopped.
 func (c *content) load(at int64, size int) error {
 	c.block, c.start = c.block[:0], at
 	failures, stalls := 0, 0
@@ -83,7 +83,7 @@ func (c *content) load(at int64, size int) error {
 		}
 
 		if !c.reaches(position) {
-			if err := c.request(position, missing); err != nil { // the client has repeated it already
+			if err := c.request(position, missing); err != nil { // the client has already retried
 				return c.backend.explain("read", c.name, err)
 			}
 			if c.body == nil {
@@ -113,7 +113,7 @@ func (c *content) load(at int64, size int) error {
 	}
 }
 
-// receive appends at most limit bytes from a position to the block, and returns their number.
+// receive appends at most limit bytes, starting at position, to the block and returns how many it appended.
 func (c *content) receive(position, limit int64) (int, error) {
 	if c.end != unknown {
 		limit = max(0, min(limit, c.end-position))
@@ -139,7 +139,7 @@ func (c *content) ReadAt(p []byte, at int64) (int, error) {
 
 		if end := c.start + int64(len(c.block)); position < c.start || position >= end {
 			size := firstBlock
-			if position == end { // it is read from the beginning to the end
+			if position == end { // sequential read, so use a large block
 				size = nextBlock
 			}
 			if err := c.load(position, size); err != nil {

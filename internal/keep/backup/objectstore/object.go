@@ -14,39 +14,39 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// unknown is a size or position that the store has not told.
+// unknown stands for a size or offset that the store has not reported.
 const unknown = -1
 
 var errChanged = errors.New("the object was replaced while it was being read: try again")
 
-// object asks for ranges of one version of an object. It relies on what an answer says about
-// itself, because a store may send another range than was asked for, or everything.
+// object reads byte ranges from one version of an object. It relies on the headers of each response, because
+// a store may send a different range than requested, or the whole object.
 type object struct {
 	ctx     context.Context
 	backend *Backend
 	name    string
 
-	// From the first answer; another tag or size means other content.
+	// These fields come from the first response. A different ETag or size later means that the object has changed.
 	answered bool
 	tag      string
 	size     int64
 	modified time.Time
 	encoded  bool // it is stored with Content-Encoding: gzip
 
-	body      io.ReadCloser // of the last answer; nil if it is used up
-	from, end int64         // of what is left in body, as positions in the object
+	body      io.ReadCloser // body of the last response; nil once consumed
+	from, end int64         // offsets in the object of the unread part of body
 }
 
 func (b *Backend) object(ctx context.Context, name string) object {
 	return object{ctx: ctx, backend: b, name: name, size: unknown}
 }
 
-// reaches reports whether the last answer still has the byte at a position.
+// reaches reports whether the unread part of the last response contains the byte at position.
 func (o *object) reaches(position int64) bool {
 	return o.body != nil && o.from <= position && (o.end == unknown || position < o.end)
 }
 
-// request asks for count bytes from a position. There is no body if the object ends before it.
+// request requests count bytes starting at position. o.body stays nil if the object ends before position.
 func (o *object) request(position, count int64) error {
 	o.closeBody()
 	info, err := o.get(position, count)
@@ -73,14 +73,14 @@ func (o *object) request(position, count int64) error {
 	return nil
 }
 
-// asStored repeats a request whose range was ignored. Google Cloud Storage does that when it
-// unpacks an object with Content-Encoding: gzip, unless the client accepts gzip
-// (https://cloud.google.com/storage/docs/transcoding). We do not always accept it, because a
-// proxy would then compress what is not stored that way.
+// asStored retries a request whose range was ignored, this time accepting gzip. Google Cloud Storage ignores
+// the range when it decompresses an object with Content-Encoding: gzip, which it does unless the client
+// accepts gzip (https://cloud.google.com/storage/docs/transcoding). We do not accept gzip by default, because
+// a proxy could then compress an object that is stored uncompressed.
 func (o *object) asStored(position, count int64) (minio.ObjectInfo, error) {
 	o.encoded = true
 	info, err := o.get(position, count)
-	if err != nil || info.ContentEncoding == "" || info.Size != unknown { // a proxy does not know the length beforehand
+	if err != nil || info.ContentEncoding == "" || info.Size != unknown { // a compressing proxy cannot send the length
 		return info, err
 	}
 	o.encoded = false
@@ -91,7 +91,7 @@ func (o *object) get(position, count int64) (minio.ObjectInfo, error) {
 	o.closeBody()
 	var options minio.GetObjectOptions
 	options.Set("Range", fmt.Sprintf("bytes=%d-%d", position, position+count-1))
-	if o.tag != "" && !strings.HasPrefix(o.tag, "W/") { // a weak tag never matches
+	if o.tag != "" && !strings.HasPrefix(o.tag, "W/") { // a weak ETag never matches
 		options.Set("If-Match", `"`+o.tag+`"`)
 	}
 	if o.encoded {
@@ -103,13 +103,14 @@ func (o *object) get(position, count int64) (minio.ObjectInfo, error) {
 	return info, err
 }
 
-// accept notes which part of the object an answer has, if that can lead to the position.
+// accept records which range of the object a response contains. It returns an error if the range does not
+// include position or the object has changed.
 func (o *object) accept(info minio.ObjectInfo, position int64) error {
 	size := info.Size
 	o.from, o.end = 0, size
 	if text := info.Headers.Get("Content-Range"); text != "" {
 		var last int64
-		size = unknown // it may be *
+		size = unknown // the total size may be "*"
 		n, _ := fmt.Sscanf(text, "bytes %d-%d/%d", &o.from, &last, &size)
 		o.end = last + 1
 		if n < 2 || o.from < 0 || o.from > position || o.end <= position || size != unknown && size < o.end {
@@ -129,8 +130,8 @@ func (o *object) accept(info minio.ObjectInfo, position int64) error {
 	return nil
 }
 
-// read fills p from a position that the last answer reaches. Without an error, it is short only
-// at the end of an object of unknown size.
+// read fills p starting at position, which must lie within the last response. It returns fewer bytes without
+// an error only at the end of an object of unknown size.
 func (o *object) read(p []byte, position int64) (int, error) {
 	skipped, err := io.CopyN(io.Discard, o.body, position-o.from)
 	o.from += skipped
@@ -140,7 +141,7 @@ func (o *object) read(p []byte, position int64) (int, error) {
 		o.from += int64(n)
 	}
 
-	// The transport gives a broken connection another error than the end of an answer.
+	// The transport reports a broken connection with a different error than the end of a response.
 	ended := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	if ended && o.end == unknown && o.size == unknown {
 		o.size, o.end, err = o.from, o.from, nil
@@ -151,10 +152,10 @@ func (o *object) read(p []byte, position int64) (int, error) {
 	return n, broken(err)
 }
 
-// closeBody drops the rest of the last answer.
+// closeBody discards the rest of the last response.
 func (o *object) closeBody() {
 	if o.body != nil {
-		_ = o.body.Close() // nothing is written
+		_ = o.body.Close() // read-only, so the error is irrelevant
 		o.body = nil
 	}
 }

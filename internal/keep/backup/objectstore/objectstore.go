@@ -1,7 +1,7 @@
 // Package objectstore keeps backups in a bucket of an S3-compatible store.
 //
-// It uses minio-go, which adds 2.6 MB to the binary: the AWS SDK asks the cloud's metadata service
-// by default, and sends checksums that other stores reject.
+// It uses minio-go, which adds 2.6 MB to the binary. The AWS SDK is not used for this because it
+// queries the cloud's metadata service by default and sends checksums that other stores reject.
 package objectstore
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// maxObjects guards against a bucket that is used for much else.
+// maxObjects limits the size of a listing, in case the bucket holds many unrelated objects.
 const maxObjects = 100_000
 
 // Backend is a part of a bucket: the objects below a prefix, or those that match a pattern.
@@ -35,8 +35,8 @@ type Backend struct {
 	versioned atomic.Bool // see KeepsVersions
 }
 
-// At returns the backend with an address like s3://bucket/prefix or s3://bucket/prefix/east-*.
-// It sends no request, so a wrong key or bucket shows up later.
+// At returns the backend for an address such as s3://bucket/prefix or s3://bucket/prefix/east-*. It sends no
+// request, so wrong keys or a wrong bucket are only detected later.
 func At(address string, c config.ObjectStore) (*Backend, error) {
 	bucket, key, err := config.ParseObjectAddress(address)
 	if err != nil {
@@ -57,8 +57,7 @@ func At(address string, c config.ObjectStore) (*Backend, error) {
 	return b, nil
 }
 
-// Find returns the backend that a configuration names: a directory, or a part of an object
-// store.
+// Find returns the backend for a configured address, which is either a directory or a part of an object store.
 func Find(address string, c config.ObjectStore) (backup.Backend, error) {
 	if config.IsObjectAddress(address) {
 		return At(address, c)
@@ -69,10 +68,10 @@ func Find(address string, c config.ObjectStore) (backup.Backend, error) {
 // Path implements [backup.Backend].
 func (b *Backend) Path(name string) string { return "s3://" + b.bucket + "/" + b.root + name }
 
-// List implements [backup.Backend]. An upload that was not completed is not in it. A bucket
-// that does not exist is an error, because nobody would create it.
+// List implements [backup.Backend]. Incomplete uploads are not listed. A missing bucket is an error, because
+// it is never created automatically.
 func (b *Backend) List(ctx context.Context) ([]backup.File, error) {
-	// Only what can match is transferred.
+	// List only the objects that start with the pattern's literal prefix.
 	literal, _, _ := strings.Cut(strings.NewReplacer("?", "*", "[", "*", `\`, "*").Replace(b.pattern), "*")
 	tags := map[string]string{}
 	files, err := b.list(ctx, literal, tags)
@@ -80,7 +79,7 @@ func (b *Backend) List(ctx context.Context) ([]backup.File, error) {
 		return nil, err
 	}
 
-	if literal != "" { // the names of hidden records begin differently
+	if literal != "" { // hidden records have a different prefix
 		records, err := b.list(ctx, backup.HiddenDirectory+"/."+literal, tags)
 		if err != nil && !errors.Is(err, fs.ErrPermission) { // access keys may be limited to the prefix
 			return nil, err
@@ -92,7 +91,7 @@ func (b *Backend) List(ctx context.Context) ([]backup.File, error) {
 	return files, nil
 }
 
-// list returns the objects of the backend whose names begin with literal, and notes their tags.
+// list returns the backend's objects whose names start with literal, and adds their ETags to tags.
 func (b *Backend) list(ctx context.Context, literal string, tags map[string]string) ([]backup.File, error) {
 	var files []backup.File
 	for o := range b.client.ListObjectsIter(observe(ctx, pages()), b.bucket, minio.ListObjectsOptions{Prefix: b.root + literal, Recursive: true}) {
@@ -101,7 +100,7 @@ func (b *Backend) list(ctx context.Context, literal string, tags map[string]stri
 		}
 
 		name, below := strings.CutPrefix(o.Key, b.root)
-		if _, repeated := tags[name]; repeated || !below || name == "" { // the last is the marker of a directory
+		if _, repeated := tags[name]; repeated || !below || name == "" { // an empty name is a directory marker
 			continue
 		}
 
@@ -120,8 +119,8 @@ func (b *Backend) list(ctx context.Context, literal string, tags map[string]stri
 	return files, ctx.Err()
 }
 
-// match reports whether a pattern matches a name or one of the directories above it, as a
-// pattern of files does, and whether it names the object itself.
+// match reports whether pattern matches name or one of its parent directories, as it would on disk. named is
+// true if the pattern selects the object itself by name.
 func match(pattern, name string) (included, named bool, err error) {
 	above, record := backup.Described(name)
 	if strings.HasSuffix(name, "/") { // an empty directory
@@ -130,7 +129,7 @@ func match(pattern, name string) (included, named bool, err error) {
 	if pattern == "" {
 		return true, false, nil
 	}
-	// A key is no path: it may begin with a slash, or have two in a row.
+	// A key is not a clean path: it may contain a leading slash or consecutive slashes.
 	for ; above != ""; above = above[:max(0, strings.LastIndex(above, "/"))] {
 		if ok, err := matches(pattern, above); ok || err != nil {
 			return ok, !record && above == name && strings.Trim(path.Base(pattern), "*") != "", err

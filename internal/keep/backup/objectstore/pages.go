@@ -9,11 +9,11 @@ import (
 	"strings"
 )
 
-// maxPages ends a list that has ever new pages. Each has up to 1000 objects.
+// maxPages stops a listing that keeps returning new pages. A page contains up to 1000 objects.
 const maxPages = 10_000
 
-// pages returns the observer of one list. The client would follow the pages for ever, and take
-// any document, such as the login page of a proxy, for an empty list.
+// pages returns an observer that validates the pages of one listing. Without it, the client would follow
+// continuation tokens forever, and would treat any document, such as a proxy's login page, as an empty list.
 func pages() observer {
 	seen := map[string]bool{} // by continuation token
 	return func(request *http.Request, answer *http.Response, body []byte) error {

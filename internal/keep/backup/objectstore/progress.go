@@ -13,16 +13,17 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// StallLimit is how long a request may make no progress in either direction. A transfer as a
-// whole has no limit, because that depends on the database and the network. Only tests change it.
+// StallLimit is how long a request may go without progress in either direction. There is no timeout for a
+// whole transfer, because its duration depends on the database size and the network. Only tests change this
+// value.
 var StallLimit = 30 * time.Second
 
-// maxResponse is the size of the largest answer that is not an object, in bytes. A page of a
-// list has at most 1000 keys of 1024 bytes, which may take three times as much when encoded.
+// maxResponse is the maximum size of a response other than an object, in bytes. A page of a listing contains
+// at most 1000 keys of 1024 bytes, and encoding can triple their size.
 const maxResponse = 16 << 20
 
-// brokenError says that the store did not answer, or not completely. It is a [net.Error]. It
-// wraps nothing, because a reader would take an io.EOF in it for the end of the object.
+// brokenError means that the store's response was missing or incomplete. It implements [net.Error]. It does
+// not wrap the cause, because a reader would mistake a wrapped io.EOF for the end of the object.
 type brokenError struct {
 	reason  string
 	stalled bool
@@ -34,7 +35,7 @@ func (brokenError) Temporary() bool { return true }
 
 var errCutOff = brokenError{reason: "the connection broke before the object store's response was complete"}
 
-// broken gives the end of a connection a name, and returns other errors as they are.
+// broken converts an EOF error to errCutOff and returns other errors unchanged.
 func broken(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errCutOff
@@ -42,8 +43,8 @@ func broken(err error) error {
 	return err
 }
 
-// An observer sees the answers to the requests of one call, of which the client passes on too
-// little. An error makes the request fail.
+// An observer inspects the HTTP responses during one client call, because the client exposes too little of
+// them. If it returns an error, the request fails.
 type observer func(request *http.Request, answer *http.Response, body []byte) error
 
 type observerKey struct{}
@@ -52,12 +53,12 @@ func observe(ctx context.Context, o observer) context.Context {
 	return context.WithValue(ctx, observerKey{}, o)
 }
 
-// stallTransport is a transport that ends requests which make no progress.
+// stallTransport is a transport that cancels requests that make no progress.
 type stallTransport struct{ next http.RoundTripper }
 
 // RoundTrip implements [http.RoundTripper].
 func (t stallTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	// The client repeats every request except the one for the region of the bucket.
+	// The client retries every request except the lookup of the bucket's region, so retry that here.
 	repeat := request.Method == http.MethodGet && request.URL.Query().Has("location")
 	for attempt := 1; ; attempt++ {
 		answer, err := t.exchange(request)
@@ -65,7 +66,7 @@ func (t stallTransport) RoundTrip(request *http.Request) (*http.Response, error)
 			return answer, err
 		}
 		if err == nil {
-			_ = answer.Body.Close() // it is in memory
+			_ = answer.Body.Close() // the body is in memory, so this cannot fail
 		}
 		if err := pause(request.Context(), attempt); err != nil {
 			return nil, err
@@ -73,8 +74,8 @@ func (t stallTransport) RoundTrip(request *http.Request) (*http.Response, error)
 	}
 }
 
-// exchange sends a request. It reads every answer but an object to its end, because the client
-// repeats a request only if it fails before the body.
+// exchange sends a request and buffers the whole response, unless it is the content of an object. The client
+// only retries a request that fails before the body is returned.
 func (t stallTransport) exchange(request *http.Request) (*http.Response, error) {
 	answer, err := t.send(request)
 	if err != nil || request.Header.Get("Range") != "" && answer.StatusCode < http.StatusMultipleChoices {
@@ -82,7 +83,7 @@ func (t stallTransport) exchange(request *http.Request) (*http.Response, error) 
 	}
 
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxResponse+1))
-	_ = answer.Body.Close() // reading has shown what is wrong with it
+	_ = answer.Body.Close() // ReadAll has already reported any error
 	if err != nil {
 		return nil, err
 	}
@@ -99,10 +100,10 @@ func (t stallTransport) exchange(request *http.Request) (*http.Response, error) 
 	return answer, nil
 }
 
-// send sends a request under a deadline that each piece of either body renews.
+// send sends a request with a deadline that is extended whenever either body makes progress.
 func (t stallTransport) send(request *http.Request) (*http.Response, error) {
 	limit := StallLimit
-	if request.Method == http.MethodPost { // some stores are silent while they join the parts of an upload
+	if request.Method == http.MethodPost { // some stores send nothing while completing a multipart upload
 		limit *= 2
 	}
 	ctx, cancel := context.WithCancelCause(request.Context())
@@ -135,7 +136,7 @@ type deadline struct {
 	sending sync.Mutex // guards the body of the request
 }
 
-// reason returns why the request has failed with err.
+// reason returns the error to report for a failed request: the stall if there was one, and otherwise err.
 func (d *deadline) reason(err error) error {
 	if stall, ok := errors.AsType[brokenError](context.Cause(d.ctx)); ok {
 		return stall
@@ -143,8 +144,9 @@ func (d *deadline) reason(err error) error {
 	return broken(err)
 }
 
-// end gives the body of the request back to the client, which rewinds or refills it for the next request.
-// The transport may go on reading after it has returned, as the documentation of [http.RoundTripper] says.
+// end cancels the request and blocks further reads of its body, which the client rewinds or refills for the
+// next request. As documented for [http.RoundTripper], the transport may keep reading the body after it has
+// returned.
 func (d *deadline) end() {
 	d.sending.Lock()
 	defer d.sending.Unlock()
@@ -153,7 +155,8 @@ func (d *deadline) end() {
 	d.cancel(nil)
 }
 
-// requestBody is the body of a request. The transport reads more when the store has taken the rest.
+// requestBody extends the deadline on each read. A read indicates progress, because the transport reads more
+// only after the store has accepted the previous data.
 type requestBody struct {
 	io.ReadCloser
 
@@ -171,7 +174,8 @@ func (s requestBody) Read(p []byte) (int, error) {
 	return s.ReadCloser.Read(p)
 }
 
-// responseBody is the body of an answer. The time between two reads is ours, and does not count.
+// responseBody applies the deadline to each read of a response. The time that the caller spends between reads
+// does not count.
 type responseBody struct {
 	io.ReadCloser
 

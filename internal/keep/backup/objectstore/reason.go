@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// explanations say what an error code of S3 means for the user.
+// explanations maps S3 error codes to messages for the user.
 var explanations = map[string]string{
 	"NoSuchBucket":          "the bucket does not exist",
 	"InvalidAccessKeyId":    "the object store does not recognise the access key ID",
@@ -32,15 +32,15 @@ var explanations = map[string]string{
 	"TemporaryRedirect":            "the bucket is at another endpoint: correct the region or the endpoint",
 }
 
-// locked matches the code or the message with which stores protect an object for a time. They
-// have no code in common for it.
+// locked matches the error code or message with which a store reports that an object is locked, for example
+// by a retention period. Stores do not share a common code for this.
 var locked = regexp.MustCompile(`(?i)object ?lock|\bWORM\b|retention|legal hold`)
 
 var isCode = regexp.MustCompile(`^[A-Za-z]`)
 
-// explain adds what was done, where, and what to do about it. The error is fs.ErrNotExist
-// if there is no such object, fs.ErrPermission if the access keys do not allow it, and
-// [backup.ErrArchived] if the object is in an archive class.
+// explain wraps err with the action, the location and advice for the user. The result wraps fs.ErrNotExist if
+// the object does not exist, fs.ErrPermission if the access keys do not allow the action, and
+// [backup.ErrArchived] if the object is in an archive storage class.
 func (b *Backend) explain(action, name string, err error) error {
 	if err == nil {
 		return nil
@@ -50,7 +50,7 @@ func (b *Backend) explain(action, name string, err error) error {
 	r, ok := errors.AsType[minio.ErrorResponse](err)
 	switch {
 	case !ok:
-		if request, ok := errors.AsType[*url.Error](err); ok { // it repeats the address, with the parameters
+		if request, ok := errors.AsType[*url.Error](err); ok { // unwrap it, as it repeats the URL with its query
 			err = request.Err
 		}
 		if _, syntax := errors.AsType[*xml.SyntaxError](err); syntax || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
@@ -64,13 +64,13 @@ func (b *Backend) explain(action, name string, err error) error {
 			at, backup.ErrArchived)
 	case action != "read" && action != "list" && locked.MatchString(r.Code+" "+r.Message):
 		return fmt.Errorf("%s: the object is locked, so it was kept and no space was freed (%s: %s): %w", at, r.Code, r.Message, fs.ErrPermission)
-	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !isCode.MatchString(r.Code): // the client has put the status there
+	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !isCode.MatchString(r.Code): // the client has put the HTTP status in Code
 		return fmt.Errorf("%s: %w", at, brokenError{reason: "the object store's response is incomplete or is not valid for S3 (" + r.Code + ")"})
 	case r.Code == "AccessDenied":
 		return fmt.Errorf("%s: the access keys do not allow this operation: %w", at, fs.ErrPermission)
 	case explanations[r.Code] != "":
 		return fmt.Errorf("%s: %s (%s)", at, explanations[r.Code], r.Code)
-	case r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests: // it says nothing about the object
+	case r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests: // a failure of the store, not of this object
 		return fmt.Errorf("%s: %w", at, brokenError{reason: fmt.Sprintf("%v (%s)", err, r.Code)})
 	case r.StatusCode >= http.StatusMultipleChoices && r.StatusCode < http.StatusBadRequest:
 		return fmt.Errorf("%s: %s", at, explanations["PermanentRedirect"])

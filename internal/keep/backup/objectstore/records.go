@@ -8,18 +8,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// recordCache remembers the records of backups by name, so that a backend that is listed each
-// minute costs a request for each new backup only.
+// recordCache caches backup records by name, so that scanning a backend every minute only needs to download
+// the records of new backups.
 type recordCache struct {
 	mu     sync.Mutex
-	tags   map[string]string // of the objects in the last list, which change with the content
+	tags   map[string]string // ETags from the last listing, by object name
 	byName map[string]cachedRecord
 }
 
-// A cachedRecord is the text of a record, with the ETag that it had.
+// A cachedRecord is the text of a record and its ETag at the time it was read.
 type cachedRecord struct{ tag, text string }
 
-// listed notes the tags of all records, and forgets the others.
+// listed stores the ETags from a new listing and evicts the records that have changed or disappeared.
 func (r *recordCache) listed(tags map[string]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -49,7 +49,7 @@ func (r *recordCache) put(name string, k cachedRecord) {
 	r.byName[name] = k
 }
 
-// invalidate forgets a record that is written or removed.
+// invalidate evicts a record that is about to be written or removed.
 func (r *recordCache) invalidate(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,15 +11,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// partSize is the size of the parts of a large upload, of which one is in memory, in bytes. S3
-// allows 10,000 parts, so this is enough for 78 GiB.
+// partSize is the part size of a multipart upload, in bytes. One part at a time is held in memory. S3 allows
+// 10,000 parts, so this size is enough for 78 GiB.
 const partSize, maxParts = 8 << 20, 10_000
 
-// Put implements [backup.Backend]. The store shows an object only when it is complete. The parts of
-// an upload that fails are removed, even if ctx has ended.
+// Put implements [backup.Backend]. The object only becomes visible once it is complete. The parts of a failed
+// upload are removed even if ctx is cancelled.
 func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64) error {
 	b.records.invalidate(name)
-	var unfinished, vanished bool // an upload in parts is still there; it was gone when we aborted it
+	var unfinished, vanished bool // a multipart upload is still open; it was already gone when aborted
 	observed := observe(ctx, func(request *http.Request, answer *http.Response, _ []byte) error {
 		done := answer.StatusCode < http.StatusMultipleChoices
 		switch {
@@ -31,14 +31,14 @@ func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64)
 		return nil
 	})
 
-	// The store compares the MD5 of each part, which all of them can, unlike newer checksums.
+	// Have the store verify the MD5 of each part. Unlike newer checksums, all stores support it.
 	options := minio.PutObjectOptions{SendContentMd5: true, PartSize: uint64(max(partSize, size/maxParts+1))}
 	_, err := b.client.PutObject(observed, b.bucket, b.root+name, r, size, options)
 	switch {
 	case err == nil:
 		return nil
 	case (vanished || minio.ToErrorResponse(err).Code == minio.NoSuchUpload) && b.has(ctx, name, r, size):
-		return nil // the store has completed the upload, and only its answer was lost
+		return nil // the upload was completed and only the response was lost
 	case unfinished:
 		return fmt.Errorf("%w; the uploaded parts could not be removed and will take up space until a lifecycle rule for incomplete uploads deletes them",
 			b.explain("write", name, err))
@@ -46,7 +46,8 @@ func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64)
 	return b.explain("write", name, err)
 }
 
-// has reports whether an object has the size and the end of r. A snapshot ends with its hash.
+// has reports whether the stored object has the same size and tail as r. The tail identifies a snapshot,
+// because it is the snapshot's hash.
 func (b *Backend) has(ctx context.Context, name string, r io.Reader, size int64) bool {
 	local, ok := r.(io.ReaderAt)
 	if !ok {
@@ -74,12 +75,12 @@ func (b *Backend) Remove(ctx context.Context, name string) error {
 	})
 
 	err := b.client.RemoveObject(ctx, b.bucket, b.root+name, minio.RemoveObjectOptions{})
-	if minio.ToErrorResponse(err).Code == minio.NoSuchKey { // S3 itself does not mind, but others do
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey { // Amazon S3 ignores a missing key, but other stores report it
 		return nil
 	}
 	return b.explain("remove", name, err)
 }
 
-// KeepsVersions reports whether [Backend.Remove] has only hidden an object. It does in a bucket
-// with versioning, which Object Lock requires too.
+// KeepsVersions reports whether [Backend.Remove] has merely hidden an object behind a delete marker. That
+// happens in buckets with versioning, which includes all buckets with Object Lock.
 func (b *Backend) KeepsVersions() bool { return b.versioned.Load() }

@@ -1,12 +1,12 @@
-// Package access finds the endpoint of an object store and its access keys, in our
-// configuration and where the AWS CLI finds them: in variables and profiles.
+// Package access determines the endpoint and the access keys of an object store. It reads
+// etcd-monitor's configuration and the same environment variables and profiles as the AWS CLI.
 //
-// Whatever cannot be used is an error, because the alternative is a request without keys, or to
-// Amazon S3 instead of the user's store. No error has a value from a profile or the output of a
-// program.
+// Any unusable setting is an error, because ignoring it would send requests without keys, or to
+// Amazon S3 instead of the user's store. Errors never contain a value from a profile or the output
+// of a program.
 //
-// The SDK of AWS makes the requests for roles and logins, and minio-go those for the role of a
-// container or machine. Neither chooses where keys come from; docs/decisions.md has the reasons.
+// The AWS SDK sends the requests for roles and SSO logins, and minio-go sends those for the role of
+// a container or machine. Neither library chooses where the keys come from; see docs/decisions.md.
 package access
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Store says how to reach an object store.
+// Store holds the settings for connecting to an object store.
 type Store struct {
 	Endpoint  *url.URL
 	Region    string // empty: ask the store
@@ -28,8 +28,8 @@ type Store struct {
 	Keys      *Keys
 }
 
-// Find returns the store of a configuration. It reads files, but sends no request and starts
-// no program.
+// Find resolves the connection settings for a configured object store. It reads files, but does not send
+// requests or start programs.
 func Find(c config.ObjectStore) (Store, error) {
 	p, err := load(c)
 	if err != nil {
@@ -48,25 +48,26 @@ func Find(c config.ObjectStore) (Store, error) {
 	return store, nil
 }
 
-// opaque keeps only the text of an error. Callers would take a missing file of keys for a
-// missing backup, and a failed request for keys for one to the store.
+// opaque returns an error that has the text of err but does not wrap it. Otherwise callers would mistake a
+// missing credentials file for a missing backup, or a failed request for keys for a failed request to the
+// store.
 func opaque(err error) error { return errors.New(err.Error()) }
 
-// profiles is what the two files of the AWS CLI held at one moment.
+// profiles is a snapshot of the AWS CLI's config and credentials files.
 type profiles struct {
 	own                 config.ObjectStore
 	config, credentials *file
 	chosen              profile
 }
 
-// A profile is the sections of one name in both files.
+// A profile combines the sections with the same name from the config and credentials files.
 type profile struct {
 	name                    string
 	section                 // the settings of both files
 	inConfig, inCredentials section
 }
 
-// load reads the files, and chooses the profile.
+// load reads the config and credentials files and selects the profile to use.
 func load(c config.ObjectStore) (*profiles, error) {
 	p := &profiles{own: c}
 	var err error
@@ -90,8 +91,9 @@ func load(c config.ObjectStore) (*profiles, error) {
 	return p, nil
 }
 
-// profile returns the profile with that name. The word "profile" belongs in the headers of one
-// file and not of the other; a header in the form of the other file still says what is meant.
+// profile returns the profile with the given name. Section headers should have the prefix "profile" in the
+// config file but not in the credentials file. Both forms are accepted in both files, because the meaning is
+// clear.
 func (p *profiles) profile(name string) (_ profile, found bool) {
 	inConfig := p.config.section("profile "+name, name)
 	inCredentials := p.credentials.section(name, "profile "+name)
@@ -106,7 +108,7 @@ func merge(first, second section) section {
 	return all
 }
 
-// paths names both files for an error.
+// paths returns the paths of both files, for use in an error message.
 func (p *profiles) paths() string {
 	name := func(f *file) string {
 		if f.sections == nil {

@@ -10,17 +10,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// amazonS3 is the store if none is configured. The client replaces it with the host of the
-// bucket's region.
+// amazonS3 is the default endpoint. The client replaces it with the endpoint for the bucket's region.
 const amazonS3 = "https://s3.amazonaws.com"
 
 var (
-	// separateCloud matches regions that the global endpoints of AWS know nothing about.
+	// separateCloud matches the regions of separate AWS partitions, which the global endpoints do not serve.
 	separateCloud = regexp.MustCompile(`^(cn-|us-gov-|us-iso|eu-iso|eusc-)`)
 	amazonHost    = regexp.MustCompile(`\.(amazonaws\.com(\.cn)?|api\.aws)$`)
 )
 
-// store returns everything but the keys.
+// store returns the connection settings, without Keys.
 func (p *profiles) store() (Store, error) {
 	endpoint, err := p.storeEndpoint()
 	if err != nil {
@@ -28,8 +27,8 @@ func (p *profiles) store() (Store, error) {
 	}
 	store := Store{Endpoint: endpoint, PathStyle: p.own.PathStyle}
 
-	// A profile has the region in which its user mostly works, and the AWS CLI follows Amazon S3
-	// from there to that of the bucket. Our client does so only if it is given no region.
+	// A profile's region is only the user's usual region, and the AWS CLI follows Amazon S3's redirect from
+	// there to the bucket's region. Our client only finds the bucket's region if it is given none.
 	region := p.region()
 	if region.at == "" || endpoint.String() != amazonS3 || separateCloud.MatchString(region.value) {
 		store.Region = region.value
@@ -77,8 +76,7 @@ func (p *profiles) storeEndpoint() (*url.URL, error) {
 	return url.Parse(s.value)
 }
 
-// endpoint returns the endpoint that is configured for a service. If none is given, Amazon's is
-// meant.
+// endpoint returns the configured endpoint of a service. An unset result means Amazon's default endpoint.
 func (p *profiles) endpoint(service string) (setting, error) {
 	settings := p.chosen.section
 	ignore, err := cmp.Or(variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), settings["ignore_configured_endpoint_urls"]).enabled()
@@ -97,23 +95,23 @@ func (p *profiles) endpoint(service string) (setting, error) {
 	if err != nil {
 		return setting{}, err
 	}
-	// The nested form in a profile is that of a plugin, which the manuals of several stores use.
+	// The nested form within a profile comes from a plugin that the manuals of several stores use.
 	nested := service + ".endpoint_url"
 	if s := cmp.Or(services[nested], settings[nested], settings[service+"api.endpoint_url"], settings["endpoint_url"]); s.given() {
 		return s, nil
 	}
 
-	// The user may have meant another endpoint than Amazon's.
+	// Reject misspelt settings, because the user probably did not mean to use Amazon's endpoint.
 	if s := cmp.Or(settings["endpoint"], settings["endpoint-url"], settings["aws_endpoint_url"]); s.given() {
 		return setting{}, s.errorf("is not a valid setting: use endpoint_url")
 	}
 	return setting{}, cmp.Or(p.config.absent, p.credentials.absent, p.refuseFIPS(service))
 }
 
-// endpointVariable returns the name of the variable with the endpoint of a service.
+// endpointVariable returns the name of the environment variable that sets a service's endpoint.
 func endpointVariable(service string) string { return "AWS_ENDPOINT_URL_" + strings.ToUpper(service) }
 
-// services returns the section with endpoints that the profile names, if it names one.
+// services returns the [services NAME] section that the profile refers to, or nil if it refers to none.
 func (p *profiles) services() (section, error) {
 	name := p.chosen.section["services"]
 	if !name.given() {
@@ -131,8 +129,8 @@ func (p *profiles) services() (section, error) {
 	return services, nil
 }
 
-// refuseFIPS returns an error if the user demands endpoints that comply with FIPS 140, as the
-// default ones do not.
+// refuseFIPS returns an error if the user requires FIPS 140 endpoints, because the default endpoints are not
+// compliant.
 func (p *profiles) refuseFIPS(service string) error {
 	s := cmp.Or(variable("AWS_USE_FIPS_ENDPOINT"), p.chosen.section["use_fips_endpoint"])
 	if demanded, err := s.enabled(); !demanded {

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// maxFile is the maximum size of a file with profiles, in bytes. Tools that write a profile
-// for each account and role of an organization stay far below it.
+// maxFile is the maximum size of a config or credentials file, in bytes. Even tools that write a profile for
+// every account and role in an organisation stay far below it.
 const maxFile = 4 << 20
 
 // A setting is a value and its origin. Errors name the origin and never the value, because a
@@ -23,7 +23,7 @@ type setting struct {
 	at          string // "file:line: ", or empty for a variable or a key of our configuration
 }
 
-// given reports whether the setting is there, even if it is empty.
+// given reports whether the setting is present, even if its value is empty.
 func (s setting) given() bool { return s.name != "" }
 
 // errorf returns an error that begins with the origin and the name of the setting.
@@ -31,7 +31,7 @@ func (s setting) errorf(format string, args ...any) error {
 	return fmt.Errorf("%s%s %w", s.at, s.name, fmt.Errorf(format, args...))
 }
 
-// enabled returns the value of a switch, which is off if it is not given.
+// enabled parses a boolean setting. An unset one is false.
 func (s setting) enabled() (bool, error) {
 	switch strings.ToLower(s.value) {
 	case "true":
@@ -42,7 +42,7 @@ func (s setting) enabled() (bool, error) {
 	return false, s.errorf("must be true or false")
 }
 
-// option returns a value that is not from a file. An empty one is not given.
+// option returns a setting that does not come from an AWS file. An empty value counts as unset.
 func option(name, value string) setting {
 	if value == "" {
 		return setting{}
@@ -50,33 +50,32 @@ func option(name, value string) setting {
 	return setting{name: name, value: value}
 }
 
-// variable returns a variable of the environment, without the line end that a Secret of
-// Kubernetes often has.
+// variable returns an environment variable as a setting. It trims white space, because Kubernetes Secrets
+// often end with a newline.
 func variable(name string) setting { return option(name, strings.TrimSpace(os.Getenv(name))) }
 
-// A section has settings by their name in lower case. A nested one has a name like
-// "s3.endpoint_url".
+// A section maps lower-case names to settings. Nested settings have names such as "s3.endpoint_url".
 type section map[string]setting
 
 // A file is ~/.aws/config or ~/.aws/credentials.
 type file struct {
 	path     string
 	text     string
-	sections map[string]section // by a name like "east" or "profile east"
-	absent   error              // why a file that the user named is not there
+	sections map[string]section // keyed by a name such as "east" or "profile east"
+	absent   error              // set if the user specified the file but it does not exist
 }
 
-// readFile reads the file that a setting names, or else the one with that name in ~/.aws.
+// readFile reads the file that the setting refers to or, if it is unset, ~/.aws/name.
 func readFile(named setting, name string) (*file, error) {
 	f := &file{path: expandHome("~/.aws/" + name)}
 	if named.given() {
 		f.path = expandHome(named.value)
 	}
-	if f.path == os.DevNull { // the usual way to switch a file off
+	if f.path == os.DevNull { // the usual way to disable a file
 		return f, nil
 	}
 
-	// A service often has no home directory, or may not enter it.
+	// A service often has no home directory or no permission to access it.
 	if _, err := os.Stat(f.path); err != nil && !named.given() {
 		return f, nil
 	}
@@ -95,7 +94,7 @@ func readFile(named setting, name string) (*file, error) {
 	return f, err
 }
 
-// expandHome replaces a leading ~, which no shell has done in a file or in a unit of systemd.
+// expandHome expands a leading ~/, because no shell has expanded a path from a file or a systemd unit.
 func expandHome(path string) string {
 	rest, found := strings.CutPrefix(path, "~/")
 	home, err := os.UserHomeDir()
@@ -105,11 +104,11 @@ func expandHome(path string) string {
 	return filepath.Join(home, rest)
 }
 
-// section returns the first of the sections that the file has, or nil.
+// section returns the first of the named sections that exists in the file, or nil.
 func (f *file) section(names ...string) section {
 	for _, name := range names {
 		if s := f.sections[name]; s != nil {
-			return merge(f.sections["DEFAULT"], s) // Python's parser gives it to every section
+			return merge(f.sections["DEFAULT"], s) // Python's configparser applies DEFAULT to every section
 		}
 	}
 	return nil
@@ -128,22 +127,22 @@ type parser struct {
 	sections map[string]section
 	current  section
 	last     string // name of the last setting that is not nested
-	indent   int    // of that setting
+	indent   int    // indentation of that setting
 }
 
-// parse returns the sections of a text.
+// parse parses the text of a config or credentials file into sections.
 func parse(path, text string) (map[string]section, error) {
 	p := parser{sections: map[string]section{}}
 	for i, line := range lineEnd.Split(text, -1) {
 		at := fmt.Sprintf("%s:%d: ", path, i+1)
-		if err := p.line(strings.TrimPrefix(line, "\ufeff"), at); err != nil { // files that were joined have several marks
+		if err := p.line(strings.TrimPrefix(line, "\ufeff"), at); err != nil { // concatenated files contain several byte order marks
 			return nil, fmt.Errorf("%s%w", at, err)
 		}
 	}
 	return p.sections, nil
 }
 
-// line reads one line.
+// line parses one line. at is its position, in the form used by setting.at.
 func (p *parser) line(line, at string) error {
 	text := strings.TrimSpace(line)
 	if text == "" || text[0] == '#' || text[0] == ';' {

@@ -15,33 +15,33 @@ import (
 )
 
 const (
-	// timeout limits all programs and requests that are needed for one set of keys. The client
-	// does not pass on the deadline of its caller.
+	// timeout limits the total time of the programs and requests needed to obtain one set of keys. The S3
+	// client does not pass on its caller's deadline.
 	timeout = 30 * time.Second
-	// maxAnswer is the maximum size of an answer with keys, in bytes.
+	// maxAnswer is the maximum size of a response or program output that contains keys, in bytes.
 	maxAnswer = 1 << 20
 )
 
-// Keys is the [credentials.Provider] of a store. It reads the files again for each request, and
-// keeps temporary keys until a file changes or most of their time has passed.
+// Keys is the [credentials.Provider] for a store. It rereads the config and credentials files for each
+// request, and caches temporary keys until a file changes or most of their lifetime has passed.
 type Keys struct {
 	config   config.ObjectStore
 	endpoint string
 
 	mu    sync.Mutex
-	files [2]string // the texts that led to the keys
+	files [2]string // contents of the files when the keys were obtained
 	keys  credentials.Value
 	renew time.Time // zero: the keys do not expire
 }
 
-// IsExpired makes the client ask for each request.
+// IsExpired always returns true, so that the client retrieves the keys for every request.
 func (*Keys) IsExpired() bool { return true }
 
 // Retrieve returns the keys for a request.
 func (k *Keys) Retrieve() (credentials.Value, error) { return k.RetrieveWithCredContext(nil) }
 
-// RetrieveWithCredContext returns the keys for a request. Services that issue keys are reached
-// with the transport of the store, and so with its CAs.
+// RetrieveWithCredContext returns the keys for a request. It contacts the services that issue keys through
+// the store's transport, so the same CAs are trusted.
 func (k *Keys) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	cc = cmp.Or(cc, &credentials.CredContext{})
 	ctx, cancel := context.WithTimeoutCause(cmp.Or(cc.Context, context.Background()), timeout, fmt.Errorf("no response within %s", timeout))
@@ -58,7 +58,7 @@ func (k *Keys) RetrieveWithCredContext(cc *credentials.CredContext) (credentials
 	return keys, nil
 }
 
-// current returns the keys that the files stand for now.
+// current returns the keys for the current contents of the files, from the cache if possible.
 func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Value, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -78,7 +78,7 @@ func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Va
 		if !cached || expired(k.keys) {
 			return credentials.Value{}, err
 		}
-		keys = k.keys // an upload goes on while they last; after that, the error is returned
+		keys = k.keys // keep using the old keys until they expire, so that an upload can continue
 	}
 
 	k.files, k.keys, k.renew = files, keys, time.Time{}
@@ -88,7 +88,8 @@ func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Va
 	return keys, nil
 }
 
-// obtain returns new keys, unless they are meant for another store by now.
+// obtain fetches new keys. It fails if the profile's endpoint has changed, because the keys would be for
+// another store.
 func (k *Keys) obtain(ctx context.Context, client *http.Client, p *profiles) (credentials.Value, error) {
 	endpoint, err := p.storeEndpoint()
 	if err != nil {
@@ -105,10 +106,10 @@ func (k *Keys) obtain(ctx context.Context, client *http.Client, p *profiles) (cr
 	return obtain(ctx, client)
 }
 
-// now returns the time without its monotonic part, which stands still while a machine sleeps.
+// now returns the current time without the monotonic reading, which does not advance while the machine is suspended.
 func now() time.Time { return time.Now().Round(0) }
 
-// expired reports whether the time of temporary keys is over.
+// expired reports whether keys are temporary and have expired.
 func expired(keys credentials.Value) bool {
 	return !keys.Expiration.IsZero() && !now().Before(keys.Expiration)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// instanceRole returns the role that backup.s3.instance_role allows: that of the pod or
-// container if it has one, and otherwise that of the machine.
+// instanceRole returns the source enabled by backup.s3.instance_role: the role of the pod or container if it
+// has one, and otherwise the machine's role.
 func (p *profiles) instanceRole() (source, error) {
 	if !p.own.InstanceRole {
 		return nil, nil
@@ -19,28 +19,28 @@ func (p *profiles) instanceRole() (source, error) {
 	return first(p.webIdentityInVariables, container, p.metadataService)
 }
 
-// containerVariable returns the address at which ECS or EKS offers keys to this container.
+// containerVariable returns the variable with the address at which ECS or EKS provides keys to this container.
 func containerVariable() setting {
 	return cmp.Or(variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), variable("AWS_CONTAINER_CREDENTIALS_FULL_URI"))
 }
 
-// container returns the role of this container.
+// container returns the source for this container's IAM role, or nil if it has none.
 func container() (source, error) {
 	address := containerVariable()
 	if !address.given() {
 		return nil, nil
 	}
 
-	// The library chooses by the variables, and would prefer this one.
+	// minio-go selects the provider from the environment and would give this variable precedence.
 	if other := variable("AWS_WEB_IDENTITY_TOKEN_FILE"); other.given() {
 		return nil, other.errorf("conflicts with the container's IAM role: unset it, or use web_identity_token_file in the profile")
 	}
 	return checked(address, platform("")), nil
 }
 
-// metadataService returns the role of this machine.
+// metadataService returns the source for this machine's IAM role.
 func (p *profiles) metadataService() (source, error) {
-	// The library chooses by the variables, and would prefer these.
+	// minio-go selects the provider from the environment and would give these variables precedence.
 	if other := cmp.Or(variable("AWS_WEB_IDENTITY_TOKEN_FILE"), containerVariable()); other.given() {
 		return nil, other.errorf("conflicts with the instance role: unset it or change credential_source")
 	}
@@ -64,7 +64,8 @@ func (p *profiles) metadataService() (source, error) {
 	return checked(setting{name: "the metadata service"}, platform(address)), nil
 }
 
-// platform asks the metadata service at that address, or without one, the service of containers.
+// platform returns a source that queries the instance metadata service at address, or the container
+// credentials service if address is empty.
 func platform(address string) source {
 	return func(ctx context.Context, client *http.Client) (credentials.Value, error) {
 		iam := credentials.IAM{Endpoint: address}

@@ -18,7 +18,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// process returns the keys that a program prints. As in the AWS CLI, no shell is involved.
+// process returns a source that runs the credential_process command and reads the keys from its output. As in
+// the AWS CLI, no shell is involved.
 func process(command setting) (source, error) {
 	if !command.given() {
 		return nil, nil
@@ -40,8 +41,8 @@ func process(command setting) (source, error) {
 	}), nil
 }
 
-// splitCommand returns the words of a command, and whether all quotes are closed. On Windows,
-// only double quotes are quotes, and a backslash is part of a path unless one follows it.
+// splitCommand splits a command into words and reports whether all quotes are closed. On Windows, single
+// quotes are not special, and a backslash is literal unless a double quote follows it.
 func splitCommand(command string, windows bool) (words []string, closed bool) {
 	var word []rune
 	var quote rune
@@ -67,7 +68,8 @@ func splitCommand(command string, windows bool) (words []string, closed bool) {
 	return words, !begun
 }
 
-// escapes reports whether a backslash in that quote, or outside of any, quotes the next character.
+// escapes reports whether a backslash escapes the next character. quote is the enclosing quote character, or
+// 0 outside quotes.
 func escapes(quote, next rune, windows bool) bool {
 	if windows {
 		return next == '"'
@@ -75,13 +77,13 @@ func escapes(quote, next rune, windows bool) bool {
 	return quote == 0 || quote == '"' && (next == '"' || next == '\\')
 }
 
-// run returns the standard output of a program. Its errors have neither the command nor what it
-// printed, as both may contain secrets.
+// run runs a program and returns its standard output. Errors include neither the command nor its output, as
+// both may contain secrets.
 func run(ctx context.Context, words []string) ([]byte, error) {
 	var output limitedOutput
 	cmd := exec.CommandContext(ctx, expandHome(words[0]), words[1:]...)
 	cmd.Stdout = &output
-	cmd.WaitDelay = time.Second // an agent that the program leaves behind keeps the pipe open
+	cmd.WaitDelay = time.Second // a background agent started by the program may keep the pipe open
 	err := cmd.Run()
 
 	if failed, ok := errors.AsType[*exec.Error](err); ok {

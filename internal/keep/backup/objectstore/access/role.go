@@ -21,11 +21,11 @@ import (
 const (
 	// maxToken is the maximum size of a file with a token, in bytes. STS accepts 20,000 characters.
 	maxToken = 64 << 10
-	// defaultRegion is the region of signatures if none is configured.
+	// defaultRegion is the signing region if none is configured.
 	defaultRegion = "us-east-1"
 )
 
-// role returns the role of a profile, which is assumed with the keys of its source.
+// role returns a source that assumes a profile's role, using the keys from its source_profile or credential_source.
 func (p *profiles) role(of profile, via []string) (source, error) {
 	if err := p.unsupported(of.section["mfa_serial"]); err != nil {
 		return nil, err
@@ -53,7 +53,8 @@ func (p *profiles) role(of profile, via []string) (source, error) {
 	}), nil
 }
 
-// webIdentityInVariables returns the role that a platform such as EKS has given this process.
+// webIdentityInVariables returns the source for the web identity role that a platform such as EKS has set in
+// the environment, or nil.
 func (p *profiles) webIdentityInVariables() (source, error) {
 	token := variable("AWS_WEB_IDENTITY_TOKEN_FILE")
 	if !token.given() {
@@ -64,7 +65,7 @@ func (p *profiles) webIdentityInVariables() (source, error) {
 		cmp.Or(variable("AWS_ROLE_SESSION_NAME"), settings["role_session_name"]), setting{})
 }
 
-// webIdentity returns a role that is assumed with the token in a file.
+// webIdentity returns a source that assumes a role with the web identity token in a file.
 func (p *profiles) webIdentity(file, arn, session, duration setting) (source, error) {
 	if !arn.given() {
 		return nil, file.errorf("requires a role: set role_arn in the profile or AWS_ROLE_ARN in the environment")
@@ -83,11 +84,11 @@ func (p *profiles) webIdentity(file, arn, session, duration setting) (source, er
 	}), nil
 }
 
-// A call is a request to the Security Token Service (STS). The SDK's providers (stscreds) would
-// shorten a session to 15 minutes, and panic if an answer lacks a field.
+// A call is a request to the Security Token Service (STS). The SDK's providers (stscreds) are not used,
+// because they would shorten a session to 15 minutes and panic if a response lacks a field.
 type call struct {
 	service service
-	region  string // of the signature
+	region  string // signing region
 	input   sts.AssumeRoleInput
 }
 
@@ -109,7 +110,7 @@ func (p *profiles) newCall(arn, session, duration setting) (*call, error) {
 	return &call{service: s, region: cmp.Or(p.region().value, defaultRegion), input: input}, err
 }
 
-// tokenService returns the STS for a role.
+// tokenService returns the STS endpoint at which to assume a role.
 func (p *profiles) tokenService(arn setting) (service, error) {
 	store, err := p.storeEndpoint()
 	if err != nil {
@@ -120,21 +121,21 @@ func (p *profiles) tokenService(arn setting) (service, error) {
 		return service{}, err
 	}
 
-	// The keys and tokens of another store are none of Amazon's business. A role in variables
-	// is the exception, because it is EKS that sets them.
+	// Do not send another store's keys or tokens to Amazon. A role from environment variables is an
+	// exception, because those are set by EKS.
 	if !configured.given() && !amazonHost.MatchString(store.Hostname()) && arn.at != "" {
 		return service{}, arn.errorf("requires an STS endpoint for %s: set AWS_ENDPOINT_URL_STS (often the same URL as the object store)", store.Host)
 	}
 	return p.service("sts", p.region())
 }
 
-// client returns a client that sends a request once. The client of the store repeats it.
+// client returns an STS client that does not retry, because the store's client already does.
 func (c *call) client(x *exchange) *sts.Client {
 	options := sts.Options{BaseEndpoint: c.service.url, Region: c.service.region, HTTPClient: x, Retryer: aws.NopRetryer{}}
 	return sts.New(options, sts.WithSigV4SigningRegion(c.region))
 }
 
-// withKeys assumes the role with other keys.
+// withKeys assumes the role, signing the request with the given keys.
 func (c *call) withKeys(ctx context.Context, x *exchange, keys credentials.Value) (credentials.Value, error) {
 	answer, err := c.client(x).AssumeRole(ctx, &c.input, func(o *sts.Options) {
 		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
@@ -158,7 +159,7 @@ func (c *call) withToken(ctx context.Context, x *exchange, token string) (creden
 	return issued(answer.Credentials), nil
 }
 
-// issued returns the keys in an answer of STS.
+// issued converts the credentials in an STS response to minio-go's type.
 func issued(c *types.Credentials) credentials.Value {
 	return credentials.Value{
 		AccessKeyID: aws.ToString(c.AccessKeyId), SecretAccessKey: aws.ToString(c.SecretAccessKey),
@@ -166,12 +167,12 @@ func issued(c *types.Credentials) credentials.Value {
 	}
 }
 
-// failure returns why a call with those keys or that token gave no keys.
+// failure returns the error for a failed call, with the given keys and token masked.
 func (c *call) failure(x *exchange, keys credentials.Value, token string) error {
 	if x.err != nil {
 		return x.err
 	}
-	for _, likeS3 := range []bool{false, true} { // a store that has no STS answers as S3 does
+	for _, likeS3 := range []bool{false, true} { // a store without STS returns an S3-style error
 		if e, err := awsxml.GetErrorResponseComponents(bytes.NewReader(x.body), likeS3); err == nil && e.Code != "" {
 			return fmt.Errorf("%s rejected the request: %s (%s)", x.host, c.mask(e.Message, keys, token), e.Code)
 		}
@@ -179,8 +180,8 @@ func (c *call) failure(x *exchange, keys credentials.Value, token string) error 
 	return fmt.Errorf("%s did not return a valid STS response (HTTP status %d): check AWS_ENDPOINT_URL_STS", x.host, x.status)
 }
 
-// mask returns the first line of a message of the service, with names instead of the values that
-// it was sent.
+// mask returns the first line of an STS error message, with the values from the request replaced by their
+// parameter names.
 func (c *call) mask(message string, keys credentials.Value, token string) string {
 	var pairs []string
 	add := func(value, name string) {

@@ -16,13 +16,13 @@ import (
 
 var regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
 
-// A service issues keys. The SDK calls it.
+// A service is the endpoint of a service that issues keys, such as STS. It is called through the AWS SDK.
 type service struct {
-	url    *string // nil: the SDK finds Amazon's host in the region
+	url    *string // if nil, the SDK derives Amazon's endpoint from the region
 	region string
 }
 
-// service returns the service with that name: the one that is configured, or else Amazon's.
+// service returns the configured endpoint of the named service, or Amazon's endpoint by default.
 func (p *profiles) service(name string, region setting) (service, error) {
 	s, err := p.endpoint(name)
 	switch {
@@ -39,8 +39,8 @@ func (p *profiles) service(name string, region setting) (service, error) {
 	return service{region: cmp.Or(region.value, "aws-global")}, nil
 }
 
-// An exchange is the HTTP client for one call of the SDK. Errors are written from what it has
-// seen, because those of the SDK quote the parameters and the response.
+// An exchange is the HTTP client for one SDK call. It records the response so that we can build our own error
+// messages, because the SDK's errors quote the parameters and the response.
 type exchange struct {
 	client *http.Client
 
@@ -64,7 +64,7 @@ func (x *exchange) Do(request *http.Request) (*http.Response, error) {
 		x.body, err = io.ReadAll(response.Body)
 	}
 
-	if failed, ok := errors.AsType[*url.Error](err); ok { // it repeats the address, with the parameters
+	if failed, ok := errors.AsType[*url.Error](err); ok { // unwrap it, as it repeats the URL with its query
 		err = failed.Err
 	}
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// A source obtains access keys. Functions that return a nil source and no error found nothing
-// of their kind.
+// A source obtains access keys. A function that looks for a source returns nil and no error if that kind of
+// source is not configured.
 type source func(context.Context, *http.Client) (credentials.Value, error)
 
 // first returns the first source or error that one of the functions finds.
@@ -30,8 +30,8 @@ func first(finders ...func() (source, error)) (source, error) {
 	return nil, nil
 }
 
-// source says where the keys come from. Our own configuration comes first, and then the order
-// is that of the AWS CLI.
+// source selects the source of the access keys. etcd-monitor's own configuration takes precedence. Otherwise
+// the order is the same as in the AWS CLI.
 func (p *profiles) source() (source, error) {
 	chosen := func() (source, error) { return p.inProfile(p.chosen, nil) }
 	finders := []func() (source, error){inVariables, p.chosenRole, p.webIdentityInVariables, chosen, container}
@@ -54,8 +54,8 @@ func (p *profiles) source() (source, error) {
 		config.Quote(p.chosen.name), p.paths())
 }
 
-// inOwnFile returns the keys in backup.s3.credentials_file. A role of the same name in the home
-// directory of whoever runs us does not replace them.
+// inOwnFile returns a source for the keys in backup.s3.credentials_file. They take precedence over a role in
+// a profile of the same name in the user's home directory.
 func (p *profiles) inOwnFile() (source, error) {
 	if p.own.CredentialsFile == "" || p.chosen.inCredentials["role_arn"].given() {
 		return nil, nil
@@ -63,7 +63,8 @@ func (p *profiles) inOwnFile() (source, error) {
 	return p.chosen.inCredentials.keys()
 }
 
-// chosenRole returns the role of the chosen profile, if it is assumed with other keys.
+// chosenRole returns the source for the selected profile's role, or nil if there is no role or it uses a web
+// identity.
 func (p *profiles) chosenRole() (source, error) {
 	if !p.chosen.section["role_arn"].given() || p.chosen.section["web_identity_token_file"].given() {
 		return nil, nil
@@ -71,10 +72,11 @@ func (p *profiles) chosenRole() (source, error) {
 	return p.role(p.chosen, nil)
 }
 
-// inProfile returns the source of a profile. Via has the profiles whose source_profile led to it.
+// inProfile returns the source that a profile defines. via lists the profiles whose source_profile settings
+// led to this one.
 func (p *profiles) inProfile(of profile, via []string) (source, error) {
-	// A profile with both a role and keys stands for the role if it is chosen, and for the keys
-	// if it is a source. That is how it can be its own source.
+	// If a profile has both a role and keys, the role applies when the profile is selected, and the keys
+	// apply when it is a source_profile. This lets a profile be its own source.
 	hasKeys := of.section["aws_access_key_id"].given() || of.section["aws_secret_access_key"].given()
 	switch token := of.section["web_identity_token_file"]; {
 	case token.given():
@@ -92,7 +94,7 @@ func (p *profiles) inProfile(of profile, via []string) (source, error) {
 	)
 }
 
-// sourceOfRole returns the keys with which the role of a profile is assumed.
+// sourceOfRole returns the source of the keys that are used to assume a profile's role.
 func (p *profiles) sourceOfRole(of profile, via []string) (source, error) {
 	name, kind := of.section["source_profile"], of.section["credential_source"]
 	switch {
@@ -117,7 +119,7 @@ func (p *profiles) sourceOfRole(of profile, via []string) (source, error) {
 	return s, err
 }
 
-// credentialSource returns the source that a profile names by its kind.
+// credentialSource returns the source that a profile's credential_source setting specifies.
 func (p *profiles) credentialSource(kind setting) (s source, err error) {
 	var needs string
 	switch kind.value {
@@ -139,7 +141,7 @@ func (p *profiles) credentialSource(kind setting) (s source, err error) {
 	return s, err
 }
 
-// unsupported returns an error if a setting is given that only the AWS CLI can use.
+// unsupported returns an error if s, a setting that only the AWS CLI supports, is present.
 func (p *profiles) unsupported(s setting) error {
 	if !s.given() {
 		return nil
@@ -154,7 +156,7 @@ func (p *profiles) unsupported(s setting) error {
 	return s.errorf("is not supported: %s", advice)
 }
 
-// inVariables returns the keys in the environment.
+// inVariables returns a source for the keys in the environment variables, or nil if they are unset.
 func inVariables() (source, error) {
 	id, secret := variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")
 	if id.given() != secret.given() {
@@ -163,7 +165,8 @@ func inVariables() (source, error) {
 	return fixed(id, secret, cmp.Or(variable("AWS_SESSION_TOKEN"), variable("AWS_SECURITY_TOKEN")))
 }
 
-// keys returns the keys in a section. The halves of a pair never come from different files.
+// keys returns a source for the keys in a section. The key ID and the secret key must both be in that
+// section, so they never come from different files.
 func (s section) keys() (source, error) {
 	id, secret := s["aws_access_key_id"], s["aws_secret_access_key"]
 	switch {
@@ -175,10 +178,11 @@ func (s section) keys() (source, error) {
 	return fixed(id, secret, cmp.Or(s["aws_session_token"], s["aws_security_token"]))
 }
 
-// pasted matches what comes along when a key is copied from a page or a chat.
+// pasted matches the invisible characters and curly quotes that can slip in when a key is copied from a web
+// page or a chat.
 var pasted = regexp.MustCompile(`[\p{C}\p{Pi}\p{Pf}]`)
 
-// fixed returns keys that are written down.
+// fixed validates static keys and returns a source for them, or nil if id is unset.
 func fixed(id, secret, token setting) (source, error) {
 	if !id.given() {
 		return nil, nil
@@ -202,8 +206,8 @@ func fixed(id, secret, token setting) (source, error) {
 	}, nil
 }
 
-// checked returns a source whose errors name the setting that it comes from. It never returns
-// empty keys, with which the client would send its requests unsigned.
+// checked wraps a source so that its errors name the setting it comes from. The wrapper rejects empty keys,
+// with which the client would send unsigned requests, and expired keys.
 func checked(origin setting, obtain source) source {
 	return func(ctx context.Context, client *http.Client) (credentials.Value, error) {
 		keys, err := obtain(ctx, client)

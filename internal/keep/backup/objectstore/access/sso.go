@@ -18,11 +18,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// errLogin is the remedy for every login that cannot be used. Only the AWS CLI renews one.
+// errLogin is returned for any unusable SSO login. Only the AWS CLI can renew a login.
 var errLogin = errors.New("the SSO login is missing or has expired: run aws sso login with this profile")
 
-// singleSignOn returns the role of a profile in IAM Identity Center, for which the user has
-// logged in with the AWS CLI.
+// singleSignOn returns the source for a profile's IAM Identity Center role. The user must have logged in with
+// the AWS CLI.
 func (p *profiles) singleSignOn(of profile) (source, error) {
 	role, account := of.section["sso_role_name"], of.section["sso_account_id"]
 	origin := cmp.Or(role, account)
@@ -58,8 +58,8 @@ func (p *profiles) singleSignOn(of profile) (source, error) {
 	}), nil
 }
 
-// loginToken returns the token that the AWS CLI has stored for a session or a start URL, in a
-// file that is named by their hash.
+// loginToken returns the token that the AWS CLI has cached for a session name or start URL. The cache file is
+// named after the hash of that name or URL.
 func loginToken(login string) (string, error) {
 	path := expandHome(fmt.Sprintf("~/.aws/sso/cache/%x.json", sha1.Sum([]byte(login))))
 	text, err := textfile.ReadRegular(path, maxToken)
@@ -74,7 +74,7 @@ func loginToken(login string) (string, error) {
 	return stored.AccessToken, nil
 }
 
-// askPortal returns the keys that the portal issues for a token.
+// askPortal exchanges an SSO token for access keys at the IAM Identity Center portal.
 func askPortal(ctx context.Context, x *exchange, portal service, input *sso.GetRoleCredentialsInput) (credentials.Value, error) {
 	client := sso.New(sso.Options{BaseEndpoint: portal.url, Region: portal.region, HTTPClient: x, Retryer: aws.NopRetryer{}})
 	answer, err := client.GetRoleCredentials(ctx, input)
