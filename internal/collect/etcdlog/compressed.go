@@ -10,10 +10,11 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// maxWindow limits the memory of zstd. Its levels up to 19 need 8 MiB; --long and --ultra need more.
+// maxWindow limits the zstd decoder's memory, in bytes. Compression levels up to 19 need 8 MiB; --long and
+// --ultra need more.
 const maxWindow = 8 << 20
 
-// unreadable lists the formats that are recognised only to say how to convert them.
+// unreadable lists formats that are detected only so that the error can explain how to convert them.
 var unreadable = []struct {
 	offset        int
 	magic, advice string
@@ -26,8 +27,8 @@ var unreadable = []struct {
 	{offset: 257, magic: "ustar  \x00", advice: "this is a tar archive: unpack it and pass the log files to this command"},
 }
 
-// decompress recognises compression by the first bytes, because standard input has no name. The
-// caller must call release.
+// decompress returns a reader for the decompressed contents of r. It detects the format from the magic bytes,
+// because standard input has no file name. The caller must call release.
 func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 	in, head, err := peek(r)
 	release = func() {}
@@ -38,7 +39,7 @@ func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 		r, err = gzip.NewReader(in)
 	case bytes.HasPrefix(head, []byte("BZh")):
 		r = bzip2.NewReader(in)
-	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")), bytes.HasPrefix(head, []byte("\x50\x2a\x4d\x18")): // pzstd begins with the second.
+	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")), bytes.HasPrefix(head, []byte("\x50\x2a\x4d\x18")): // pzstd output starts with the second magic number.
 		var z *zstd.Decoder
 		z, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		r, release = z, z.Close
@@ -65,8 +66,8 @@ func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 	return in, release, nil
 }
 
-// peek returns the first bytes of r, and a reader of all of r. It fails only if nothing can be read:
-// a later error comes again when the reader gets there.
+// peek returns the first bytes of r, and a reader that still yields all of r. It fails only if nothing can be
+// read. A later error is returned by that reader at the position where it occurred.
 func peek(r io.Reader) (all io.Reader, head []byte, err error) {
 	head = make([]byte, 512)
 	n := 0
@@ -87,7 +88,7 @@ func peek(r io.Reader) (all io.Reader, head []byte, err error) {
 	return io.MultiReader(bytes.NewReader(head), r), head, nil
 }
 
-// failed is a reader that has ended.
+// failed is a reader that always returns err.
 type failed struct{ err error }
 
 // Read implements io.Reader.

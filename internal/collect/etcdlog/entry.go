@@ -1,6 +1,6 @@
-// Package etcdlog reads the log of etcd 3.4 to 3.7, in the forms in which people get hold of it.
-// It removes compression and the prefixes of log collectors, and returns every line of etcd as an
-// Entry. The text format of etcd 3.4 is translated into the messages and fields of later releases.
+// Package etcdlog parses the logs of etcd 3.4 to 3.7, in the formats in which users typically obtain them. It
+// removes compression and log collector prefixes, and returns each etcd line as an Entry. The text format of
+// etcd 3.4 is translated into the messages and fields of later releases.
 package etcdlog
 
 import (
@@ -15,7 +15,7 @@ import (
 // Level is the severity of an entry.
 type Level int
 
-// The levels. Info includes debug, and lines that have lost their level. Fatal includes panics.
+// The log levels. Info also covers debug lines and lines without a level. Fatal also covers panics.
 const (
 	Info Level = iota
 	Warn
@@ -23,18 +23,19 @@ const (
 	Fatal
 )
 
-// Entry is a line of etcd's log. All its text is untrusted, and valid until the next line is read.
+// Entry is one line of etcd's log. Its byte slices hold untrusted text and are valid only until the next line
+// is read.
 type Entry struct {
 	Source  []byte    // the host, pod or service in the prefix of the line; empty if it has none
-	Time    time.Time // of the previous entry if the line has none; zero if there was none either
-	NoZone  bool      // Time is that of its host's clock, taken for UTC
+	Time    time.Time // falls back to the previous entry's time, then to zero
+	NoZone  bool      // the timestamp had no time zone and was interpreted as UTC
 	Level   Level
 	Bare    bool // the line has no level, so Level is Info unless the message shows it
 	CutOff  bool // the end of the line is missing
 	Message []byte
 
 	fields    []field
-	unescaped []byte // holds the texts that had to be decoded
+	unescaped []byte // buffer for field values that had to be unescaped
 }
 
 // field is a member of a JSON object, or a part of a message in the text format.
@@ -43,10 +44,10 @@ type field struct {
 	isJSON      bool
 }
 
-// Raw returns a field as it is in the line, or nil.
+// Raw returns a field's value exactly as it appears in the line, or nil if the field is missing.
 func (e *Entry) Raw(name string) []byte { return e.field(name).value }
 
-// Lacks reports whether the line is cut off before the end of a field, whose value is then unknown.
+// Lacks reports whether the line was truncated before the end of the named field, so that its value is unknown.
 func (e *Entry) Lacks(name string) bool { return e.CutOff && !e.field(name).isJSON }
 
 // Names returns the names of the fields, in the order of the line.
@@ -83,18 +84,18 @@ func (e *Entry) Text(name string) []byte {
 	}
 
 	start := len(e.unescaped)
-	e.unescaped, _ = jsontext.AppendUnquote(e.unescaped, f.value) // It replaces invalid UTF-8, the only error that is left.
+	e.unescaped, _ = jsontext.AppendUnquote(e.unescaped, f.value) // The only possible error is invalid UTF-8, which is replaced.
 	return e.unescaped[start:len(e.unescaped):len(e.unescaped)]
 }
 
-// Number returns a field that is a whole number, or 0.
+// Number returns the value of an integer field, or 0 if it is missing or not a number.
 func (e *Entry) Number(name string) int64 { return LeadingNumber(e.Text(name)) }
 
-// Duration returns a field that is a duration, or 0.
+// Duration returns the value of a duration field, or 0 if it is missing or invalid.
 func (e *Entry) Duration(name string) time.Duration { return ParseDuration(e.Text(name)) }
 
-// LeadingNumber returns the number that text begins with, or 0. It reads at most 15 digits, which
-// leaves room to add such numbers up.
+// LeadingNumber returns the integer at the start of text, or 0 if there is none. It reads at most 15 digits,
+// so that results can be summed without overflow.
 func LeadingNumber(text []byte) int64 {
 	var n int64
 	for _, c := range text[:min(len(text), 15)] {
@@ -106,8 +107,8 @@ func LeadingNumber(text []byte) int64 {
 	return n
 }
 
-// ParseDuration reads 1.5s, or a number of seconds, as programs that embed etcd may write it. It
-// returns 0 for anything else, and for more than a month.
+// ParseDuration parses a Go duration such as 1.5s, or a plain number of seconds, which programs that embed
+// etcd may log. It returns 0 for invalid input and for durations longer than a month.
 func ParseDuration(text []byte) time.Duration {
 	const limit = 31 * 24 * time.Hour
 	if len(text) == 0 {
@@ -131,7 +132,7 @@ func ParseDuration(text []byte) time.Duration {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// levelOf reads the level of zap or capnslog.
+// levelOf parses a zap or capnslog level name.
 func levelOf(word []byte) (level Level, ok bool) {
 	switch string(word) {
 	case "info", "debug", "INFO", "DEBUG", "I", "D", "N", "T":

@@ -7,15 +7,15 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// The beginning of an entry of zap: as it is, in a string of JSON, and in a field of CSV.
+// The start of a zap entry: unescaped, inside a JSON string, and inside a CSV field.
 var (
 	entryStart  = []byte(`{"level":`)
 	startInJSON = []byte(`"{\"level\":`)
 	startInCSV  = []byte(`"{""level"":`)
 )
 
-// physicalLine reads a line of the input, which holds many entries if it is an export or if the line
-// breaks were lost.
+// physicalLine parses one input line. It can contain many entries if it comes from a log export or if the
+// line breaks were lost.
 func (r *reader) physicalLine(line []byte) {
 	if bytes.Count(line, startInJSON) > 1 {
 		r.extract(line)
@@ -42,13 +42,14 @@ func (r *reader) part(text []byte) {
 	}
 }
 
-// exported reads a line that was taken out of an export, without its labels.
+// exported parses a log line that was extracted from an export without its labels.
 func (r *reader) exported(text []byte) {
 	r.counts.Exported++
 	r.settle(r.line(text), text)
 }
 
-// settle counts a line. If it is not of etcd, it may still be about etcd.
+// settle counts a line. A line that etcd did not write is first passed to the handleOther callback, because
+// it may still be about etcd.
 func (r *reader) settle(o origin, text []byte) {
 	message := r.wrapper.message
 	if message == nil {
@@ -64,7 +65,7 @@ func (r *reader) settle(o origin, text []byte) {
 	r.count(o)
 }
 
-// severalLines reads a field of an export that holds a whole log, or an entry with its stack trace.
+// severalLines parses a multi-line field of an export, such as a whole log or an entry with its stack trace.
 func (r *reader) severalLines(text []byte, depth int) origin {
 	common := r.wrapper
 	for line := range bytes.Lines(text) {
@@ -75,11 +76,13 @@ func (r *reader) severalLines(text []byte, depth int) origin {
 	return nothing
 }
 
-// signOfTrouble matches the levels and the words of etcd's warnings, however an export has quoted what is around them.
+// signOfTrouble matches warning and error levels and the wording of etcd's warnings, regardless of how an
+// export has quoted them.
 var signOfTrouble = regexp.MustCompile(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
 	`level.{1,16}(warn|error|fatal|panic)|(warn|error|fatal|panic)(\s|\\+t)+\w+/\w+\.go:\d`)
 
-// endOfFirstText is endOfFirstEntry for the text of etcd 3.4. A key may look like an entry, but is in quotes.
+// endOfFirstText is like endOfFirstEntry, for the text format of etcd 3.4. It skips quoted text, because a
+// logged key can look like an entry.
 func endOfFirstText(text []byte) int {
 	begun := false
 	for i, quoted := range starts(text) {
@@ -94,7 +97,8 @@ func endOfFirstText(text []byte) int {
 	return len(text)
 }
 
-// endOfFirstEntry returns the length of text, unless a second entry follows the first.
+// endOfFirstEntry returns the offset at which the first JSON entry ends if another entry follows it, and
+// otherwise len(text).
 func endOfFirstEntry(text []byte) int {
 	first := bytes.Index(text, entryStart)
 	if first < 0 {
@@ -112,7 +116,8 @@ func endOfFirstEntry(text []byte) int {
 	return next
 }
 
-// extract reads the entries that are quoted in an export of any layout, and reports whether it has any.
+// extract parses the zap entries that are embedded as JSON strings or CSV fields in a line of an export. It
+// reports whether it found any.
 func (r *reader) extract(line []byte) (found bool) {
 	if _, field, ok := bytes.Cut(line, startInCSV); ok {
 		entry, _ := cutField(field)
@@ -127,13 +132,13 @@ func (r *reader) extract(line []byte) (found bool) {
 		}
 		end := start + endOfString(line[start:])
 
-		text, _ := jsontext.AppendUnquote(nil, line[start:end]) // What is cut off is counted as such.
+		text, _ := jsontext.AppendUnquote(nil, line[start:end]) // A truncated entry is counted as cut off later.
 		r.exported(text)
 		line, found = line[end:], true
 	}
 }
 
-// extractFields is extract for entries that can only be recognised once their quotes are removed.
+// extractFields is like extract, for entries that can be recognised only after unquoting.
 func (r *reader) extractFields(line []byte) (found bool) {
 	for field := range quotedFields(line) {
 		if holdsEntry(field) {
@@ -153,7 +158,7 @@ func holdsEntry(field []byte) bool {
 
 var podLabel = regexp.MustCompile(`\b(?:pod|pod_name)"?[=:] ?"([^"]+)"`)
 
-// podIn returns the pod among the labels of Loki or Fluent Bit, or nil.
+// podIn returns the pod name from Loki or Fluent Bit labels, or nil if there is none.
 func podIn(labels []byte) []byte {
 	if match := podLabel.FindSubmatch(labels); match != nil {
 		return match[1]
@@ -161,8 +166,8 @@ func podIn(labels []byte) []byte {
 	return nil
 }
 
-// nameSource finds the pod, host or file in the prefix of a tool such as stern or grep: the last word
-// that is neither a number, a time nor the name of the program.
+// nameSource sets the entry's source to the pod, host or file named in a prefix that a tool such as stern or
+// grep has added. It takes the last word that is not a number, a time or the program name.
 func (r *reader) nameSource(prefix []byte) {
 	if r.wrapper.source != nil {
 		return

@@ -3,15 +3,16 @@ package etcdlog
 import "bytes"
 
 const (
-	maxPrefix = 2048 // bytes of an unknown prefix
-	maxTries  = 4    // places in a line at which an entry may begin
-	maxStamp  = 64   // bytes of a time and a level
+	maxPrefix = 2048 // longest unrecognised prefix, in bytes
+	maxTries  = 4    // possible entry starts to try in each line
+	maxStamp  = 64   // longest timestamp plus level, in bytes
 
 	plainTime = "0000-00-00 00:00:00"
 	raftStamp = "raft0000/00/00 00:00:00 "
 )
 
-// afterPrefix reads the entry that follows a prefix of unknown layout. It reports whether there is one.
+// afterPrefix searches for an entry after a prefix in an unknown format, and parses it. found is false if
+// there is none.
 func (r *reader) afterPrefix(line []byte, depth int) (_ origin, found bool) {
 	before := r.wrapper
 	if before.searched {
@@ -34,7 +35,7 @@ func (r *reader) afterPrefix(line []byte, depth int) (_ origin, found bool) {
 	return notUnderstood, false
 }
 
-// beginsEntry reports whether text begins like JSON, zap's console format or the text of etcd 3.4.
+// beginsEntry reports whether text starts like a JSON object, a zap console line or an etcd 3.4 text line.
 func beginsEntry(text []byte) bool {
 	if isISOTime(text) {
 		_, rest := cutWord(text[:min(len(text), maxStamp)])

@@ -7,7 +7,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// starts yields the places at which an entry begins with its time or with escaped JSON, and whether a quote is open there.
+// starts yields each offset at which an entry begins with a timestamp or escaped JSON, and whether that
+// offset is inside quotes.
 func starts(line []byte) iter.Seq2[int, bool] {
 	return func(yield func(int, bool) bool) {
 		quoted := false
@@ -27,7 +28,8 @@ func starts(line []byte) iter.Seq2[int, bool] {
 	}
 }
 
-// beginsInQuotes reports whether the first entry of a line is a field of an export, in which its own quotes are escaped.
+// beginsInQuotes reports whether the first entry in a line is inside a quoted field of an export, where the
+// entry's own quotes are escaped.
 func beginsInQuotes(line []byte) bool {
 	for _, quoted := range starts(line) {
 		return quoted
@@ -35,7 +37,8 @@ func beginsInQuotes(line []byte) bool {
 	return false
 }
 
-// quotedFields yields what is between the quotes of a line of JSON, logfmt or CSV. Only CSV doubles its quotes.
+// quotedFields yields the unescaped contents of each quoted string in a JSON, logfmt or CSV line. It
+// recognises CSV by its doubled quotes.
 func quotedFields(line []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		inCSV := false
@@ -61,7 +64,8 @@ func quotedFields(line []byte) iter.Seq[[]byte] {
 	}
 }
 
-// endOfString returns the length of the string of JSON with which text begins, or that of text if it is cut off.
+// endOfString returns the length of the JSON string at the start of text, or len(text) if the string is not
+// terminated.
 func endOfString(text []byte) int {
 	end := 1
 	for ; end < len(text) && text[end] != '"'; end++ {
@@ -72,7 +76,8 @@ func endOfString(text []byte) int {
 	return min(end+1, len(text))
 }
 
-// unquoted decodes a string of JSON. Anything else, such as a field of CSV with tabs, only loses its quotes.
+// unquoted decodes a JSON string. If text is not valid JSON, such as a CSV field that contains tabs, it only
+// strips the quotes.
 func unquoted(text []byte) []byte {
 	decoded, err := jsontext.AppendUnquote(nil, text)
 	if err != nil {
@@ -81,7 +86,8 @@ func unquoted(text []byte) []byte {
 	return decoded
 }
 
-// cutField returns the field of CSV whose opening quote precedes text, and what follows it.
+// cutField parses a quoted CSV field and returns it with the rest of the line. text starts just after the
+// opening quote.
 func cutField(text []byte) (field, rest []byte) {
 	for {
 		before, after, _ := bytes.Cut(text, []byte(`"`))

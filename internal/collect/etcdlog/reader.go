@@ -17,19 +17,19 @@ import (
 // own lines are much shorter.
 const MaxLine = 1 << 20
 
-// Counts says what became of the lines of a log. Empty lines are not counted.
+// Counts breaks down the lines of a log by how they were classified. Empty lines are not counted.
 type Counts struct {
 	Etcd          int64 `json:"etcd"`
 	OtherPrograms int64 `json:"other_programs"`
 	NotUnderstood int64 `json:"not_understood"`
 	TooLong       int64 `json:"too_long"`
 
-	CutOff      int64 `json:"cut_off"`            // lines of etcd whose end is missing
-	WithoutZone int64 `json:"without_zone"`       // lines of etcd whose time was taken for UTC
+	CutOff      int64 `json:"cut_off"`            // etcd lines that were truncated
+	WithoutZone int64 `json:"without_zone"`       // etcd lines without a time zone, interpreted as UTC
 	Exported    int64 `json:"exported,omitempty"` // lines taken from an export without their labels
-	Missed      int64 `json:"missed,omitempty"`   // lines that were not understood, and look like warnings or errors
+	Missed      int64 `json:"missed,omitempty"`   // unparsed lines that look like warnings or errors
 
-	FirstNotUnderstood int64 `json:"first_not_understood,omitempty"` // the number of that line
+	FirstNotUnderstood int64 `json:"first_not_understood,omitempty"` // line number of the first unparsed line
 }
 
 // Total returns the number of lines.
@@ -38,51 +38,51 @@ func (c Counts) Total() int64 { return c.Etcd + c.OtherPrograms + c.NotUnderstoo
 // DamagedError means that the input could be read only in part.
 type DamagedError struct{ error }
 
-// Unwrap returns the reason.
+// Unwrap returns the underlying read error.
 func (e DamagedError) Unwrap() error { return e.error }
 
-// origin is who wrote a line.
+// origin classifies a line by the program that wrote it, or by why it was not parsed.
 type origin int
 
 const (
 	notUnderstood origin = iota
 	fromEtcd
 	fromOther
-	nothing // an empty line, or a part of a line whose rest follows
+	nothing // an empty line, or a fragment that continues on the next line
 	tooLong
 )
 
-// reader holds what lasts from one line to the next, and the buffers that are reused.
+// reader holds the parser state that carries over between lines, and reusable buffers.
 type reader struct {
 	now    time.Time
 	visit  func(*Entry)
 	other  func(line, message []byte) bool
 	counts Counts
-	number int64 // of the line
+	number int64 // current line number, starting at 1
 
 	entry   Entry
 	wrapper wrapper
 	last    time.Time
 	inTrace bool // a stack trace or the usage text may follow
 
-	knownTime  time.Time // of the last line that had both an exact time and one of syslog
+	knownTime  time.Time // time of the last line with both a zoned and a syslog timestamp
 	knownStamp []byte
 
-	parts     []byte // the beginning of a line that a container runtime has split
-	partsLost bool   // that line is too long
+	parts     []byte // the fragments so far of a line that a container runtime has split
+	partsLost bool   // the split line exceeds MaxLine
 
 	decoder jsontext.Decoder
 	buffer  bytes.Buffer
 }
 
-// Read calls visit for every line of etcd in r. now supplies the year that syslog leaves out. After
-// a DamagedError, the counts and entries cover the readable part.
+// Read calls visit for every etcd log line in r. now supplies the year, which syslog timestamps omit. After a
+// DamagedError, the counts and entries cover the readable part.
 func Read(r io.Reader, now time.Time, visit func(*Entry)) (Counts, error) {
 	return ReadAll(r, now, visit, func(_, _ []byte) bool { return false })
 }
 
-// ReadAll is like Read, and passes the remaining lines to other, which reports whether it understands one.
-// message is the line without the host and the program that syslog or the journal have added.
+// ReadAll is like Read, but also passes the lines that are not from etcd to other, which reports whether it
+// recognised the line. message is the line without the host and program prefix from syslog or the journal.
 func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, message []byte) bool) (Counts, error) {
 	text, release, err := decompress(r)
 	if err != nil {
@@ -105,7 +105,7 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 		}
 		state.count(tooLong)
 	}
-	state.number-- // What is left began in the last line, or before it.
+	state.number-- // Attribute any leftover fragment to the last line.
 	state.count(state.joinParts(nil))
 
 	switch {
@@ -136,7 +136,7 @@ func (r *reader) count(o origin) {
 
 var colours = regexp.MustCompile("\x1b\\[[0-9;]*[mK]")
 
-// line reads one line of the input.
+// line resets the per-line state and parses one log line.
 func (r *reader) line(line []byte) origin {
 	line = bytes.TrimRight(line, "\r\n")
 	r.wrapper = wrapper{}
@@ -144,7 +144,7 @@ func (r *reader) line(line []byte) origin {
 	return r.unwrap(line, 0)
 }
 
-// emit completes the entry and passes it on.
+// emit sets the entry's time and source, updates the counts and passes the entry to r.visit.
 func (r *reader) emit(at time.Time, zoned bool) origin {
 	if zoned && !at.IsZero() && r.wrapper.syslogTime != nil {
 		r.knownTime, r.knownStamp = at, append(r.knownStamp[:0], r.wrapper.syslogTime...)
@@ -174,8 +174,8 @@ func (r *reader) emit(at time.Time, zoned bool) origin {
 	return fromEtcd
 }
 
-// wrapperTime returns the time in the prefix of the line. Syslog has neither zone nor year, so they
-// are taken from an earlier line if possible: a panic must not be hours apart from its cause.
+// wrapperTime returns the timestamp from the line's prefix. Syslog timestamps have no zone or year, so these
+// are inferred from an earlier line if possible. Otherwise a panic could appear hours away from its cause.
 func (r *reader) wrapperTime() (at time.Time, zoned bool) {
 	at, zoned = r.wrapper.time(r.now)
 	if zoned || at.IsZero() || r.knownStamp == nil || r.wrapper.syslogTime == nil {

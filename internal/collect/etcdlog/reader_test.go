@@ -137,7 +137,7 @@ func TestCompression(t *testing.T) {
 	}
 }
 
-// An error that comes once must not be lost while the format is recognised.
+// A read error that occurs only once must not be lost during format detection.
 func TestEarlyError(t *testing.T) {
 	_, _, err := read(io.MultiReader(strings.NewReader(zapLine+"\n"), &failsOnce{}))
 	if !errors.Is(err, io.ErrNoProgress) {

@@ -7,17 +7,18 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// shipped is what the object of a log shipper holds. Every shipper has its own layout, but they use
-// few names, at any depth.
+// shipped holds the log line and its source, as found in a log shipper's JSON object. Layouts differ between
+// shippers, so the few common field names are searched for at any depth.
 type shipped struct {
 	line   []byte
 	source []byte
-	rank   int  // of the source
-	nested bool // the line is not at the top
+	rank   int  // the sourceRanks value of the label that source came from
+	nested bool // line came from a nested object
 }
 
-// sourceRanks says how well a label tells members apart, by the letters at the end of its path. All
-// pods of etcd have one name for their container, and all hosts one for their file.
+// sourceRanks ranks labels by how well they distinguish members; higher is better. The keys are the
+// normalised ends of label paths. Container and file names rank low, because they are the same for all
+// members.
 var sourceRanks = map[string]int{
 	"pod": 5, "podname": 5,
 	"host": 4, "hostname": 4, "node": 4, "nodename": 4, "computer": 4, "instance": 4, "instanceid": 4, "instancename": 4,
@@ -26,12 +27,13 @@ var sourceRanks = map[string]int{
 	"filepath": 1, "filename": 1, "file": 1, "logstream": 1, "logstreamname": 1,
 }
 
-// maxName limits the work for each field of an object with a long name.
+// maxName limits how many bytes of a parent object's name are examined for each of its fields.
 const maxName = 64
 
 var lineNames = map[string]bool{"message": true, "line": true, "textpayload": true, "body": true, "log": true, "raw": true, "shortmessage": true}
 
-// search reads an object, or what is there of it. parent is the name of its field, if it has one.
+// search scans a JSON object, which may be truncated, for the log line and its source. parent is the name of
+// the field that contains the object, or "".
 func (s *shipped) search(object []byte, parent string) {
 	d := jsontext.NewDecoder(bytes.NewBuffer(object), lenient...)
 	for path := []string{parent}; len(path) > 0; {
@@ -64,14 +66,14 @@ func (s *shipped) take(parent, name string, value []byte, nested bool) {
 		return
 	}
 
-	// A name may be a path itself, as k8s.pod.name is.
+	// A field name can itself be a path, such as k8s.pod.name.
 	parts := strings.Split(parent[max(0, len(parent)-maxName):]+"."+name, ".")
 	last := letters(parts[len(parts)-1])
 	rank := max(sourceRanks[last], sourceRanks[letters(parts[len(parts)-2])+last], sourceRanks[strings.TrimPrefix(last, "kubernetes")])
 
 	switch {
 	case lineNames[last] && (s.line == nil || s.nested && !nested):
-		s.line, _ = jsontext.AppendUnquote(nil, value) // It replaces invalid UTF-8, the only error that is left.
+		s.line, _ = jsontext.AppendUnquote(nil, value) // The only possible error is invalid UTF-8, which is replaced.
 		s.nested = nested
 	case rank > s.rank:
 		s.source, _ = jsontext.AppendUnquote(nil, value)
@@ -79,7 +81,7 @@ func (s *shipped) take(parent, name string, value []byte, nested bool) {
 	}
 }
 
-// letters returns a name in lower case, without what joins its words.
+// letters converts a name to lower case and removes everything except the letters a to z.
 func letters(name string) string {
 	return strings.Map(func(c rune) rune {
 		if c < 'a' || c > 'z' {
@@ -89,7 +91,7 @@ func letters(name string) string {
 	}, strings.ToLower(name))
 }
 
-// nameSourceInFields finds the labels that a shipper has added to the fields of etcd's own line.
+// nameSourceInFields sets the entry's source from labels that a log shipper has merged into etcd's own JSON fields.
 func (r *reader) nameSourceInFields() {
 	var found shipped
 	for _, f := range r.entry.fields {
@@ -98,7 +100,7 @@ func (r *reader) nameSourceInFields() {
 		case f.value[0] == '{':
 			found.search(f.value, string(name))
 		case string(name) == "host" && (bytes.Contains(r.entry.Message, []byte("host")) || bytes.Contains(r.entry.Message, []byte("Host"))):
-			// etcd has this field too, for the addresses that it resolves.
+			// etcd itself uses this field for the addresses that it resolves.
 		case hasAnyPrefix(name, "host", "pod", "node", "k8s.", "kubernetes", "_HOSTNAME"):
 			found.take("", string(name), f.value, false)
 		}

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// textLine reads a line that is not of zap: etcd 3.4's text, or what Go, systemd or the kernel print
-// about etcd.
+// textLine parses a line that is not in a zap format: either etcd 3.4's text format, or a message about etcd
+// from the Go runtime, systemd or the kernel.
 func (r *reader) textLine(line []byte, depth int) origin {
 	e := &r.entry
 	e.fields, e.Level = e.fields[:0], Info
@@ -59,8 +59,8 @@ func (r *reader) textLine(line []byte, depth int) origin {
 	return r.bareLine(line)
 }
 
-// otherLine takes a line of another program only if it passes on an alarm of etcd. The member itself
-// logs an alarm once, when it is raised, which may be long before the log begins.
+// otherLine handles a line from another program, and emits it only if it mentions an etcd alarm. The member
+// itself logs an alarm only when it is raised, which may be long before the log begins.
 func (r *reader) otherLine(line, stamp []byte) origin {
 	for _, alarm := range []string{"alarm:NOSPACE", "mvcc: database space exceeded", "alarm:CORRUPT"} {
 		if start := bytes.Index(line, []byte(alarm)); start >= 0 {
@@ -72,7 +72,7 @@ func (r *reader) otherLine(line, stamp []byte) origin {
 	return fromOther
 }
 
-// bareLine reads a message without time and level, as etcd 3.4 sends it to the journal.
+// bareLine parses a message that has no timestamp or level, such as those that etcd 3.4 sends to the journal.
 func (r *reader) bareLine(line []byte) origin {
 	e, program := &r.entry, r.wrapper.program
 	e.Bare = true
@@ -110,7 +110,7 @@ var (
 	partOfTrace = regexp.MustCompile(`^(goroutine \d|created by |PC=0x|\w{2,6} +0x[\da-f]+$|\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
 )
 
-// slowRequest is the part of such a line of etcd 3.4 that has no quotes.
+// slowRequest is a part of etcd 3.4's slow request warning that contains no quotes, and so survives escaping.
 var slowRequest = []byte(" took too long (")
 
 // cutCapnslog reads "2026-12-26 12:23:20.443082 W | package: message".
@@ -121,7 +121,7 @@ func cutCapnslog(line []byte) (at time.Time, level Level, message []byte, ok boo
 	}
 	level, ok = levelOf(head[len(head)-1:])
 
-	// Only the end of the head counts, because an unknown prefix may precede it.
+	// Check only the end of head, because an unknown prefix may precede the timestamp.
 	const shape = "0000-00-00 00:00:00.000000 "
 	stamp := head[max(0, len(head)-len(shape)-1) : len(head)-1]
 	if !ok || len(head) > 1 && !hasShape(stamp, shape) {
@@ -158,13 +158,13 @@ func hasAnyPrefix(line []byte, prefixes ...string) bool {
 	return false
 }
 
-// translation turns a message of the text format into that of zap.
+// translation maps a message in the text format to the equivalent zap message and fields.
 type translation struct {
-	message         []byte // empty if it stays as it is
+	message         []byte // empty to keep the original message
 	literals, names [][]byte
 }
 
-// translations are tried in this order. {name} is a field. A pattern may begin anywhere in a line.
+// translations are tried in order. {name} captures a field, and a pattern can match anywhere in a line.
 var translations = compile([][2]string{
 	{`request "{request}" with result "{response}" took too long ({took})`, "apply request took too long"},
 	{`request "{request}" took too long ({took})`, "apply request took too long"},
@@ -252,7 +252,7 @@ func (r *reader) translate(message []byte) bool {
 	}
 	e.fields = e.fields[:0]
 
-	// The size and the duration of a request are at the end of its line.
+	// A slow request line that matched no pattern has lost its end, which holds the size and duration.
 	if hasAnyPrefix(message, `read-only range request "`, `request "header:`) {
 		e.Message, e.CutOff = []byte("apply request took too long"), true
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// wrapper is what the log collectors have added to a line. Its times are parsed only when needed.
+// wrapper holds the metadata that log collectors have added to a line. Its timestamps are parsed only when needed.
 type wrapper struct {
 	source, program []byte
 	isoTime         []byte
@@ -16,8 +16,8 @@ type wrapper struct {
 	microseconds    []byte // since 1970
 	plainTime       []byte // without a zone
 
-	message    []byte // what follows the host and the program
-	unlabelled bool   // a shipper has added labels, which may name the member in a way that is not known
+	message    []byte // the text after the host and program prefix
+	unlabelled bool   // a shipper added labels, which may identify the member in an unrecognised way
 	searched   bool   // an unknown prefix has been removed
 }
 
@@ -46,13 +46,13 @@ func (w *wrapper) time(now time.Time) (at time.Time, zoned bool) {
 	return at, false
 }
 
-// lokiLabels matches what logcli puts before a line, which is not JSON.
+// lokiLabels matches the label set that Loki's logcli prints before a line. It starts with a brace but is not JSON.
 var lokiLabels = regexp.MustCompile(`^\{(\w+=|\} )`)
 
 // maxWrappers limits how deeply lines can be wrapped.
 const maxWrappers = 6
 
-// unwrap removes one wrapper after the other, and reads what is left.
+// unwrap recursively strips the collectors' wrappers from a line and parses the remainder.
 func (r *reader) unwrap(raw []byte, depth int) origin {
 	if bytes.IndexByte(raw, 0x1b) >= 0 {
 		raw = colours.ReplaceAll(raw, nil)
@@ -90,8 +90,8 @@ func (r *reader) unwrap(raw []byte, depth int) origin {
 	return r.textLine(line, depth)
 }
 
-// afterTime reads a line that begins with a time of RFC 3339: that of zap's console format, the CRI,
-// journalctl -o short-iso, rsyslog, or kubectl logs --timestamps.
+// afterTime parses the rest of a line that starts with an RFC 3339 timestamp. Such lines come from zap's
+// console format, the CRI, journalctl -o short-iso, rsyslog and kubectl logs --timestamps.
 func (r *reader) afterTime(at, rest []byte, depth int) origin {
 	if bytes.HasPrefix(rest, []byte("fatal error: ")) { // Go's runtime prints this; it is neither a level nor a host.
 		r.wrapper.isoTime = at
@@ -124,7 +124,7 @@ func (r *reader) afterTime(at, rest []byte, depth int) origin {
 	return r.unwrap(rest, depth+1)
 }
 
-// afterLevel reads what follows a time and a level that are not etcd's: a collector may have added them.
+// afterLevel parses the text after a timestamp and level that etcd did not write. A collector may have added them.
 func (r *reader) afterLevel(at, rest []byte, depth int) origin {
 	if !beginsEntry(rest) && bytes.Contains(rest, []byte(".go:")) { // This is the console format of another program.
 		return fromOther
@@ -200,7 +200,7 @@ func (r *reader) cutHostAndProgram(line []byte) (text []byte, ok bool) {
 	return text, true
 }
 
-// collected reads the line in an object of Docker, journalctl -o json or a log shipper.
+// collected parses the log line inside a JSON object from Docker, journalctl -o json or a log shipper.
 func (r *reader) collected(object []byte, depth int) origin {
 	e := &r.entry
 	const fieldsOfDocker = 3 // log, stream and time
@@ -242,7 +242,8 @@ func (r *reader) collected(object []byte, depth int) origin {
 	return notUnderstood
 }
 
-// fromByteArray decodes [104,105], as journalctl writes a message that has control characters.
+// fromByteArray decodes an array such as [104,105], which journalctl writes for messages that contain control
+// characters.
 func fromByteArray(array []byte) []byte {
 	var text []byte
 	for number := range bytes.SplitSeq(array[1:], []byte(",")) {
@@ -251,10 +252,10 @@ func fromByteArray(array []byte) []byte {
 	return text
 }
 
-// dockerPart is the size at which Docker splits lines.
+// dockerPart is the size in bytes at which Docker splits long lines.
 const dockerPart = 16 << 10
 
-// keepPart remembers a part of a line that goes on in the next one.
+// keepPart buffers a fragment of a line that the container runtime has split.
 func (r *reader) keepPart(part []byte) origin {
 	r.partsLost = r.partsLost || len(r.parts)+len(part) > MaxLine
 	if !r.partsLost {
@@ -263,7 +264,7 @@ func (r *reader) keepPart(part []byte) origin {
 	return nothing
 }
 
-// joinParts reads the line that ends with this part.
+// joinParts appends the last fragment of a split line and parses the complete line.
 func (r *reader) joinParts(last []byte) origin {
 	r.keepPart(last)
 	line, lost := r.parts, r.partsLost
@@ -287,7 +288,7 @@ func cutWord(text []byte) (word, rest []byte) {
 	return text[:end], text[next:]
 }
 
-// hasShape reports whether text begins like shape, in which 0 stands for any digit.
+// hasShape reports whether text starts with the pattern shape, in which 0 matches any digit.
 func hasShape(text []byte, shape string) bool {
 	if len(text) < len(shape) {
 		return false
@@ -308,7 +309,7 @@ func isAddress(word []byte) bool {
 	return (bytes.Count(word, []byte(".")) == 3 || bytes.Contains(word, []byte("::"))) && !bytes.ContainsFunc(word, other)
 }
 
-// parseTime reads a time of RFC 3339, also without the colon in its offset, or seconds since 1970.
+// parseTime parses an RFC 3339 timestamp, with or without the colon in its offset, or a Unix time in seconds.
 // It returns the zero time for anything else.
 func parseTime(text []byte) time.Time {
 	var at time.Time
@@ -328,7 +329,8 @@ func parseTime(text []byte) time.Time {
 	return plausible(at)
 }
 
-// plausible returns a time in UTC, or the zero time if differences to it could overflow.
+// plausible converts a time to UTC. It returns the zero time for a value so extreme that subtracting times
+// could overflow.
 func plausible(at time.Time) time.Time {
 	if seconds := at.Unix(); seconds < 0 || seconds > 1<<32 {
 		return time.Time{}

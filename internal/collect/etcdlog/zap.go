@@ -7,13 +7,14 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// maxFields limits the fields of an entry. The longest line of etcd has about sixty.
+// maxFields limits how many fields of an entry are parsed. etcd's longest line has about sixty.
 const maxFields = 128
 
-// lenient accepts what zap writes: it does not check for fields with the same name.
+// lenient makes the JSON decoder accept everything that zap can write, including duplicate field names.
 var lenient = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
 
-// readObject sets the fields of the entry. If the object is cut off, they are those before the cut.
+// readObject parses a JSON object into the entry's fields. If the object is truncated, it keeps the fields
+// before the cut and returns false.
 func (r *reader) readObject(object []byte) (complete bool) {
 	r.entry.fields = r.entry.fields[:0]
 	r.buffer = *bytes.NewBuffer(object) // The decoder reads from a bytes.Buffer without a copy.
@@ -54,7 +55,8 @@ func (r *reader) readObject(object []byte) (complete bool) {
 	return true
 }
 
-// keepCutText keeps the beginning of a message or an error. That of a number would be a wrong number.
+// keepCutText keeps the start of a truncated msg or error field. Other truncated fields are dropped, because
+// a partial number would be wrong.
 func (r *reader) keepCutText(name, rest []byte) {
 	rest = bytes.TrimLeft(rest, ": ")
 	if (string(name) == "msg" || string(name) == "error") && len(rest) > 1 && rest[0] == '"' {
@@ -63,7 +65,7 @@ func (r *reader) keepCutText(name, rest []byte) {
 	}
 }
 
-// jsonLine reads a line of zap's JSON format, or of a collector.
+// jsonLine parses a JSON line written by zap or by a log collector.
 func (r *reader) jsonLine(line []byte, depth int) origin {
 	complete := r.readObject(line)
 	e := &r.entry
@@ -92,7 +94,8 @@ func (r *reader) jsonLine(line []byte, depth int) origin {
 	return r.emit(parseTime(at), true)
 }
 
-// withoutMessage reads an object that is not of zap: it holds a line, or has the labels of one that follows.
+// withoutMessage parses a JSON object without zap's msg field. Such an object either wraps a log line or
+// holds the labels for the text that follows it.
 func (r *reader) withoutMessage(line []byte, depth int) origin {
 	end := min(int(r.decoder.InputOffset())+1, len(line))
 	o := r.collected(line, depth)
@@ -107,8 +110,9 @@ func (r *reader) withoutMessage(line []byte, depth int) origin {
 	return o
 }
 
-// consoleLine reads what follows the level in zap's console format: perhaps the name of a logger,
-// the caller, the message, and the fields as JSON. Pasting turns the tabs between them into spaces.
+// consoleLine parses the text after the level in zap's console format: an optional logger name, the caller,
+// the message and the fields as JSON. It accepts spaces as separators, because pasting a log turns tabs into
+// spaces.
 func (r *reader) consoleLine(at time.Time, level Level, rest []byte) origin {
 	var logger []byte
 	caller, rest := cutWord(rest)
@@ -135,8 +139,9 @@ func (r *reader) consoleLine(at time.Time, level Level, rest []byte) origin {
 	return fromEtcd
 }
 
-// isOfEtcd tells etcd's server from its client and from other programs that use zap, such as those
-// that k3s runs in the same process. Only the directory of the caller counts: files and lines change.
+// isOfEtcd reports whether the etcd server wrote an entry, as opposed to the etcd client or another zap user,
+// such as the components that k3s runs in the same process. It checks only the caller's directory, because
+// file names and line numbers change.
 func (r *reader) isOfEtcd(logger, caller, message []byte) bool {
 	if len(logger) > 0 {
 		if bytes.Contains(logger, []byte("client")) {
