@@ -167,7 +167,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 
 	alerts := alert.Options{
 		Logger: o.Logger, Naming: naming, Console: o.Alerts.Log, Keep: o.Alerts.Keep,
-		Authorize: api.MayNotify, Counts: exporter.Notifications(), Events: events,
+		Authorize: api.AuthorizeWebhook, Counts: exporter.Notifications(), Events: events,
 	}
 	if stored.history != nil {
 		alerts.Storage = stored.history
@@ -191,7 +191,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	a.remedies.Audit = a.auditor.Kept().Add
 
 	o.Web.Refused, o.Web.Wrap = a.auditor.Refused, api.UniformErrors(o.Prefix, o.Logger)
-	o.Web.Open, o.Web.Vital, o.Web.AnyHost = api.OpenPaths(o.Prefix), api.VitalPaths(o.Prefix), api.AnyHost(o.Prefix)
+	o.Web.Open, o.Web.Vital, o.Web.AnyHost = api.UnauthenticatedPaths(o.Prefix), api.ScrapeAndHealthPaths(o.Prefix), api.ExemptFromHostCheck(o.Prefix)
 	o.Web.Authenticator = httpserver.NewAuthenticator(o.Identity, o.Prefix, o.Logger)
 	if o.ExternalURL != nil {
 		o.Web.Hosts = append(o.Web.Hosts, o.ExternalURL.Hostname())

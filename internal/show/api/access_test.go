@@ -161,7 +161,7 @@ func TestRoutePermissions(t *testing.T) {
 	h, o := closed(t)
 	tested := map[string]bool{}
 	for _, rt := range newAPI(*o).routes() {
-		plain := strings.Replace(rt.pattern, root+"/clusters/{cluster}/", root+"/", 1)
+		plain := strings.Replace(rt.pattern, apiRoot+"/clusters/{cluster}/", apiRoot+"/", 1)
 		want, ok := matrix[plain]
 		if !ok {
 			t.Errorf("%s is missing in the matrix", rt.pattern)
@@ -238,7 +238,7 @@ func verdictOf(w *httptest.ResponseRecorder) string {
 }
 
 // A hidden cluster gets the same responses as one that does not exist.
-func TestHiddenClusterLooksUnknown(t *testing.T) {
+func TestHiddenClusterLooksNonexistent(t *testing.T) {
 	t.Parallel()
 	h, _ := closed(t)
 	answer := func(name string) string {
@@ -264,8 +264,8 @@ func answerAs(t *testing.T, h http.Handler, caller, path string) string {
 	return w.Body.String()
 }
 
-// TestReadAccess tests who may read without a binding.
-func TestReadAccess(t *testing.T) {
+// TestReadAccessFollowsConfiguredMode tests who may read without a binding.
+func TestReadAccessFollowsConfiguredMode(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		reading              string
@@ -289,8 +289,8 @@ func TestReadAccess(t *testing.T) {
 	}
 }
 
-// TestChangeConditions tests that changes require four conditions.
-func TestChangeConditions(t *testing.T) {
+// TestChangeRequiresFlagLoginRoleAndOperations tests that changes require four conditions.
+func TestChangeRequiresFlagLoginRoleAndOperations(t *testing.T) {
 	t.Parallel()
 	const path = "/api/v1/performance/benchmark"
 	for _, c := range []struct {
@@ -321,8 +321,8 @@ func (f noOperations) Configs() []config.Cluster {
 	return list
 }
 
-// TestKeysAreForOperators tests that only users who may change a cluster see names of keys.
-func TestKeysAreForOperators(t *testing.T) {
+// TestOnlyOperatorsSeeKeyPrefixes tests that only users who may change a cluster see names of keys.
+func TestOnlyOperatorsSeeKeyPrefixes(t *testing.T) {
 	t.Parallel()
 	h, _ := closed(t)
 	for caller, want := range map[string]int{"viewer": 0, "lab-viewer": 0, "lab-operator": 1, "operator": 2} {
@@ -335,8 +335,8 @@ func TestKeysAreForOperators(t *testing.T) {
 	}
 }
 
-// TestPageLinksToMetrics tests that only users who may read /metrics get a link to it.
-func TestPageLinksToMetrics(t *testing.T) {
+// TestPageLinksToMetricsOnlyIfPermitted tests that only users who may read /metrics get a link to it.
+func TestPageLinksToMetricsOnlyIfPermitted(t *testing.T) {
 	t.Parallel()
 	h, _ := closed(t)
 	for caller, want := range map[string]bool{"lab-viewer": false, "viewer": true} {
@@ -346,9 +346,9 @@ func TestPageLinksToMetrics(t *testing.T) {
 	}
 }
 
-// TestThisHostNeedsTheRole tests that a user without the role gets no permission from the
+// TestAuthenticatedLocalCallerStillNeedsRole tests that a user without the role gets no permission from the
 // address of this host.
-func TestThisHostNeedsTheRole(t *testing.T) {
+func TestAuthenticatedLocalCallerStillNeedsRole(t *testing.T) {
 	t.Parallel()
 	h, _ := closed(t)
 	for path, want := range map[string]string{"/-/reload": "+333333+", WebhookPath: "+3333+3+"} {
@@ -362,8 +362,8 @@ func TestThisHostNeedsTheRole(t *testing.T) {
 	}
 }
 
-// TestWebhookToken tests that the token of the webhook is sufficient if there are bindings.
-func TestWebhookToken(t *testing.T) {
+// TestWebhookTokenWorksWithoutRoleBinding tests that the token of the webhook is sufficient if there are bindings.
+func TestWebhookTokenWorksWithoutRoleBinding(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(file, []byte("opensesame"), 0o600); err != nil {
@@ -384,8 +384,8 @@ func TestWebhookToken(t *testing.T) {
 	}
 }
 
-// TestAudit tests that changes and all rejected attempts are recorded.
-func TestAudit(t *testing.T) {
+// TestAuditLogRecordsChangesAndRejections tests that changes and all rejected attempts are recorded.
+func TestAuditLogRecordsChangesAndRejections(t *testing.T) {
 	t.Parallel()
 	h, _ := closed(t)
 	const path = "/api/v1/performance/benchmark"
@@ -430,9 +430,9 @@ func (a changed) Records(_ context.Context, f store.RecordFilter) ([]store.Recor
 	return records, nil
 }
 
-// TestAuditFromTheArchive tests that older changes are listed even if memory still has a
+// TestAuditLogMergesMemoryAndArchive tests that older changes are listed even if memory still has a
 // rejected request from before, and that those in both places are listed once.
-func TestAuditFromTheArchive(t *testing.T) {
+func TestAuditLogMergesMemoryAndArchive(t *testing.T) {
 	t.Parallel()
 	at := func(ago time.Duration, user, action string) store.Change {
 		return store.Change{Time: time.Now().Add(-ago), User: user, Way: "token", Cluster: "lab", Action: action, Outcome: store.Done, Status: 202}
@@ -451,7 +451,7 @@ func TestAuditFromTheArchive(t *testing.T) {
 }
 
 // A stream ends when its client loses the permission.
-func TestStreamEndsWithThePermission(t *testing.T) {
+func TestStreamEndsWhenPermissionIsRevoked(t *testing.T) {
 	t.Parallel()
 	access := closedAccess()
 	a := newAPI(options(t, &stub{}))
@@ -466,9 +466,9 @@ func TestStreamEndsWithThePermission(t *testing.T) {
 }
 
 // With an empty configuration, no user has the role viewer.
-func TestZeroAccess(t *testing.T) {
+func TestEmptyAccessConfigGrantsNothing(t *testing.T) {
 	t.Parallel()
-	if may := newRights(config.Access{}, httpserver.Caller{Name: "x", Known: true}); may.readsAll || may.hasRoleOnAll(config.Viewer) || may.hasRoleOnAny(config.Viewer) {
+	if may := newRights(config.Access{}, httpserver.Caller{Name: "x", Known: true}); may.canReadAll || may.hasRoleOnAll(config.Viewer) || may.hasRoleOnAny(config.Viewer) {
 		t.Errorf("%+v", may)
 	}
 	if _, _, err := config.Load(filepath.Join(t.TempDir(), "none"), config.Overrides{}); err == nil {

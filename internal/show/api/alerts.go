@@ -40,8 +40,8 @@ type alertJSON struct {
 	NotConfirmedSince *time.Time `json:"not_confirmed_since"`
 }
 
-// source reports whether one source of alerts was available.
-type source struct {
+// alertSource reports whether one source of alerts was available.
+type alertSource struct {
 	Name  string `json:"name"` // alertmanager, webhook
 	OK    bool   `json:"ok"`
 	Error string `json:"error"`
@@ -60,9 +60,9 @@ func alertOf(a *alert.Alert, from string) alertJSON {
 	return line
 }
 
-// firing returns the firing alerts from Alertmanager's API or, if that does not respond, the alerts received
+// firingAlerts returns the firing alerts from Alertmanager's API or, if that does not respond, the alerts received
 // by the webhook. available is false if neither source can be used.
-func (a *api) firing(ctx context.Context) (list []alertJSON, sources []source, available bool) {
+func (a *api) firingAlerts(ctx context.Context) (list []alertJSON, sources []alertSource, available bool) {
 	if a.Alertmanager != nil {
 		active, err := a.Alertmanager.Alerts()
 		if err == nil {
@@ -71,13 +71,13 @@ func (a *api) firing(ctx context.Context) (list []alertJSON, sources []source, a
 				line.State, line.SilencedBy, line.InhibitedBy = active[i].State, orEmpty(active[i].SilencedBy), orEmpty(active[i].InhibitedBy)
 				list = append(list, line)
 			}
-			return list, []source{{Name: "alertmanager", OK: true}}, true
+			return list, []alertSource{{Name: "alertmanager", OK: true}}, true
 		}
 		a.Logger.DebugContext(ctx, "cannot read alerts from alertmanager", "err", err)
-		sources = append(sources, source{Name: "alertmanager", Error: "no usable response; see the etcd-monitor log for the reason"})
+		sources = append(sources, alertSource{Name: "alertmanager", Error: "no usable response; see the etcd-monitor log for the reason"})
 	}
 
-	hook := source{Name: "webhook", OK: a.Alerts.Heard()}
+	hook := alertSource{Name: "webhook", OK: a.Alerts.Heard()}
 	if !hook.OK {
 		hook.Error = "Alertmanager has sent nothing since etcd-monitor started"
 	}
@@ -93,7 +93,7 @@ func (a *api) firing(ctx context.Context) (list []alertJSON, sources []source, a
 func (q *apiRequest) alertFilter() (clusters []string, wants func(*alertJSON) bool) {
 	severities, types, names, clusters := q.listParam("severity"), q.listParam("type"), q.listParam("name"), q.clusters()
 	return clusters, func(l *alertJSON) bool {
-		return selects(severities, l.Level) && selects(types, l.Type) && selects(names, l.Name) && selects(clusters, l.Cluster)
+		return matchesFilter(severities, l.Level) && matchesFilter(types, l.Type) && matchesFilter(names, l.Name) && matchesFilter(clusters, l.Cluster)
 	}
 }
 
@@ -101,15 +101,15 @@ func (q *apiRequest) alertFilter() (clusters []string, wants func(*alertJSON) bo
 func (a *api) activeAlerts(q *apiRequest) (any, error) {
 	_, wants := q.alertFilter()
 	state := q.enumParam("state", "all", "active", "suppressed")
-	list, sources, _ := a.firing(q.Context())
+	list, sources, _ := a.firingAlerts(q.Context())
 	list = slices.DeleteFunc(list, func(l alertJSON) bool { return !wants(&l) || state != "all" && l.State != state })
 	slices.SortStableFunc(list, func(x, y alertJSON) int {
 		return cmp.Or(cmp.Compare(severityRank(x.Level), severityRank(y.Level)), y.StartsAt.Compare(x.StartsAt), strings.Compare(x.Fingerprint, y.Fingerprint))
 	})
 	return struct {
-		Alerts  []alertJSON `json:"active_alerts"`
-		Count   int         `json:"count"`
-		Sources []source    `json:"sources"`
+		Alerts  []alertJSON   `json:"active_alerts"`
+		Count   int           `json:"count"`
+		Sources []alertSource `json:"sources"`
 	}{orEmpty(list), len(list), sources}, nil
 }
 
@@ -179,12 +179,12 @@ func (a *api) silences(q *apiRequest) (any, error) {
 		states = []string{"active", "pending"}
 	}
 	if a.Alertmanager == nil {
-		return nil, refuse(http.StatusNotFound, "not_configured", "no Alertmanager is configured (alertmanager.urls)")
+		return nil, newProblem(http.StatusNotFound, "not_configured", "no Alertmanager is configured (alertmanager.urls)")
 	}
 
 	all, err := a.Alertmanager.Silences()
 	if err != nil {
-		return nil, refuse(http.StatusBadGateway, "", "Alertmanager is not responding").because(err)
+		return nil, newProblem(http.StatusBadGateway, "", "Alertmanager is not responding").withCause(err)
 	}
 
 	list := []silence{}

@@ -22,9 +22,9 @@ const (
 		{"id":"s0","status":{"state":"expired"},"updatedAt":"2026-01-01T00:00:00.000Z","comment":"","createdBy":"bob","endsAt":"2026-01-01T00:00:00.000Z","startsAt":"2026-01-01T00:00:00.000Z","matchers":[]}]`
 )
 
-// TestAlertsOfAlertmanager tests alerts from an Alertmanager that responds, including
+// TestAlertsAndSilencesComeFromAlertmanager tests alerts from an Alertmanager that responds, including
 // whether they are silenced.
-func TestAlertsOfAlertmanager(t *testing.T) {
+func TestAlertsAndSilencesComeFromAlertmanager(t *testing.T) {
 	t.Parallel()
 	am := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -61,9 +61,9 @@ func TestAlertsOfAlertmanager(t *testing.T) {
 	}
 }
 
-// TestAlertsWithoutAlertmanager tests alerts from the webhook. Before the first
+// TestAlertsFallBackToWebhook tests alerts from the webhook. Before the first
 // notification, it is unknown whether there are any.
-func TestAlertsWithoutAlertmanager(t *testing.T) {
+func TestAlertsFallBackToWebhook(t *testing.T) {
 	t.Parallel()
 	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1"}, nil)
 	defer source.Close()

@@ -83,14 +83,14 @@ type Options struct {
 
 type api struct {
 	Options
-	startTime time.Time
-	proxied   chan struct{} // semaphore that limits concurrent reads for /proxy
-	probes    sync.Map      // http.Handler by cluster name
-	limits    *limits
-	cache     responseCache
-	streams   *concurrencyLimiter // limits event streams
-	updates   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
-	scopes    *scopes
+	startTime     time.Time
+	proxySlots    chan struct{} // semaphore that limits concurrent reads for /proxy
+	probeHandlers sync.Map      // http.Handler by cluster name
+	limits        *limits
+	cache         responseCache
+	eventStreams  *concurrencyLimiter // limits event streams
+	pageStreams   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
+	scopes        *scopes
 }
 
 // New returns the handler for all routes.
@@ -104,16 +104,16 @@ func newAPI(o Options) *api {
 	}
 
 	return &api{
-		Options: o, startTime: time.Now(), proxied: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
-		streams: newConcurrencyLimiter(o.Settings.MaxConcurrent), updates: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopes{},
+		Options: o, startTime: time.Now(), proxySlots: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
+		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopes{},
 	}
 }
 
-// OpenPaths returns the paths that need no authentication even if the server requires a password for all
+// UnauthenticatedPaths returns the paths that need no authentication even if the server requires a password for all
 // others, because they only show the state of etcd-monitor itself. The unprefixed paths are included too:
 // they respond with an error that gives the correct path, which a probe without a password must be able to
 // see.
-func OpenPaths(prefix string) []string {
+func UnauthenticatedPaths(prefix string) []string {
 	var paths []string
 	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
 		paths = append(paths, prefix+path, path)
@@ -121,16 +121,16 @@ func OpenPaths(prefix string) []string {
 	return slices.Compact(paths)
 }
 
-// VitalPaths returns the paths that scrapes and health checks need.
-func VitalPaths(prefix string) []string {
-	return append(OpenPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
+// ScrapeAndHealthPaths returns the paths that scrapes and health checks need.
+func ScrapeAndHealthPaths(prefix string) []string {
+	return append(UnauthenticatedPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
 }
 
-// AnyHost returns a function that reports whether a request is exempt from the Host header check on a
+// ExemptFromHostCheck returns a function that reports whether a request is exempt from the Host header check on a
 // loopback listener. The exemption covers etcd-monitor's original routes and the files that the status page
 // loads, because programs read them through proxies that forward their own host name. All other routes are
 // protected against DNS rebinding.
-func AnyHost(prefix string) func(*http.Request) bool {
+func ExemptFromHostCheck(prefix string) func(*http.Request) bool {
 	paths := []string{"/", "/metrics", "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
 	return func(r *http.Request) bool {
 		path := strings.TrimPrefix(r.URL.Path, prefix)
@@ -141,7 +141,7 @@ func AnyHost(prefix string) func(*http.Request) bool {
 const (
 	defaultTimeout    = 30 * time.Second
 	defaultConcurrent = 256
-	root              = "/api/v1"
+	apiRoot           = "/api/v1"
 )
 
 // route is an HTTP route with its handler and the permission that it requires.
@@ -157,15 +157,17 @@ type route struct {
 
 func (a *api) routes() []route {
 	// Both wrappers apply the API's rate and concurrency limits.
-	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.limited(a.cachedHandler(f)) }
-	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler { return a.limited(a.jsonErrors(f)) }
+	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.withLimits(a.cachedHandler(f)) }
+	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler {
+		return a.withLimits(a.jsonErrors(f))
+	}
 	table := []route{
 		{pattern: "GET /health", permission: permNone, handler: a.jsonErrors(a.health)},
 		{pattern: "GET /api/v1/cluster/status", permission: permRead, handler: read(a.status), perCluster: true},
 		{pattern: "GET /api/v1/cluster/members", permission: permRead, handler: read(withView(a.members)), perCluster: true},
-		{pattern: "GET /api/v1/cluster/members/{id}", permission: permRead, handler: read(withView(a.oneMember)), perCluster: true},
+		{pattern: "GET /api/v1/cluster/members/{id}", permission: permRead, handler: read(withView(a.getMember)), perCluster: true},
 		{pattern: "GET /api/v1/cluster/leader", permission: permRead, handler: read(a.leader), perCluster: true},
-		{pattern: "GET /api/v1/metrics/current", permission: permRead, handler: read(withView(a.current)), perCluster: true},
+		{pattern: "GET /api/v1/metrics/current", permission: permRead, handler: read(withView(a.serveCurrentMetrics)), perCluster: true},
 		{pattern: "GET /api/v1/metrics/latency", permission: permRead, handler: read(withView(a.latencies)), perCluster: true},
 		{pattern: "GET /api/v1/metrics/history", permission: permRead, handler: read(a.history), perCluster: true},
 		{pattern: "GET /api/v1/thresholds", permission: permRead, handler: read(withView(a.thresholds)), perCluster: true},
@@ -175,15 +177,15 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/events", permission: permRead, handler: read(a.events), perCluster: true},
 		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // it has its own limits
 		{pattern: "GET /api/v1/clusters", permission: permRead, handler: read(a.clusters)},
-		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.oneCluster))},
+		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.getCluster))},
 		{pattern: "GET /api/v1/silences", permission: permRead, handler: read(a.silences)},
 		{pattern: "GET /api/v1/performance/benchmark", permission: permRead, handler: read(a.benchmarks)},
 		{pattern: "POST /api/v1/performance/benchmark", permission: permChange, handler: mutate(a.startBenchmark)},
-		{pattern: "GET /api/v1/performance/benchmark/{id}", permission: permRead, handler: read(a.oneBenchmark)},
+		{pattern: "GET /api/v1/performance/benchmark/{id}", permission: permRead, handler: read(a.getBenchmark)},
 		{pattern: "DELETE /api/v1/performance/benchmark/{id}", permission: permChange, handler: mutate(a.cancelBenchmark)},
 		{pattern: "GET /api/v1/operations", permission: permRead, handler: read(a.operations)},
 		{pattern: "POST /api/v1/operations", permission: permChange, handler: mutate(a.planOperation)},
-		{pattern: "GET /api/v1/operations/{id}", permission: permRead, handler: read(a.oneOperation)},
+		{pattern: "GET /api/v1/operations/{id}", permission: permRead, handler: read(a.getOperation)},
 		{pattern: "POST /api/v1/operations/{id}/start", permission: permChange, handler: mutate(a.startOperation)},
 		{pattern: "DELETE /api/v1/operations/{id}", permission: permChange, handler: mutate(a.cancelOperation)},
 		{pattern: "GET /api/v1/remedies", permission: permRead, handler: read(withView(a.remedies)), perCluster: true},
@@ -200,16 +202,16 @@ func (a *api) routes() []route {
 	}
 	for _, r := range table {
 		if r.perCluster {
-			r.pattern = strings.Replace(r.pattern, root, root+"/clusters/{cluster}", 1)
+			r.pattern = strings.Replace(r.pattern, apiRoot, apiRoot+"/clusters/{cluster}", 1)
 			table = append(table, r)
 		}
 	}
-	return slices.Concat(table, a.pages(), a.exports(), a.profiles())
+	return slices.Concat(table, a.pageRoutes(), a.exportRoutes(), a.pprofRoutes())
 }
 
-// exports returns the routes for Prometheus. If the export is disabled, the routes return an error that
+// exportRoutes returns the routes for Prometheus. If the export is disabled, the routes return an error that
 // explains why the scrape failed.
-func (a *api) exports() []route {
+func (a *api) exportRoutes() []route {
 	if a.NoExport {
 		var table []route
 		for _, path := range []string{"/metrics", "/probe", "/sd", "/proxy"} {
@@ -217,12 +219,12 @@ func (a *api) exports() []route {
 		}
 		return table
 	}
-	scrapes := &parameters{log: a.Logger}
+	scrapes := &parameterLogger{log: a.Logger}
 	return []route{
-		{pattern: "GET /metrics", handler: scrapes.supporting(a.Exporter.Handler(collector.HandlerOptions{
+		{pattern: "GET /metrics", handler: scrapes.logUnknown(a.Exporter.Handler(collector.HandlerOptions{
 			Source: a.Fleet.Views, Cap: a.ScrapeCap, Logger: a.Logger,
 		}), "name[]")},
-		{pattern: "GET /probe", handler: scrapes.supporting(http.HandlerFunc(a.probe), "target", "cluster", "name[]")},
+		{pattern: "GET /probe", handler: scrapes.logUnknown(http.HandlerFunc(a.probe), "target", "cluster", "name[]")},
 		{pattern: "GET /sd", handler: http.HandlerFunc(a.discovery)},
 		{pattern: "GET /proxy", handler: http.HandlerFunc(a.proxy)},
 	}
@@ -275,19 +277,19 @@ func (a *api) handler() http.Handler {
 	}
 
 	deny := func(_ http.ResponseWriter, r *http.Request) error {
-		refused := refuse(http.StatusForbidden, "cross_origin", "cross-origin requests are not allowed from this page (api.cors.allowed_origins)")
-		a.Auditor.Refused(r, &refused.answer)
+		refused := newProblem(http.StatusForbidden, "cross_origin", "cross-origin requests are not allowed from this page (api.cors.allowed_origins)")
+		a.Auditor.Refused(r, &refused.response)
 		return refused
 	}
-	csrf.SetDenyHandler(a.errorsFor(deny))
+	csrf.SetDenyHandler(a.errorsByPath(deny))
 
 	everything := csrf.Handler(a.forCaller(a.newMux()))
 	shared := withRequestID(withCORS(a.Settings.CORS, everything))
-	return a.belowPrefix(splitByAPI(shared, everything))
+	return a.withPrefix(splitByAPI(shared, everything))
 }
 
-// errorsFor wraps f so that its errors are sent as JSON on API paths and as plain text elsewhere.
-func (a *api) errorsFor(f func(http.ResponseWriter, *http.Request) error) http.Handler {
+// errorsByPath wraps f so that its errors are sent as JSON on API paths and as plain text elsewhere.
+func (a *api) errorsByPath(f func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return splitByAPI(a.jsonErrors(f), httpserver.Handler(a.Logger, f))
 }
 

@@ -119,7 +119,7 @@ func options(t testing.TB, s Fleet) Options {
 	return Options{
 		Fleet: s, Exporter: exporter, Logger: slog.New(slog.DiscardHandler),
 		ScrapeCap: func() time.Duration { return time.Second }, Reload: func() error { return nil },
-		Alerts: alert.New(alert.Options{Logger: slog.New(slog.DiscardHandler), Authorize: MayNotify, Counts: exporter.Notifications()}), Events: store.NewEvents(0, time.Now(), nil),
+		Alerts: alert.New(alert.Options{Logger: slog.New(slog.DiscardHandler), Authorize: AuthorizeWebhook, Counts: exporter.Notifications()}), Events: store.NewEvents(0, time.Now(), nil),
 		Benchmarks: &runs{}, Operations: ops.NewJobs(slog.New(slog.DiscardHandler)), Remedies: noPolicies{},
 		Auditor: NewAuditor(nil, nil), Access: func() config.Access {
 			return config.Access{Reading: config.Everybody, Bindings: []config.Binding{{Role: config.Operator, Users: []string{"token:operator"}}}}
@@ -224,7 +224,7 @@ type brokenBody struct{ io.Reader }
 
 func (brokenBody) Close() error { return nil }
 
-func TestProxyFailures(t *testing.T) {
+func TestProxyMapsErrorsToStatusCodes(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		path, says string
@@ -247,8 +247,8 @@ func TestProxyFailures(t *testing.T) {
 	}
 }
 
-// TestProxyBreaksOff tests that a partial exposition is an error.
-func TestProxyBreaksOff(t *testing.T) {
+// TestProxyReturns502ForTruncatedMetrics tests that a partial exposition is an error.
+func TestProxyReturns502ForTruncatedMetrics(t *testing.T) {
 	t.Parallel()
 	broken := brokenBody{io.MultiReader(strings.NewReader("etcd_server_has_leader 1\n"), errReader{})}
 	code, body, _ := get(serve(t, &stub{views: []fleet.View{named("live")}, metrics: broken}), "/proxy?cluster=live&member=1")
@@ -269,9 +269,9 @@ func (u *unread) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestProxyReadersHoldNoPlace tests that clients that do not read their responses do not
+// TestSlowClientsDoNotHoldProxySlots tests that clients that do not read their responses do not
 // occupy the slots for reading metrics of members.
-func TestProxyReadersHoldNoPlace(t *testing.T) {
+func TestSlowClientsDoNotHoldProxySlots(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{views: []fleet.View{named("live")}, metrics: io.NopCloser(strings.NewReader(""))})
 	const path = "/proxy?cluster=live&member=1"
@@ -294,9 +294,9 @@ type errReader struct{}
 
 func (errReader) Read([]byte) (int, error) { return 0, errors.New("connection reset") }
 
-// TestNotReady tests that Prometheus keeps its previous targets until the current ones are
+// TestDiscoveryAndReadyReturn503UntilReady tests that Prometheus keeps its previous targets until the current ones are
 // known.
-func TestNotReady(t *testing.T) {
+func TestDiscoveryAndReadyReturn503UntilReady(t *testing.T) {
 	t.Parallel()
 	s := &stub{starts: true}
 	h := serve(t, s)
@@ -313,7 +313,7 @@ func TestNotReady(t *testing.T) {
 	}
 }
 
-func TestWhoMayReload(t *testing.T) {
+func TestAnonymousReloadIsAllowedOnlyFromLocalhost(t *testing.T) {
 	t.Parallel()
 	loaded := 0
 	h := serve(t, &stub{}, func(o *Options) {
@@ -339,7 +339,7 @@ func TestWhoMayReload(t *testing.T) {
 
 // A member that was never reachable is not a target, because it would look like one that is
 // down, unless its metrics are available at another address.
-func TestTargetsAreReachableMembers(t *testing.T) {
+func TestDiscoveryOmitsMembersNeverReached(t *testing.T) {
 	t.Parallel()
 	v := named("prod")
 	v.Verdict.Start = time.Now()
@@ -356,14 +356,14 @@ func TestTargetsAreReachableMembers(t *testing.T) {
 }
 
 // Received alerts are logged, kept and counted.
-func TestAlertsAreAccepted(t *testing.T) {
+func TestWebhookAlertsAreLoggedKeptAndCounted(t *testing.T) {
 	var log bytes.Buffer
 	logger := slog.New(slog.NewTextHandler(&log, nil))
 	exporter, err := collector.New(collector.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	alerts := alert.New(alert.Options{Logger: logger, Console: true, Counts: exporter.Notifications(), Authorize: MayNotify})
+	alerts := alert.New(alert.Options{Logger: logger, Console: true, Counts: exporter.Notifications(), Authorize: AuthorizeWebhook})
 	h := serve(t, &stub{}, func(o *Options) { o.Alerts, o.Prefix = alerts, "/etcd" })
 	notify := func(status, from string) int {
 		const body = `{"version":"4","receiver":"webhook","alerts":[{"status":"STATUS","labels":{"alertname":"EtcdQuorumLost","cluster":"prod","severity":"critical"},"startsAt":"2026-01-01T00:00:00Z","endsAt":"0001-01-01T00:00:00Z"}]}`

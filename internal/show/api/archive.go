@@ -21,7 +21,7 @@ const defaultPoints = 1000
 func (a *api) readArchive(q *apiRequest, span store.Span, points []store.Point) (store.Past, error) {
 	past, err := a.Archive.Past(q.Context(), span)
 	if err != nil {
-		return past, unavailable(err)
+		return past, storageUnavailable(err)
 	}
 	past.Rows = store.Merge(append(past.Rows, rowsOf(past.Newer(points))...), time.Time{}, past.Step)
 	return past, nil
@@ -76,11 +76,11 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 	return past, len(past.Rows) > 0, err
 }
 
-// unavailable returns the API error for a failed archive query. The cause is only logged, because it contains
+// storageUnavailable returns the API error for a failed archive query. The cause is only logged, because it contains
 // host names.
-func unavailable(err error) error {
-	return refuse(http.StatusBadGateway, "storage_unavailable", "the history storage is not responding, "+
-		"and the requested data is no longer in memory").because(err)
+func storageUnavailable(err error) error {
+	return newProblem(http.StatusBadGateway, "storage_unavailable", "the history storage is not responding, "+
+		"and the requested data is no longer in memory").withCause(err)
 }
 
 // series returns the history of a metric, one series for each member with values. Removed
@@ -89,14 +89,14 @@ func (c *historyMetric) series(past *store.Past, aggregate store.Aggregate, labe
 	byMember := map[cluster.ID][][2]float64{}
 	for i := range past.Rows {
 		r := &past.Rows[i]
-		if v, ok := aggregate.Of(c.metric, &r.Sums[c.metric]); ok && (r.Member != 0) == c.member {
+		if v, ok := aggregate.Of(c.metric, &r.Sums[c.metric]); ok && (r.Member != 0) == c.perMember {
 			byMember[r.Member] = append(byMember[r.Member], [2]float64{float64(r.At.UnixMilli()) / 1000, v / store.Metrics[c.metric].Scale})
 		}
 	}
 	var list []series
 	for id, points := range byMember {
 		s := series{Metric: c.name, Labels: map[string]string{}, Points: points}
-		if c.member {
+		if c.perMember {
 			s.Labels["member"] = cmp.Or(labels[id], past.Labels[id], id.String())
 		}
 		list = append(list, s)
@@ -123,7 +123,7 @@ func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMe
 		records, err := a.Records(q.Context(), f)
 		switch {
 		case err != nil && (required || inMemory == 0):
-			return unavailable(err)
+			return storageUnavailable(err)
 		case err != nil:
 			q.api.Logger.DebugContext(q.Context(), "storage", "err", err)
 			return nil
@@ -151,7 +151,7 @@ func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMe
 	if !required {
 		return nil
 	}
-	return refuse(http.StatusBadRequest, "too_broad",
+	return newProblem(http.StatusBadRequest, "too_broad",
 		"the search stopped after %d stored records; limit it to a shorter period or fewer clusters", pages*f.Limit)
 }
 
@@ -168,7 +168,7 @@ func (s scopedArchive) Past(ctx context.Context, span store.Span) (store.Past, e
 
 // Records implements store.Archive.
 func (s scopedArchive) Records(ctx context.Context, f store.RecordFilter) ([]store.Record, error) {
-	f.Clusters = slices.DeleteFunc(slices.Sorted(maps.Keys(s.visible)), func(name string) bool { return !selects(f.Clusters, name) })
+	f.Clusters = slices.DeleteFunc(slices.Sorted(maps.Keys(s.visible)), func(name string) bool { return !matchesFilter(f.Clusters, name) })
 	if len(f.Clusters) == 0 { // an empty filter would select all clusters
 		return nil, nil
 	}

@@ -58,9 +58,9 @@ func forEverybody(a *api) http.Handler {
 	})
 }
 
-// TestArchive tests that older data comes from the archive, limited to visible clusters. If
+// TestOlderDataIsServedFromArchive tests that older data comes from the archive, limited to visible clusters. If
 // the archive fails, the data in memory is still returned; but nothing is not an answer.
-func TestArchive(t *testing.T) {
+func TestOlderDataIsServedFromArchive(t *testing.T) {
 	t.Parallel()
 	o := options(t, &stub{views: []fleet.View{named("lab"), named("secret")}})
 	o.Logger = slog.New(slog.DiscardHandler)
@@ -123,8 +123,8 @@ func lastEnded() time.Time {
 	return time.Now().AddDate(0, -2, 0).Truncate(time.Hour).Add(-30 * time.Minute)
 }
 
-// TestNewestPoints tests that a limit selects the newest points, however old they are.
-func TestNewestPoints(t *testing.T) {
+// TestHistoryLimitSelectsNewestPoints tests that a limit selects the newest points, however old they are.
+func TestHistoryLimitSelectsNewestPoints(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{views: []fleet.View{seen("lab")}}, func(o *Options) { o.Archive = ended{} })
 	for query, want := range map[string]int{
@@ -161,10 +161,10 @@ func (s stored) Records(_ context.Context, f store.RecordFilter) (list []store.R
 	return list, nil
 }
 
-// TestEventsArePaged tests that clients can read all events in both directions, from memory
+// TestEventsCanBePagedInBothDirections tests that clients can read all events in both directions, from memory
 // and from a storage that another process uses too, although many have the same time and some
 // the time of a round that began long before.
-func TestEventsArePaged(t *testing.T) {
+func TestEventsCanBePagedInBothDirections(t *testing.T) {
 	t.Parallel()
 	began := time.Now().Truncate(time.Millisecond)
 	events, others := store.NewEvents(5, began, nil), store.NewEvents(1, began.Add(-time.Hour), nil)
@@ -228,9 +228,9 @@ func (endless) Records(_ context.Context, f store.RecordFilter) ([]store.Record,
 	return slices.Repeat([]store.Record{{ID: "1-x", Kind: f.Kind, Body: []byte(`{"ID":1}`)}}, f.Limit), nil
 }
 
-// TestTooManyStoredEvents tests that a search for rare events ends. Clients that read page by
+// TestStoredEventSearchIsBounded tests that a search for rare events ends. Clients that read page by
 // page are told that some are missing; the others get the newest ones.
-func TestTooManyStoredEvents(t *testing.T) {
+func TestStoredEventSearchIsBounded(t *testing.T) {
 	t.Parallel()
 	o := options(t, &stub{views: []fleet.View{named("lab")}})
 	o.Archive = endless{}
@@ -242,9 +242,9 @@ func TestTooManyStoredEvents(t *testing.T) {
 	}
 }
 
-// TestLeaderChangesBeforeTheStart tests that stored events about the leader count after a
+// TestLeaderChangesSurviveRestart tests that stored events about the leader count after a
 // restart.
-func TestLeaderChangesBeforeTheStart(t *testing.T) {
+func TestLeaderChangesSurviveRestart(t *testing.T) {
 	t.Parallel()
 	v, events := seen("lab"), store.NewEvents(0, time.Now(), nil)
 	v.Verdict.Leader, v.Verdict.Term = cluster.Claim{Leader: 1, Term: 7}, cluster.Known[uint64](7)

@@ -37,7 +37,7 @@ type rights struct {
 	caller      httpserver.Caller
 	bindings    []config.Binding // the bindings that apply to the caller
 	hasBindings bool             // whether any bindings are configured, even for other users
-	readsAll    bool             // the caller may read every cluster
+	canReadAll  bool             // the caller may read every cluster
 }
 
 type rightsKey struct{}
@@ -52,7 +52,7 @@ func rightsOf(r *http.Request) *rights {
 
 func newRights(access config.Access, c httpserver.Caller) *rights {
 	may := &rights{caller: c, hasBindings: len(access.Bindings) > 0}
-	may.readsAll = access.Reading == config.Everybody || access.Reading == config.Authenticated && c.Known
+	may.canReadAll = access.Reading == config.Everybody || access.Reading == config.Authenticated && c.Known
 	if !c.Known {
 		return may
 	}
@@ -60,7 +60,7 @@ func newRights(access config.Access, c httpserver.Caller) *rights {
 	for _, b := range access.Bindings {
 		if slices.Contains(b.Users, prefix+c.Name) || slices.ContainsFunc(c.Groups, func(g string) bool { return slices.Contains(b.Groups, prefix+g) }) {
 			may.bindings = append(may.bindings, b)
-			may.readsAll = may.readsAll || b.All()
+			may.canReadAll = may.canReadAll || b.All()
 		}
 	}
 	return may
@@ -92,7 +92,7 @@ func (a *api) stillAuthorized(initial *rights) func() bool {
 	began := time.Now()
 	return func() bool {
 		now := newRights(a.Access(), initial.caller)
-		same := now.readsAll || now.readsAll == initial.readsAll && reflect.DeepEqual(now.bindings, initial.bindings)
+		same := now.canReadAll || now.canReadAll == initial.canReadAll && reflect.DeepEqual(now.bindings, initial.bindings)
 		return same && (!initial.caller.Known || time.Since(began) < maxStreamDuration)
 	}
 }
@@ -104,21 +104,21 @@ func (may *rights) require(granted bool, what string) error {
 		return nil
 	}
 	if !may.caller.Known {
-		return refuse(http.StatusUnauthorized, "", "authentication required: %s", what)
+		return newProblem(http.StatusUnauthorized, "", "authentication required: %s", what)
 	}
-	return refuse(http.StatusForbidden, "", "%s", what)
+	return newProblem(http.StatusForbidden, "", "%s", what)
 }
 
 // authorize returns nil if the caller has the permission n.
 func (a *api) authorize(r *http.Request, n permission) error {
 	may := rightsOf(r)
 	switch n {
-	case permNone, permSendAlerts: // the alert receiver calls MayNotify itself, so that it can count rejections
+	case permNone, permSendAlerts: // the alert receiver calls AuthorizeWebhook itself, so that it can count rejections
 		return nil
 	case permRead:
-		return may.require(may.readsAll || len(may.bindings) > 0, "read access must be granted in the configuration (api.auth)")
+		return may.require(may.canReadAll || len(may.bindings) > 0, "read access must be granted in the configuration (api.auth)")
 	case permChange:
-		return a.mayChange(may)
+		return a.checkChangeAny(may)
 	case permAudit:
 		return may.require(may.hasRoleOnAny(config.Admin), "this request requires the admin role (api.auth.bindings)")
 	case permProfile:
@@ -129,7 +129,7 @@ func (a *api) authorize(r *http.Request, n permission) error {
 	case permReload:
 		return may.requireRoleOrTrusted(r.Context(), config.Admin)
 	}
-	return may.require(may.readsAll, "this path shows all clusters, so it requires read access to all of them (api.auth)") // permReadAll
+	return may.require(may.canReadAll, "this path shows all clusters, so it requires read access to all of them (api.auth)") // permReadAll
 }
 
 // requireRoleOrTrusted allows callers with the role, and callers that httpserver.Authorize allows.
@@ -142,16 +142,16 @@ func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) e
 		return err
 	}
 	if may.hasBindings && may.caller.Method != httpserver.Anonymous && !may.caller.ForPath {
-		return refuse(http.StatusForbidden, "", "this request requires the %s role on all clusters (api.auth.bindings)", role)
+		return newProblem(http.StatusForbidden, "", "this request requires the %s role on all clusters (api.auth.bindings)", role)
 	}
 	return nil
 }
 
-// mayChange returns nil if the caller may change at least one cluster. Requests from this host get no special
+// checkChangeAny returns nil if the caller may change at least one cluster. Requests from this host get no special
 // permission.
-func (a *api) mayChange(may *rights) error {
+func (a *api) checkChangeAny(may *rights) error {
 	if !a.Settings.Admin {
-		return refuse(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
+		return newProblem(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
 	}
 	return may.require(may.hasRoleOnAny(config.Operator), "changing a cluster requires the operator role (api.auth.bindings)")
 }
@@ -161,13 +161,13 @@ func (a *api) authorizeChange(r *http.Request, name string) error {
 	if slices.Contains(a.Fleet.Names(), name) {
 		auditRecordOf(r).Cluster = name
 	}
-	return a.mayChangeCluster(rightsOf(r), name)
+	return a.checkChangeCluster(rightsOf(r), name)
 }
 
-// mayChangeCluster returns nil if the caller may change the named cluster. It assumes that the caller has
+// checkChangeCluster returns nil if the caller may change the named cluster. It assumes that the caller has
 // read access to the cluster.
-func (a *api) mayChangeCluster(may *rights, name string) error {
-	if err := a.mayChange(may); err != nil {
+func (a *api) checkChangeCluster(may *rights, name string) error {
+	if err := a.checkChangeAny(may); err != nil {
 		return err
 	}
 	c, ok := a.configOf(name)
@@ -178,7 +178,7 @@ func (a *api) mayChangeCluster(may *rights, name string) error {
 		return err
 	}
 	if _, ok := c.ForOperations(); !ok {
-		return refuse(http.StatusForbidden, "no_operations", "operations are not enabled for this cluster; "+
+		return newProblem(http.StatusForbidden, "no_operations", "operations are not enabled for this cluster; "+
 			"see the operations section of its configuration")
 	}
 	return nil
@@ -186,13 +186,13 @@ func (a *api) mayChangeCluster(may *rights, name string) error {
 
 // withAuthorization serves a route only to callers with its permission.
 func (a *api) withAuthorization(rt *route) http.Handler {
-	return a.errorsFor(func(w http.ResponseWriter, r *http.Request) error {
+	return a.errorsByPath(func(w http.ResponseWriter, r *http.Request) error {
 		err := a.authorize(r, rt.permission)
 		if err == nil {
 			// Reject a malformed query. URL.Query would silently drop the malformed parameter, such as the
 			// cluster name, and the handler would use the default.
 			if _, malformed := url.ParseQuery(r.URL.RawQuery); malformed != nil && rt.permission != permNone {
-				return refuse(http.StatusBadRequest, "invalid_parameter", "the query string is malformed: percent-encode any '%%' or ';' in parameter values")
+				return newProblem(http.StatusBadRequest, "invalid_parameter", "the query string is malformed: percent-encode any '%%' or ';' in parameter values")
 			}
 			rt.handler.ServeHTTP(w, r)
 			return nil
@@ -217,11 +217,11 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 	})
 }
 
-// MayNotify decides whether a request may send alerts. It returns a code of 0 if so, and otherwise an HTTP
+// AuthorizeWebhook decides whether a request may send alerts. It returns a code of 0 if so, and otherwise an HTTP
 // status code and the reason. The caller needs the operator role or the webhook token; if there are no
 // bindings, any authenticated caller is accepted. If neither a token nor authentication is configured, the
 // request must come from this host.
-func MayNotify(r *http.Request) (code int, why string) {
+func AuthorizeWebhook(r *http.Request) (code int, why string) {
 	err := rightsOf(r).requireRoleOrTrusted(r.Context(), config.Operator)
 	if err == nil {
 		return 0, ""

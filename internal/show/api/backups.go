@@ -33,9 +33,9 @@ func (a *api) backups(q *apiRequest) (any, error) {
 	// Unless the backup location has been read, it is unknown whether the recorded backups still exist.
 	switch {
 	case view.BackupsPending:
-		return nil, refuse(http.StatusServiceUnavailable, "not_ready", "the backups have not been checked yet").after(time.Second)
+		return nil, newProblem(http.StatusServiceUnavailable, "not_ready", "the backups have not been checked yet").withRetryAfter(time.Second)
 	case view.Backups != nil && !view.Backups.OK:
-		return nil, refuse(http.StatusServiceUnavailable, "backups_unreadable", "the backups cannot be read: %s", view.Backups.Failure).after(time.Minute)
+		return nil, newProblem(http.StatusServiceUnavailable, "backups_unreadable", "the backups cannot be read: %s", view.Backups.Failure).withRetryAfter(time.Minute)
 	}
 
 	answer := struct {

@@ -34,7 +34,7 @@ func (r recorded) Records(_ context.Context, f store.RecordFilter) ([]store.Reco
 }
 
 // An empty list means that the location was read, or that there is none.
-func TestBackupsUnknown(t *testing.T) {
+func TestBackupsReturn503UnlessLocationWasRead(t *testing.T) {
 	t.Parallel()
 	views := []fleet.View{named("pending"), named("unreadable"), named("empty"), named("none")}
 	for i := range views {
@@ -58,9 +58,9 @@ func TestBackupsUnknown(t *testing.T) {
 	}
 }
 
-// TestBackups tests that backups are listed once: those on disk with their current state,
+// TestBackupsListExistingAndDeletedOnce tests that backups are listed once: those on disk with their current state,
 // and deleted ones as the archive knows them.
-func TestBackups(t *testing.T) {
+func TestBackupsListExistingAndDeletedOnce(t *testing.T) {
 	t.Parallel()
 	day := func(n int) time.Time { return time.Date(2026, 5, n, 1, 17, 0, 0, time.UTC) }
 	proven := store.Backup{Time: day(3), Cluster: "lab", File: "c.db", By: "root@job", Size: 3, SHA256: "aa", Revision: 9, Keys: 2, Proven: day(4)}

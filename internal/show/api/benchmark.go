@@ -83,18 +83,18 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 
 	switch {
 	case c.Ops <= 0:
-		return c, refuse(http.StatusBadRequest, "invalid_parameter", "operations is %d, but must be positive", c.Ops).with("param", "operations")
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "operations is %d, but must be positive", c.Ops).withDetail("param", "operations")
 	case c.Ops > maxOps:
-		return c, refuse(http.StatusBadRequest, "invalid_parameter",
-			"operations is %d, but benchmark.max_api_operations allows at most %d", c.Ops, maxOps).with("param", "operations")
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
+			"operations is %d, but benchmark.max_api_operations allows at most %d", c.Ops, maxOps).withDetail("param", "operations")
 	case int64(c.Connections)*int64(c.Clients) > maxBenchmarkClients:
-		return c, refuse(http.StatusBadRequest, "invalid_parameter",
-			"connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients).with("param", "clients")
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
+			"connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients).withDetail("param", "clients")
 	case c.ValueSize > maxBenchmarkValue:
-		return c, refuse(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValue).with("param", "value_size")
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValue).withDetail("param", "value_size")
 	}
 	if err := c.Validate(); err != nil {
-		return c, refuse(http.StatusBadRequest, "invalid_parameter", "%s", fieldNames.Replace("\n" + err.Error())[1:])
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "%s", fieldNames.Replace("\n" + err.Error())[1:])
 	}
 	return c, nil
 }
@@ -126,7 +126,7 @@ func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 	run, err := a.Benchmarks.Start(b.Cluster, callerName(r), c)
 	switch {
 	case errors.Is(err, jobs.ErrRunning):
-		return refuse(http.StatusConflict, "benchmark_running", "%s", err)
+		return newProblem(http.StatusConflict, "benchmark_running", "%s", err)
 	case err != nil:
 		return q.mapError(err)
 	}
@@ -183,7 +183,7 @@ func (a *api) benchmarks(q *apiRequest) (any, error) {
 	list := a.Benchmarks.Runs()
 	if len(list) == 0 && a.Archive != nil { // an empty list may mean that loading stored runs failed at startup
 		if _, err := a.Archive.Records(q.Context(), store.RecordFilter{Kind: store.BenchmarkKind, Limit: 1}); err != nil {
-			return nil, unavailable(err)
+			return nil, storageUnavailable(err)
 		}
 	}
 	for i := range list {
@@ -195,9 +195,9 @@ func (a *api) benchmarks(q *apiRequest) (any, error) {
 	}{orEmpty(list), len(list)}, nil
 }
 
-var errNoRun = refuse(http.StatusNotFound, "", "there is no such run, or it was deleted")
+var errNoRun = newProblem(http.StatusNotFound, "", "there is no such run, or it was deleted")
 
-func (a *api) oneBenchmark(q *apiRequest) (any, error) {
+func (a *api) getBenchmark(q *apiRequest) (any, error) {
 	id := q.PathValue("id")
 	run := a.runOf(id, jobs.Run{})
 

@@ -41,9 +41,9 @@ func (r *runs) Runs() []jobs.Run {
 func (r *runs) Cancel(id string) bool           { return id == "run0" }
 func (r *runs) Ended(id string) <-chan struct{} { return r.ended }
 
-// TestBenchmarkRequests tests that invalid and excessive requests are rejected before
+// TestBenchmarkRequestsAreValidated tests that invalid and excessive requests are rejected before
 // anything is written.
-func TestBenchmarkRequests(t *testing.T) {
+func TestBenchmarkRequestsAreValidated(t *testing.T) {
 	t.Parallel()
 	r := &runs{ended: make(chan struct{})}
 	h := serve(t, &stub{views: []fleet.View{seen("prod")}}, func(o *Options) {

@@ -34,23 +34,23 @@ type metricSpec struct {
 func add(a, b float64) float64 { return a + b }
 
 const (
-	ownMetrics = "the member's own metrics are not collected, or do not include this value"
-	tooEarly   = "the member's own metrics have not been collected twice yet, or do not include this value"
-	tooFew     = "there are too few samples so far, or these requests are failing"
-	noDisk     = "the member's own metrics are not collected, or have too few samples so far"
-	noWrites   = "the write probe is disabled (--probe.write), is failing, or has too few samples so far"
-	noStatus   = "the member does not report it"
-	noQuota    = "the quota is unknown"
-	tooShort   = "less than a minute of history"
+	reasonNoMetrics       = "the member's own metrics are not collected, or do not include this value"
+	reasonNeedsTwoScrapes = "the member's own metrics have not been collected twice yet, or do not include this value"
+	reasonTooFewSamples   = "there are too few samples so far, or these requests are failing"
+	reasonNoDiskSamples   = "the member's own metrics are not collected, or have too few samples so far"
+	reasonNoWriteSamples  = "the write probe is disabled (--probe.write), is failing, or has too few samples so far"
+	reasonNotReported     = "the member does not report it"
+	reasonQuotaUnknown    = "the quota is unknown"
+	reasonShortHistory    = "less than a minute of history"
 )
 
 // currentMetrics lists the metrics that /api/v1/metrics/current returns. For sizes and latencies, the
 // cluster's value is that of its worst member.
 var currentMetrics = []metricSpec{
-	{name: "request_rate", combine: add, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "request_rate", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
 		return s.usage.Requests
 	}},
-	{name: "error_rate", combine: math.Max, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "error_rate", combine: math.Max, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
 		requests, requestsKnown := s.usage.Requests.Get()
 		failures, failuresKnown := s.usage.Failures.Get()
 		if !requestsKnown || !failuresKnown || requests == 0 {
@@ -58,76 +58,76 @@ var currentMetrics = []metricSpec{
 		}
 		return cluster.Known(failures / requests)
 	}},
-	{name: "read_latency_p50", combine: math.Max, whyUnknown: tooFew, value: latency(observe.OpReadLinearizable, 0.5)},
-	{name: "read_latency_p95", combine: math.Max, whyUnknown: tooFew, value: latency(observe.OpReadLinearizable, 0.95)},
-	{name: "read_latency_p99", combine: math.Max, whyUnknown: tooFew, value: latency(observe.OpReadLinearizable, 0.99)},
-	{name: "write_latency_p50", combine: math.Max, whyUnknown: noWrites, value: latency(observe.OpWrite, 0.5)},
-	{name: "write_latency_p95", combine: math.Max, whyUnknown: noWrites, value: latency(observe.OpWrite, 0.95)},
-	{name: "write_latency_p99", combine: math.Max, whyUnknown: noWrites, value: latency(observe.OpWrite, 0.99)},
-	{name: "db_size", combine: math.Max, whyUnknown: noStatus, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "read_latency_p50", combine: math.Max, whyUnknown: reasonTooFewSamples, value: probeLatency(observe.OpReadLinearizable, 0.5)},
+	{name: "read_latency_p95", combine: math.Max, whyUnknown: reasonTooFewSamples, value: probeLatency(observe.OpReadLinearizable, 0.95)},
+	{name: "read_latency_p99", combine: math.Max, whyUnknown: reasonTooFewSamples, value: probeLatency(observe.OpReadLinearizable, 0.99)},
+	{name: "write_latency_p50", combine: math.Max, whyUnknown: reasonNoWriteSamples, value: probeLatency(observe.OpWrite, 0.5)},
+	{name: "write_latency_p95", combine: math.Max, whyUnknown: reasonNoWriteSamples, value: probeLatency(observe.OpWrite, 0.95)},
+	{name: "write_latency_p99", combine: math.Max, whyUnknown: reasonNoWriteSamples, value: probeLatency(observe.OpWrite, 0.99)},
+	{name: "db_size", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
 		return asFloat(s.status.DBSize)
 	}},
-	{name: "db_size_in_use", combine: math.Max, whyUnknown: noStatus, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "db_size_in_use", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
 		return asFloat(s.status.DBInUse)
 	}},
-	{name: "db_quota", combine: math.Min, whyUnknown: noQuota, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "db_quota", combine: math.Min, whyUnknown: reasonQuotaUnknown, value: func(s *memberData) cluster.Opt[float64] {
 		return s.quota
 	}},
-	{name: "db_growth_rate_bytes_per_hour", combine: math.Max, whyUnknown: tooShort, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "db_growth_rate_bytes_per_hour", combine: math.Max, whyUnknown: reasonShortHistory, value: func(s *memberData) cluster.Opt[float64] {
 		g, ok := s.view.Growth[s.ID]
 		return cluster.Opt[float64]{V: g.Size * time.Hour.Seconds(), OK: ok}
 	}},
-	{name: "disk_usage", combine: math.Max, whyUnknown: noStatus, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "disk_usage", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
 		return asFloat(s.status.DBSize)
 	}},
-	{name: "disk_available_percent", combine: math.Min, whyUnknown: noQuota, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "disk_available_percent", combine: math.Min, whyUnknown: reasonQuotaUnknown, value: func(s *memberData) cluster.Opt[float64] {
 		quota, known := s.quota.Get()
 		if !known || quota <= 0 {
 			return cluster.Opt[float64]{}
 		}
 		return cluster.Map(s.status.DBSize, func(size int64) float64 { return 100 * max(1-float64(size)/quota, 0) })
 	}},
-	{name: "proposal_committed", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsCommitted)},
-	{name: "proposal_applied", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsApplied)},
-	{name: "proposal_pending", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsPending)},
-	{name: "proposal_failed", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsFailed)},
-	{name: "memory_usage", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestResidentMemory)},
-	{name: "cpu_usage", combine: math.Max, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "proposal_committed", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsCommitted)},
+	{name: "proposal_applied", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsApplied)},
+	{name: "proposal_pending", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsPending)},
+	{name: "proposal_failed", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsFailed)},
+	{name: "memory_usage", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestResidentMemory)},
+	{name: "cpu_usage", combine: math.Max, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
 		return s.usage.CPU
 	}},
-	{name: "open_fds", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestOpenFDs)},
-	{name: "network_in", combine: add, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "open_fds", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestOpenFDs)},
+	{name: "network_in", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
 		return s.usage.Received
 	}},
-	{name: "network_out", combine: add, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "network_out", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
 		return s.usage.Sent
 	}},
-	{name: "active_connections", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestActiveStreams)},
-	{name: "keys", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestKeys)},
-	{name: "watcher_count", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestWatchers)},
-	{name: "slow_watcher_count", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestSlowWatchers)},
-	{name: "pending_events", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestPendingEvents)},
-	{name: "fsync_duration_p95", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "active_connections", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestActiveStreams)},
+	{name: "keys", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestKeys)},
+	{name: "watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestWatchers)},
+	{name: "slow_watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestSlowWatchers)},
+	{name: "pending_events", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestPendingEvents)},
+	{name: "fsync_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.WALFsyncP95)
 	}},
-	{name: "fsync_duration_p99", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "fsync_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.WALFsync)
 	}},
-	{name: "commit_duration_p95", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "commit_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.BackendCommitP95)
 	}},
-	{name: "commit_duration_p99", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "commit_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.BackendCommit)
 	}},
 }
 
-// reported returns a function that reads the named value from the member's own metrics.
-func reported(name string) func(*memberData) cluster.Opt[float64] {
+// digestValue returns a function that reads the named value from the member's own metrics.
+func digestValue(name string) func(*memberData) cluster.Opt[float64] {
 	return func(s *memberData) cluster.Opt[float64] { return s.digest.Value(name) }
 }
 
-// latency returns a function that reads a quantile of the member's probe latency, in milliseconds.
-func latency(op string, quantile float64) func(*memberData) cluster.Opt[float64] {
+// probeLatency returns a function that reads a quantile of the member's probe latency, in milliseconds.
+func probeLatency(op string, quantile float64) func(*memberData) cluster.Opt[float64] {
 	return func(s *memberData) cluster.Opt[float64] {
 		for _, l := range s.view.Latency {
 			if l.Member == s.Label && l.Op == op {
@@ -147,16 +147,16 @@ func asFloat(o cluster.Opt[int64]) cluster.Opt[float64] {
 	return cluster.Map(o, func(n int64) float64 { return float64(n) })
 }
 
-// needs reports whether the cluster-wide value is unknown if member m's value is missing. Members that are
+// requiresMember reports whether the cluster-wide value is unknown if member m's value is missing. Members that are
 // down are ignored. A member whose state is unknown is required only for sums, which would be too low without
 // it.
-func (f metricSpec) needs(m *cluster.Member) bool {
+func (f metricSpec) requiresMember(m *cluster.Member) bool {
 	isSum := f.combine(1, 1) > 1
 	return m.Up.Or(isSum && m.Started)
 }
 
-// current returns the current metrics. As in /metrics, some values come from earlier observation rounds.
-func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
+// serveCurrentMetrics returns the current metrics. As in /metrics, some values come from earlier observation rounds.
+func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) {
 	v := &view.Verdict
 	members, unavailable := []map[string]any{}, unknownFields{}
 	answer := map[string]any{"cluster": v.Cluster, "timestamp": timeOf(v.Start)}
@@ -178,7 +178,7 @@ func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
 			if cluster.IsFalse(s.Up) { // any remaining values are stale
 				value, why = cluster.Opt[float64]{}, "the member is not responding"
 			}
-			line[f.name] = finite(&g, f.name, value, why)
+			line[f.name] = nullableFinite(&g, f.name, value, why)
 
 			before, begun := totals[f.name].Get()
 			switch own, ok := value.Get(); {
@@ -186,7 +186,7 @@ func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
 				totals[f.name] = cluster.Known(f.combine(before, own))
 			case ok:
 				totals[f.name] = value
-			case f.needs(&v.Members[i]):
+			case f.requiresMember(&v.Members[i]):
 				missing[f.name] = "unknown for " + s.Label + ": " + f.whyUnknown
 			}
 		}
@@ -197,7 +197,7 @@ func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
 	for _, f := range currentMetrics {
 		total := totals[f.name]
 		total.OK = total.OK && missing[f.name] == ""
-		answer[f.name] = finite(&unavailable, f.name, total, cmp.Or(missing[f.name], f.whyUnknown))
+		answer[f.name] = nullableFinite(&unavailable, f.name, total, cmp.Or(missing[f.name], f.whyUnknown))
 	}
 	answer["members"], answer["unavailable"] = members, unavailable
 	return answer, nil
@@ -277,8 +277,8 @@ func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
 		Unavailable  unknownFields             `json:"unavailable"`
 		Timestamp    time.Time                 `json:"timestamp"`
 	}{
-		Cluster: view.Verdict.Cluster, Read: latencyWindowOf(view, observe.OpReadLinearizable, tooFew),
-		Serializable: latencyWindowOf(view, observe.OpReadSerializable, tooFew), Write: latencyWindowOf(view, observe.OpWrite, noWrites),
+		Cluster: view.Verdict.Cluster, Read: latencyWindowOf(view, observe.OpReadLinearizable, reasonTooFewSamples),
+		Serializable: latencyWindowOf(view, observe.OpReadSerializable, reasonTooFewSamples), Write: latencyWindowOf(view, observe.OpWrite, reasonNoWriteSamples),
 		Requests: diagnose.RequestLatenciesOf(view), Network: network, Unavailable: unavailable, Timestamp: timeOf(view.Verdict.Start),
 	}, nil
 }

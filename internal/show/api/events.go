@@ -54,7 +54,7 @@ func (q *apiRequest) eventFilter() (store.EventFilter, func(*store.Event) bool) 
 	f.After = q.eventID("after", q.stringParam("after"))
 	text := strings.ToLower(q.stringParam("q"))
 	return f, func(e *store.Event) bool {
-		return selects(severities, string(e.Severity)) && (text == "" || strings.Contains(strings.ToLower(e.Message), text))
+		return matchesFilter(severities, string(e.Severity)) && (text == "" || strings.Contains(strings.ToLower(e.Message), text))
 	}
 }
 
@@ -149,9 +149,9 @@ func (a *api) storedEvents(q *apiRequest, f store.EventFilter, inMemory int, tak
 }
 
 const (
-	// heartbeat is how often an idle stream sends a comment, so that proxies keep it
+	// heartbeatInterval is how often an idle stream sends a comment, so that proxies keep it
 	// open and both sides notice a broken connection.
-	heartbeat = 15 * time.Second
+	heartbeatInterval = 15 * time.Second
 	// observeInterval is how often the clusters are observed while an event stream is open. Without a stream,
 	// they are observed only rarely unless Prometheus is scraping.
 	observeInterval = 5 * time.Second
@@ -183,7 +183,7 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 
-	leave, err := a.streams.admitStream(w, r)
+	leave, err := a.eventStreams.admitStream(w, r)
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (a *api) observe(ctx context.Context, clusters []string) (pause time.Durati
 
 // sendEvents writes events until ctx ends or the client disconnects.
 func (a *api) sendEvents(ctx context.Context, w io.Writer, filter store.EventFilter, wants func(*store.Event) bool) error {
-	beat := time.Tick(heartbeat)
+	beat := time.Tick(heartbeatInterval)
 	for {
 		events, more := a.Events.List(filter)
 		var text []byte

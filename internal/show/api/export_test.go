@@ -10,13 +10,13 @@ import (
 )
 
 // If the export is disabled, Prometheus gets the reason for its failing scrapes.
-func TestNoExport(t *testing.T) {
+func TestDisabledExportExplainsScrapeFailure(t *testing.T) {
 	exporter, err := collector.New(collector.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	a := newAPI(Options{Fleet: &stub{}, Exporter: exporter, NoExport: true})
-	for _, r := range a.exports() {
+	for _, r := range a.exportRoutes() {
 		_, path, _ := strings.Cut(r.pattern, " ")
 		w := httptest.NewRecorder()
 		r.handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))

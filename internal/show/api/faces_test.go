@@ -17,9 +17,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-// TestFacesAgree gives the evidence for each entry of the catalogue to every face. The operator has
+// TestAllOutputsShowTheSameFinding gives the evidence for each entry of the catalogue to every face. The operator has
 // its own test, and so have logs.
-func TestFacesAgree(t *testing.T) {
+func TestAllOutputsShowTheSameFinding(t *testing.T) {
 	t.Parallel()
 	for _, e := range checktest.Examples {
 		t.Run(string(e.ID), func(t *testing.T) {

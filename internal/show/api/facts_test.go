@@ -136,9 +136,9 @@ func TestAPIAgreesWithMetrics(t *testing.T) {
 	})
 }
 
-// TestDeadCluster tests that the status of a dead cluster is returned with 200, unless
+// TestDeadClusterStatusIs200UnlessStrict tests that the status of a dead cluster is returned with 200, unless
 // fail_on_unhealthy is set.
-func TestDeadCluster(t *testing.T) {
+func TestDeadClusterStatusIs200UnlessStrict(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		h := serve(t, watching(t, nil, map[string][]string{"dead": {"http://127.0.0.1:1"}}))
@@ -164,7 +164,7 @@ func point(at time.Time, size int64) store.Point {
 	return p
 }
 
-func TestHistory(t *testing.T) {
+func TestHistoryAppliesStepAggregateAndLimit(t *testing.T) {
 	t.Parallel()
 	at := time.Unix(1_700_000_000, 0)
 	s := &stub{views: []fleet.View{named("prod")}}

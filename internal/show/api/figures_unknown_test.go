@@ -7,11 +7,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-func TestSumNeedsEveryMemberThatMayRun(t *testing.T) {
+func TestClusterSumIsNullIfMemberStateIsUnknown(t *testing.T) {
 	view := fleet.View{Usage: map[cluster.ID]fleet.Usage{1: {Requests: cluster.Known(10.0)}}}
 	for up, summed := range map[cluster.Opt[bool]]bool{cluster.Known(false): true, {}: false} {
 		view.Verdict.Members = []cluster.Member{{ID: 1, Started: true, Up: cluster.Known(true)}, {ID: 2, Started: true, Up: up}}
-		answer, err := new(api).current(nil, &view)
+		answer, err := new(api).serveCurrentMetrics(nil, &view)
 		if err != nil {
 			t.Fatal(err)
 		}

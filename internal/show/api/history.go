@@ -13,19 +13,19 @@ import (
 // historyMetric is a metric whose history is recorded. Its name is the same as in /metrics, without the
 // etcd_monitor_ prefix.
 type historyMetric struct {
-	name   string
-	metric store.Metric
-	member bool // true for a per-member metric, false for a per-cluster metric
+	name      string
+	metric    store.Metric
+	perMember bool // true for a per-member metric, false for a per-cluster metric
 }
 
 var historyMetrics = []historyMetric{
 	{name: "cluster_up", metric: store.Up},
 	{name: "cluster_has_quorum", metric: store.Confirmed},
-	{name: "member_up", metric: store.Up, member: true},
-	{name: "member_db_size_bytes", metric: store.Size, member: true},
-	{name: "member_db_in_use_bytes", metric: store.InUse, member: true},
-	{name: "member_raft_lag_entries", metric: store.Lag, member: true},
-	{name: "member_rtt_seconds", metric: store.RTT, member: true},
+	{name: "member_up", metric: store.Up, perMember: true},
+	{name: "member_db_size_bytes", metric: store.Size, perMember: true},
+	{name: "member_db_in_use_bytes", metric: store.InUse, perMember: true},
+	{name: "member_raft_lag_entries", metric: store.Lag, perMember: true},
+	{name: "member_rtt_seconds", metric: store.RTT, perMember: true},
 }
 
 // series is the history of a metric for one member, or for the cluster. Its points are
@@ -107,7 +107,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 	}
 	for i := range historyMetrics {
 		c := &historyMetrics[i]
-		if !selects(wanted, c.name) {
+		if !matchesFilter(wanted, c.name) {
 			continue
 		}
 		for _, s := range c.series(&past, span.Aggregate, labels) {

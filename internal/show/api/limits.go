@@ -129,7 +129,7 @@ func (p *concurrencyLimiter) admitStream(w http.ResponseWriter, r *http.Request)
 	client := clientOf(r)
 	if !p.acquire(client) {
 		w.Header().Set("Connection", "close") // an idle connection would count towards the limit shared with other clients
-		return nil, refuse(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").after(heartbeat)
+		return nil, newProblem(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").withRetryAfter(heartbeatInterval)
 	}
 	return func() { p.release(client) }, nil
 }
@@ -138,16 +138,16 @@ func newLimits(c config.API) *limits {
 	return &limits{settings: c, concurrency: newConcurrencyLimiter(c.MaxConcurrent), clients: map[string]*rate.Limiter{}}
 }
 
-// limited wraps next with the rate and concurrency limits.
-func (a *api) limited(next http.Handler) http.Handler {
+// withLimits wraps next with the rate and concurrency limits.
+func (a *api) withLimits(next http.Handler) http.Handler {
 	l := a.limits
 	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
 		client := clientOf(r)
-		if wait := l.wait(client); wait > 0 {
-			return refuse(http.StatusTooManyRequests, "", "too many requests").after(wait)
+		if wait := l.retryDelay(client); wait > 0 {
+			return newProblem(http.StatusTooManyRequests, "", "too many requests").withRetryAfter(wait)
 		}
 		if !l.concurrency.acquire(client) {
-			return refuse(http.StatusServiceUnavailable, "", "too many concurrent requests").after(time.Second)
+			return newProblem(http.StatusServiceUnavailable, "", "too many concurrent requests").withRetryAfter(time.Second)
 		}
 		defer l.concurrency.release(client)
 		next.ServeHTTP(w, r)
@@ -155,9 +155,9 @@ func (a *api) limited(next http.Handler) http.Handler {
 	})
 }
 
-// wait returns how long a client must wait before its next request; 0 if the request
+// retryDelay returns how long a client must wait before its next request; 0 if the request
 // is allowed now.
-func (l *limits) wait(client string) time.Duration {
+func (l *limits) retryDelay(client string) time.Duration {
 	if l.settings.Rate <= 0 {
 		return 0
 	}

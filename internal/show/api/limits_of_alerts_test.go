@@ -47,7 +47,7 @@ func sharedLimits() []sharedLimit {
 	}
 }
 
-func TestEveryThresholdOfAnAlertIsCompared(t *testing.T) {
+func TestEveryAlertThresholdHasAComparisonCase(t *testing.T) {
 	limits := sharedLimits()
 	for _, c := range check.All() {
 		for _, name := range c.Thresholds {
@@ -60,7 +60,7 @@ func TestEveryThresholdOfAnAlertIsCompared(t *testing.T) {
 }
 
 // Each cluster goes through our metrics into Prometheus' own engine, with the bundled rules.
-func TestFindingAndAlertChangeAtTheSameLimit(t *testing.T) {
+func TestFindingAndAlertTriggerAtSameThreshold(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	var views []View

@@ -53,7 +53,7 @@ func (a *api) members(_ *apiRequest, view *fleet.View) (any, error) {
 		Unavailable unknownFields `json:"unavailable"`
 		Timestamp   time.Time     `json:"timestamp"`
 	}{Cluster: view.Verdict.Cluster, MemberCount: len(view.Verdict.Members), Members: []member{}, Unavailable: unknownFields{}, Timestamp: timeOf(view.Verdict.Start)}
-	answer.QuorumSize = nullable(&answer.Unavailable, "quorum_size", view.Verdict.QuorumSize, noList)
+	answer.QuorumSize = nullable(&answer.Unavailable, "quorum_size", view.Verdict.QuorumSize, reasonNoMemberList)
 	for i := range view.Verdict.Members {
 		answer.Members = append(answer.Members, memberOf(view, &view.Verdict.Members[i]))
 	}
@@ -61,14 +61,14 @@ func (a *api) members(_ *apiRequest, view *fleet.View) (any, error) {
 	return answer, nil
 }
 
-// oneMember returns one member, by its ID or name.
-func (a *api) oneMember(q *apiRequest, view *fleet.View) (any, error) {
+// getMember returns one member, by its ID or name.
+func (a *api) getMember(q *apiRequest, view *fleet.View) (any, error) {
 	for i := range view.Verdict.Members {
 		if m := &view.Verdict.Members[i]; m.ID.String() == strings.ToLower(q.PathValue("id")) || m.Label == q.PathValue("id") {
 			return memberOf(view, m), nil
 		}
 	}
-	return nil, refuse(http.StatusNotFound, "unknown_member", "the cluster has no member with this name or ID; IDs are hexadecimal")
+	return nil, newProblem(http.StatusNotFound, "unknown_member", "the cluster has no member with this name or ID; IDs are hexadecimal")
 }
 
 func memberOf(view *fleet.View, m *cluster.Member) member {
@@ -98,8 +98,8 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	a.RaftIndex, a.RaftApplied = nullable(g, "raft_index", st.RaftIndex, why), nullable(g, "raft_applied_index", st.Applied, why)
 	a.Revision = nullable(g, "revision", st.Revision, why)
 	a.DataDiffers = nullable(g, "data_differs", view.Mark.Differs(m.ID), "only known if this voting member and another one return their revisions")
-	a.Quota = finite(g, "quota_bytes", s.quota, "the member does not report a quota, and none is configured")
-	a.CertExpires = nullable(g, "cert_expires_at", certificateOf(view, a.ClientURLs), "the member presented no certificate")
+	a.Quota = nullableFinite(g, "quota_bytes", s.quota, "the member does not report a quota, and none is configured")
+	a.CertExpires = nullable(g, "cert_expires_at", certificateExpiry(view, a.ClientURLs), "the member presented no certificate")
 	return a
 }
 
@@ -116,8 +116,8 @@ func whyUnknown(m *cluster.Member, failed []endpointError) string {
 	return "the member does not report it"
 }
 
-// certificateOf returns the earliest expiry time of the server certificates presented at urls.
-func certificateOf(view *fleet.View, urls []string) cluster.Opt[time.Time] {
+// certificateExpiry returns the earliest expiry time of the server certificates presented at urls.
+func certificateExpiry(view *fleet.View, urls []string) cluster.Opt[time.Time] {
 	var first time.Time
 	for _, c := range view.Certificates {
 		ours := slices.ContainsFunc(urls, func(u string) bool { return cluster.SameEndpoint(u, c.Endpoint) })

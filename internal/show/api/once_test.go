@@ -158,7 +158,7 @@ func causeUnknown(v *fleet.View) {
 	v.Cause = new(cause.Explain(cause.Evidence{}, symptom, Now))
 }
 
-func TestRestatementsAreShownAsOne(t *testing.T) {
+func TestEquivalentFindingsAreShownOnce(t *testing.T) {
 	t.Parallel()
 	for _, c := range restatedFaults {
 		headline, texts := openings(t, c.cluster)

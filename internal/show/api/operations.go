@@ -50,12 +50,12 @@ func (a *api) planOperation(w http.ResponseWriter, r *http.Request) error {
 	}
 	o, err := b.Parse(defaults)
 	if err != nil {
-		return refuse(http.StatusBadRequest, "invalid_parameter", "%s", err)
+		return newProblem(http.StatusBadRequest, "invalid_parameter", "%s", err)
 	}
 
 	job, err := a.Operations.Plan(r.Context(), c, callerName(r), o)
 	if err != nil {
-		return refuse(http.StatusBadGateway, "cluster_unreachable", "%s", err)
+		return newProblem(http.StatusBadGateway, "cluster_unreachable", "%s", err)
 	}
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusCreated)
 }
@@ -88,14 +88,14 @@ func (a *api) sendCreated(w http.ResponseWriter, v any, path string, code int) e
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Location", a.Prefix+root+path)
+	w.Header().Set("Location", a.Prefix+apiRoot+path)
 	w.Header().Set("Content-Type", e.contentType)
 	w.WriteHeader(code)
 	_, _ = w.Write(e.body)
 	return nil
 }
 
-var errNoOperation = refuse(http.StatusNotFound, "", "there is no such operation, or it was deleted")
+var errNoOperation = newProblem(http.StatusNotFound, "", "there is no such operation, or it was deleted")
 
 // jobOf returns an operation that the caller may see.
 func (a *api) jobOf(id string) (job ops.Job, ok bool) {
@@ -104,7 +104,7 @@ func (a *api) jobOf(id string) (job ops.Job, ok bool) {
 
 // redacted removes the key prefixes from an operation unless the caller of r may change the cluster.
 func (a *api) redacted(r *http.Request, job ops.Job) ops.Job {
-	if a.mayChangeCluster(rightsOf(r), job.Cluster) != nil {
+	if a.checkChangeCluster(rightsOf(r), job.Cluster) != nil {
 		job.Plan.Prefixes = nil
 	}
 	return job
@@ -121,7 +121,7 @@ func (a *api) operations(q *apiRequest) (any, error) {
 	}{orEmpty(list), len(list)}, nil
 }
 
-func (a *api) oneOperation(q *apiRequest) (any, error) {
+func (a *api) getOperation(q *apiRequest) (any, error) {
 	job, ok := a.jobOf(q.PathValue("id"))
 	if !ok {
 		return nil, errNoOperation
@@ -144,7 +144,7 @@ func (a *api) startOperation(w http.ResponseWriter, r *http.Request) error {
 	case errors.Is(err, ops.ErrNoJob):
 		return errNoOperation
 	case err != nil:
-		return refuse(http.StatusConflict, "operation_refused", "%s", err)
+		return newProblem(http.StatusConflict, "operation_refused", "%s", err)
 	}
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusAccepted)
 }
@@ -158,7 +158,7 @@ func (a *api) cancelOperation(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if !a.Operations.Cancel(job.ID) {
-		return refuse(http.StatusConflict, "not_running", "the operation is not running")
+		return newProblem(http.StatusConflict, "not_running", "the operation is not running")
 	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil

@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
 )
 
-// pages returns the routes for browsers: the status page, dashboards and the login.
-func (a *api) pages() (table []route) {
+// pageRoutes returns the routes for browsers: the status page, dashboards and the login.
+func (a *api) pageRoutes() (table []route) {
 	add := func(pattern string, needs permission, h http.Handler) {
 		table = append(table, route{pattern: pattern, permission: needs, handler: h, page: true})
 	}
@@ -22,14 +22,14 @@ func (a *api) pages() (table []route) {
 	o := page.Options{
 		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager,
 		Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report, Findings: a.findings,
-		MayChange: func(r *http.Request, cluster string) bool { return a.mayChangeCluster(rightsOf(r), cluster) == nil },
-		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).readsAll },
+		MayChange: func(r *http.Request, cluster string) bool { return a.checkChangeCluster(rightsOf(r), cluster) == nil },
+		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).canReadAll },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
 	}
 
 	page.Routes(o, func(path string, serve func(http.ResponseWriter, *http.Request) error) {
 		if strings.HasSuffix(path, "/live") {
-			serve = a.limitedUpdates(serve)
+			serve = a.limitPageStreams(serve)
 		}
 		add("GET "+path, permRead, httpserver.Handler(a.Logger, serve))
 	})
@@ -45,10 +45,10 @@ func (a *api) pages() (table []route) {
 	return table
 }
 
-// limitedUpdates wraps the handler of a page update stream with the limit on concurrent streams.
-func (a *api) limitedUpdates(serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
+// limitPageStreams wraps the handler of a page update stream with the limit on concurrent streams.
+func (a *api) limitPageStreams(serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		leave, err := a.updates.admitStream(w, r)
+		leave, err := a.pageStreams.admitStream(w, r)
 		if err != nil {
 			return err
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// TestClusterPage tests that the page shows exactly what Health contains, also in its colours.
-func TestClusterPage(t *testing.T) {
+// TestClusterPageShowsHealthAndFindings tests that the page shows exactly what Health contains, also in its colours.
+func TestClusterPageShowsHealthAndFindings(t *testing.T) {
 	t.Parallel()
 	v := named("prod<script>/x")
 	v.Verdict.Start = time.Now()
@@ -54,7 +54,7 @@ func TestClusterPage(t *testing.T) {
 	}
 }
 
-func TestUnknownPages(t *testing.T) {
+func TestPagesRejectUnknownNamesAndInvalidRanges(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{views: []fleet.View{named("prod"), named("staging")}})
 	for path, want := range map[string]int{

@@ -13,28 +13,28 @@ const (
 	maxParameterName = 64 // bytes
 )
 
-// parameters logs each unknown scrape parameter once. Such parameters, for example the collect[] of other
+// parameterLogger logs each unknown scrape parameter once. Such parameters, for example the collect[] of other
 // exporters, are ignored without any sign of that in the response.
-type parameters struct {
+type parameterLogger struct {
 	log *slog.Logger
 
 	mu     sync.Mutex // guards what follows
 	logged []string
 }
 
-// supporting wraps next, and logs any query parameter that is not listed in names.
-func (p *parameters) supporting(next http.Handler, names ...string) http.Handler {
+// logUnknown wraps next, and logs any query parameter that is not listed in names.
+func (p *parameterLogger) logUnknown(next http.Handler, names ...string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name := range r.URL.Query() {
 			if !slices.Contains(names, name) {
-				p.ignored(r.URL.Path, name)
+				p.logIgnored(r.URL.Path, name)
 			}
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-func (p *parameters) ignored(path, name string) {
+func (p *parameterLogger) logIgnored(path, name string) {
 	name = name[:min(len(name), maxParameterName)]
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// TestIgnoredParameters tests that unknown parameters do not change the response, and are
+// TestUnknownScrapeParametersAreLoggedOnce tests that unknown parameters do not change the response, and are
 // logged once each, up to a maximum number.
-func TestIgnoredParameters(t *testing.T) {
+func TestUnknownScrapeParametersAreLoggedOnce(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
 	h := serve(t, &stub{views: []fleet.View{named("live")}}, func(o *Options) { o.Logger = slog.New(slog.NewTextHandler(&log, nil)) })

@@ -8,9 +8,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// profiles returns the routes of Go's profiler, if it is enabled. Its handlers extend the write
+// pprofRoutes returns the routes of Go's profiler, if it is enabled. Its handlers extend the write
 // timeout of the server by the duration of the profile.
-func (a *api) profiles() []route {
+func (a *api) pprofRoutes() []route {
 	if !a.Settings.Pprof {
 		return nil
 	}

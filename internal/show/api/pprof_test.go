@@ -72,9 +72,9 @@ func TestPprofContent(t *testing.T) {
 	}
 }
 
-// TestLongCPUProfile tests that a profile may take longer than the write timeout, and that it
+// TestCPUProfileMayOutlastWriteTimeout tests that a profile may take longer than the write timeout, and that it
 // does not delay the shutdown.
-func TestLongCPUProfile(t *testing.T) {
+func TestCPUProfileMayOutlastWriteTimeout(t *testing.T) {
 	suite.Integration(t) // The profiler needs the real clock.
 	t.Parallel()
 	o := options(t, &stub{})

@@ -8,15 +8,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// belowPrefix serves routes under the configured prefix. A request outside the prefix, which may have worked
+// withPrefix serves routes under the configured prefix. A request outside the prefix, which may have worked
 // before the prefix was set, gets a response that gives the new path.
-func (a *api) belowPrefix(routes http.Handler) http.Handler {
+func (a *api) withPrefix(routes http.Handler) http.Handler {
 	if a.Prefix == "" {
 		return routes
 	}
 
 	inside := httpserver.WithPrefix(a.Prefix, routes)
-	outside := splitByAPI(withRequestID(a.jsonErrors(a.moved)), httpserver.Handler(a.Logger, a.moved))
+	outside := splitByAPI(withRequestID(a.jsonErrors(a.outsidePrefix)), httpserver.Handler(a.Logger, a.outsidePrefix))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(path.Clean(r.URL.Path)+"/", a.Prefix+"/") {
 			inside.ServeHTTP(w, r)
@@ -26,10 +26,10 @@ func (a *api) belowPrefix(routes http.Handler) http.Handler {
 	})
 }
 
-// moved responds to a request outside the prefix with an error that gives the prefixed path. Only the start
+// outsidePrefix responds to a request outside the prefix with an error that gives the prefixed path. Only the start
 // page is redirected, because curl --fail treats a redirect as success and would report a health check or
 // reload that never happened.
-func (a *api) moved(w http.ResponseWriter, r *http.Request) error {
+func (a *api) outsidePrefix(w http.ResponseWriter, r *http.Request) error {
 	// A proxy that removes the prefix would be redirected forever.
 	proxied := r.Header.Get("X-Forwarded-For") != "" || r.Header.Get("Forwarded") != ""
 	if r.URL.Path == "/" && isReadOnly(r.Method) && !proxied {
@@ -37,6 +37,6 @@ func (a *api) moved(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 
-	return refuse(http.StatusNotFound, "", "all paths begin with %s/ (set by api.external_url): use %s, and make sure that no proxy strips the prefix",
+	return newProblem(http.StatusNotFound, "", "all paths begin with %s/ (set by api.external_url): use %s, and make sure that no proxy strips the prefix",
 		a.Prefix, a.Prefix+r.URL.EscapedPath())
 }

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestOldPaths asks for every route without the prefix. The response names the new path, and is
+// TestUnprefixedPathsPointToPrefixedPath asks for every route without the prefix. The response names the new path, and is
 // an error, because curl --fail takes a redirection for success.
-func TestOldPaths(t *testing.T) {
+func TestUnprefixedPathsPointToPrefixedPath(t *testing.T) {
 	o := options(t, &stub{})
 	o.Prefix, o.Dashboards = "/etcd", true
 	a := newAPI(o)

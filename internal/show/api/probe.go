@@ -49,10 +49,10 @@ func (a *api) probe(w http.ResponseWriter, r *http.Request) {
 // metricsOf returns the handler for the metrics of one cluster. Concurrent scrapes of it
 // share an observation. Handlers are kept for every name that was ever configured.
 func (a *api) metricsOf(name string) http.Handler {
-	if h, ok := a.probes.Load(name); ok {
+	if h, ok := a.probeHandlers.Load(name); ok {
 		return h.(http.Handler)
 	}
-	h, _ := a.probes.LoadOrStore(name, a.Exporter.Handler(collector.HandlerOptions{
+	h, _ := a.probeHandlers.LoadOrStore(name, a.Exporter.Handler(collector.HandlerOptions{
 		Source: func(ctx context.Context) []fleet.View {
 			v, err := a.Fleet.View(ctx, name)
 			if err != nil {

@@ -14,39 +14,39 @@ import (
 
 // problem is an API error with a machine-readable code and details.
 type problem struct {
-	answer  httpserver.Error
-	code    string // stable, in snake_case; "" for the default code of the status
-	details map[string]any
+	response httpserver.Error
+	code     string // stable, in snake_case; "" for the default code of the status
+	details  map[string]any
 }
 
 // Error implements error.
-func (p *problem) Error() string { return p.answer.Error() }
+func (p *problem) Error() string { return p.response.Error() }
 
 // Unwrap returns the underlying httpserver.Error, which carries the HTTP status.
-func (p *problem) Unwrap() error { return &p.answer }
+func (p *problem) Unwrap() error { return &p.response }
 
-func refuse(status int, code, format string, args ...any) *problem {
-	return &problem{answer: httpserver.Error{Status: status, Message: fmt.Sprintf(format, args...)}, code: code}
+func newProblem(status int, code, format string, args ...any) *problem {
+	return &problem{response: httpserver.Error{Status: status, Message: fmt.Sprintf(format, args...)}, code: code}
 }
 
-func (p *problem) with(name string, value any) *problem {
+func (p *problem) withDetail(name string, value any) *problem {
 	p.details = map[string]any{name: value}
 	return p
 }
 
-func (p *problem) after(d time.Duration) *problem {
-	p.answer.RetryAfter = d
+func (p *problem) withRetryAfter(d time.Duration) *problem {
+	p.response.RetryAfter = d
 	return p
 }
 
-// because adds the cause, which is only logged.
-func (p *problem) because(err error) *problem {
-	p.answer.Err = err
+// withCause adds the cause, which is only logged.
+func (p *problem) withCause(err error) *problem {
+	p.response.Err = err
 	return p
 }
 
-// codes maps each HTTP status to its default error code.
-var codes = map[int]string{
+// defaultErrorCodes maps each HTTP status to its default error code.
+var defaultErrorCodes = map[int]string{
 	http.StatusBadRequest:            "invalid_request",
 	http.StatusUnauthorized:          "unauthenticated",
 	http.StatusForbidden:             "forbidden",
@@ -61,8 +61,8 @@ var codes = map[int]string{
 	http.StatusGatewayTimeout:        "timeout",
 }
 
-// envelope is the body of an error response.
-type envelope struct {
+// errorResponse is the body of an error response.
+type errorResponse struct {
 	Error     string         `json:"error"`
 	Code      string         `json:"code"`
 	Details   map[string]any `json:"details,omitempty"`
@@ -73,8 +73,8 @@ type envelope struct {
 // sendProblem sends an error in the API's JSON format.
 func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, err error) {
 	auditRecordOf(r).Reason = e.Message
-	v := envelope{
-		Error: cmp.Or(e.Message, http.StatusText(e.Status)), Code: cmp.Or(codes[e.Status], "internal"),
+	v := errorResponse{
+		Error: cmp.Or(e.Message, http.StatusText(e.Status)), Code: cmp.Or(defaultErrorCodes[e.Status], "internal"),
 		RequestID: w.Header().Get(requestIDHeader), Timestamp: timeOf(time.Now()),
 	}
 	if p, ok := errors.AsType[*problem](err); ok {
@@ -97,7 +97,7 @@ func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, er
 
 // notFound handles unknown paths of the API.
 func notFound(http.ResponseWriter, *http.Request) error {
-	return refuse(http.StatusNotFound, "", "unknown path; see /api/v1/openapi.yaml for a list")
+	return newProblem(http.StatusNotFound, "", "unknown path; see /api/v1/openapi.yaml for a list")
 }
 
 // notAllowed handles the methods that a path does not support.
@@ -109,6 +109,6 @@ func notAllowed(methods []string) func(http.ResponseWriter, *http.Request) error
 			w.WriteHeader(http.StatusNoContent)
 			return nil
 		}
-		return refuse(http.StatusMethodNotAllowed, "", "this path supports only %s", allow)
+		return newProblem(http.StatusMethodNotAllowed, "", "this path supports only %s", allow)
 	}
 }

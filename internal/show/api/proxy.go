@@ -61,8 +61,8 @@ var errBusy = errors.New("too many concurrent requests for member metrics")
 // free. A slow client does not occupy the slot.
 func (a *api) memberMetrics(r *http.Request, name string, member cluster.ID) (*httpserver.Body, error) {
 	select {
-	case a.proxied <- struct{}{}:
-		defer func() { <-a.proxied }()
+	case a.proxySlots <- struct{}{}:
+		defer func() { <-a.proxySlots }()
 	case <-r.Context().Done():
 		return nil, errBusy
 	}

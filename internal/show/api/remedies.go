@@ -56,7 +56,7 @@ func outcomesJSON(list []remedy.Outcome) []outcomeJSON {
 	lines := []outcomeJSON{}
 	for _, o := range list {
 		lines = append(lines, outcomeJSON{
-			Policy: o.Policy, Result: o.Result, Begun: o.Begun.UTC(), Ended: unlessZero(o.Ended),
+			Policy: o.Policy, Result: o.Result, Begun: o.Begun.UTC(), Ended: utcOrNil(o.Ended),
 			Failure: o.Failure, By: o.By, Host: o.Host,
 		})
 	}
@@ -77,7 +77,7 @@ func recordOf(r *remedy.Report) *recordJSON {
 	return line
 }
 
-func unlessZero(t time.Time) *time.Time {
+func utcOrNil(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
@@ -100,7 +100,7 @@ func (a *api) remedies(_ *apiRequest, view *fleet.View) (any, error) {
 		line := remedyJSON{
 			Policy: p.Policy.Name, Trigger: p.Policy.Trigger, Action: p.Policy.Action, Mode: p.Policy.Mode,
 			Since: p.Since.UTC(), Figures: []figureJSON{}, Plan: p.Plan, Command: p.Command, Held: orEmpty(p.Held), Failure: p.Failure,
-			Until: unlessZero(p.Until), Unchecked: orEmpty(p.Unchecked),
+			Until: utcOrNil(p.Until), Unchecked: orEmpty(p.Unchecked),
 		}
 		for _, f := range p.Figures {
 			if value, ok := f.Value.Get(); ok { // A policy makes no proposal while any value is unknown.
@@ -130,7 +130,7 @@ func (a *api) approveRemedy(w http.ResponseWriter, r *http.Request) error {
 	}
 	job, err := a.Remedies.Approve(r.Context(), name, r.PathValue("policy"), callerName(r))
 	if err != nil {
-		return refuse(http.StatusConflict, "remedy_refused", "%s", err)
+		return newProblem(http.StatusConflict, "remedy_refused", "%s", err)
 	}
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusAccepted)
 }

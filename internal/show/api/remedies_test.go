@@ -53,9 +53,9 @@ func (p *proposing) Approve(_ context.Context, name, policy, by string) (ops.Job
 	return job, nil
 }
 
-// TestRemedies: whoever may read a cluster sees what is proposed. Only those who may change it can
+// TestViewersSeeRemediesAndOperatorsApproveThem: whoever may read a cluster sees what is proposed. Only those who may change it can
 // approve that, in the API and on the page.
-func TestRemedies(t *testing.T) {
+func TestViewersSeeRemediesAndOperatorsApproveThem(t *testing.T) {
 	t.Parallel()
 	r := &proposing{}
 	h, _ := closed(t, func(o *Options) { o.Remedies = r })

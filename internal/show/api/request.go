@@ -32,18 +32,18 @@ type apiRequest struct {
 	*http.Request
 	api        *api
 	params     url.Values
-	read       map[string]bool
+	readParams map[string]bool
 	err        *problem
 	observedAt time.Time // start of the oldest observation in the response; zero for none
 }
 
 func (a *api) newRequest(r *http.Request) *apiRequest {
-	return &apiRequest{Request: r, api: a, params: r.URL.Query(), read: map[string]bool{}}
+	return &apiRequest{Request: r, api: a, params: r.URL.Query(), readParams: map[string]bool{}}
 }
 
 func (q *apiRequest) invalid(name, format string, args ...any) {
 	if q.err == nil {
-		q.err = refuse(http.StatusBadRequest, "invalid_parameter", "parameter "+name+" "+format, args...).with("param", name)
+		q.err = newProblem(http.StatusBadRequest, "invalid_parameter", "parameter "+name+" "+format, args...).withDetail("param", name)
 	}
 }
 
@@ -54,8 +54,8 @@ func (q *apiRequest) check() error {
 		return q.err
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.params)) {
-		if !q.read[name] {
-			return refuse(http.StatusBadRequest, "invalid_parameter", "this path does not support one of the parameters").with("param", truncate(name))
+		if !q.readParams[name] {
+			return newProblem(http.StatusBadRequest, "invalid_parameter", "this path does not support one of the parameters").withDetail("param", truncate(name))
 		}
 	}
 	return nil
@@ -66,7 +66,7 @@ func truncate(s string) string { return strings.ToValidUTF8(s[:min(len(s), 64)],
 
 // stringParam returns a parameter that may be given once; "" if it is missing.
 func (q *apiRequest) stringParam(name string) string {
-	q.read[name] = true
+	q.readParams[name] = true
 	if n := len(q.params[name]); n > 1 {
 		q.invalid(name, "is given %d times", n)
 	}
@@ -76,20 +76,22 @@ func (q *apiRequest) stringParam(name string) string {
 // listParam returns the values of a parameter that may be repeated, or be a comma-separated
 // list. If allowed is not empty, other values are errors.
 func (q *apiRequest) listParam(name string, allowed ...string) []string {
-	q.read[name] = true
+	q.readParams[name] = true
 	list := strings.FieldsFunc(strings.Join(q.params[name], ","), func(r rune) bool { return r == ',' })
 	if len(list) > 100 {
 		q.invalid(name, "has more than 100 values")
 		return nil
 	}
-	if slices.ContainsFunc(list, func(w string) bool { return !selects(allowed, w) }) {
+	if slices.ContainsFunc(list, func(w string) bool { return !matchesFilter(allowed, w) }) {
 		q.invalid(name, "must be one of %s", strings.Join(allowed, ", "))
 	}
 	return list
 }
 
-// selects reports whether a filter contains a value. An empty filter selects all.
-func selects(filter []string, v string) bool { return len(filter) == 0 || slices.Contains(filter, v) }
+// matchesFilter reports whether a filter contains a value. An empty filter selects all.
+func matchesFilter(filter []string, v string) bool {
+	return len(filter) == 0 || slices.Contains(filter, v)
+}
 
 // enumParam returns a parameter with one of the allowed values; the first is the default.
 func (q *apiRequest) enumParam(name string, allowed ...string) string {
@@ -162,14 +164,14 @@ func (q *apiRequest) clusters() []string {
 		names = []string{name}
 	}
 	if q.err == nil && slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(configured, name) }) {
-		q.err = q.noCluster()
+		q.err = q.unknownClusterError()
 	}
 	return names
 }
 
 // view returns the requested cluster.
 func (q *apiRequest) view() (fleet.View, error) {
-	return q.useView(q.api.Fleet.RecentView(q.Context(), q.cluster(), maxObservationAge))
+	return q.checkView(q.api.Fleet.RecentView(q.Context(), q.cluster(), maxObservationAge))
 }
 
 // withView adapts a handler that needs the View of the requested cluster. f must not read any parameters: it
@@ -186,22 +188,22 @@ func withView(f func(*apiRequest, *fleet.View) (any, error)) func(*apiRequest) (
 
 // freshView returns the requested cluster, from an observation that begins after the call.
 func (q *apiRequest) freshView() (fleet.View, error) {
-	view, err := q.useView(q.api.Fleet.View(q.Context(), q.cluster()))
+	view, err := q.checkView(q.api.Fleet.View(q.Context(), q.cluster()))
 	q.observedAt = time.Time{} // prevents caching, because the next caller also needs a fresh observation
 	return view, err
 }
 
-// useView returns an API error if the observation failed, is stuck or has not happened yet. Otherwise it
+// checkView returns an API error if the observation failed, is stuck or has not happened yet. Otherwise it
 // records the observation time for caching and returns v.
-func (q *apiRequest) useView(v fleet.View, err error) (fleet.View, error) {
+func (q *apiRequest) checkView(v fleet.View, err error) (fleet.View, error) {
 	if err != nil {
 		return v, q.mapError(err)
 	}
 	if v.Verdict.QuorumUnknown == cluster.UnknownStuck {
-		return v, refuse(http.StatusServiceUnavailable, "not_ready", "etcd-monitor is stuck and has no recent observation of the cluster").after(time.Second)
+		return v, newProblem(http.StatusServiceUnavailable, "not_ready", "etcd-monitor is stuck and has no recent observation of the cluster").withRetryAfter(time.Second)
 	}
 	if v.Verdict.Start.IsZero() {
-		return v, refuse(http.StatusServiceUnavailable, "not_ready", "the cluster has not been observed yet").after(time.Second)
+		return v, newProblem(http.StatusServiceUnavailable, "not_ready", "the cluster has not been observed yet").withRetryAfter(time.Second)
 	}
 	q.noteObservation(v)
 	return v, nil
@@ -217,15 +219,15 @@ func (q *apiRequest) noteObservation(v fleet.View) {
 // mapError converts an error from the fleet package to an API error.
 func (q *apiRequest) mapError(err error) error {
 	if errors.Is(err, fleet.ErrUnknownCluster) {
-		return q.noCluster()
+		return q.unknownClusterError()
 	}
 	return err
 }
 
-// noCluster returns the 404 error for an unknown cluster. It does not echo the requested name, which is
+// unknownClusterError returns the 404 error for an unknown cluster. It does not echo the requested name, which is
 // untrusted input.
-func (q *apiRequest) noCluster() *problem {
-	return refuse(http.StatusNotFound, "unknown_cluster", "there is no cluster with this name").with("clusters", q.api.Fleet.Names())
+func (q *apiRequest) unknownClusterError() *problem {
+	return newProblem(http.StatusNotFound, "unknown_cluster", "there is no cluster with this name").withDetail("clusters", q.api.Fleet.Names())
 }
 
 // parseBody decodes the JSON request body into body. name points to the body's cluster field; if that is
@@ -243,17 +245,17 @@ func (q *apiRequest) parseBody(w http.ResponseWriter, body any, name *string) er
 // readJSON parses a body strictly: a single object without unknown or duplicate keys.
 func readJSON(w http.ResponseWriter, r *http.Request, into any) error {
 	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" || r.Header.Get("Content-Encoding") != "" {
-		return refuse(http.StatusUnsupportedMediaType, "", "the body must be uncompressed application/json")
+		return newProblem(http.StatusUnsupportedMediaType, "", "the body must be uncompressed application/json")
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err != nil {
 		if _, large := errors.AsType[*http.MaxBytesError](err); large {
-			return refuse(http.StatusRequestEntityTooLarge, "", "the body is larger than 64 KiB")
+			return newProblem(http.StatusRequestEntityTooLarge, "", "the body is larger than 64 KiB")
 		}
-		return refuse(http.StatusBadRequest, "", "the body is incomplete")
+		return newProblem(http.StatusBadRequest, "", "the body is incomplete")
 	}
 	if err := strictJSON(body, into); err != nil {
-		return refuse(http.StatusBadRequest, "invalid_body", "%s", err)
+		return newProblem(http.StatusBadRequest, "invalid_body", "%s", err)
 	}
 	return nil
 }

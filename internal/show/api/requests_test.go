@@ -35,8 +35,8 @@ func seen(name string) fleet.View {
 	return v
 }
 
-// TestWrongRequests tests that each invalid request gets a message and a stable error code.
-func TestWrongRequests(t *testing.T) {
+// TestInvalidRequestsGetStableErrorCodes tests that each invalid request gets a message and a stable error code.
+func TestInvalidRequestsGetStableErrorCodes(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{views: []fleet.View{seen("prod")}})
 	for _, c := range []struct {
@@ -67,7 +67,7 @@ func TestWrongRequests(t *testing.T) {
 		{"DELETE", "/api/v1/performance/benchmark/1", "writes_disabled", 403},
 	} {
 		w := send(h, c.method, c.path, "X-HTTP-Method-Override", "GET")
-		var e envelope
+		var e errorResponse
 		if err := json.Unmarshal(w.Body.Bytes(), &e); err != nil || w.Code != c.status || e.Code != c.code || e.Error == "" || e.RequestID == "" {
 			t.Errorf("%s %.80s: %d %.300s, want %d %s", c.method, c.path, w.Code, w.Body, c.status, c.code)
 		}
@@ -108,7 +108,7 @@ func TestConditionalRequests(t *testing.T) {
 	}
 }
 
-func TestRequestID(t *testing.T) {
+func TestRequestIDIsEchoedOrReplacedIfInvalid(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{})
 	if got := send(h, "GET", "/health", "X-Request-ID", "a-1.b_2").Header().Get("X-Request-ID"); got != "a-1.b_2" {
@@ -121,7 +121,7 @@ func TestRequestID(t *testing.T) {
 	}
 }
 
-func TestOtherOrigins(t *testing.T) {
+func TestCORSAllowsOnlyConfiguredOrigins(t *testing.T) {
 	t.Parallel()
 	const page = "https://portal.example.com"
 	for _, c := range []struct {
@@ -152,9 +152,9 @@ func TestOtherOrigins(t *testing.T) {
 	}
 }
 
-// TestLimits tests that a client beyond its limit gets a Retry-After, and that others are
+// TestRateLimitAppliesPerClient tests that a client beyond its limit gets a Retry-After, and that others are
 // not affected.
-func TestLimits(t *testing.T) {
+func TestRateLimitAppliesPerClient(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{views: []fleet.View{seen("prod")}}, func(o *Options) { o.Settings.Rate, o.Settings.Burst = 0.01, 2 })
 	var codes []int
@@ -189,7 +189,7 @@ func (s *slow) Changes(name string) ([]cluster.Change, error) {
 	return s.stub.Changes(name)
 }
 
-func TestTooManyAtOnce(t *testing.T) {
+func TestConcurrencyLimitRejectsOnlyTheBusyClient(t *testing.T) {
 	t.Parallel()
 	s := &slow{stub: &stub{views: []fleet.View{seen("prod")}}, asked: make(chan struct{}), answer: make(chan struct{})}
 	h := serve(t, s, func(o *Options) { o.Settings.MaxConcurrent = 1 })
@@ -213,7 +213,7 @@ func TestTooManyAtOnce(t *testing.T) {
 	}
 }
 
-func TestClients(t *testing.T) {
+func TestRateLimitClientsAreKeyedByAddressAndBounded(t *testing.T) {
 	t.Parallel()
 	for address, want := range map[string]string{
 		"192.0.2.1:5": "192.0.2.1", "[2001:db8:1:2:3::4]:5": "2001:db8:1:2::/64", "[fe80::1%eth0]:5": "fe80::/64", "@": "@",
@@ -224,7 +224,7 @@ func TestClients(t *testing.T) {
 	}
 	l := newLimits(config.API{Rate: 1, Burst: 1})
 	for i := range maxClients + 10 {
-		l.wait(fmt.Sprint(i))
+		l.retryDelay(fmt.Sprint(i))
 	}
 	if n := len(l.clients); n > maxClients {
 		t.Errorf("%d clients are remembered", n)

@@ -68,7 +68,7 @@ type encodedResponse struct {
 	expires time.Time // when the cached response expires
 }
 
-var tagSeed = maphash.MakeSeed()
+var etagSeed = maphash.MakeSeed()
 
 func encode(v any) (*encodedResponse, error) {
 	t, ok := v.(content)
@@ -80,7 +80,7 @@ func encode(v any) (*encodedResponse, error) {
 		t = content{contentType: "application/json", body: append(body, '\n')}
 	}
 	// A weak tag, because the same response may be sent compressed.
-	return &encodedResponse{content: t, etag: fmt.Sprintf(`W/"%016x"`, maphash.Bytes(tagSeed, t.body))}, nil
+	return &encodedResponse{content: t, etag: fmt.Sprintf(`W/"%016x"`, maphash.Bytes(etagSeed, t.body))}, nil
 }
 
 // minCompressSize is the minimum size of a response that is compressed, in bytes.
@@ -202,8 +202,8 @@ func find[T any](list []T, match func(T) bool) (found T, ok bool) {
 	return found, false
 }
 
-// finite is like nullable, for numbers that may be infinite, which JSON cannot express.
-func finite(g *unknownFields, field string, o cluster.Opt[float64], reason string) *float64 {
+// nullableFinite is like nullable, for numbers that may be infinite, which JSON cannot express.
+func nullableFinite(g *unknownFields, field string, o cluster.Opt[float64], reason string) *float64 {
 	if v, ok := o.Get(); ok && (math.IsInf(v, 0) || math.IsNaN(v)) {
 		g.add(field, "there is no limit")
 		return nil

@@ -40,7 +40,7 @@ func (a *api) forCaller(whole http.Handler) http.Handler {
 		ctx := context.WithValue(outer.Context(), rightsKey{}, may)
 		r := outer.WithContext(httpserver.StreamWhile(ctx, a.stillAuthorized(may)))
 		defer func() { outer.Pattern = r.Pattern }() // lets the request log show the matched route
-		if may.readsAll {
+		if may.canReadAll {
 			whole.ServeHTTP(w, r)
 			return
 		}
@@ -92,7 +92,7 @@ func (a *api) restrictedTo(visible clusterSet) *api {
 		}
 		return name
 	}
-	return &api{Options: o, startTime: a.startTime, proxied: a.proxied, limits: a.limits, streams: a.streams, updates: a.updates, scopes: a.scopes}
+	return &api{Options: o, startTime: a.startTime, proxySlots: a.proxySlots, limits: a.limits, eventStreams: a.eventStreams, pageStreams: a.pageStreams, scopes: a.scopes}
 }
 
 // clusterSet is the set of clusters that a caller may see.
@@ -124,7 +124,7 @@ func ifVisible[T any](visible clusterSet, name string, get func() (T, error)) (T
 	return get()
 }
 
-func viewName(v *fleet.View) string { return v.Verdict.Cluster }
+func clusterOfView(v *fleet.View) string { return v.Verdict.Cluster }
 
 // scopedFleet is a Fleet limited to the visible clusters. It deliberately does not embed Fleet, so that a new
 // method cannot be added without a filter.
@@ -141,13 +141,15 @@ func (f scopedFleet) Configs() []config.Cluster {
 }
 
 func (f scopedFleet) Views(ctx context.Context) []fleet.View {
-	return filterVisible(f.visible, f.all.Views(ctx), viewName)
+	return filterVisible(f.visible, f.all.Views(ctx), clusterOfView)
 }
 
-func (f scopedFleet) Latest() []fleet.View { return filterVisible(f.visible, f.all.Latest(), viewName) }
+func (f scopedFleet) Latest() []fleet.View {
+	return filterVisible(f.visible, f.all.Latest(), clusterOfView)
+}
 
 func (f scopedFleet) Recent(ctx context.Context, maxAge time.Duration) []fleet.View {
-	return filterVisible(f.visible, f.all.Recent(ctx, maxAge), viewName)
+	return filterVisible(f.visible, f.all.Recent(ctx, maxAge), clusterOfView)
 }
 
 func (f scopedFleet) View(ctx context.Context, name string) (fleet.View, error) {
@@ -208,23 +210,23 @@ func (e scopedEvents) List(f store.EventFilter) ([]store.Event, <-chan struct{})
 
 type scopedAlerts scoped[Alerts]
 
-func alertName(a *alert.Alert) string { return a.Cluster }
+func clusterOfAlert(a *alert.Alert) string { return a.Cluster }
 
 func (s scopedAlerts) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.all.ServeHTTP(w, r) }
 func (s scopedAlerts) Heard() bool                                      { return s.all.Heard() }
 func (s scopedAlerts) Firing() []alert.Alert {
-	return filterVisible(s.visible, s.all.Firing(), alertName)
+	return filterVisible(s.visible, s.all.Firing(), clusterOfAlert)
 }
 
 func (s scopedAlerts) Changes() []alert.Alert {
-	return filterVisible(s.visible, s.all.Changes(), alertName)
+	return filterVisible(s.visible, s.all.Changes(), clusterOfAlert)
 }
 
 type scopedAlertmanager scoped[page.Alertmanager]
 
 func (s scopedAlertmanager) Alerts() ([]alert.Active, error) {
 	list, err := s.all.Alerts()
-	return filterVisible(s.visible, list, func(a *alert.Active) string { return alertName(&a.Alert) }), err
+	return filterVisible(s.visible, list, func(a *alert.Active) string { return clusterOfAlert(&a.Alert) }), err
 }
 
 // Silences returns only the silences that are restricted to one visible cluster, because any other silence

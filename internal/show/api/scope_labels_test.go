@@ -14,7 +14,7 @@ import (
 )
 
 // The caller may see the etcd cluster lab, at a site that is called lab too.
-func TestScopeFollowsTheLabelsOfTheSite(t *testing.T) {
+func TestAlertVisibilityRespectsSiteLabels(t *testing.T) {
 	t.Parallel()
 	var alerts, sent, silences []map[string]any
 	for name, labels := range map[string]map[string]string{
@@ -45,7 +45,7 @@ func TestScopeFollowsTheLabelsOfTheSite(t *testing.T) {
 	}
 	h, _ := closed(t, func(o *Options) {
 		o.Alertmanager = alert.NewAlertmanager([]string{am.URL}, naming)
-		o.Alerts = alert.New(alert.Options{Logger: o.Logger, Naming: naming, Authorize: MayNotify, Counts: o.Exporter.Notifications()})
+		o.Alerts = alert.New(alert.Options{Logger: o.Logger, Naming: naming, Authorize: AuthorizeWebhook, Counts: o.Exporter.Notifications()})
 	})
 	body, err := json.Marshal(map[string]any{"alerts": sent})
 	if err != nil {
@@ -57,7 +57,7 @@ func TestScopeFollowsTheLabelsOfTheSite(t *testing.T) {
 
 	names := regexp.MustCompile(`case-[a-z-]+`)
 	shown := func(caller, path string) []string {
-		text := askBy(h, caller, http.MethodGet, root+path, there, "").Body.String()
+		text := askBy(h, caller, http.MethodGet, apiRoot+path, there, "").Body.String()
 		return slices.Compact(slices.Sorted(slices.Values(names.FindAllString(text, -1))))
 	}
 	for _, path := range []string{"/alerts", "/alerts/history", "/silences"} {

@@ -39,7 +39,7 @@ type clusterStatus struct {
 	NetworkPartition bool                      `json:"network_partition"`
 	SplitBrain       *bool                     `json:"split_brain"`
 	RevisionWentBack *bool                     `json:"revision_went_back"`
-	Comparison       *comparison               `json:"data_comparison,omitempty"`
+	Comparison       *dataComparison           `json:"data_comparison,omitempty"`
 	Alarms           []alarmStatus             `json:"alarms"`
 	RaftTerm         *uint64                   `json:"raft_term"`
 	Version          *string                   `json:"version"`
@@ -55,18 +55,18 @@ type clusterStatus struct {
 	LastCheck        time.Time                 `json:"last_check"`
 }
 
-// comparison is the last comparison of the members' data.
-type comparison struct {
+// dataComparison is the last comparison of the members' data.
+type dataComparison struct {
 	Time    time.Time `json:"time"`
 	Members int       `json:"members"`
 	Differs *bool     `json:"differs,omitempty"`
 }
 
-func comparisonOf(r *fleet.HashReport) *comparison {
+func comparisonOf(r *fleet.HashReport) *dataComparison {
 	if r == nil {
 		return nil
 	}
-	return &comparison{Time: timeOf(r.At), Members: cluster.CountComparable(r.Hashes), Differs: r.Mismatch.Ptr()}
+	return &dataComparison{Time: timeOf(r.At), Members: cluster.CountComparable(r.Hashes), Differs: r.Mismatch.Ptr()}
 }
 
 type reason struct {
@@ -93,9 +93,9 @@ type alarmStatus struct {
 }
 
 const (
-	noLeader         = "there is no confirmed leader"
-	noList           = "no member returned a member list"
-	voterUnreachable = "etcd-monitor cannot reach a voting member"
+	reasonNoLeader         = "there is no confirmed leader"
+	reasonNoMemberList     = "no member returned a member list"
+	reasonVoterUnreachable = "etcd-monitor cannot reach a voting member"
 )
 
 // status returns the state of a cluster. The HTTP status is 200 even if the cluster is
@@ -115,7 +115,7 @@ func (a *api) status(q *apiRequest) (any, error) {
 		return nil, err
 	}
 	if h := view.Health; strict && (h.State == cluster.Unhealthy || h.State == cluster.HealthUnknown) {
-		return nil, refuse(http.StatusServiceUnavailable, "etcd_unavailable", "the cluster is %s: %s", h.State, h.Summary())
+		return nil, newProblem(http.StatusServiceUnavailable, "etcd_unavailable", "the cluster is %s: %s", h.State, h.Summary())
 	}
 	return a.statusOf(&view, changes), nil
 }
@@ -135,10 +135,10 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	why := cmp.Or(v.QuorumUnknown.Help(), "it could not be determined")
 	s.HasQuorum, s.HasLeader = nullable(g, "has_quorum", v.HasQuorum, why), nullable(g, "has_leader", v.HasLeader, why)
 	s.LeaderID, s.LeaderName = leaderOf(g, v)
-	s.VoterCount, s.LearnerCount = nullable(g, "voter_count", v.Voters, noList), nullable(g, "learner_count", v.Learners, noList)
-	s.QuorumSize = nullable(g, "quorum_size", v.QuorumSize, noList)
-	s.FailureTolerance = nullable(g, "failure_tolerance", v.FailureTolerance, voterUnreachable)
-	s.MemberCount = nullable(g, "member_count", memberCount(v), noList)
+	s.VoterCount, s.LearnerCount = nullable(g, "voter_count", v.Voters, reasonNoMemberList), nullable(g, "learner_count", v.Learners, reasonNoMemberList)
+	s.QuorumSize = nullable(g, "quorum_size", v.QuorumSize, reasonNoMemberList)
+	s.FailureTolerance = nullable(g, "failure_tolerance", v.FailureTolerance, reasonVoterUnreachable)
+	s.MemberCount = nullable(g, "member_count", memberCount(v), reasonNoMemberList)
 	s.RaftTerm = nullable(g, "raft_term", v.Term, "no member has a confirmed term")
 	s.SplitBrain = nullable(g, "split_brain", splitBrain(v), "no member responded")
 	s.RevisionWentBack = nullable(g, "revision_went_back", view.Mark.WentBack(),
@@ -207,8 +207,8 @@ func splitBrain(v *cluster.Verdict) cluster.Opt[bool] {
 // leaderOf returns the confirmed leader.
 func leaderOf(g *unknownFields, v *cluster.Verdict) (id, name *string) {
 	if v.Leader.Leader == 0 {
-		g.add("leader_id", noLeader)
-		g.add("leader_name", noLeader)
+		g.add("leader_id", reasonNoLeader)
+		g.add("leader_name", reasonNoLeader)
 		return nil, nil
 	}
 	return new(v.Leader.Leader.String()), new(v.LabelOf(v.Leader.Leader))
@@ -302,7 +302,7 @@ func (a *api) clusters(q *apiRequest) (any, error) {
 	}
 	views, list := a.Fleet.Recent(q.Context(), maxObservationAge), []clusterSummary{}
 	for i, line := range a.summaries(q.Context(), views) {
-		if !selects(states, string(line.State)) || !hasLabels(line.Labels, labels) {
+		if !matchesFilter(states, string(line.State)) || !hasLabels(line.Labels, labels) {
 			continue
 		}
 		if line.LastCheck != nil {
@@ -316,7 +316,7 @@ func (a *api) clusters(q *apiRequest) (any, error) {
 	}{list, len(list)}, nil
 }
 
-func (a *api) oneCluster(q *apiRequest, view *fleet.View) (any, error) {
+func (a *api) getCluster(q *apiRequest, view *fleet.View) (any, error) {
 	return a.summaries(q.Context(), []fleet.View{*view})[0], nil
 }
 
@@ -325,7 +325,7 @@ func (a *api) summaries(ctx context.Context, views []fleet.View) []clusterSummar
 	for _, c := range a.Fleet.Configs() {
 		endpoints[c.Name] = c.Endpoints
 	}
-	alerts, _, counted := a.firing(ctx)
+	alerts, _, counted := a.firingAlerts(ctx)
 	firing := map[string]int{}
 	for i := range alerts {
 		firing[alerts[i].Cluster]++
@@ -353,7 +353,7 @@ func (a *api) summaryOf(view *fleet.View, endpoints []string, alerts cluster.Opt
 	}
 	g := &line.Unavailable
 	line.HasQuorum = nullable(g, "has_quorum", v.HasQuorum, cmp.Or(v.QuorumUnknown.Help(), "it could not be determined"))
-	line.MemberCount = nullable(g, "member_count", memberCount(v), noList)
+	line.MemberCount = nullable(g, "member_count", memberCount(v), reasonNoMemberList)
 	line.Version = nullable(g, "version", first(versions(v)), "no member reported it")
 	line.Alerts = nullable(g, "alerts", alerts, "no source of alerts is available")
 	return line

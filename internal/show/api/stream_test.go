@@ -78,11 +78,11 @@ func running(t *testing.T, alter func(*api)) (url string, events *store.Events, 
 	return "http://" + server.Addrs()[0].String(), o.Events.(*store.Events), stop
 }
 
-// TestStream tests that events are sent as they happen, and that a client that reconnects
+// TestEventStreamDeliversAndResumes tests that events are sent as they happen, and that a client that reconnects
 // misses none.
-func TestStream(t *testing.T) {
+func TestEventStreamDeliversAndResumes(t *testing.T) {
 	t.Parallel()
-	url, events, _ := running(t, func(a *api) { a.streams.limit = 2 })
+	url, events, _ := running(t, func(a *api) { a.eventStreams.limit = 2 })
 	url += "/api/v1/events/stream"
 	add := func(cluster string, kind store.EventType) {
 		events.Add(store.Event{Time: time.Now(), Cluster: cluster, Type: kind, Severity: store.Info})
@@ -120,9 +120,9 @@ func TestStream(t *testing.T) {
 	})
 }
 
-// TestStreamFromTheStart tests that a client that is disconnected before the first event
+// TestEventStreamResumesFromInitialOrFutureID tests that a client that is disconnected before the first event
 // misses none, and that a client with an unknown event ID gets the next event.
-func TestStreamFromTheStart(t *testing.T) {
+func TestEventStreamResumesFromInitialOrFutureID(t *testing.T) {
 	t.Parallel()
 	url, events, _ := running(t, nil)
 	url += "/api/v1/events/stream"
@@ -146,11 +146,11 @@ func TestStreamFromTheStart(t *testing.T) {
 	}
 }
 
-// TestManyStreams tests that 200 open streams take less than 10 MB, and do not delay a
+// TestManyStreamsUseLittleMemoryAndShutDown tests that 200 open streams take less than 10 MB, and do not delay a
 // shutdown.
-func TestManyStreams(t *testing.T) {
+func TestManyStreamsUseLittleMemoryAndShutDown(t *testing.T) {
 	const n = 200
-	url, events, stop := running(t, func(a *api) { a.streams.limit = n })
+	url, events, stop := running(t, func(a *api) { a.eventStreams.limit = n })
 	before := memory()
 	var conns []net.Conn
 	for range n {

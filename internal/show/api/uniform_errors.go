@@ -16,11 +16,11 @@ import (
 func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		uniform := withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			held := &errorHolder{Recorder: httpserver.Recorder{ResponseWriter: w}}
+			held := &errorInterceptor{Recorder: httpserver.Recorder{ResponseWriter: w}}
 			held.serve(next, r, log)
 			if p := held.problem; p != nil {
-				p.answer.Message = strings.TrimSpace(p.answer.Message)
-				sendProblem(w, r, &p.answer, p)
+				p.response.Message = strings.TrimSpace(p.response.Message)
+				sendProblem(w, r, &p.response, p)
 			}
 		}))
 
@@ -34,38 +34,38 @@ func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Hand
 	}
 }
 
-// errorHolder is a ResponseWriter that captures error responses that are not JSON, and passes all other
+// errorInterceptor is a ResponseWriter that captures error responses that are not JSON, and passes all other
 // responses through.
-type errorHolder struct {
+type errorInterceptor struct {
 	httpserver.Recorder
 
 	problem *problem // the captured error, or nil
 }
 
 // WriteHeader implements http.ResponseWriter.
-func (h *errorHolder) WriteHeader(status int) {
+func (h *errorInterceptor) WriteHeader(status int) {
 	switch {
 	case status < http.StatusBadRequest, h.Header().Get("Content-Type") == "application/json":
 		h.Recorder.WriteHeader(status)
 	case status == http.StatusServiceUnavailable: // The default code, "overloaded", would be misleading.
-		h.problem = refuse(status, "unavailable", "")
+		h.problem = newProblem(status, "unavailable", "")
 	default:
-		h.problem = refuse(status, "", "")
+		h.problem = newProblem(status, "", "")
 	}
 }
 
 // Write implements http.ResponseWriter.
-func (h *errorHolder) Write(b []byte) (int, error) {
+func (h *errorInterceptor) Write(b []byte) (int, error) {
 	if h.problem == nil {
 		return h.Recorder.Write(b)
 	}
-	h.problem.answer.Message += string(b)
+	h.problem.response.Message += string(b)
 	return len(b), nil
 }
 
 // serve calls next and converts a panic to a 500 error. If the response has already begun, it leaves the
 // panic to net/http, because only an aborted connection can show the client that the response is incomplete.
-func (h *errorHolder) serve(next http.Handler, r *http.Request, log *slog.Logger) {
+func (h *errorInterceptor) serve(next http.Handler, r *http.Request, log *slog.Logger) {
 	defer func() {
 		reason := recover()
 		if reason == nil {
@@ -77,7 +77,7 @@ func (h *errorHolder) serve(next http.Handler, r *http.Request, log *slog.Logger
 
 		id := h.Header().Get(requestIDHeader)
 		log.Error("request panicked", "request_id", id, "err", reason, "stack", string(debug.Stack()))
-		h.problem = refuse(http.StatusInternalServerError, "", "")
+		h.problem = newProblem(http.StatusInternalServerError, "", "")
 	}()
 	next.ServeHTTP(h, r)
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestPanicIsAnError(t *testing.T) {
+func TestPanicBecomesJSONInternalError(t *testing.T) {
 	var log strings.Builder
 	wrap := UniformErrors("", slog.New(slog.NewTextHandler(&log, nil)))
 	h := wrap(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -20,9 +20,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestAnyRequest sends random requests to every route, see walkRoutes. Their number is fixed, so
+// TestRandomRequestsCauseNoInternalError sends random requests to every route, see walkRoutes. Their number is fixed, so
 // that a slow machine sends the same ones as a quick one.
-func TestAnyRequest(t *testing.T) {
+func TestRandomRequestsCauseNoInternalError(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		walkRoutes(t, 0, func(sent int) bool { return sent < 1000 })
 	})

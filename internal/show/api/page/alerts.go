@@ -11,11 +11,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
 
-// alerts caches the alerts and silences of Alertmanager while a page is open. A
+// alertCache caches the alerts and silences of Alertmanager while a page is open. A
 // page never waits for Alertmanager.
-type alerts struct {
-	received Alerts
-	manager  Alertmanager // nil for none
+type alertCache struct {
+	received     Alerts
+	alertmanager Alertmanager // nil for none
 
 	mu       sync.Mutex // guards what follows
 	at       time.Time
@@ -32,11 +32,11 @@ const (
 
 // refresh fetches the alerts and silences, and returns the delay until the next refresh. It must be called
 // only if an Alertmanager is configured.
-func (a *alerts) refresh(ctx context.Context) (pause time.Duration) {
-	active, err := a.manager.Alerts()
+func (a *alertCache) refresh(ctx context.Context) (pause time.Duration) {
+	active, err := a.alertmanager.Alerts()
 	var silences []alert.Silence
 	if err == nil && ctx.Err() == nil {
-		silences, err = a.manager.Silences()
+		silences, err = a.alertmanager.Silences()
 	}
 	a.mu.Lock()
 	a.at, a.active, a.silences, a.err = time.Now(), active, silences, err
@@ -60,13 +60,13 @@ type alertRow struct {
 // forCluster returns the alerts and silences of one cluster from Alertmanager's API. Without a recent API
 // response, it falls back to the alerts received by the webhook, which may already be resolved; see
 // alert.Receiver.Firing.
-func (a *alerts) forCluster(cluster string, now time.Time) alertsPart {
+func (a *alertCache) forCluster(cluster string, now time.Time) alertsPart {
 	a.mu.Lock()
 	at, active, silences, err := a.at, a.active, a.silences, a.err
 	a.mu.Unlock()
 
 	var p alertsPart
-	if a.manager == nil || err != nil || now.Sub(at) > maxAlertsAge {
+	if a.alertmanager == nil || err != nil || now.Sub(at) > maxAlertsAge {
 		if err != nil {
 			p.Problem = "Alertmanager does not respond. These are the alerts that it sent earlier."
 		}

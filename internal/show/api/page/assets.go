@@ -21,11 +21,11 @@ var assets embed.FS
 
 // assetURL returns the URL of a static file, relative to the root. The URL includes a hash of the content,
 // for cache busting.
-func assetURL(name string) string { return "static/" + name + "?v=" + versions()[name] }
+func assetURL(name string) string { return "static/" + name + "?v=" + assetHashes()[name] }
 
-// versions returns the content hash of each static file. The hashes are computed on first use, because
+// assetHashes returns the content hash of each static file. The hashes are computed on first use, because
 // reading the embedded files increases resident memory.
-var versions = sync.OnceValue(func() map[string]string {
+var assetHashes = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
 	entries, _ := assets.ReadDir("static") // reading embedded files cannot fail
 	for _, e := range entries {
@@ -46,7 +46,7 @@ func serveAsset(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.Header().Set("Content-Type", cmp.Or(mime.TypeByExtension(path.Ext(name)), "text/plain; charset=utf-8"))
 	w.Header().Set("Cache-Control", "no-cache")
-	if r.URL.Query().Get("v") == versions()[name] {
+	if r.URL.Query().Get("v") == assetHashes()[name] {
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	return httpserver.Send(w, r, content)

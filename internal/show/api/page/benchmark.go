@@ -16,8 +16,8 @@ type benchmarkRow struct {
 	Running                                   bool
 }
 
-// shownBenchmarks is the maximum number of benchmark runs that the page lists.
-const shownBenchmarks = 10
+// maxShownBenchmarks is the maximum number of benchmark runs that the page lists.
+const maxShownBenchmarks = 10
 
 func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 	seconds := func(v *float64) string {
@@ -27,7 +27,7 @@ func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 		return formatSeconds(cluster.Known(*v))
 	}
 
-	for _, run := range runs[:min(len(runs), shownBenchmarks)] {
+	for _, run := range runs[:min(len(runs), maxShownBenchmarks)] {
 		row := benchmarkRow{Run: run, Clock: formatTime(run.Started, now), Running: run.State == "running", Rate: unknown, P50: unknown, P99: unknown, Errors: unknown}
 		if p := run.Progress; p != nil && p.Throughput > 0 {
 			row.Rate = formatCount(float64(int64(p.Throughput)))

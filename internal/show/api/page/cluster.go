@@ -34,7 +34,7 @@ type clusterPage struct {
 	Facts          []fact
 	Topology       topology
 	Members        []memberRow
-	Failed         []failure
+	Failed         []failedEndpoint
 	Requests       diagnose.RequestTable
 	Clients        []clientRow
 	APIServers     string // Kubernetes versions of the API servers among the clients
@@ -78,8 +78,8 @@ type memberRow struct {
 // clientRow summarises the client activity on one member.
 type clientRow struct{ Member, Path, Versions, Methods, Watchers, Slow, Pending string }
 
-// failure is an endpoint to which a request failed.
-type failure struct{ Endpoint, Member, Reason, Text string }
+// failedEndpoint is an endpoint to which a request failed.
+type failedEndpoint struct{ Endpoint, Member, Reason, Text string }
 
 func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event, now time.Time) clusterPage {
 	v := &view.Verdict
@@ -104,7 +104,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	p.Facts = factsOf(view, events, now)
 	p.Topology = topologyOf(view)
 
-	trends := trendsOf(points)
+	trends := sparklinesOf(points)
 	evidence := view.Evidence(now)
 	for i := range v.Members {
 		m := &v.Members[i]
@@ -125,7 +125,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 
 	p.Upgrades = diagnose.UpgradesOf(evidence)
 	for _, f := range v.Failed {
-		p.Failed = append(p.Failed, failure{
+		p.Failed = append(p.Failed, failedEndpoint{
 			Endpoint: cluster.SafeEndpoint(f.Endpoint), Member: f.Member,
 			Reason: f.Failure.Short(), Text: f.Failure.Text,
 		})
@@ -281,7 +281,7 @@ func databaseFact(view *fleet.View, now time.Time) fact {
 		maxUsed = used
 		f.Bar, f.Used = true, min(int(math.Ceil(100*used)), 100)
 		f.Value = percent(used)
-		when := fullWhen(size, quota.Bytes, view.Growth, m, now)
+		when := quotaForecast(size, quota.Bytes, view.Growth, m, now)
 		f.Note = "of " + display.Bytes(quota.Bytes) + ", " + when
 		f.State = colourOf(view.Health, check.Space, m.Label)
 	}
@@ -296,20 +296,20 @@ func colourOf(h check.Health, subject check.Subject, member string) cluster.Heal
 	return ""
 }
 
-// farAhead is the furthest that a forecast may reach. Beyond it, extrapolating from a few hours of data is
+// maxForecastHorizon is the furthest that a forecast may reach. Beyond it, extrapolating from a few hours of data is
 // meaningless.
-const farAhead = 5 * 365 * 24 * time.Hour
+const maxForecastHorizon = 5 * 365 * 24 * time.Hour
 
-// fullWhen describes when a database will reach its quota. The text includes how long the growth was
+// quotaForecast describes when a database will reach its quota. The text includes how long the growth was
 // observed, because a few minutes of growth may have been only a burst.
-func fullWhen(size int64, quota float64, growth map[cluster.ID]cluster.Growth, m *cluster.Member, now time.Time) string {
+func quotaForecast(size int64, quota float64, growth map[cluster.ID]cluster.Growth, m *cluster.Member, now time.Time) string {
 	g, ok := growth[m.ID]
 	switch left := cluster.SecondsToQuota(size, quota, g); {
 	case left <= 0 || m.Alarms["NOSPACE"]:
 		return "full"
 	case !ok:
 		return "growth rate not known yet"
-	case left > farAhead.Seconds():
+	case left > maxForecastHorizon.Seconds():
 		return "not growing"
 	default:
 		return "full on " + formatForecast(now.Add(time.Duration(left)*time.Second), now) + " if it grows as in the last " + display.Duration(g.Over)

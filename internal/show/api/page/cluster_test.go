@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestOldMemoryIsNotShownAsCurrent(t *testing.T) {
+func TestStaleMemoryUsageIsShownAsUnknown(t *testing.T) {
 	for failure, want := range map[cluster.Reason]string{"": "1.0 GiB", cluster.ReasonTimeout: unknown} {
 		view := checktest.Of(checktest.Well).Metrics(1, map[string]float64{cluster.DigestResidentMemory: checktest.GiB}).Judged()
 		view.Digests[0].Failure = failure

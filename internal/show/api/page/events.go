@@ -15,24 +15,24 @@ type eventRow struct {
 	Clock string
 }
 
-// shownEvents is the maximum number of events that the page lists.
-const shownEvents = 50
+// maxShownEvents is the maximum number of events that the page lists.
+const maxShownEvents = 50
 
 // eventRows lists the events, newest first.
 func eventRows(events []store.Event, now time.Time) []eventRow {
-	events = events[max(len(events)-shownEvents, 0):]
+	events = events[max(len(events)-maxShownEvents, 0):]
 	rows := make([]eventRow, 0, len(events))
 	for _, e := range slices.Backward(events) {
-		if !repeats(e, events) {
+		if !duplicatesMemberEvent(e, events) {
 			rows = append(rows, eventRow{e, formatTime(e.Time, now)})
 		}
 	}
 	return rows
 }
 
-// repeats reports whether e is an endpoint event that duplicates an up or down event for the same member
+// duplicatesMemberEvent reports whether e is an endpoint event that duplicates an up or down event for the same member
 // within 10 seconds.
-func repeats(e store.Event, events []store.Event) bool {
+func duplicatesMemberEvent(e store.Event, events []store.Event) bool {
 	kind := store.MemberDown
 	switch e.Type {
 	case store.EndpointFailed:
@@ -58,9 +58,9 @@ var startEvents = map[check.ID]store.EventType{
 	check.MemberUnstarted:    store.MemberAdded,
 }
 
-// since describes how long a finding has applied, or returns "" if that is unknown. It prefers the time of
+// describeDuration describes how long a finding has applied, or returns "" if that is unknown. It prefers the time of
 // the matching event, which may predate this process.
-func since(r check.Finding, events []store.Event, now time.Time) string {
+func describeDuration(r check.Finding, events []store.Event, now time.Time) string {
 	from := r.Since
 	if kind, ok := startEvents[r.ID]; ok {
 		for _, e := range slices.Backward(events) {

@@ -47,7 +47,7 @@ func findingRows(condensed []check.Finding, events []store.Event, now time.Time)
 		row := findingRow{Finding: f, Sentence: f.Sentence(now), Help: runbookOf(check.RunbookName(f.ID.Check().Runbook))}
 		row.Merged = check.IDsOf(f)[1:]
 		if !f.Remark && f.Ended.IsZero() {
-			row.Lasts = since(f, events, now)
+			row.Lasts = describeDuration(f, events, now)
 		}
 		rows = append(rows, row)
 	}

@@ -39,7 +39,7 @@ type clusterRow struct {
 type label struct{ Name, Value string }
 
 func fleetPageOf(views []fleet.View, events []store.Event, query string, now time.Time) fleetPage {
-	p := fleetPage{Query: query, State: cluster.Healthy, Labels: commonLabels(views)}
+	p := fleetPage{Query: query, State: cluster.Healthy, Labels: filterLabels(views)}
 	byCluster := map[string][]store.Event{}
 	for _, e := range events {
 		byCluster[e.Cluster] = append(byCluster[e.Cluster], e)
@@ -92,8 +92,8 @@ func fleetSummary(troubled, all int, query string) string {
 // maxLabels is the maximum number of labels offered as filters.
 const maxLabels = 12
 
-// commonLabels returns the most frequent labels for use as filters. It omits labels that all clusters share.
-func commonLabels(views []fleet.View) []label {
+// filterLabels returns the most frequent labels for use as filters. It omits labels that all clusters share.
+func filterLabels(views []fleet.View) []label {
 	count := map[label]int{}
 	for i := range views {
 		for name, value := range views[i].Labels {
@@ -108,9 +108,9 @@ func commonLabels(views []fleet.View) []label {
 	return labels
 }
 
-// matching returns the clusters that match every word of a query. A word matches if it is part of the
+// filterViews returns the clusters that match every word of a query. A word matches if it is part of the
 // cluster's name or equals a label, such as env=prod.
-func matching(views []fleet.View, query string) []fleet.View {
+func filterViews(views []fleet.View, query string) []fleet.View {
 	words := strings.Fields(strings.ToLower(query))
 	return slices.DeleteFunc(slices.Clone(views), func(v fleet.View) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return !matches(&v, word) })

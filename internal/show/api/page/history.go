@@ -15,37 +15,37 @@ import (
 )
 
 const (
-	trendLength = time.Hour // maximum time span of the members' sparklines
-	trendSteps  = 60
-	trendWidth  = 90
-	trendHeight = 18
-	// chartPoints is the maximum number of points in a chart, about one for every pixel or two.
-	chartPoints = 600
-	// chartEvents is the maximum number of archived events in a chart.
-	chartEvents = 200
+	sparklineSpan   = time.Hour // maximum time span of the members' sparklines
+	sparklineSteps  = 60
+	sparklineWidth  = 90
+	sparklineHeight = 18
+	// maxChartPoints is the maximum number of points in a chart, about one for every pixel or two.
+	maxChartPoints = 600
+	// maxChartEvents is the maximum number of archived events in a chart.
+	maxChartEvents = 200
 )
 
-// trendsOf draws a sparkline of each member's recent response times, as an SVG path. All sparklines use the
+// sparklinesOf draws a sparkline of each member's recent response times, as an SVG path. All sparklines use the
 // same scale, so that a slow member stands out. Each step shows its slowest response. A step with neither a
 // response nor a timeout leaves a gap in the line.
-func trendsOf(points []store.Point) map[cluster.ID]string {
+func sparklinesOf(points []store.Point) map[cluster.ID]string {
 	trends := map[cluster.ID]string{}
 	if len(points) == 0 {
 		return trends
 	}
 
 	end := points[len(points)-1].At
-	length := min(max(end.Sub(points[0].At), 5*time.Minute), trendLength)
-	slowest := map[cluster.ID]*[trendSteps]int64{} // microseconds
+	length := min(max(end.Sub(points[0].At), 5*time.Minute), sparklineSpan)
+	slowest := map[cluster.ID]*[sparklineSteps]int64{} // microseconds
 	top := int64(1000)
 	for _, p := range points {
-		step := trendSteps - 1 - int(end.Sub(p.At)*(trendSteps-1)/length)
+		step := sparklineSteps - 1 - int(end.Sub(p.At)*(sparklineSteps-1)/length)
 		if step < 0 {
 			continue
 		}
 		for _, m := range p.Members {
 			if slowest[m.ID] == nil {
-				slowest[m.ID] = new([trendSteps]int64)
+				slowest[m.ID] = new([sparklineSteps]int64)
 			}
 			if rtt, known := m.Values[store.RTT].Get(); known {
 				slowest[m.ID][step] = max(slowest[m.ID][step], rtt, 1)
@@ -55,21 +55,21 @@ func trendsOf(points []store.Point) map[cluster.ID]string {
 	}
 
 	for id, steps := range slowest {
-		trends[id] = lineThrough(steps[:], top)
+		trends[id] = sparklinePath(steps[:], top)
 	}
 	return trends
 }
 
-// lineThrough returns an SVG path through the values in steps, scaled so that top is the full height. A value
+// sparklinePath returns an SVG path through the values in steps, scaled so that top is the full height. A value
 // of 0 leaves a gap.
-func lineThrough(steps []int64, top int64) string {
+func sparklinePath(steps []int64, top int64) string {
 	var b strings.Builder
 	for i, s := range steps {
 		if s == 0 {
 			continue
 		}
-		x := float64(i) * trendWidth / float64(len(steps)-1)
-		y := trendHeight - 1 - (trendHeight-2)*float64(s)/float64(top)
+		x := float64(i) * sparklineWidth / float64(len(steps)-1)
+		y := sparklineHeight - 1 - (sparklineHeight-2)*float64(s)/float64(top)
 		if i > 0 && steps[i-1] != 0 {
 			fmt.Fprintf(&b, "L%.0f %.1f", x, y)
 		} else {
@@ -79,8 +79,8 @@ func lineThrough(steps []int64, top int64) string {
 	return b.String()
 }
 
-// history is the data for the charts, as columns of equal length. Unknown values are null.
-type history struct {
+// chartData is the data for the charts, as columns of equal length. Unknown values are null.
+type chartData struct {
 	From    int64        `json:"from"` // Unix time
 	To      int64        `json:"to"`
 	Members []string     `json:"members"`
@@ -105,22 +105,22 @@ type chartEvent struct {
 	Text     string         `json:"text"`
 }
 
-// shortestChart is the minimum time span to which a chart is shortened.
-const shortestChart = time.Minute
+// minChartSpan is the minimum time span to which a chart is shortened.
+const minChartSpan = time.Minute
 
-// historyOf returns the chart data for a time range. If the history starts later than from, the range is
+// chartDataOf returns the chart data for a time range. If the history starts later than from, the range is
 // shortened to match, so that the charts do not look empty shortly after the first start.
-func historyOf(view *fleet.View, points []store.Point, events []store.Event, from, to time.Time) history {
+func chartDataOf(view *fleet.View, points []store.Point, events []store.Event, from, to time.Time) chartData {
 	points = slices.DeleteFunc(points, func(p store.Point) bool { return p.At.Before(from) || p.At.After(to) })
-	if len(points) > 0 && points[0].At.After(from) && to.Sub(from) > shortestChart {
+	if len(points) > 0 && points[0].At.After(from) && to.Sub(from) > minChartSpan {
 		from = points[0].At
-		if latest := to.Add(-shortestChart); from.After(latest) {
+		if latest := to.Add(-minChartSpan); from.After(latest) {
 			from = latest
 		}
 	}
 
-	h := history{From: from.Unix(), To: to.Unix(), Members: []string{}, Events: []chartEvent{}, Times: []int64{}, Outage: []bool{}}
-	points = downsample(points, chartPoints)
+	h := chartData{From: from.Unix(), To: to.Unix(), Members: []string{}, Events: []chartEvent{}, Times: []int64{}, Outage: []bool{}}
+	points = downsample(points, maxChartPoints)
 	columnOf := assignColumns(view, points, &h)
 	byMember := func() []column {
 		columns := make([]column, len(h.Members))
@@ -134,7 +134,7 @@ func historyOf(view *fleet.View, points []store.Point, events []store.Event, fro
 
 	for i, p := range points {
 		h.Times = append(h.Times, p.At.Unix())
-		h.Outage = append(h.Outage, outage(&p))
+		h.Outage = append(h.Outage, isOutage(&p))
 		for _, m := range p.Members {
 			col := columnOf[m.ID]
 			h.Answer[col][i], h.Fsync[col][i] = rounded(m.Values[store.RTT], 1000), rounded(m.Values[store.Fsync], 1000)
@@ -160,7 +160,7 @@ func historyOf(view *fleet.View, points []store.Point, events []store.Event, fro
 }
 
 // assignColumns adds the names of all members to h, and returns the column of each.
-func assignColumns(view *fleet.View, points []store.Point, h *history) map[cluster.ID]int {
+func assignColumns(view *fleet.View, points []store.Point, h *chartData) map[cluster.ID]int {
 	names := map[cluster.ID]string{}
 	for i := range view.Verdict.Members {
 		names[view.Verdict.Members[i].ID] = view.Verdict.Members[i].Label
@@ -190,8 +190,8 @@ func downsample(points []store.Point, n int) []store.Point {
 	return kept
 }
 
-// outage reports whether the quorum was lost or every member was down. Unknown values do not count as an outage.
-func outage(p *store.Point) bool {
+// isOutage reports whether the quorum was lost or every member was down. Unknown values do not count as an outage.
+func isOutage(p *store.Point) bool {
 	no := cluster.Known[int64](0)
 	works := func(m store.MemberPoint) bool { return m.Values[store.Up] != no }
 	return p.Values[store.Confirmed] == no || len(p.Members) > 0 && !slices.ContainsFunc(p.Members, works)

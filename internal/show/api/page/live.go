@@ -14,18 +14,18 @@ const (
 	// refreshInterval is how often a cluster is observed while a page shows it. If a
 	// connection to the cluster breaks, it is observed at once.
 	refreshInterval = 2 * time.Second
-	// roundWait is how long a page waits for a round before it shows the members
+	// maxRoundWait is how long a page waits for a round before it shows the members
 	// that have not responded as failed. The round continues without the page.
-	roundWait = 3 * time.Second
-	// firstWait is how long a page waits for an observation round before it shows the results that are
+	maxRoundWait = 3 * time.Second
+	// partialViewDelay is how long a page waits for an observation round before it shows the results that are
 	// already certain. A refused connection is detected immediately, but the round needs two more seconds to
 	// determine the effect on the quorum.
-	firstWait = 250 * time.Millisecond
+	partialViewDelay = 250 * time.Millisecond
 )
 
-// live keeps open pages up to date. It runs one observation round every 2 s for each displayed cluster,
+// liveViews keeps open pages up to date. It runs one observation round every 2 s for each displayed cluster,
 // regardless of how many pages are open. If no page is open, it does nothing.
-type live struct {
+type liveViews struct {
 	fleet Fleet
 
 	mu            sync.Mutex // guards what follows
@@ -41,13 +41,13 @@ type subscription struct {
 	done    chan struct{}
 }
 
-func newLive(f Fleet) *live {
-	return &live{fleet: f, subscriptions: map[string]*subscription{}, changed: make(chan struct{})}
+func newLiveViews(f Fleet) *liveViews {
+	return &liveViews{fleet: f, subscriptions: map[string]*subscription{}, changed: make(chan struct{})}
 }
 
 // subscribe observes the clusters with these names until unsubscribe is called. Unknown names
 // are ignored.
-func (l *live) subscribe(names []string) (unsubscribe func()) {
+func (l *liveViews) subscribe(names []string) (unsubscribe func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, name := range names {
@@ -64,7 +64,7 @@ func (l *live) subscribe(names []string) (unsubscribe func()) {
 	return func() { l.unsubscribe(names) }
 }
 
-func (l *live) unsubscribe(names []string) {
+func (l *liveViews) unsubscribe(names []string) {
 	var ended []*subscription
 	l.mu.Lock()
 	for _, name := range names {
@@ -83,7 +83,7 @@ func (l *live) unsubscribe(names []string) {
 }
 
 // refreshLoop waits for the delay start, and then fetches a new View every 2 s until ctx is done.
-func (l *live) refreshLoop(ctx context.Context, name string, w *subscription, start time.Duration) {
+func (l *liveViews) refreshLoop(ctx context.Context, name string, w *subscription, start time.Duration) {
 	defer close(w.done)
 	for wait := start; background.Sleep(ctx, wait) && ctx.Err() == nil; {
 		began := time.Now()
@@ -91,18 +91,18 @@ func (l *live) refreshLoop(ctx context.Context, name string, w *subscription, st
 		pause, cancel := context.WithDeadline(ctx, began.Add(refreshInterval))
 		l.fleet.AwaitDisconnect(pause, name)
 		cancel()
-		wait = time.Until(began.Add(firstWait)) // prevents back-to-back rounds if a member is flapping
+		wait = time.Until(began.Add(partialViewDelay)) // prevents back-to-back rounds if a member is flapping
 	}
 }
 
-// refresh runs one observation round and publishes its result, or the partial result once roundWait has
-// expired. If the round takes longer than firstWait, any conclusive partial result is published early.
-func (l *live) refresh(ctx context.Context, name string, w *subscription) {
+// refresh runs one observation round and publishes its result, or the partial result once maxRoundWait has
+// expired. If the round takes longer than partialViewDelay, any conclusive partial result is published early.
+func (l *liveViews) refresh(ctx context.Context, name string, w *subscription) {
 	// Cancel with a timer instead of a deadline, because a deadline would also apply to the round, which
 	// other callers share.
 	roundCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer time.AfterFunc(roundWait, cancel).Stop()
+	defer time.AfterFunc(maxRoundWait, cancel).Stop()
 
 	result := make(chan *fleet.View, 1)
 	go func() { // The loop below waits for this goroutine's result.
@@ -114,7 +114,7 @@ func (l *live) refresh(ctx context.Context, name string, w *subscription) {
 		result <- &view
 	}()
 
-	waiting := time.NewTicker(firstWait)
+	waiting := time.NewTicker(partialViewDelay)
 	defer waiting.Stop()
 	for {
 		select {
@@ -134,7 +134,7 @@ func (l *live) refresh(ctx context.Context, name string, w *subscription) {
 
 // publish stores a subscription's new View and wakes the waiting pages. A nil View means that the cluster has
 // been removed.
-func (l *live) publish(w *subscription, view *fleet.View) {
+func (l *liveViews) publish(w *subscription, view *fleet.View) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w.view = view
@@ -144,7 +144,7 @@ func (l *live) publish(w *subscription, view *fleet.View) {
 
 // views returns the newest Views of these clusters, if there are any, and a channel
 // that is closed when there is a newer one.
-func (l *live) views(names []string) ([]fleet.View, <-chan struct{}) {
+func (l *liveViews) views(names []string) ([]fleet.View, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var views []fleet.View
@@ -156,12 +156,12 @@ func (l *live) views(names []string) ([]fleet.View, <-chan struct{}) {
 	return views, l.changed
 }
 
-// current returns a View for a page that is being opened. It waits up to firstWait for a new View, and then
+// current returns a View for a page that is being opened. It waits up to partialViewDelay for a new View, and then
 // falls back to the result of the last round.
-func (l *live) current(ctx context.Context, name string) (fleet.View, error) {
+func (l *liveViews) current(ctx context.Context, name string) (fleet.View, error) {
 	names := []string{name}
 	defer l.subscribe(names)()
-	ctx, cancel := context.WithTimeout(ctx, firstWait)
+	ctx, cancel := context.WithTimeout(ctx, partialViewDelay)
 	defer cancel()
 	for {
 		views, changed := l.views(names)
@@ -177,7 +177,7 @@ func (l *live) current(ctx context.Context, name string) (fleet.View, error) {
 }
 
 // last returns the View of a cluster's last round.
-func (l *live) last(name string) (fleet.View, error) {
+func (l *liveViews) last(name string) (fleet.View, error) {
 	if views := l.fillFromLatest([]string{name}, nil); len(views) > 0 {
 		return views[0], nil
 	}
@@ -186,7 +186,7 @@ func (l *live) last(name string) (fleet.View, error) {
 
 // fillFromLatest returns a View for each named cluster, taken from views if present and otherwise from the
 // cluster's last round.
-func (l *live) fillFromLatest(names []string, views []fleet.View) []fleet.View {
+func (l *liveViews) fillFromLatest(names []string, views []fleet.View) []fleet.View {
 	byName := map[string]fleet.View{}
 	for _, v := range slices.Concat(l.fleet.Latest(), views) {
 		byName[v.Verdict.Cluster] = v

@@ -88,10 +88,10 @@ func (c *counted) PartialView(string) (fleet.View, bool) {
 }
 
 // Ten open pages cause one round every 2 s; no open page causes none.
-func TestPagesShareRounds(t *testing.T) {
+func TestOpenPagesShareObservationRounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &counted{takes: 10 * time.Millisecond}
-		l := newLive(f)
+		l := newLiveViews(f)
 		var leave []func()
 		for range 10 {
 			leave = append(leave, l.subscribe([]string{"prod"}))
@@ -112,10 +112,10 @@ func TestPagesShareRounds(t *testing.T) {
 
 // A broken connection causes a round at once, but at most four per second if it keeps
 // breaking.
-func TestBrokenConnection(t *testing.T) {
+func TestDisconnectTriggersRateLimitedRefresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &counted{takes: 10 * time.Millisecond, breaks: make(chan struct{}, 100)}
-		defer newLive(f).subscribe([]string{"prod"})()
+		defer newLiveViews(f).subscribe([]string{"prod"})()
 		time.Sleep(time.Second)
 		f.breaks <- struct{}{}
 		synctest.Wait()
@@ -133,20 +133,20 @@ func TestBrokenConnection(t *testing.T) {
 }
 
 // Certain results are shown before the round ends, and missing responses after 3 s.
-func TestViewsBeforeTheEndOfARound(t *testing.T) {
+func TestConclusivePartialViewIsShownEarly(t *testing.T) {
 	for name, c := range map[string]struct {
 		soFar *fleet.View
 		after time.Duration
 	}{
-		"certain":       {viewOf(1), firstWait},
-		"not known":     {&fleet.View{Health: check.Health{State: cluster.Unhealthy, Findings: []check.Finding{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, roundWait},
-		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.UnresponsiveAfter / 2}}}}}, roundWait},
-		"gone":          {&fleet.View{Health: check.Health{Findings: []check.Finding{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, firstWait},
-		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.UnresponsiveAfter}}}}}, firstWait},
+		"certain":       {viewOf(1), partialViewDelay},
+		"not known":     {&fleet.View{Health: check.Health{State: cluster.Unhealthy, Findings: []check.Finding{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, maxRoundWait},
+		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.UnresponsiveAfter / 2}}}}}, maxRoundWait},
+		"gone":          {&fleet.View{Health: check.Health{Findings: []check.Finding{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, partialViewDelay},
+		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.UnresponsiveAfter}}}}}, partialViewDelay},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := newLive(&counted{takes: time.Minute, soFar: c.soFar})
+				l := newLiveViews(&counted{takes: time.Minute, soFar: c.soFar})
 				began := time.Now()
 				defer l.subscribe([]string{"prod"})()
 				_, changed := l.views([]string{"prod"})
@@ -160,22 +160,22 @@ func TestViewsBeforeTheEndOfARound(t *testing.T) {
 }
 
 // A page opens at once, even if the cluster hangs.
-func TestOpeningDoesNotWait(t *testing.T) {
+func TestPageOpensWithoutWaitingForHungCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLive(&counted{takes: time.Minute})
+		l := newLiveViews(&counted{takes: time.Minute})
 		began := time.Now()
-		if _, err := l.current(t.Context(), "prod"); err != nil || time.Since(began) > firstWait {
+		if _, err := l.current(t.Context(), "prod"); err != nil || time.Since(began) > partialViewDelay {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
 	})
 }
 
 // An open page does not continue to show a removed cluster.
-func TestRemovedCluster(t *testing.T) {
+func TestStreamEndsWhenClusterIsRemoved(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		f := &counted{}
-		p := &pages{Options: Options{Fleet: f}, live: newLive(f), alerts: &alerts{}}
+		p := &pages{Options: Options{Fleet: f}, live: newLiveViews(f), alerts: &alertCache{}}
 		handler := httpserver.Handler(slog.New(slog.DiscardHandler), func(w http.ResponseWriter, r *http.Request) error {
 			return p.stream(w, r, []string{"prod"}, func([]fleet.View) ([]byte, error) { return []byte("prod"), nil })
 		})

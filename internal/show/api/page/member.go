@@ -22,23 +22,23 @@ type memberPage struct {
 	memberRow
 	Summary  string
 	Findings []findingRow
-	Groups   []group
-	Calls    []call // client requests by method, most frequent first
-	Told     string // when the member's own metrics were read, or why not
+	Groups   []factGroup
+	Calls    []methodStats // client requests by method, most frequent first
+	Told     string        // when the member's own metrics were read, or why not
 }
 
-// group is a list of values under one heading.
-type group struct {
+// factGroup is a list of values under one heading.
+type factGroup struct {
 	Name  string
 	Facts []fact
 }
 
-// call holds the statistics of one gRPC method: the request counts since the member started, and the recent
+// methodStats holds the statistics of one gRPC method: the request counts since the member started, and the recent
 // request rate of clients other than etcd-monitor.
-type call struct{ Method, Rate, Answered, Failed string }
+type methodStats struct{ Method, Rate, Answered, Failed string }
 
-// shownCalls is the maximum number of gRPC methods that the page lists.
-const shownCalls = 10
+// maxShownMethods is the maximum number of gRPC methods that the page lists.
+const maxShownMethods = 10
 
 func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage {
 	p := memberPage{
@@ -63,12 +63,12 @@ func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage
 		}
 	}
 
-	p.Groups = slices.DeleteFunc([]group{
+	p.Groups = slices.DeleteFunc([]factGroup{
 		identityGroup(view, m, d, now), databaseGroup(view, m, now), raftGroup(m, d), diskGroup(view, m, d),
 		processGroup(d), clientGroup(d, view.Usage[m.ID].Versions),
 		stallGroup(view, m, now), certificateGroup(view, m, now),
-	}, func(g group) bool { return len(g.Facts) == 0 })
-	p.Calls = callsOf(d, view.Usage[m.ID].Methods)
+	}, func(g factGroup) bool { return len(g.Facts) == 0 })
+	p.Calls = methodStatsOf(d, view.Usage[m.ID].Methods)
 	return p
 }
 
@@ -82,8 +82,8 @@ func memberSummary(r *memberRow) string {
 	return strings.ToUpper(r.Says[:1]) + r.Says[1:] + "."
 }
 
-func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now time.Time) group {
-	g := group{Name: "Identity", Facts: []fact{{Name: "Member ID", Value: m.ID.String()}, {Name: "Cluster ID", Value: m.ClusterID.String()}}}
+func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now time.Time) factGroup {
+	g := factGroup{Name: "Identity", Facts: []fact{{Name: "Member ID", Value: m.ID.String()}, {Name: "Cluster ID", Value: m.ClusterID.String()}}}
 	if st := m.Status; st != nil {
 		g.add("Version", cluster.SafeLabel(st.Version), "")
 		if st.StorageVersion != "" {
@@ -114,12 +114,12 @@ func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now ti
 	return g
 }
 
-func (g *group) add(name, value, note string) {
+func (g *factGroup) add(name, value, note string) {
 	g.Facts = append(g.Facts, fact{Name: name, Value: value, Note: note})
 }
 
-func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
-	g := group{Name: "Database"}
+func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) factGroup {
+	g := factGroup{Name: "Database"}
 	size, known := m.DBSize().Get()
 	if !known {
 		return g
@@ -133,7 +133,7 @@ func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
 	case math.IsInf(q.Bytes, 1):
 		g.add("Quota", "none", "")
 	default:
-		g.add("Quota", display.Bytes(q.Bytes), fullWhen(size, q.Bytes, view.Growth, m, now))
+		g.add("Quota", display.Bytes(q.Bytes), quotaForecast(size, q.Bytes, view.Growth, m, now))
 	}
 	if rev := m.Status.Revision; rev.OK {
 		g.add("Revision", formatNumber(rev), "")
@@ -141,29 +141,29 @@ func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
 	return g
 }
 
-func raftGroup(m *cluster.Member, d cluster.Digest) group {
-	g := group{Name: "Raft"}
+func raftGroup(m *cluster.Member, d cluster.Digest) factGroup {
+	g := factGroup{Name: "Raft"}
 	if m.Status != nil {
 		g.add("Term", formatCount(float64(m.Status.Term)), "")
 		g.add("Applied index", formatNumber(m.Status.Applied), "")
 		g.add("Raft lag", formatNumber(m.Lag), "entries")
 	}
-	g.value(d, "Proposals pending", cluster.DigestProposalsPending, "")
-	g.value(d, "Proposals failed", cluster.DigestProposalsFailed, "since it started")
-	g.value(d, "Slow applies", cluster.DigestSlowApplies, "since it started")
-	g.value(d, "Heartbeats sent late", cluster.DigestHeartbeatSendFailures, "since it started")
+	g.addDigestValue(d, "Proposals pending", cluster.DigestProposalsPending, "")
+	g.addDigestValue(d, "Proposals failed", cluster.DigestProposalsFailed, "since it started")
+	g.addDigestValue(d, "Slow applies", cluster.DigestSlowApplies, "since it started")
+	g.addDigestValue(d, "Heartbeats sent late", cluster.DigestHeartbeatSendFailures, "since it started")
 	return g
 }
 
-// value adds a metric from the member's digest to the group, if the member reports it.
-func (g *group) value(d cluster.Digest, name, metric, note string) {
+// addDigestValue adds a metric from the member's digest to the group, if the member reports it.
+func (g *factGroup) addDigestValue(d cluster.Digest, name, metric, note string) {
 	if v, known := d.Value(metric).Get(); known {
 		g.add(name, formatCount(v), note)
 	}
 }
 
-func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
-	g := group{Name: "Disk"}
+func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) factGroup {
+	g := factGroup{Name: "Disk"}
 	if disk := view.Disks[m.ID]; disk.WALFsync.OK || disk.BackendCommit.OK {
 		g.add("WAL fsync", formatSeconds(disk.WALFsync), "p99 over the last minutes")
 		g.add("Backend commit", formatSeconds(disk.BackendCommit), "p99 over the last minutes")
@@ -174,8 +174,8 @@ func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
 	return g
 }
 
-func processGroup(d cluster.Digest) group {
-	g := group{Name: "Process"}
+func processGroup(d cluster.Digest) factGroup {
+	g := factGroup{Name: "Process"}
 	if v, known := d.Value(cluster.DigestResidentMemory).Get(); known {
 		g.add("Memory", display.Bytes(v), "resident")
 	}
@@ -189,16 +189,16 @@ func processGroup(d cluster.Digest) group {
 	return g
 }
 
-func clientGroup(d cluster.Digest, versions []fleet.Rate) group {
-	g := group{Name: "Clients"}
+func clientGroup(d cluster.Digest, versions []fleet.Rate) factGroup {
+	g := factGroup{Name: "Clients"}
 	for _, v := range versions {
 		g.add("Client version "+v.Name, diagnose.FormatRate(v.PerSecond)+"/s", "requests")
 	}
-	g.value(d, "Watchers", cluster.DigestWatchers, "")
-	g.value(d, "Watch streams", cluster.DigestWatchStreams, "")
-	g.value(d, "Slow watchers", cluster.DigestSlowWatchers, "")
-	g.value(d, "Pending events", cluster.DigestPendingEvents, "")
-	g.value(d, "Keys", cluster.DigestKeys, "")
+	g.addDigestValue(d, "Watchers", cluster.DigestWatchers, "")
+	g.addDigestValue(d, "Watch streams", cluster.DigestWatchStreams, "")
+	g.addDigestValue(d, "Slow watchers", cluster.DigestSlowWatchers, "")
+	g.addDigestValue(d, "Pending events", cluster.DigestPendingEvents, "")
+	g.addDigestValue(d, "Keys", cluster.DigestKeys, "")
 
 	var ended []string
 	if n, known := d.Value(cluster.DigestLeasesRevoked).Get(); known {
@@ -207,13 +207,13 @@ func clientGroup(d cluster.Digest, versions []fleet.Rate) group {
 	if n, known := d.Value(cluster.DigestLeasesExpired).Get(); known {
 		ended = append(ended, formatCount(n)+" expired")
 	}
-	g.value(d, "Leases granted", cluster.DigestLeasesGranted, strings.Join(ended, ", "))
+	g.addDigestValue(d, "Leases granted", cluster.DigestLeasesGranted, strings.Join(ended, ", "))
 	return g
 }
 
 // certificateGroup lists the certificates that the member's endpoints present.
-func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
-	g := group{Name: "Certificates"}
+func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) factGroup {
+	g := factGroup{Name: "Certificates"}
 	endpoints := map[string]bool{}
 	for _, a := range view.Advertised {
 		if a.Member == m.Label {
@@ -239,8 +239,8 @@ func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) group 
 	return g
 }
 
-// callsOf adds up the requests by method.
-func callsOf(d cluster.Digest, recent []fleet.Rate) []call {
+// methodStatsOf adds up the requests by method.
+func methodStatsOf(d cluster.Digest, recent []fleet.Rate) []methodStats {
 	type sum struct{ all, failed float64 }
 	sums := map[string]*sum{}
 	for _, v := range d.Values {
@@ -260,9 +260,9 @@ func callsOf(d cluster.Digest, recent []fleet.Rate) []call {
 	methods := slices.SortedFunc(maps.Keys(sums), func(a, b string) int {
 		return cmp.Or(cmp.Compare(sums[b].all, sums[a].all), strings.Compare(a, b))
 	})
-	var calls []call
-	for _, m := range methods[:min(len(methods), shownCalls)] {
-		c := call{Method: m, Answered: formatCount(sums[m].all), Failed: formatCount(sums[m].failed)}
+	var calls []methodStats
+	for _, m := range methods[:min(len(methods), maxShownMethods)] {
+		c := methodStats{Method: m, Answered: formatCount(sums[m].all), Failed: formatCount(sums[m].failed)}
 		if i := slices.IndexFunc(recent, func(r fleet.Rate) bool { return r.Name == m }); i >= 0 {
 			c.Rate = diagnose.FormatRate(recent[i].PerSecond)
 		}

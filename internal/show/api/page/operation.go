@@ -15,11 +15,11 @@ type operationRow struct {
 	States           []string // state of each step; "" if it has not started
 }
 
-// shownOperations is the maximum number of operations that the page lists.
-const shownOperations = 5
+// maxShownOperations is the maximum number of operations that the page lists.
+const maxShownOperations = 5
 
 func operationRows(list []ops.Job, now time.Time) (rows []operationRow) {
-	for _, job := range list[:min(len(list), shownOperations)] {
+	for _, job := range list[:min(len(list), maxShownOperations)] {
 		row := operationRow{Job: job, Clock: formatTime(job.Created, now), Running: job.State == ops.Running, States: make([]string, len(job.Plan.Steps))}
 		if job.State == ops.Planned {
 			row.Planned = job.Plan.Allowed()

@@ -93,8 +93,8 @@ type Options struct {
 
 type pages struct {
 	Options
-	live   *live
-	alerts *alerts
+	live   *liveViews
+	alerts *alertCache
 }
 
 //go:embed templates/*.tmpl
@@ -105,14 +105,14 @@ var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{"asset": assetURL}).ParseFS(templateFiles, "templates/*.tmpl"))
 })
 
-// policy is the Content-Security-Policy, which lets a page load files only from this server.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+// contentSecurityPolicy is the Content-Security-Policy, which lets a page load files only from this server.
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 // Routes registers the pages, their update streams and the static files by calling get for each route. The
 // paths are http.ServeMux patterns.
 func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *http.Request) error)) {
-	p := &pages{Options: o, live: newLive(o.Fleet), alerts: &alerts{received: o.Alerts, manager: o.Alertmanager}}
+	p := &pages{Options: o, live: newLiveViews(o.Fleet), alerts: &alertCache{received: o.Alerts, alertmanager: o.Alertmanager}}
 	get("/{$}", p.fleetPage)
 	get("/clusters/{cluster}", p.clusterPage)
 	get("/clusters/{cluster}/history", p.history)
@@ -167,7 +167,7 @@ func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error 
 	}
 
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set("Content-Security-Policy", policy)
+	w.Header().Set("Content-Security-Policy", contentSecurityPolicy)
 	w.Header().Set("Cache-Control", "no-cache")
 	return httpserver.Send(w, r, whole)
 }
@@ -194,7 +194,7 @@ func (p *pages) fleetPage(w http.ResponseWriter, r *http.Request) error {
 		return p.showCluster(w, r, "", "live")
 	}
 	query := r.URL.Query().Get("q")
-	views := matching(p.Fleet.Latest(), query)
+	views := filterViews(p.Fleet.Latest(), query)
 	var oldest time.Time
 	for i := range views {
 		if start := views[i].Verdict.Start; !start.IsZero() && (oldest.IsZero() || start.Before(oldest)) {
@@ -256,7 +256,7 @@ func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream
 func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clusterPage {
 	now, name := time.Now(), view.Verdict.Cluster
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}})
-	points, err := p.Fleet.History(name, now.Add(-trendLength))
+	points, err := p.Fleet.History(name, now.Add(-sparklineSpan))
 	if err != nil {
 		p.Logger.Warn("cannot read the history", "cluster", name, "err", err)
 	}
@@ -294,7 +294,7 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}, Since: span.From})
 	points, events, partial := p.withArchived(r.Context(), name, span, points, events)
 	view, _ := p.live.last(name) // empty if the cluster has just been removed
-	charts := historyOf(&view, points, events, span.From, span.To)
+	charts := chartDataOf(&view, points, events, span.From, span.To)
 	charts.Partial = partial
 	columns, err := json.Marshal(charts)
 	if err != nil {
@@ -311,11 +311,11 @@ func (p *pages) withArchived(ctx context.Context, name string, span window, poin
 	if p.Archive == nil || store.Reach(points, span.From) {
 		return points, events, false
 	}
-	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: chartPoints})
+	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: maxChartPoints})
 	if err == nil {
 		points = append(store.PointsOf(past.Rows), past.Newer(points)...)
 	}
-	old := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Since: span.From, Before: span.To, Limit: chartEvents}
+	old := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Since: span.From, Before: span.To, Limit: maxChartEvents}
 	if len(events) > 0 {
 		old.Before, old.BeforeID = events[0].Time, strconv.FormatUint(events[0].ID, 10)
 	}

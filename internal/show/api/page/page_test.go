@@ -18,7 +18,7 @@ import (
 
 var now = time.Date(2026, 1, 31, 3, 0, 0, 0, time.UTC)
 
-func TestWords(t *testing.T) {
+func TestFormatTimesForecastsAndNumbers(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ got, want string }{
 		{formatTime(now.Add(-time.Hour), now), "02:00:00"},
@@ -26,11 +26,11 @@ func TestWords(t *testing.T) {
 		{formatForecast(now.Add(5*time.Hour), now), "31 January at 08:00"},
 		{formatForecast(now.Add(40*24*time.Hour), now), "12 March"},
 		{formatForecast(now.Add(400*24*time.Hour), now), "March 2027"},
-		{fullWhen(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {Size: 1 << 10, Over: 5 * time.Minute}}, &cluster.Member{ID: 1}, now), "full on 31 January at 03:17 if it grows as in the last 5 minutes"},
-		{fullWhen(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {}}, &cluster.Member{ID: 1}, now), "not growing"},
-		{fullWhen(2<<20, 2<<20, nil, &cluster.Member{ID: 1}, now), "full"},
-		{fullWhen(1<<20, 2<<20, nil, &cluster.Member{ID: 1}, now), "growth rate not known yet"},
-		{fullWhen(1<<20, 2<<20, nil, &cluster.Member{Alarms: map[string]bool{"NOSPACE": true}}, now), "full"},
+		{quotaForecast(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {Size: 1 << 10, Over: 5 * time.Minute}}, &cluster.Member{ID: 1}, now), "full on 31 January at 03:17 if it grows as in the last 5 minutes"},
+		{quotaForecast(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {}}, &cluster.Member{ID: 1}, now), "not growing"},
+		{quotaForecast(2<<20, 2<<20, nil, &cluster.Member{ID: 1}, now), "full"},
+		{quotaForecast(1<<20, 2<<20, nil, &cluster.Member{ID: 1}, now), "growth rate not known yet"},
+		{quotaForecast(1<<20, 2<<20, nil, &cluster.Member{Alarms: map[string]bool{"NOSPACE": true}}, now), "full"},
 		{percent(0.004), "< 1 %"},
 		{percent(0.999), "99 %"},
 		{formatCount(1234567), "1\u202f234\u202f567"},
@@ -43,7 +43,7 @@ func TestWords(t *testing.T) {
 }
 
 // A link always shows the same time range.
-func TestWindow(t *testing.T) {
+func TestWindowRoundTripsThroughQuery(t *testing.T) {
 	t.Parallel()
 	w, err := windowOf(url.Values{"from": {"2026-01-31T02:00:00Z"}, "to": {"2026-01-31T03:30:00+01:00"}}, now, false)
 	if err != nil || !w.Fixed || w.To.Sub(w.From) != 30*time.Minute || w.Text() != "31 Jan 02:00 to 31 Jan 02:30" {
@@ -78,7 +78,7 @@ func cut(m *cluster.Member) {
 	m.Confirmed, m.Partition = cluster.Known(false), cluster.Known(true)
 }
 
-func TestTopology(t *testing.T) {
+func TestTopologyShowsRolesAndBrokenLinks(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, want    string
@@ -102,7 +102,7 @@ func TestTopology(t *testing.T) {
 }
 
 // A name cannot reorder the text around it, and the buttons still send the real one.
-func TestDirection(t *testing.T) {
+func TestBidiCharactersInNamesAreEscaped(t *testing.T) {
 	t.Parallel()
 	view := viewOf(1, member(1, "a\u202eb", nil), member(2, "שרת", nil))
 	view.Verdict.Cluster = "x\u2066 %/y"
@@ -123,7 +123,7 @@ func TestDirection(t *testing.T) {
 	}
 }
 
-func TestFilter(t *testing.T) {
+func TestFilterViewsMatchesNamesAndLabels(t *testing.T) {
 	t.Parallel()
 	var views []fleet.View
 	for _, name := range []string{"eu-1", "eu-2", "us-1"} {
@@ -135,7 +135,7 @@ func TestFilter(t *testing.T) {
 	}
 	for query, want := range map[string]string{"": "eu-1 eu-2 us-1", "EU": "eu-1 eu-2", "eu env=prod": "eu-1", "env=pro": "", "1 env=prod": "eu-1 us-1"} {
 		var got []string
-		for _, v := range matching(views, query) {
+		for _, v := range filterViews(views, query) {
 			got = append(got, v.Verdict.Cluster)
 		}
 		if strings.Join(got, " ") != want {
@@ -145,19 +145,19 @@ func TestFilter(t *testing.T) {
 }
 
 // The time comes from the latest event that matches the reason.
-func TestSince(t *testing.T) {
+func TestFindingDurationUsesLatestMatchingEvent(t *testing.T) {
 	t.Parallel()
 	at := func(minutes int, kind store.EventType, member string) store.Event {
 		return store.Event{Time: now.Add(time.Duration(minutes) * time.Minute), Type: kind, Member: member}
 	}
 	events := []store.Event{at(-50, store.MemberDown, "a"), at(-40, store.MemberUp, "a"), at(-30, store.MemberDown, "a"), at(-10, store.MemberDown, "b")}
-	if got := since(check.Finding{ID: check.MemberDown, Member: "a"}, events, now); got != "for 30 minutes, since 02:30:00" {
+	if got := describeDuration(check.Finding{ID: check.MemberDown, Member: "a"}, events, now); got != "for 30 minutes, since 02:30:00" {
 		t.Error(got)
 	}
-	if got := since(check.Finding{ID: check.DatabaseNearQuota, Member: "a"}, events, now); got != "" {
+	if got := describeDuration(check.Finding{ID: check.DatabaseNearQuota, Member: "a"}, events, now); got != "" {
 		t.Errorf("%q, although no event shows it", got)
 	}
-	if got := since(check.Finding{ID: check.NoFaultTolerance, Since: now.Add(-time.Hour)}, events, now); got != "for 60 minutes, since 02:00:00" {
+	if got := describeDuration(check.Finding{ID: check.NoFaultTolerance, Since: now.Add(-time.Hour)}, events, now); got != "for 60 minutes, since 02:00:00" {
 		t.Error(got)
 	}
 	if got := headlineOf(check.Health{}, events, now).Since; got != "Last event 10 minutes ago." {
@@ -165,8 +165,8 @@ func TestSince(t *testing.T) {
 	}
 }
 
-// TestOutage: what is unknown is no outage.
-func TestOutage(t *testing.T) {
+// TestUnknownValuesDoNotCountAsOutage: what is unknown is no outage.
+func TestUnknownValuesDoNotCountAsOutage(t *testing.T) {
 	t.Parallel()
 	yes, no := cluster.Known[int64](1), cluster.Known[int64](0)
 	up, down := store.MemberPoint{Values: store.Values{store.Up: yes}}, store.MemberPoint{Values: store.Values{store.Up: no}}
@@ -182,7 +182,7 @@ func TestOutage(t *testing.T) {
 		{cluster.Opt[int64]{}, []store.MemberPoint{down, {}}, false},
 		{cluster.Opt[int64]{}, nil, false},
 	} {
-		if got := outage(&store.Point{Values: store.Values{store.Confirmed: c.quorum}, Members: c.members}); got != c.want {
+		if got := isOutage(&store.Point{Values: store.Values{store.Confirmed: c.quorum}, Members: c.members}); got != c.want {
 			t.Errorf("quorum %v, members %+v: %t", c.quorum, c.members, got)
 		}
 	}
@@ -201,7 +201,7 @@ func TestHistoryColumns(t *testing.T) {
 		point(-30, store.MemberPoint{ID: 1, Values: store.Values{store.RTT: cluster.Known[int64](1000)}}, store.MemberPoint{ID: 9, Values: store.Values{store.Size: cluster.Known[int64](4096)}}),
 		point(-20, store.MemberPoint{ID: 2, Values: store.Values{store.RTT: cluster.Known[int64](2000), store.Size: cluster.Known[int64](8192)}}),
 	}
-	h := historyOf(view, points, []store.Event{{Time: now.Add(-time.Hour)}, {Time: now.Add(-25 * time.Second), Message: "x"}}, now.Add(-time.Minute), now)
+	h := chartDataOf(view, points, []store.Event{{Time: now.Add(-time.Hour)}, {Time: now.Add(-25 * time.Second), Message: "x"}}, now.Add(-time.Minute), now)
 	if !slices.Equal(h.Members, []string{"9", "a", "b"}) || len(h.Times) != 2 || !slices.Equal(h.Outage, []bool{false, true}) || len(h.Events) != 1 {
 		t.Errorf("%+v", h)
 	}
@@ -211,7 +211,7 @@ func TestHistoryColumns(t *testing.T) {
 }
 
 // Soon after the first start, charts have the time that there is, not an empty hour.
-func TestChartsBeginWithTheHistory(t *testing.T) {
+func TestChartsStartAtFirstRecordedPoint(t *testing.T) {
 	t.Parallel()
 	view := viewOf(1, member(1, "a", nil))
 	for _, c := range []struct{ first, want time.Duration }{
@@ -221,14 +221,14 @@ func TestChartsBeginWithTheHistory(t *testing.T) {
 		if c.first > 0 {
 			points = []store.Point{{At: now.Add(-c.first)}, {At: now.Add(-time.Second)}}
 		}
-		h := historyOf(view, points, nil, now.Add(-time.Hour), now)
+		h := chartDataOf(view, points, nil, now.Add(-time.Hour), now)
 		if got := time.Duration(h.To-h.From) * time.Second; got != c.want {
 			t.Errorf("history since %v: charts of %v, want %v", c.first, got, c.want)
 		}
 	}
 }
 
-func TestTrendsHaveGaps(t *testing.T) {
+func TestSparklineHasGapForMissingSamples(t *testing.T) {
 	t.Parallel()
 	var points []store.Point
 	for i := range 61 {
@@ -238,12 +238,12 @@ func TestTrendsHaveGaps(t *testing.T) {
 		}
 		points = append(points, store.Point{At: now.Add(time.Duration(i) * time.Minute), Members: []store.MemberPoint{m}})
 	}
-	if path := trendsOf(points)[1]; strings.Count(path, "M") != 2 {
+	if path := sparklinesOf(points)[1]; strings.Count(path, "M") != 2 {
 		t.Errorf("%s has %d parts, want 2", path, strings.Count(path, "M"))
 	}
 }
 
-func TestSilencesOfACluster(t *testing.T) {
+func TestSilenceAppliesOnlyToMatchingCluster(t *testing.T) {
 	t.Parallel()
 	no := false
 	type matcher = struct {
@@ -302,11 +302,11 @@ func (n notified) Heard() bool           { return true }
 func (n notified) Firing() []alert.Alert { return n }
 
 // Without Alertmanager's API, an alert may have ended since it was sent.
-func TestUnconfirmedAlerts(t *testing.T) {
+func TestWebhookAlertsAreShownAsUnconfirmed(t *testing.T) {
 	t.Parallel()
 	sent := alert.Alert{Cluster: "prod", StartsAt: now.Add(-2 * time.Hour), ReceivedAt: now.Add(-time.Hour)}
 	sent.Labels = map[string]string{"alertname": "EtcdMemberDown", "cluster": "prod"}
-	a := &alerts{received: notified{sent}}
+	a := &alertCache{received: notified{sent}}
 	if got := a.forCluster("prod", now).Firing; len(got) != 1 || got[0].Since != "for 2 hours, not confirmed since 02:00:00" {
 		t.Errorf("%+v", got)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 )
 
-// shownOutcomes is the number of recent remedy outcomes that the page shows.
-const shownOutcomes = 5
+// maxShownOutcomes is the number of recent remedy outcomes that the page shows.
+const maxShownOutcomes = 5
 
 // remedies is the state of remediation on a cluster.
 type remedies struct {
@@ -27,7 +27,7 @@ func remediesOf(r remedy.Report, now time.Time) remedies {
 
 	// Add this process's own failures, which are missing from the cluster's record if they could not be
 	// written to it.
-	outcomes := slices.Clone(r.Outcomes[max(0, len(r.Outcomes)-shownOutcomes):])
+	outcomes := slices.Clone(r.Outcomes[max(0, len(r.Outcomes)-maxShownOutcomes):])
 	for _, failure := range r.Failures {
 		if !slices.Contains(outcomes, failure) {
 			outcomes = append(outcomes, failure)

@@ -27,7 +27,7 @@ func (p *pages) fleetStream(w http.ResponseWriter, r *http.Request) error {
 	}
 	query := r.URL.Query().Get("q")
 	var names []string
-	for _, v := range matching(p.Fleet.Latest(), query) {
+	for _, v := range filterViews(p.Fleet.Latest(), query) {
 		names = append(names, v.Verdict.Cluster)
 	}
 	return p.stream(w, r, names, func(views []fleet.View) ([]byte, error) {
@@ -91,7 +91,7 @@ func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, r
 		var seen time.Time
 		for configured := p.Fleet.Names(); slices.Equal(p.Fleet.Names(), configured); {
 			views, changed := p.live.views(names)
-			if newest := newestOf(views); newest.After(seen) {
+			if newest := newestViewTime(views); newest.After(seen) {
 				seen = newest
 				if len(views) < len(names) {
 					views = p.live.fillFromLatest(names, views)
@@ -106,7 +106,7 @@ func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, r
 				} else if html != nil {
 					sent = html
 				}
-				if _, err := out.Write(eventOf(html, time.Now())); err != nil {
+				if _, err := out.Write(formatUpdateEvents(html, time.Now())); err != nil {
 					return nil // the client has disconnected
 				}
 			}
@@ -124,8 +124,8 @@ func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, r
 	})
 }
 
-// newestOf returns the time of the latest View.
-func newestOf(views []fleet.View) time.Time {
+// newestViewTime returns the time of the latest View.
+func newestViewTime(views []fleet.View) time.Time {
 	var newest time.Time
 	for i := range views {
 		if at := views[i].Verdict.Start.Add(views[i].SnapshotAge); at.After(newest) {
@@ -135,9 +135,9 @@ func newestOf(views []fleet.View) time.Time {
 	return newest
 }
 
-// eventOf formats the server-sent events for one update: a "part" event unless html is nil, and a "seen"
+// formatUpdateEvents formats the server-sent events for one update: a "part" event unless html is nil, and a "seen"
 // event with the time.
-func eventOf(html []byte, now time.Time) []byte {
+func formatUpdateEvents(html []byte, now time.Time) []byte {
 	var b bytes.Buffer
 	if html != nil {
 		b.WriteString("event: part\n")

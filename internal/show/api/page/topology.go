@@ -41,7 +41,7 @@ type link struct {
 
 const (
 	topologyWidth, topologyHeight = 380, 230
-	longestName                   = 18
+	maxNameLength                 = 18
 )
 
 func topologyOf(view *fleet.View) topology {
@@ -78,11 +78,11 @@ func topologyOf(view *fleet.View) topology {
 		if i == leader || !cluster.IsTrue(m.Up) || !m.Confirmed.OK && !m.Learner {
 			continue
 		}
-		trip := cmp.Or(trips[pair{to.ID, m.ID}], trips[pair{m.ID, to.ID}])
+		trip := cmp.Or(trips[memberPair{to.ID, m.ID}], trips[memberPair{m.ID, to.ID}])
 		t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[leader], cluster.IsFalse(m.Confirmed) && !m.Learner, trip))
 	}
 
-	t.Text = inSentences(t.Nodes)
+	t.Text = describeNodes(t.Nodes)
 	return t
 }
 
@@ -141,18 +141,18 @@ func noteOf(m *cluster.Member, leader bool) string {
 }
 
 func shorten(name string) string {
-	if r := []rune(name); len(r) > longestName {
-		return string(r[:longestName-1]) + "…"
+	if r := []rune(name); len(r) > maxNameLength {
+		return string(r[:maxNameLength-1]) + "…"
 	}
 	return name
 }
 
-// pair is the connection from one member to another.
-type pair struct{ from, to cluster.ID }
+// memberPair is the connection from one member to another.
+type memberPair struct{ from, to cluster.ID }
 
 // roundTrips returns the mean round-trip times between members, as measured by each member since it started.
-func roundTrips(view *fleet.View) map[pair]string {
-	trips := map[pair]string{}
+func roundTrips(view *fleet.View) map[memberPair]string {
+	trips := map[memberPair]string{}
 	ids := map[string]cluster.ID{}
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
@@ -162,14 +162,14 @@ func roundTrips(view *fleet.View) map[pair]string {
 		d := &view.Digests[i]
 		for _, h := range d.Histograms {
 			if h.Name == cluster.DigestPeerRoundTrip && len(h.Labels) == 1 && h.Count > 0 {
-				trips[pair{ids[d.Member], ids[h.Labels[0]]}] = formatSeconds(cluster.Known(h.Sum / float64(h.Count)))
+				trips[memberPair{ids[d.Member], ids[h.Labels[0]]}] = formatSeconds(cluster.Known(h.Sum / float64(h.Count)))
 			}
 		}
 	}
 	return trips
 }
 
-func inSentences(nodes []node) string {
+func describeNodes(nodes []node) string {
 	var notes []string
 	by := map[string][]string{}
 	for _, n := range nodes {

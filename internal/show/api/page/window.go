@@ -23,17 +23,17 @@ type window struct {
 
 const defaultWindow = "1h"
 
-var choices = []string{"15m", defaultWindow, "3h", "12h", "48h"}
+var windowChoices = []string{"15m", defaultWindow, "3h", "12h", "48h"}
 
-// longChoices are also offered if there is an archive.
-var longChoices = []string{"7d", "30d", "365d"}
+// longWindowChoices are also offered if there is an archive.
+var longWindowChoices = []string{"7d", "30d", "365d"}
 
 // windowOf parses ?last=1h, or ?from= and ?to= in RFC 3339. The default is the last
 // hour. Set long if the history covers more than a few hours.
 func windowOf(query url.Values, now time.Time, long bool) (window, error) {
 	bad := func(message string) error { return &httpserver.Error{Status: http.StatusBadRequest, Message: message} }
 	from, to := query.Get("from"), query.Get("to")
-	w := window{To: now, Choices: choices}
+	w := window{To: now, Choices: windowChoices}
 
 	switch {
 	case from != "" || to != "":
@@ -57,7 +57,7 @@ func windowOf(query url.Values, now time.Time, long bool) (window, error) {
 	}
 
 	if long {
-		w.Choices = slices.Concat(choices, longChoices)
+		w.Choices = slices.Concat(windowChoices, longWindowChoices)
 	}
 	return w, nil
 }
