@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Outcome is how a change ended.
+// Outcome is the result of an attempted change in the audit log.
 type Outcome string
 
 // All outcomes.
@@ -26,32 +26,31 @@ type Change struct {
 	User    string // "" if the caller was not authenticated
 	Way     string // how the caller was authenticated
 	Action  string // method and route
-	Cluster string // "" if it concerns no cluster, or was refused before the cluster was known
+	Cluster string // "" if no cluster is involved or it was not yet known when the change was refused
 	From    string // address of the caller
 	Outcome Outcome
-	Status  int    // of the response
+	Status  int    // HTTP status of the response
 	Reason  string // why it was refused or failed
 	Request string // request ID; "" if there is none
 }
 
-// keptChanges is how many changes by authenticated users are kept. The same
-// number is kept for all others.
+// keptChanges is how many changes by authenticated users are kept. The same number is kept separately for
+// unauthenticated callers.
 const keptChanges = 1000
 
-// Audit keeps the last changes. Unauthenticated callers cannot push out the
-// entries of authenticated users. It is safe for concurrent use.
+// Audit is the in-memory audit log of recent changes. Unauthenticated callers cannot evict the entries of
+// authenticated users. It is safe for concurrent use.
 type Audit struct {
 	origin string // distinguishes our changes from those of other processes
-	keeper Keeper // makes changes outlive the process; may be nil
+	keeper Keeper // persists changes; may be nil
 
 	mu                       sync.Mutex // guards the fields below
 	last                     uint64     // last ID used
 	authenticated, anonymous ring[Change]
 }
 
-// NewAudit returns an empty Audit. IDs start from the start time, so they are
-// larger than those of the previous process. A Keeper also stores the changes permanently; it
-// may be nil.
+// NewAudit returns an empty Audit. IDs are derived from the start time, so they are larger than those of the
+// previous process. If k is not nil, changes are also persisted through it.
 func NewAudit(start time.Time, k Keeper) *Audit {
 	return &Audit{
 		origin: rand.Text()[:8], keeper: k, last: firstID(start),
@@ -74,8 +73,8 @@ func (a *Audit) Add(c Change) {
 	}
 }
 
-// Refill inserts changes of earlier processes before our own, as far as there is
-// room. They must be sorted by time.
+// Refill inserts changes from earlier processes before those of this process, as far as capacity allows. They
+// must be sorted by time.
 func (a *Audit) Refill(changes []Change) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -3,16 +3,16 @@ package store
 import "strings"
 
 const (
-	// separators end a cell in some program: spreadsheets split the rows of a CSV file at
-	// semicolons or tabs in many languages, and then ignore its quotes.
+	// separators are the characters that some programs treat as the end of a cell. In many locales,
+	// spreadsheets split CSV rows at semicolons or tabs and then ignore the quotes.
 	separators = ";\t\r\n"
-	// special has the characters with which a spreadsheet begins a formula, also in the
-	// width of East Asian scripts; those that it skips before them; and the mark of text.
+	// special contains the characters that start a spreadsheet formula, including their full-width forms, the
+	// characters that a spreadsheet skips before them, and the apostrophe that marks a cell as text.
 	special = "=+-@＝＋－＠\t\r'"
 )
 
-// Cell returns a text for a cell of a CSV file, in which no spreadsheet finds a formula: each
-// part that could begin one gets an apostrophe. Names and messages are remote input.
+// Cell escapes s for a CSV cell so that no spreadsheet interprets it as a formula. It inserts an apostrophe
+// wherever a formula could start. This is needed because names and messages are remote input.
 func Cell(s string) string {
 	var b strings.Builder
 	begins := true
@@ -26,7 +26,7 @@ func Cell(s string) string {
 	return b.String()
 }
 
-// TextOf returns the text of a Cell.
+// TextOf reverses the escaping done by [Cell].
 func TextOf(cell string) string {
 	var b strings.Builder
 	begins := true

@@ -8,30 +8,30 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// row has the metrics of one member, or with ID 0 those of the cluster.
+// row holds the metrics of one member, or of the cluster if the ID is 0.
 type row struct {
 	id cluster.ID
 	packed
 }
 
-// decodedPoint is a point as a deltaRing keeps it.
+// decodedPoint is a complete point in a deltaRing, as opposed to a delta.
 type decodedPoint struct {
 	at   time.Time
 	rows []row
 }
 
-// deltaRing keeps the last points, each as its differences from the one before. Few metrics change
-// within seconds, and those by little, so this takes less than a third of the memory of whole
-// points. A deltaRing with only max set is empty and ready to use.
+// deltaRing stores the most recent points, each as a delta from the previous one. Within seconds, few metrics
+// change and only slightly, so deltas need less than a third of the memory of complete points. A deltaRing
+// with only max set is empty and ready to use.
 type deltaRing struct {
 	max, n        int
 	dropped       decodedPoint // the point before the oldest
-	deltas        []byte       // lead from dropped to newest
-	absoluteTimes []time.Time  // of the points whose time does not follow from the one before
+	deltas        []byte       // encoded deltas that lead from dropped to newest
+	absoluteTimes []time.Time  // times that cannot be encoded as a delta
 	newest        decodedPoint
 }
 
-// push adds a point, and drops the oldest if there is no room. It keeps rows.
+// push adds a point and drops the oldest if the ring is full. It takes ownership of rows.
 func (t *deltaRing) push(at time.Time, rows []row) {
 	t.trimTo(t.max - 1)
 	step := at.Round(0).Sub(t.newest.at) // on the wall clock
@@ -45,8 +45,8 @@ func (t *deltaRing) push(at time.Time, rows []row) {
 	t.n++
 }
 
-// sameInstant reports whether a can stand for b. Their monotonic readings, which keep a step of the
-// clock out of growth, may differ by a millisecond.
+// sameInstant reports whether a can be stored in place of b. Their monotonic readings, which keep clock
+// adjustments from distorting growth rates, may differ by less than a millisecond.
 func sameInstant(a, b time.Time) bool {
 	monotonic := func(t time.Time) bool { return t != t.Round(0) }
 	return a.Round(0).Equal(b) && a.Location() == b.Location() && monotonic(a) == monotonic(b) && a.Sub(b).Abs() < time.Millisecond
@@ -64,7 +64,7 @@ func (t *deltaRing) trimTo(n int) {
 	}
 }
 
-// all yields the points, oldest first. The rows of one are overwritten by the next.
+// all yields the points, oldest first. The rows are only valid until the next point is yielded.
 func (t *deltaRing) all(yield func(time.Time, []row) bool) {
 	rest := *t
 	rest.dropped.rows = slices.Clone(t.dropped.rows)
@@ -76,8 +76,8 @@ func (t *deltaRing) all(yield func(time.Time, []row) bool) {
 	}
 }
 
-// appendDelta appends varints: the number of rows, and for each row how its ID differs, a bit
-// for every metric that differs, and by how much these do.
+// appendDelta appends the delta between from and to as varints. It writes the number of rows and then, for
+// each row, the difference in ID, a bit mask of the changed metrics and the difference in each of them.
 func appendDelta(b []byte, from, to []row) []byte {
 	b = binary.AppendVarint(b, int64(len(to)))
 	for i, now := range to {
@@ -97,7 +97,7 @@ func appendDelta(b []byte, from, to []row) []byte {
 	return b
 }
 
-// applyDelta changes rows by the first delta in b. It returns them, and the rest of b.
+// applyDelta applies the first delta in b to rows. It returns the updated rows and the rest of b.
 func applyDelta(rows []row, b []byte) ([]row, []byte) {
 	next := func() int64 {
 		v, size := binary.Varint(b)

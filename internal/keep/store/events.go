@@ -25,14 +25,13 @@ type Event struct {
 	Severity Severity
 	Cluster  string // "" for events of this process
 	Member   string // label of the member concerned, or ""
-	Message  string // a sentence for people; names in it are remote input
-	// Data has further details by name; the values can be encoded as JSON. It
-	// must not be modified.
+	Message  string // human-readable sentence; names in it are remote input
+	// Data contains further details, keyed by name. Its values can be encoded as JSON. It must not be modified.
 	Data map[string]any
 }
 
-// Number returns a number in Data; 0 if there is none. Its type is another one after the
-// event was stored.
+// Number returns the named number from Data, or 0 if there is none. It also accepts float64, which is the
+// type that numbers have once an event is read back from storage.
 func (e *Event) Number(name string) uint64 {
 	switch n := e.Data[name].(type) {
 	case uint64:
@@ -63,7 +62,7 @@ type EventType string
 
 // All types of events.
 const (
-	ClusterConnected   EventType = "cluster_connected"   // the first round got an answer
+	ClusterConnected   EventType = "cluster_connected"   // the first round received a response
 	ClusterUnreachable EventType = "cluster_unreachable" // no endpoint answers
 	ClusterReachable   EventType = "cluster_reachable"   // after it was unreachable
 	QuorumLost         EventType = "quorum_lost"
@@ -82,7 +81,7 @@ const (
 	MemberStarted      EventType = "member_started"
 	MemberDown         EventType = "member_down"
 	MemberUp           EventType = "member_up"
-	MemberStalled      EventType = "member_stalled" // for seconds, and works again
+	MemberStalled      EventType = "member_stalled" // it stalled for some seconds and has recovered
 	VersionChanged     EventType = "version_changed"
 	AlarmRaised        EventType = "alarm_raised"
 	AlarmCleared       EventType = "alarm_cleared"
@@ -90,17 +89,17 @@ const (
 	EndpointAnswers    EventType = "endpoint_answers"
 	EndpointsFound     EventType = "endpoints_found"
 	EndpointsNotFound  EventType = "endpoints_not_found"
-	KeysChanged        EventType = "keys_changed" // below monitoring.watch.prefixes
-	KeysFell           EventType = "keys_fell"    // their number, sharply
+	KeysChanged        EventType = "keys_changed" // under monitoring.watch.prefixes
+	KeysFell           EventType = "keys_fell"    // the number of keys fell sharply
 	AlertFiring        EventType = "alert_firing"
 	AlertResolved      EventType = "alert_resolved"
 	BenchmarkFinished  EventType = "benchmark_finished"
 	ConfigReloaded     EventType = "config_reloaded"
 	ConfigRejected     EventType = "config_rejected"
-	RemedyProposed     EventType = "remedy_proposed" // by a policy of remediation
+	RemedyProposed     EventType = "remedy_proposed" // a remediation policy proposed an action
 	RemedySucceeded    EventType = "remedy_succeeded"
 	RemedyFailed       EventType = "remedy_failed"
-	LockLeftBehind     EventType = "lock_left_behind" // by an operation that has probably crashed
+	LockLeftBehind     EventType = "lock_left_behind" // the operation that held the lock has probably crashed
 )
 
 // EventTypes lists all types of events.
@@ -115,12 +114,12 @@ var EventTypes = []EventType{
 // defaultEvents is how many events are kept by default.
 const defaultEvents = 2000
 
-// Events keeps the last events of all clusters and notifies callers that wait for
-// the next one. It is safe for concurrent use; a nil *Events keeps nothing.
+// Events stores the most recent events of all clusters and notifies callers that are waiting for the next
+// one. It is safe for concurrent use. A nil *Events discards all events.
 type Events struct {
 	origin string // distinguishes our events from those of other processes in a shared store
 	salt   uint64 // added to IDs, as other processes record events in the same millisecond
-	keeper Keeper // makes events outlive the process; may be nil
+	keeper Keeper // persists events; may be nil
 
 	mu     sync.Mutex // guards the fields below
 	last   uint64     // last ID used
@@ -128,9 +127,9 @@ type Events struct {
 	signal chan struct{} // closed and replaced at each event
 }
 
-// NewEvents returns Events that keeps the last limit events; 0 means 2000. IDs
-// start from the start time, so they are larger than those of the previous
-// process. A Keeper also stores them permanently; it may be nil.
+// NewEvents returns an Events that keeps the last limit events, or 2000 if limit is 0. IDs are derived from
+// the start time, so they are larger than those of the previous process. If k is not nil, events are also
+// persisted through it.
 func NewEvents(limit int, start time.Time, k Keeper) *Events {
 	return &Events{
 		origin: rand.Text()[:8], salt: mrand.Uint64N(1000), keeper: k, last: firstID(start),
@@ -138,11 +137,11 @@ func NewEvents(limit int, start time.Time, k Keeper) *Events {
 	}
 }
 
-// firstID returns a number below all IDs of a process that starts at that time.
+// firstID returns a lower bound for the IDs of a process that starts at the given time.
 func firstID(start time.Time) uint64 { return uint64(max(start.UnixMilli(), 0)) << 10 }
 
-// Refill inserts events of earlier processes before our own, as far as there is
-// room. They keep their IDs if these are smaller than ours.
+// Refill inserts events from earlier processes before those of this process, as far as capacity allows. An
+// event keeps its ID if that is smaller than the IDs of this process.
 func (l *Events) Refill(events []Event) {
 	events = slices.SortedFunc(slices.Values(events), func(a, b Event) int { return cmp.Compare(a.ID, b.ID) })
 	l.mu.Lock()
@@ -158,8 +157,8 @@ func (l *Events) Refill(events []Event) {
 	}
 }
 
-// renumberBelow returns a copy of a list from a store. Its IDs are lowered where necessary,
-// so that they increase and stay below first: another process may have used other IDs.
+// renumberBelow returns a copy of list with IDs lowered where necessary, so that they are increasing and less
+// than first. The stored entries may come from a process that used overlapping IDs.
 func renumberBelow[T any](list []T, first uint64, id func(*T) *uint64) []T {
 	list = slices.Clone(list)
 	before := first
@@ -171,12 +170,12 @@ func renumberBelow[T any](list []T, first uint64, id func(*T) *uint64) []T {
 	return list
 }
 
-// RecordID returns the beginning of the IDs of records with that number. Texts sort like
-// the numbers.
+// RecordID returns the prefix of the record IDs for event ID n. It is zero-padded so that the strings sort in
+// numeric order.
 func RecordID(n uint64) string { return fmt.Sprintf("%016d", min(n, 1e16-1)) }
 
-// identifyingData has the data that distinguish events of the same type about the same member,
-// such as two alerts. Processes that see the same event agree on them.
+// identifyingData lists the keys in Event.Data that distinguish events of the same type about the same
+// member, such as two alerts. All processes that observe an event record the same values for these keys.
 var identifyingData = map[EventType][]string{
 	AlertFiring: {"fingerprint", "starts_at"}, AlertResolved: {"fingerprint", "starts_at"},
 	AlarmRaised: {"alarm"}, AlarmCleared: {"alarm"}, EndpointFailed: {"endpoint"}, EndpointAnswers: {"endpoint"},
@@ -184,7 +183,7 @@ var identifyingData = map[EventType][]string{
 	RemedyProposed: {"policy"}, RemedySucceeded: {"policy"}, RemedyFailed: {"policy"}, LockLeftBehind: {"lock"}, KeysFell: {"continued"},
 }
 
-// subject returns what the event is about within its cluster. It begins with the type.
+// subject returns a string that identifies what the event is about within its cluster. It starts with the event type.
 func (e *Event) subject() string {
 	parts := []string{string(e.Type), e.Member}
 	for _, name := range identifyingData[e.Type] {
@@ -193,8 +192,8 @@ func (e *Event) subject() string {
 	return strings.Join(parts, " ")
 }
 
-// EventTime returns when the event with that ID of a record was stored; zero if it is not one.
-// Events about keys once had no other time.
+// EventTime returns the time encoded in an event's record ID, or zero if the ID is invalid. It is the only
+// time available for key events from older versions.
 func EventTime(recordID string) time.Time {
 	number, _, _ := strings.Cut(recordID, "-")
 	id, err := strconv.ParseUint(number, 10, 64)
@@ -234,15 +233,15 @@ func (l *Events) Add(events ...Event) {
 
 // EventFilter selects events. The zero filter selects all.
 type EventFilter struct {
-	After        uint64      // only those with a larger ID
-	Before       uint64      // only those with a smaller ID; 0 means no limit
+	After        uint64      // only events with a larger ID
+	Before       uint64      // only events with a smaller ID; 0 means no limit
 	Since, Until time.Time   // zero means no limit
 	Types        []EventType // empty means all
 	Clusters     []string    // empty means all
-	Limit        int         // return only the newest ones, at most this many; 0 means all
+	Limit        int         // maximum number of events, keeping the newest; 0 means all
 }
 
-// Wants reports whether the filter selects an event, apart from Limit.
+// Wants reports whether an event matches the filter, ignoring Limit.
 func (f EventFilter) Wants(e *Event) bool {
 	return e.ID > f.After && (f.Before == 0 || e.ID < f.Before) &&
 		(f.Since.IsZero() || !e.Time.Before(f.Since)) && (f.Until.IsZero() || e.Time.Before(f.Until)) &&

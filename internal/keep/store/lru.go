@@ -20,8 +20,8 @@ type lruEntry[V any] struct {
 	value V
 }
 
-// touch returns the value of k, creating a zero one if necessary, and records that k
-// was seen. It returns nil if the map is full of keys that were seen later.
+// touch marks k as seen and returns its value, creating a zero value if necessary. It returns nil if the map
+// is full and no key was last seen before now.
 func (r *lruMap[K, V]) touch(k K, now time.Time) *V {
 	if h := r.entries[k]; h != nil {
 		if h.seen.Before(now) {
@@ -42,8 +42,7 @@ func (r *lruMap[K, V]) touch(k K, now time.Time) *V {
 	return &h.value
 }
 
-// evictOldest drops the key that has not been seen for the longest time, if that was
-// before now.
+// evictOldest removes the least recently seen key if it was last seen before now, and reports whether it did.
 func (r *lruMap[K, V]) evictOldest(now time.Time) bool {
 	var oldest K
 	at := now
@@ -72,6 +71,6 @@ func (r *lruMap[K, V]) retain(named map[K]bool) {
 	maps.DeleteFunc(r.entries, func(k K, _ *lruEntry[V]) bool { return !named[k] })
 }
 
-// safeName returns a short, escaped copy of a name. It does not keep the response
-// in memory that the name came from.
+// safeName returns a shortened and escaped copy of a name. Copying lets the response that the name came from
+// be garbage collected.
 func safeName(name string) string { return strings.Clone(cluster.SafeLabel(name)) }

@@ -6,9 +6,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// MarkKind is the kind of the records that hold a cluster.RevisionMark. There is one for each
-// cluster, which every later one replaces. It is the current state and not history, so it is
-// neither among Kinds nor exported.
+// MarkKind is the kind of record that holds a cluster.RevisionMark. Each cluster has one such record, which
+// is overwritten on every update. It is current state rather than history, so it is not listed in Kinds or
+// exported.
 const MarkKind Kind = "revision_mark"
 
 // MarkRecord returns the mark of a cluster in the form in which it is stored.

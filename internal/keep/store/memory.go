@@ -1,10 +1,9 @@
-// Package store keeps what outlives a round of questions to one cluster:
-// counters, the last changes, windows of latency samples, and points in time for
-// growth estimates and charts.
+// Package store holds the state that outlives a single round of polling a cluster: counters, recent
+// changes, windows of latency samples, and points for growth estimates and charts.
 //
-// All of it is bounded, whatever a server claims: a member list that differs in
-// every round takes no more memory than one that never changes. Nothing here
-// reads the clock; the recorded data have their own times.
+// Memory use is bounded regardless of what a server returns: a member list that differs in every
+// round takes no more memory than one that never changes. [Memory] never reads the clock, because
+// the recorded data carry their own timestamps.
 package store
 
 import (
@@ -26,17 +25,16 @@ const (
 	// the number of members in one verdict, so only members that have not been
 	// seen for a while are dropped.
 	maxMembers = 256
-	// maxFields bounds the fields that are counted per member. A response has
-	// fewer.
+	// maxFields limits how many distinct rejected fields are counted per member. A real response has fewer fields.
 	maxFields = 32
 )
 
-// Options set how much is kept. Zero means the default.
+// Options sets the limits of a Memory. A zero field selects the default.
 type Options struct {
 	Points  int           // history points; default 1000
 	Changes int           // changes of leader or membership; default 100
 	Samples int           // latency samples per member and operation; default 1000
-	MaxAge  time.Duration // of a latency sample, unless there are too few; default 10 minutes
+	MaxAge  time.Duration // maximum age of latency samples, unless too few remain; default 10 minutes
 }
 
 // Memory keeps the history of one cluster in memory. It is safe for concurrent
@@ -50,13 +48,13 @@ type Memory struct {
 	changes     ring[cluster.Change]
 	points      deltaRing
 	lastPointAt time.Time // start of the round of the newest point
-	estimatedAt time.Time // of the point at which growth was last estimated
+	estimatedAt time.Time // time of the point at which growth was last estimated
 	members     lruMap[cluster.ID, memberState]
 	rejected    lruMap[string, map[string]uint64] // by member label, then field
 	epoch       time.Time                         // time of the first sample; the others are relative to it
 }
 
-// memberState has the data of one member.
+// memberState holds the growth estimate and the latency windows of one member.
 type memberState struct {
 	growth  cluster.Opt[cluster.Growth]
 	windows map[string]*window // by operation
@@ -70,8 +68,8 @@ func New(o Options) *Memory {
 	return m
 }
 
-// Resize changes how many points and changes are kept; zero means the default. If
-// there is less room than before, the oldest are dropped.
+// Resize changes how many points and changes are kept. Zero selects the default. If a limit shrinks, the
+// oldest entries are dropped.
 func (m *Memory) Resize(points, changes int) {
 	points, changes = cmp.Or(points, defaultPoints), cmp.Or(changes, defaultChanges)
 	m.mu.Lock()
@@ -83,16 +81,16 @@ func (m *Memory) Resize(points, changes int) {
 	}
 }
 
-// Room returns how many points can be kept.
+// Room returns the maximum number of points that are kept.
 func (m *Memory) Room() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.points.max
 }
 
-// Record stores the verdict of one round and returns the changes that it shows.
-// Every round is recorded once. Rounds may end out of order: one that began
-// before a recorded round shows no changes.
+// Record stores the verdict of one round and returns the changes that it reveals. Each round must be recorded
+// once. Rounds may finish out of order, and a round that started before an already recorded one yields no
+// changes.
 func (m *Memory) Record(v cluster.Verdict) []cluster.Change {
 	if v.Start.IsZero() {
 		return nil // not from a round
@@ -173,8 +171,8 @@ func (m *Memory) Changes() []cluster.Change {
 	return m.changes.all()
 }
 
-// slim reduces a change to what is worth storing, because names and URLs in a
-// member list can have any length.
+// slim prepares a change for storage by shortening the names and dropping the URLs in its member lists,
+// because these can be arbitrarily long.
 func slim(c cluster.Change) cluster.Change {
 	c.Before, c.After = slimList(c.Before), slimList(c.After)
 	return c
@@ -197,7 +195,7 @@ func slimList(list []cluster.ListedMember) []cluster.ListedMember {
 type Summary struct {
 	Track     cluster.Track
 	Growth    map[cluster.ID]cluster.Growth // only members that have been observed for cluster.GrowthMinSpan
-	AnyGrowth map[cluster.ID]cluster.Growth // also from a shorter observation
+	AnyGrowth map[cluster.ID]cluster.Growth // includes members observed for a shorter time
 	Latency   []Latency                     // only windows with recent samples; sorted
 	Rejected  []Rejected                    // sorted
 }
@@ -209,8 +207,7 @@ type Rejected struct {
 	Count  uint64
 }
 
-// Summary returns the summary at that time. Latency samples that are too old by
-// then are left out.
+// Summary returns the summary as of now. Latency samples that have expired by then are omitted.
 func (m *Memory) Summary(now time.Time) Summary {
 	m.mu.Lock()
 	defer m.mu.Unlock()

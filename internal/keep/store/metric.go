@@ -7,29 +7,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Metric is a measured value of which history is kept, for each member and, if
-// that makes sense, for the cluster.
+// Metric identifies a measurement whose history is kept for each member and, if applicable, for the cluster.
 type Metric int
 
 // All metrics. The stored data depend on this order: add new ones at the end.
 const (
 	Up        Metric = iota // 1 or 0
 	Confirmed               // 1 or 0; for the cluster: it has a quorum
-	Size                    // of the database, in bytes
+	Size                    // allocated size of the database, in bytes
 	InUse                   // used part of the database, in bytes
-	Lag                     // in raft entries
-	RTT                     // of Status, in microseconds
+	Lag                     // replication lag, in Raft entries
+	RTT                     // round-trip time of the Status call, in microseconds
 	Fsync                   // p99 of WAL fsyncs over the last minutes, in microseconds
 	NumMetrics
 )
 
-// Metrics describes the metrics. Memory, tables, exports and queries follow from it.
+// Metrics describes each Metric. The in-memory layout, database tables, exports and queries are all derived from it.
 var Metrics = [NumMetrics]struct {
-	Column     string    // in tables and exports
+	Column     string    // column name in tables and exports
 	Worst      Aggregate // Min for a value that should be 1, otherwise Max
-	Metric     string    // of members; if it has buckets, the metric is their 99th percentile
-	Cluster    string    // metric of the cluster; "" for none
-	Scale      float64   // 1e6 for microseconds, because metrics have seconds
+	Metric     string    // Prometheus metric for members; for a histogram, its p99 is used
+	Cluster    string    // Prometheus metric for the cluster; "" if there is none
+	Scale      float64   // factor from the Prometheus unit, such as 1e6 for seconds to microseconds
 	resolution int64     // in memory, values are rounded down to multiples of it
 	of         func(source) number
 }{
@@ -66,8 +65,8 @@ var Metrics = [NumMetrics]struct {
 // pageSize is the unit in which etcd allocates a database, in bytes.
 const pageSize = 4096
 
-// source is what the metrics of a member are taken from. Without a Status, the others
-// are empty.
+// source is the input from which a member's metrics are computed. If the member has no Status, status and
+// disk are empty.
 type source struct {
 	*cluster.Member
 
@@ -92,15 +91,15 @@ func microseconds(seconds cluster.Opt[float64]) number {
 	return number{V: int64(min(s*1e6, math.MaxUint32)), OK: known && s >= 0}
 }
 
-// Values has the value of each metric, if it is known.
+// Values holds an optional value for each metric.
 type Values [NumMetrics]cluster.Opt[int64]
 
-// Is returns whether a metric that is 1 or 0 is 1.
+// Is returns the value of a boolean (1 or 0) metric as an optional bool.
 func (v *Values) Is(f Metric) cluster.Opt[bool] {
 	return cluster.Map(v[f], func(n int64) bool { return n > 0 })
 }
 
-// packed has each value in units of its resolution.
+// packed is the compact form of Values. It stores each value as a multiple of the metric's resolution.
 type packed [NumMetrics]uint32
 
 const unknown = math.MaxUint32 // larger values are stored as unknown-1

@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Row has the values of a cluster, or of one of its members, over a period.
+// Row summarises the values of a cluster, or of one of its members, over a period.
 type Row struct {
 	At     time.Time  // start of the period
 	Member cluster.ID // 0 for the cluster itself
 	Sums   [NumMetrics]Sum
 }
 
-// Rows returns the values of a point as rows, that of the cluster first.
+// Rows converts a point to rows, starting with the row for the cluster.
 func (p *Point) Rows() []Row {
 	rows := make([]Row, 0, len(p.Members)+1)
 	for _, m := range p.All() {
@@ -64,13 +64,12 @@ func PointsOf(rows []Row) []Point {
 type Span struct {
 	Cluster  string
 	From, To time.Time // To is excluded
-	// Step is the requested resolution. If it is 0, it is chosen to return at
-	// most about Most points of each metric.
+	// Step is the requested resolution. If it is 0, a step is chosen that yields roughly MaxPoints points or
+	// fewer per metric.
 	Step time.Duration
 	Most int
-	// Aggregate is the function that will be applied to the sums. An archive that
-	// cannot return sums applies it itself, and returns the result as the sum of
-	// one value.
+	// Aggregate is the function that the caller will apply to the sums. An archive that cannot return sums
+	// applies the function itself and returns each result as a Sum of a single value.
 	Aggregate Aggregate
 }
 
@@ -114,34 +113,33 @@ type Past struct {
 	Step   time.Duration // period of each row; 0 for the original points
 	Rows   []Row         // rows of the same member are sorted by time
 	Labels map[cluster.ID]string
-	// Until is the end of the stored history. Anything later is in memory only.
+	// Until is the end of the stored history. Later points exist only in memory.
 	Until time.Time
 	// Partial is set if rows may be missing, because a part of the storage did not respond.
 	Partial bool
 }
 
-// Newer returns those of the points in memory that the archive did not have yet.
+// Newer returns the points that are too recent to be in the archive's result.
 func (p *Past) Newer(points []Point) []Point {
 	return slices.DeleteFunc(slices.Clone(points), func(point Point) bool { return point.At.Before(p.Until) })
 }
 
-// Reach reports whether the points in memory go back so close to from that the rest is not
-// worth asking an archive for.
+// Reach reports whether the in-memory points start no later than a minute after from, in which case querying
+// an archive is not worthwhile.
 func Reach(points []Point, from time.Time) bool {
 	return len(points) > 0 && points[0].At.Sub(from) <= time.Minute
 }
 
-// Archive is history that outlives the process. It may be slow or unavailable.
+// Archive reads persistent history. It may be slow or unavailable.
 type Archive interface {
 	Past(ctx context.Context, s Span) (Past, error)
 	// Records returns the newest records that the filter selects, newest first.
 	Records(ctx context.Context, f RecordFilter) ([]Record, error)
 }
 
-// Keeper accepts data that should outlive the process. It never blocks: data for
-// which there is no room are counted and dropped.
+// Keeper accepts data to be persisted. It never blocks: if its queue is full, data are dropped and counted.
 type Keeper interface {
-	// Point stores a point of a cluster. One is taken every interval.
+	// Point stores a point of a cluster. interval is the time between points.
 	Point(cluster string, labels map[cluster.ID]string, interval time.Duration, p Point)
 	Keep(records ...Record)
 }
@@ -155,8 +153,8 @@ func (r *Row) Encode() []byte {
 	return b
 }
 
-// Decode reads the output of Encode. Metrics that an older version did not have
-// get no values. It is faster without percentiles.
+// Decode reads the output of Encode. Metrics that are missing from rows written by an older version stay
+// empty. Decoding is faster if percentiles is false.
 func (r *Row) Decode(b []byte, percentiles bool) error {
 	for i := range r.Sums {
 		if len(b) == 0 {
@@ -178,9 +176,8 @@ func (r *Row) Append(later *Row) {
 	}
 }
 
-// Add appends a row. If it belongs to the same member and step as the last one, it
-// is added to that: a long history then takes no more memory than its result. With a
-// step of 0, the row always stays separate.
+// Add appends r to rows, or merges it into the last row if that has the same member and step. A long history
+// therefore needs no more memory than the result. If step is 0, rows are never merged.
 func Add(rows []Row, r Row, step time.Duration) []Row {
 	if step <= 0 {
 		return append(rows, r)
@@ -193,9 +190,9 @@ func Add(rows []Row, r Row, step time.Duration) []Row {
 	return append(rows, r)
 }
 
-// Merge combines the rows of each member that fall into the same step, counted from a
-// time, or from the zero time; a step of 0 changes nothing. Rows must be sorted by time
-// within each member, and so is the result.
+// Merge combines the rows of each member that fall into the same step. Steps are aligned to from, which may
+// be the zero time. If step is 0, rows is returned unchanged. Each member's rows must be sorted by time, and
+// stay sorted in the result.
 func Merge(rows []Row, from time.Time, step time.Duration) []Row {
 	if step <= 0 {
 		return rows

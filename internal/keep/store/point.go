@@ -11,23 +11,23 @@ import (
 // Point is the state of a cluster at one time.
 type Point struct {
 	At      time.Time     // start of the round
-	Values                // of the cluster itself
+	Values                // values of the cluster itself
 	Members []MemberPoint // ordered by ID
 }
 
-// MemberPoint is the state of one member at that time.
+// MemberPoint is the state of one member in a Point.
 type MemberPoint struct {
 	ID cluster.ID
 	Values
 }
 
-// All returns the cluster itself, with ID 0, and the members.
+// All returns the values of the cluster, with ID 0, followed by those of its members.
 func (p *Point) All() []MemberPoint {
 	return append([]MemberPoint{{Values: p.Values}}, p.Members...)
 }
 
-// growthInterval is how often growth is estimated again. That reads the whole history, which is too
-// much work for every point.
+// growthInterval is how often growth is re-estimated. An estimate reads the whole history, which is too
+// expensive to do for every point.
 const growthInterval = 25 * time.Second
 
 // Point takes a point from the latest verdict and the recent disk latencies, and
@@ -54,12 +54,14 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	return unpack(v.Start, rows), true
 }
 
-// shrunkSince reports whether the member's database became smaller. It may have, if its size was unknown.
+// shrunkSince reports whether the member's database is smaller than in before. It also returns true if the
+// size was unknown and has become known, as the database may have shrunk meanwhile.
 func (r row) shrunkSince(before []row) bool {
 	return slices.ContainsFunc(before, func(was row) bool { return was.id == r.id && r.packed[Size] < was.packed[Size] })
 }
 
-// growthIsNew reports whether a member answers, but has not been observed for long.
+// growthIsNew reports whether a member is reporting its size, but its growth estimate covers less than
+// cluster.GrowthMinSpan.
 func (m *Memory) growthIsNew(r row) bool {
 	s := m.members.get(r.id)
 	return s != nil && r.packed[Size] != unknown && s.growth.Or(cluster.Growth{}).Over < cluster.GrowthMinSpan
@@ -87,8 +89,8 @@ func (m *Memory) estimateGrowth(members []row) {
 	}
 }
 
-// Refill inserts points of earlier processes before our own, as far as there is
-// room. They must be sorted by time.
+// Refill inserts points from earlier processes before those of this process, as far as capacity allows. They
+// must be sorted by time.
 func (m *Memory) Refill(points []Point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

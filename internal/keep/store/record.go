@@ -18,18 +18,18 @@ const (
 	BackupKind    Kind = "backup"    // a Backup
 )
 
-// Kinds lists all of them.
+// Kinds lists the kinds of records that make up the history.
 var Kinds = []Kind{EventKind, AlertKind, ChangeKind, BenchmarkKind, BackupKind}
 
-// Record is something that happened, in the form in which it is stored.
+// Record is an event, alert, change, benchmark or backup in the form in which it is stored.
 type Record struct {
 	Kind Kind
-	// ID is unique within a kind, across all processes that write to a store.
-	// Storing the same record twice has no effect. Only that of a backup is
-	// replaced, because it may be proven later.
+	// ID is unique within a kind, across all processes that write to a store. Storing a record with the same
+	// ID again has no effect, except that a backup's record is updated, because the backup may pass a test
+	// restore later.
 	ID      string
 	Time    time.Time
-	Cluster string // "" if it concerns no cluster
+	Cluster string // "" if no cluster is involved
 	Subject string // what it is about within the cluster, such as the type of event, the member and the alert
 	Body    json.RawMessage
 }
@@ -48,21 +48,21 @@ type RecordFilter struct {
 	Kind          Kind
 	ID            string    // "" for any
 	Since, Before time.Time // zero means no limit
-	// BeforeID also selects records at Before, if their ID is smaller. With the time
-	// and ID of the last record, the next page begins after it.
+	// BeforeID also selects records whose time equals Before, if their ID is smaller. To get the next page,
+	// set Before and BeforeID to the time and ID of the last record.
 	BeforeID string
 	// AfterID selects records with a larger ID, and returns them in the order of their IDs.
 	AfterID string
 	// BelowID selects records with a smaller ID. Without AfterID, it returns those with the
 	// largest IDs first.
 	BelowID  string
-	Subjects []string // beginnings of the subject; empty means all
+	Subjects []string // subject prefixes; empty means all
 	Clusters []string // empty means all
-	Limit    int      // return only the newest ones, at most this many
+	Limit    int      // maximum number of records, keeping the newest
 }
 
-// ValuesOf decodes the values of records. It skips those that cannot be decoded,
-// because another version wrote them.
+// ValuesOf decodes the bodies of records. It skips records that cannot be decoded, such as those written by
+// another version.
 func ValuesOf[T any](records []Record) []T {
 	values := make([]T, 0, len(records))
 	for _, r := range records {

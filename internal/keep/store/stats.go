@@ -3,7 +3,7 @@ package store
 // PointKind is the Kind of points in statistics and exports.
 const PointKind Kind = "point"
 
-// Stats has statistics about writing history.
+// Stats contains statistics about writing the history to a database.
 type Stats struct {
 	Up               bool              // the last attempt succeeded
 	Written, Dropped map[string]uint64 // rows, by Kind

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// Sum summarizes the values of a metric over a period. Sums can be merged: the
-// percentile of a year is computed from the same kind of counts as that of a
-// minute, never from other percentiles. The zero Sum has no values.
+// Sum summarises the values of a metric over a period. Sums can be merged: percentiles are always computed
+// from histogram counts, whether for a minute or a year, and never from other percentiles. The zero Sum
+// contains no values.
 type Sum struct {
 	N              uint64 // number of values
 	Min, Max, Last uint64
@@ -49,7 +49,7 @@ func middle(bin uint64) float64 {
 // SumOf returns the Sum of one value.
 func SumOf(v uint64) Sum { return Sum{N: 1, Min: v, Max: v, Last: v, Total: v} }
 
-// Then returns the Sum of the values of s and of next, which came later.
+// Then merges s with next, whose values are more recent, and returns the result.
 func (s Sum) Then(next Sum) Sum {
 	switch {
 	case s.N == 0:
@@ -66,7 +66,7 @@ func (s Sum) Then(next Sum) Sum {
 	return merged
 }
 
-// counted reports whether s has the data for percentiles.
+// counted reports whether s contains the histogram data needed for percentiles.
 func (s Sum) counted() bool { return s.counts != nil || s.Min == s.Max }
 
 func (s Sum) bins() []count {
@@ -95,8 +95,7 @@ func mergeCounts(a, b []count) []count {
 // Mean returns the mean of the values. There must be at least one.
 func (s Sum) Mean() float64 { return float64(s.Total) / float64(s.N) }
 
-// Percentile returns the value of the nearest rank, off by at most 2 %. There
-// must be at least one value.
+// Percentile returns the nearest-rank percentile, with an error of at most 2 %. There must be at least one value.
 func (s Sum) Percentile(percent uint64) float64 {
 	rank := max((s.N*percent+99)/100, 1)
 	if rank == s.N {
@@ -136,7 +135,7 @@ func (s Sum) AppendTo(b []byte) []byte {
 
 var errSum = errors.New("invalid encoding of downsampled history data")
 
-// skip returns what follows after n numbers. The last byte of each is below 0x80.
+// skip skips n varints in b and returns the rest. The last byte of a varint is less than 0x80.
 func skip(b []byte, n uint64) ([]byte, error) {
 	for i, c := range b {
 		if n == 0 {
@@ -152,8 +151,8 @@ func skip(b []byte, n uint64) ([]byte, error) {
 	return nil, nil
 }
 
-// readSum reads the output of AppendTo, and returns the remaining bytes. Without
-// counts, the sum has no percentiles, but reading is faster.
+// readSum decodes the output of AppendTo and returns the remaining bytes. If counts is false, it skips the
+// histogram, which is faster but leaves the Sum without percentiles.
 func readSum(b []byte, counts bool) (s Sum, rest []byte, err error) {
 	next := func() uint64 {
 		v, n := binary.Uvarint(b)

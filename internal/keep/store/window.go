@@ -13,8 +13,8 @@ import (
 // longer than any call may take.
 const tick = 100 * time.Nanosecond
 
-// maxStretch is the factor by which a window may exceed its usual length to have enough samples for a
-// 99th percentile. That spares etcd the load of more probes.
+// maxStretch is the maximum factor by which a window is extended to collect enough samples for a 99th
+// percentile. The alternative, more frequent probes, would add load to etcd.
 const maxStretch = 3
 
 // sample is one latency. Together with its entry in window.sorted it takes 12
@@ -24,15 +24,14 @@ type sample struct {
 	took uint32 // ticks
 }
 
-// window has the latest latencies of one operation through one member. It also
-// keeps them sorted: every scrape needs quantiles, and sorting a thousand values
-// per member each time would cost more than everything else.
+// window holds the latest latencies of one operation through one member. It also keeps a sorted copy, because
+// every scrape needs quantiles and sorting a thousand values per member would dominate the cost of a scrape.
 type window struct {
 	samples ring[sample]
 	sorted  []uint32 // ticks
-	old     int      // how many of the first samples are kept beyond the usual age
+	old     int      // number of oldest samples that are kept beyond the maximum age
 	latency cluster.Latency
-	stale   bool // latency is outdated
+	stale   bool // the cached latency must be recomputed
 }
 
 // add adds a sample. Samples arrive almost in order of time.
@@ -54,7 +53,8 @@ func (w *window) add(s sample, maxAge int32) {
 	w.stale = true
 }
 
-// expire drops samples older than maxAge, in seconds, except those that the window must stretch to.
+// expire drops samples older than maxAge seconds, except those that are needed to have enough samples (see
+// maxStretch).
 func (w *window) expire(now, maxAge int32) {
 	for w.old < w.samples.n && now-w.samples.at(w.old).at > maxAge {
 		w.old++
@@ -135,7 +135,7 @@ func (m *Memory) Sample(member cluster.ID, op string, at time.Time, took time.Du
 	}, m.maxAge())
 }
 
-// seconds returns the time since the first sample.
+// seconds converts t to seconds since the first sample.
 func (m *Memory) seconds(t time.Time) int32 {
 	if m.epoch.IsZero() {
 		m.epoch = t
@@ -157,7 +157,7 @@ func (m *Memory) latencies(now time.Time) []Latency {
 		for op, w := range h.value.windows {
 			w.expire(m.seconds(now), m.maxAge())
 			if w.samples.n == w.old {
-				continue // Old samples alone say nothing about the present.
+				continue // Old samples alone do not reflect the current latency.
 			}
 			if w.stale {
 				scratch = slices.Grow(scratch, w.samples.n) // usually far fewer than Options.Samples

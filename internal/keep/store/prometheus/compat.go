@@ -14,29 +14,28 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Thanos downsamples blocks that are older than 40 hours, to a point every 5 minutes,
-// and those older than 10 days also to a point every hour. It may delete the original
-// points earlier than these.
+// Thanos downsamples blocks older than 40 hours to one point every 5 minutes, and blocks older than 10 days
+// also to one point every hour. It may delete the raw points earlier than the downsampled ones.
 const (
 	fineResolution   = 5 * time.Minute
 	coarseResolution = time.Hour
 	downsampledAfter = 40 * time.Hour
 )
 
-// compatClient passes queries to a server, and notes whether data is missing from the
-// responses.
+// compatClient adapts queries to Prometheus-compatible servers and records whether any response
+// was partial.
 //
-// Unless asked, Thanos reads only original points, which takes long for a year, and
-// finds nothing where it has deleted them. So max_source_resolution allows points that are
-// at least two to a step: a shorter window would contain none, and a rate needs two.
-// Minimum, maximum and average of downsampled points are exact; the last value and the
-// 95th percentile are those of averages. Prometheus, Mimir and VictoriaMetrics ignore
-// the parameter, and Google Cloud rejects it with status 400.
+// By default, Thanos reads only raw points, which is slow for a year and returns nothing once they
+// have been deleted. So max_source_resolution is set to allow downsampled data with at least two
+// points per step: a window shorter than the resolution could be empty, and a rate needs two points.
+// The minimum, maximum and average of downsampled points are exact, but the last value and the 95th
+// percentile are computed from averages. Prometheus, Mimir and VictoriaMetrics ignore the
+// parameter, and Google Cloud rejects it with status 400.
 //
-// A response with status 200 may lack data. Thanos, Mimir with several tenants, and
-// Prometheus with remote_read then send warnings, and VictoriaMetrics isPartial. But
-// Thanos does not query, or mention, a store whose health check failed, unless its
-// endpoint is strict. Mimir with one tenant returns an error instead.
+// A response with status 200 may be partial. Thanos, Mimir with several tenants, and Prometheus
+// with remote_read then send warnings, and VictoriaMetrics sets isPartial. However, Thanos silently
+// skips a store whose health check failed, unless its endpoint is strict. Mimir with one tenant
+// returns an error instead.
 type compatClient struct {
 	api.Client
 
@@ -44,7 +43,7 @@ type compatClient struct {
 	resolution time.Duration
 
 	mu      sync.Mutex // guards missing
-	missing string     // why data is missing; "" if all is there
+	missing string     // why data is missing; "" if all responses were complete
 }
 
 // Do implements api.Client.
@@ -54,7 +53,7 @@ func (a *compatClient) Do(ctx context.Context, r *http.Request) (*http.Response,
 	}
 	extended := r.Clone(ctx)
 	if r.GetBody != nil {
-		extended.Body, _ = r.GetBody() // of a string, which cannot fail
+		extended.Body, _ = r.GetBody() // the body is a string, so this cannot fail
 	}
 	parameters := r.URL.Query()
 	parameters.Set("max_source_resolution", model.Duration(a.resolution.Truncate(time.Second)).String())
@@ -70,8 +69,8 @@ func (a *compatClient) Do(ctx context.Context, r *http.Request) (*http.Response,
 	return resp, body, err
 }
 
-// checkPartial reads from a response whether data is missing. Remarks of PromQL on the query are
-// among the warnings, too.
+// checkPartial records whether a response is partial and passes it through. It ignores PromQL's own warnings,
+// which concern the query rather than the data.
 func (a *compatClient) checkPartial(resp *http.Response, body []byte, err error) (*http.Response, []byte, error) {
 	var answer struct {
 		Warnings  []string `json:"warnings"`

@@ -1,7 +1,6 @@
-// Package prometheus reads history from Prometheus, or from any server with the
-// same API: Thanos, Mimir, VictoriaMetrics. All measurements are there already,
-// scraped from /metrics, and need not be stored a second time. It writes nothing.
-// compat.go has what these servers do differently.
+// Package prometheus reads history from Prometheus or a server with the same API, such as Thanos, Mimir or
+// VictoriaMetrics. It writes nothing, because the server has already scraped all measurements from /metrics.
+// compat.go handles the differences between these servers.
 package prometheus
 
 import (
@@ -34,27 +33,28 @@ import (
 )
 
 const (
-	queryTimeout = 20 * time.Second // for a response
-	// maxResponseSize is the maximum size of a response, in bytes: 1000 points of 300 members.
-	// Nine are read at the same time.
+	queryTimeout = 20 * time.Second // for all the queries of one call to Past
+	// maxResponseSize is the maximum size of a response, in bytes. It is enough for 1000 points of 300
+	// members. Nine responses are read concurrently.
 	maxResponseSize = 8 << 20
 	// minStep is the minimum step, and Prometheus' default scrape interval.
 	minStep = time.Minute
-	// oneScrape contains a scrape at the longest supported interval, two minutes, even if
-	// that is late. twoScrapes contains the two that a rate needs.
+	// oneScrape is a window long enough to contain one scrape, even a late one, at the longest supported
+	// interval of two minutes. twoScrapes is long enough for the two scrapes that a rate needs.
 	oneScrape, twoScrapes = 130 * time.Second, 5 * time.Minute
 )
 
 var errResultType = errors.New("the query returned an unexpected result type")
 
-// Reader queries the metrics for a store.Past. It is safe for concurrent use.
+// Reader builds a store.Past from Prometheus queries. It is safe for concurrent use.
 type Reader struct {
 	client  api.Client
 	naming  *config.Naming
 	log     *slog.Logger
 	strict  atomic.Bool // the server rejects parameters that Prometheus does not have
 	failing atomic.Bool // the last query failed, and that was logged
-	// partial limits log lines about partial responses, because open pages cause one every few seconds.
+	// partial rate-limits the warning about partial responses, which an open status page would trigger every
+	// few seconds.
 	partial rate.Sometimes
 }
 
@@ -115,13 +115,12 @@ func (l authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return l.next.RoundTrip(r)
 }
 
-// query returns the PromQL expression for a metric in each step. If several
-// exporters report the same member, the maximum is taken, as it comes from
-// one that reached the member.
+// query returns the PromQL expression that aggregates a metric over each step. If several exporters report
+// the same member, the maximum is used, because it comes from an exporter that could reach the member.
 func query(metric store.Metric, name, selector string, a store.Aggregate, step time.Duration) string {
 	over := model.Duration(step).String()
 	if histogram, ok := strings.CutSuffix(name, "_bucket"); ok {
-		// Prometheus may store only the native form, which max() would ignore.
+		// Prometheus may store only the native histogram, which max() would ignore.
 		return fmt.Sprintf("histogram_quantile(0.99, max by (member, le) (rate(%[1]s_bucket%[2]s[%[3]s])))"+
 			" or max by (member) (histogram_quantile(0.99, rate(%[1]s%[2]s[%[3]s])))", histogram, selector, model.Duration(max(step, twoScrapes)))
 	}
@@ -133,14 +132,15 @@ func query(metric store.Metric, name, selector string, a store.Aggregate, step t
 		values = fmt.Sprintf("quantile_over_time(0.95, %s%s[%s])", name, selector, over)
 	}
 	if step < oneScrape {
-		// A step between two scrapes has the value of the first, unless the series has ended.
+		// A step without a scrape takes the value of the previous scrape, unless the series has ended.
 		values += fmt.Sprintf(" or (%[1]s%[2]s and last_over_time(%[1]s%[2]s[%[3]s]))", name, selector, model.Duration(oneScrape))
 	}
 	return "max by (member) (" + values + ")"
 }
 
-// Past implements store.Archive. Each sum has a single value: s.Aggregate over
-// one step. If there is nothing, old history may exist at a coarser resolution only.
+// Past implements store.Archive. Each Sum holds a single value, which is s.Aggregate over one step. If the
+// result for an old period is empty, Past retries with coarser steps, because only downsampled data may
+// remain.
 func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -157,7 +157,7 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	}
 
 	switch {
-	case errors.Is(ctx.Err(), context.Canceled): // the caller has left
+	case errors.Is(ctx.Err(), context.Canceled): // the caller cancelled the request
 	case err == nil:
 		if wasFailing := r.failing.Swap(false); wasFailing {
 			r.log.Info("history queries to Prometheus are succeeding again")
@@ -172,7 +172,7 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 
 func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (store.Past, error) {
 	past := store.Past{Source: "prometheus", Step: step, Until: s.To.Truncate(step)}
-	// Prometheus puts a value at the end of its step.
+	// Prometheus timestamps each value with the end of its step.
 	span := v1.Range{Start: s.From.Truncate(step).Add(step), End: past.Until, Step: step}
 	if span.End.Before(span.Start) {
 		past.Until = s.From
@@ -257,8 +257,8 @@ func ordered(rows map[rowKey]*store.Row) []store.Row {
 	return list
 }
 
-// members returns the IDs, by label, of all members that the cluster had in that
-// period.
+// members returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
+// past.Labels.
 func members(ctx context.Context, prometheus v1.API, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
 	length := model.Duration(max(s.To.Sub(s.From), past.Step).Round(time.Second))
 	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s]))"

@@ -19,12 +19,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// header has the columns of an export as CSV: the values of points and sums are
-// between step_seconds and sums.
+// header lists the columns of a CSV export. The metric columns are between step_seconds and sums.
 var header = slices.Concat([]string{"kind", "time", "cluster", "member", "name", "step_seconds"}, columns,
 	[]string{"sums", "id", "subject", "body", "source", "format"})
 
-// exportTable writes the history as CSV; nothing, not even the header, if it is empty.
+// exportTable writes the history as CSV. If the history is empty, it does not even write the header.
 func (h *History) exportTable(ctx context.Context, to io.Writer) error {
 	w := csv.NewWriter(to)
 	title := sync.OnceValue(func() error { return w.Write(header) })
@@ -33,7 +32,7 @@ func (h *History) exportTable(ctx context.Context, to io.Writer) error {
 	return errors.Join(err, w.Error())
 }
 
-// cells returns the line as a row below header.
+// cells returns the line as a CSV row, in the column order of header.
 func (l *line) cells() []string {
 	step := ""
 	if l.Step > 0 {
@@ -51,17 +50,17 @@ func (l *line) cells() []string {
 		store.Cell(l.Subject), store.Cell(string(l.Body)), store.Cell(l.Source), strconv.Itoa(l.Format))
 }
 
-// textOf returns the text of a cell of that version of the format.
+// textOf unescapes a cell that was written in the given format version.
 func textOf(cell string, version int) string {
-	if version < 2 { // it had one apostrophe at most, at the beginning
+	if version < 2 { // version 1 added at most one apostrophe, at the start
 		return strings.TrimPrefix(cell, "'")
 	}
 	return store.TextOf(cell)
 }
 
-// findHeader finds the header at the beginning of a table, as spreadsheets save it: with
-// semicolons or tabs in many countries, and perhaps below a title. It returns the length
-// of the text above, in bytes.
+// findHeader locates the header row in the first bytes of a CSV file. Spreadsheets may put a title above it,
+// and in many locales they separate cells with semicolons or tabs. It returns the separator and the number of
+// bytes before the header.
 func findHeader(head []byte) (separator rune, above int) {
 	for line := range strings.Lines(string(head)) {
 		for _, separator := range ",;\t" {
@@ -80,21 +79,20 @@ func findHeader(head []byte) (separator rune, above int) {
 
 func columnName(cell string) string { return strings.ToLower(strings.TrimSpace(cell)) }
 
-// blank reports whether a row has no content, as below the data of a spreadsheet.
+// blank reports whether all cells of a row are empty. Spreadsheets may save such rows after the data.
 func blank(row []string) bool {
 	return !slices.ContainsFunc(row, func(cell string) bool { return strings.TrimSpace(cell) != "" })
 }
 
-// readTable returns a function that returns the next row of a CSV file, as reader
-// does. Columns may be in any order, and those without content may be missing. head is
-// the text that r has buffered.
+// readTable is the CSV variant of newRowReader. Columns may be in any order, and empty columns may be
+// omitted. head is the data that r has buffered.
 func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), err error) {
 	separator, above := findHeader(head)
 	before := bytes.Count(head[:above], []byte("\n"))
-	_, _ = r.Discard(above) // it is in the buffer
+	_, _ = r.Discard(above) // cannot fail, as these bytes are buffered
 	in := csv.NewReader(r)
 	in.ReuseRecord, in.Comma, in.FieldsPerRecord = true, separator, -1
-	in.TrimLeadingSpace = separator != '\t' // our own texts that begin with a space are in quotes
+	in.TrimLeadingSpace = separator != '\t' // our exports quote any text that starts with a space
 
 	first, err := in.Read()
 	if errors.Is(err, io.EOF) {
@@ -150,7 +148,7 @@ func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), e
 	}, nil
 }
 
-// formatOf returns the version of a row's format; 0 if it has none.
+// formatOf returns the format version of a row, or 0 if it has none.
 func formatOf(names, row []string) int {
 	i := slices.Index(names, "format")
 	if i < 0 || i >= len(row) {
@@ -160,14 +158,13 @@ func formatOf(names, row []string) int {
 	return version
 }
 
-// nullWords has what databases, spreadsheets and statistics programs write for a value
-// that does not exist.
+// nullWords lists the strings that databases, spreadsheets and statistics programs write for a missing value.
 var nullWords = []string{"null", "nan", "na", "n/a", "none", `\n`}
 
-// nameColumns have text that users choose, so one of the nullWords may be meant as it is.
+// nameColumns lists the columns with user-chosen text, in which nullWords are taken literally.
 var nameColumns = []string{"cluster", "name", "id", "subject", "source"}
 
-// set sets the field of a column.
+// set parses a cell and stores it in the field for the named column.
 func (l *line) set(name, cell string, version int) (err error) {
 	if cell == "" || (slices.Contains(nullWords, strings.ToLower(cell)) && !slices.Contains(nameColumns, name)) {
 		return nil

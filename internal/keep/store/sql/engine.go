@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// engine has what differs between databases.
+// engine abstracts the differences between the supported databases.
 type engine interface {
 	name() string
 	// lock waits until no other transaction holds the same lock. The lock ends
@@ -20,10 +20,9 @@ type engine interface {
 	schema() [][]string
 	// columns returns the query for the names of the columns of etcd_points.
 	columns() string
-	// sums returns the statements that create a table for sums, if it does not
-	// exist.
+	// sums returns the statements that create the table for a rollup level if it does not exist.
 	sums(l *rollupLevel) []string
-	// prepare makes sure that a table can store rows of that time.
+	// prepare ensures that the level's table can store rows with the Unix time at.
 	prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at int64) error
 	// expire removes rows older than before.
 	expire(ctx context.Context, db *sql.DB, l *rollupLevel, before int64) error
@@ -37,8 +36,7 @@ type engine interface {
 // lock identifies work that only one process may do at a time.
 type lock int64
 
-// The numbers start with a prefix of our own, as other programs may use the same
-// database.
+// The lock IDs start with "etcd" in ASCII to avoid collisions with other programs that use the same database.
 const (
 	lockSchema lock = 0x65746364<<8 + iota
 	lockRecords
@@ -49,7 +47,7 @@ const (
 type rollupLevel struct {
 	table string
 	step  int64 // period of a row in seconds; 0 for points
-	keep  int64 // seconds
+	keep  int64 // retention, in seconds
 	part  int64 // seconds per partition, if the database has partitions
 }
 
@@ -58,8 +56,8 @@ const (
 	keepMinutes = 14 * 24 * time.Hour
 )
 
-// levelsOf returns the resolutions, finest first. Those finer than an hour are
-// kept for a shorter time: they are for a close look at recent events.
+// levelsOf returns the rollup levels, finest first. Levels finer than an hour have a shorter retention,
+// because they are only needed to examine recent events in detail.
 func levelsOf(steps []time.Duration, keep time.Duration) []rollupLevel {
 	levels := []rollupLevel{{table: "etcd_points", keep: seconds(min(keepPoints, keep)), part: 86400}}
 	for _, step := range steps {
@@ -117,9 +115,8 @@ func migrate(ctx context.Context, db *sql.DB, e engine, levels []rollupLevel) er
 			}
 		}
 
-		// Finds what another process has seen at the same time. Without it, the time that
-		// a burst of events takes grows with the square of their number. Older programs
-		// can still use the database.
+		// This index finds events that another process recorded at about the same time. Without it, writing a
+		// burst of events takes quadratic time. Older versions can still use the database.
 		if _, err := tx.ExecContext(ctx, `CREATE INDEX IF NOT EXISTS etcd_records_subject ON etcd_records (cluster, subject, at)`); err != nil {
 			return err
 		}
@@ -138,8 +135,8 @@ func migrate(ctx context.Context, db *sql.DB, e engine, levels []rollupLevel) er
 	})
 }
 
-// addColumns adds the columns of metrics that are newer than the table. Older programs
-// can still use it.
+// addColumns adds a column to etcd_points for each metric that was introduced after the table was created.
+// Older versions can still use the table.
 func addColumns(ctx context.Context, tx *sql.Tx, e engine) error {
 	existing, err := column[string](ctx, tx, e.columns())
 	if err != nil {

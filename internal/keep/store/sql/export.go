@@ -36,16 +36,15 @@ type line struct {
 
 const sumKind store.Kind = "sum"
 
-// formatVersion is the version of the format of exports. Each row has it, because files
-// are split, filtered and joined. Rows without it have version 1. Increase it when an
-// earlier version of Import would misunderstand a row. Since version 2, the cells of CSV
-// are those of store.Cell.
+// formatVersion is the version of the export format. Every row carries it, because users split, filter and
+// concatenate exports. Rows without it are version 1. Increase it if an earlier version of Import would
+// misinterpret a row. From version 2, CSV cells are escaped with store.Cell.
 const formatVersion = 2
 
 // Format is the format of an export.
 type Format string
 
-// All formats. Import recognizes them by itself.
+// The export formats. Import detects the format automatically.
 const (
 	JSONLines Format = "jsonl" // a JSON object per line
 	CSV       Format = "csv"   // for spreadsheets

@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	// maxQueuedPoints is the maximum number of member points in the queue: 40 minutes
-	// of a hundred clusters, or two days of one.
+	// maxQueuedPoints is the maximum number of member points in the queue. It is enough for 40 minutes with a
+	// hundred clusters, or two days with one.
 	maxQueuedPoints = 100_000
 	maxRecords      = 16 << 20 // maximum size of the records in the queue, in bytes
 
 	writeTimeout    = 30 * time.Second // for one batch
 	readTimeout     = 20 * time.Second
 	shutdownTimeout = 5 * time.Second // for writing the rest of the queue when the process stops
-	maxBackoff      = time.Minute     // between attempts
-	maxIdle         = 2               // connections that stay open
+	maxBackoff      = time.Minute     // longest delay between retries
+	maxIdle         = 2               // maximum number of idle connections
 )
 
-// History is a database for history. It implements store.Keeper and store.Archive,
-// and is safe for concurrent use.
+// History stores history in an SQL database. It implements store.Keeper and store.Archive, and is safe for
+// concurrent use.
 type History struct {
 	c      config.Storage
 	log    *slog.Logger
@@ -40,21 +40,21 @@ type History struct {
 	wake   chan struct{} // wakes the writer
 
 	mu            sync.Mutex // guards the fields below
-	engine        engine     // nil until the database has first answered
+	engine        engine     // nil until the first successful connection
 	points        queue[pointRow]
 	records       queue[record]
 	marks         marks
 	slots         map[string]int64 // time of the last point, by cluster
-	interval      time.Duration    // between points
+	interval      time.Duration    // time between points
 	stats         store.Stats
 	unloggedDrops uint64        // dropped rows that were not logged yet
 	dropsLoggedAt time.Time     // when dropped rows were last logged
 	progress      chan struct{} // closed and replaced when the queue gets shorter
 
-	ids map[member]int64 // numbers of the series; only the writer uses it
+	ids map[member]int64 // cache of series IDs; used only by the writer
 }
 
-// pointRow has the values of a cluster or a member at one time. It becomes a row.
+// pointRow is a row of etcd_points: the values of a cluster or a member at one time.
 type pointRow struct {
 	member
 	label  string
@@ -62,15 +62,15 @@ type pointRow struct {
 	values store.Values
 }
 
-// member is a member of a cluster, or the cluster itself with ID 0.
+// member identifies a series: a member of a cluster, or the cluster itself if the ID is 0.
 type member struct {
 	cluster string
 	id      cluster.ID
 }
 
-// New returns a History. The only errors are those of the configuration. Everything else can
-// wait: a file that cannot be opened, a database server that is down, or a disk that is
-// full must not keep the monitor from starting.
+// New returns a History. It only fails if the configuration is invalid. Other problems are retried later,
+// because a file that cannot be opened, a database server that is down or a full disk must not prevent the
+// monitor from starting.
 func New(c config.Storage, log *slog.Logger) (*History, error) {
 	h := &History{
 		c: c, log: log, levels: levelsOf(c.Rollups, c.Metrics), source: rand.Text(), wake: make(chan struct{}, 1),
@@ -147,9 +147,8 @@ func (h *History) connected() (engine, bool) {
 	return h.engine, h.engine != nil
 }
 
-// Point implements store.Keeper. Processes that monitor the same cluster take
-// their points at different times. So time is divided into slots as long as the
-// interval, and there is one row per slot.
+// Point implements store.Keeper. Processes that monitor the same cluster take their points at different
+// times, so time is divided into slots of one interval each and only one row is stored per slot.
 func (h *History) Point(name string, labels map[cluster.ID]string, interval time.Duration, p store.Point) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -184,8 +183,8 @@ func (h *History) Keep(records ...store.Record) {
 	}
 }
 
-// Commit stores records like Keep, and returns when they are written. If it fails, they may
-// still be written later. It can be called again with the same ones.
+// Commit is like Keep, but waits until the records are written. If it fails, they may still be written later.
+// It is safe to retry with the same records.
 func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 	type key struct {
 		kind store.Kind
@@ -193,7 +192,7 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 	}
 
 	h.mu.Lock()
-	waiting := map[key]bool{} // from an earlier call
+	waiting := map[key]bool{} // records still queued from an earlier call
 	for i := range h.records.items {
 		waiting[key{h.records.items[i].Kind, h.records.items[i].ID}] = true
 	}
@@ -211,7 +210,7 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, r := range records { // it may have been another one of that kind
+	for _, r := range records { // the dropped record may have been a different one of the same kind
 		if h.stats.Dropped[string(r.Kind)] > dropped[string(r.Kind)] {
 			return fmt.Errorf("a record of kind %s was dropped: the database rejected it or the write queue was full", r.Kind)
 		}
@@ -244,7 +243,7 @@ func (h *History) Flush(ctx context.Context) error {
 	}
 }
 
-// Stats returns statistics about the writing.
+// Stats returns a snapshot of the write statistics.
 func (h *History) Stats() store.Stats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -254,8 +253,8 @@ func (h *History) Stats() store.Stats {
 	return s
 }
 
-// Run writes the queue until ctx ends. It then takes up to a few seconds to write
-// the rest, and closes the database.
+// Run writes queued data to the database until ctx is cancelled. It then spends up to a few seconds writing
+// the remainder and closes the database.
 func (h *History) Run(ctx context.Context) {
 	defer func() {
 		if err := h.db.Close(); err != nil {
@@ -298,15 +297,15 @@ func (h *History) Run(ctx context.Context) {
 	}
 }
 
-// resetAfterFailure forgets what may no longer be true after a failure. The database may have
-// been restored from a backup or replaced by an empty one, and a connection may lead
-// to a server that is no longer the primary, or be read-only for as long as it exists.
+// resetAfterFailure discards cached state and idle connections if err is not nil. The database may have been
+// restored from a backup or replaced by an empty one. A connection may lead to a server that has stopped
+// being the primary, or may be permanently read-only.
 func (h *History) resetAfterFailure(err error) {
 	if err == nil {
 		return
 	}
 	clear(h.ids)
-	h.db.SetMaxIdleConns(0) // closes them
+	h.db.SetMaxIdleConns(0) // closes the idle connections
 	h.db.SetMaxIdleConns(maxIdle)
 	if noTable(err) {
 		h.mu.Lock()

@@ -23,15 +23,15 @@ import (
 // importer collects lines into batches.
 type importer struct {
 	h       *History
-	summed  int64 // end of the period that has sums; older points need not be summed up
+	summed  int64 // end of the period with imported sums; older points need no rollup
 	points  []pointRow
 	records []record
 	sums    map[int64][]sumRow // by step
-	bytes   int                // of the texts in all three
+	bytes   int                // total size of the text in points, records and sums
 }
 
-// maxRecord is the maximum size of an imported row, in bytes. The largest that we write is
-// an alert, and a notification with all of its alerts has 5 MiB at most.
+// maxRecord is the maximum size of an imported row, in bytes. The largest exported rows are alerts, and even
+// a notification with all its alerts is at most 5 MiB.
 const maxRecord = 8 << 20
 
 // A batch is written when it reaches one of these sizes.
@@ -46,8 +46,8 @@ type sumRow struct {
 	encoded []byte
 }
 
-// Import adds the output of Export. Existing rows stay as they are. If there is
-// an error, it names the line, and everything before that line has been written.
+// Import reads the output of Export into the database, leaving existing rows unchanged. An error includes the
+// line number, and everything before that line has been written.
 func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error) {
 	if err := h.connect(ctx); err != nil {
 		return 0, err
@@ -84,8 +84,8 @@ func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error)
 	}
 }
 
-// newRowReader returns a function that returns the next row and the number of its line.
-// The error is io.EOF after the last one.
+// newRowReader detects the format of an export and returns a function that reads the next row and its line
+// number. The function returns io.EOF after the last row.
 func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) {
 	head, _ := r.Peek(r.Size()) // the next Read returns the error
 	switch text := bytes.TrimSpace(head); {
@@ -130,8 +130,7 @@ func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) 
 	}, nil
 }
 
-// checkFormat returns an error if a newer version of etcd-monitor has written a row, and
-// we could misunderstand it.
+// checkFormat returns an error if a row is in a newer format, which this version could misinterpret.
 func checkFormat(version int) error {
 	if version > formatVersion {
 		return fmt.Errorf(
@@ -178,7 +177,7 @@ func joined[T ~string](list []T) string {
 	return strings.Join(texts, ", ")
 }
 
-// addValues takes a point or a sum.
+// addValues validates a point or a sum and adds it to the batch.
 func (in *importer) addValues(l *line) error {
 	if l.Cluster == "" {
 		return errors.New("the cluster field is missing")

@@ -11,9 +11,8 @@ import (
 	"slices"
 )
 
-// Inspect returns an error if the history in a file cannot be used, for example because a
-// newer version of etcd-monitor has upgraded it. It creates and changes no file; one that
-// does not exist is no error.
+// Inspect returns an error if the SQLite history at path is unusable, for example because a newer version of
+// etcd-monitor has upgraded it. It does not create or modify any file. A missing file is not an error.
 func Inspect(ctx context.Context, path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -38,9 +37,9 @@ func exists(path string) bool {
 	return err == nil && info.Size() > 0
 }
 
-// openToRead opens a database for reading only. While another process uses it, or after a
-// crash, FILE-wal has the latest changes, and FILE-shm exists. Without these, the database
-// is opened as immutable, because SQLite would create them.
+// openToRead opens an SQLite database read-only. While another process is using the database, or after a
+// crash, FILE-wal contains the latest changes and FILE-shm exists. If neither file exists, the database is
+// opened as immutable so that SQLite does not create them.
 func openToRead(path string) (*sql.DB, error) {
 	query := url.Values{"mode": {"ro"}, "_pragma": {"busy_timeout(5000)"}}
 	if !exists(path+"-shm") && !exists(path+"-wal") {
@@ -49,7 +48,7 @@ func openToRead(path string) (*sql.DB, error) {
 	return sql.Open("sqlite", fileURL(path, query))
 }
 
-// reopenReadOnly opens a file that we may not write to.
+// reopenReadOnly reopens the SQLite file read-only, for a file that is not writable.
 func (h *History) reopenReadOnly(ctx context.Context) error {
 	path, err := filepath.Abs(h.c.Path)
 	if err != nil {
@@ -73,7 +72,7 @@ func (h *History) reopenReadOnly(ctx context.Context) error {
 func checkSchema(ctx context.Context, db *sql.DB) error {
 	version, err := column[int](ctx, db, `SELECT coalesce(max(version), 0) FROM etcd_schema`)
 	switch {
-	case err != nil && noTable(err): // created with the first row
+	case err != nil && noTable(err): // the tables are created on the first write
 		return nil
 	case err != nil:
 		return err

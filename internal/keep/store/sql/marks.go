@@ -12,18 +12,19 @@ import (
 )
 
 const (
-	// markPause is the least time between two writes that only marks ask for. The marks of a
-	// busy fleet change with every round; those that come sooner wait for the next write.
+	// markPause is the minimum time between two writes triggered by revision marks alone. In a busy fleet the
+	// marks change in every round, so a mark that arrives sooner waits for the next write.
 	markPause = time.Second
-	// markRetention removes the marks of clusters that are no longer monitored.
+	// markRetention is how long the mark of a cluster is kept after its last update, so that the marks of
+	// unmonitored clusters eventually expire.
 	markRetention = 365 * 24 * time.Hour
 )
 
-// marks are the revision marks that wait to be written. They have no place in the queue of
-// records, from which they would push the events while the database is down.
+// marks holds the revision marks that are waiting to be written. They are kept out of the record queue, where
+// they would evict events while the database is down.
 type marks struct {
-	waiting map[string]store.Record // the newest of each cluster, by ID
-	woke    time.Time               // when one last woke the writer
+	waiting map[string]store.Record // the newest mark of each cluster, by record ID
+	woke    time.Time               // when a mark last woke the writer
 }
 
 // keepMark replaces the waiting mark of a cluster. The caller holds mu.
@@ -39,7 +40,7 @@ func (h *History) keepMark(r store.Record) {
 	}
 }
 
-// writeMarks writes the waiting marks. If it fails, they go on waiting.
+// writeMarks writes the pending marks. If it fails, they remain pending.
 func (h *History) writeMarks(ctx context.Context) error {
 	h.mu.Lock()
 	waiting := maps.Clone(h.marks.waiting)

@@ -8,9 +8,9 @@ import (
 	"syscall"
 )
 
-// chownToDirOwner makes the owner of the directory the owner of a file that root has created there.
-// Otherwise the service could not open a history that an administrator has imported. SQLite
-// does the same with the files that it creates.
+// chownToDirOwner changes the owner of f to the owner of its directory when running as root. Otherwise the
+// service could not open a history that an administrator has imported. SQLite does the same for the files
+// that it creates.
 func chownToDirOwner(f *os.File) error {
 	if os.Geteuid() != 0 {
 		return nil

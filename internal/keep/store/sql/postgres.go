@@ -19,8 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Check returns an error if New could never connect to the configured PostgreSQL. It does not
-// connect. For a file, see Inspect.
+// Check validates the PostgreSQL connection settings without connecting. For an SQLite file, see Inspect.
 func Check(c config.Storage) error {
 	if c.PostgreSQL == nil {
 		return nil
@@ -45,7 +44,7 @@ func openPostgres(c *config.PostgreSQL) (*sql.DB, error) {
 		text = strings.TrimSpace(text)
 	}
 
-	// It reads the certificates and the password file that the text or the environment names.
+	// ParseConfig reads the certificate and password files named in the connection string or the environment.
 	parsed, err := textfile.Promptly("a certificate or password file", func() (*pgx.ConnConfig, error) { return pgx.ParseConfig(text) })
 	if err != nil {
 		if c.DSNFile != "" && !errors.Is(err, textfile.ErrBlocked) {
@@ -95,14 +94,13 @@ func connection(c *config.PostgreSQL) string {
 	return b.String()
 }
 
-// errEdition is returned if TimescaleDB is required, but lacks what we use it for.
+// errEdition is returned if TimescaleDB is required but the installed edition does not support compression.
 var errEdition = errors.New("storage.type is timescaledb, but the server has the Apache edition of TimescaleDB, " +
 	"which does not support compression: set storage.type to postgresql")
 
-// postgresOf returns the engine that matches the existing tables. If there are
-// none, it returns TimescaleDB if the extension is installed, otherwise
-// PostgreSQL. With timescale, the extension is required. The Apache edition, which
-// some providers of databases have, counts as PostgreSQL.
+// postgresOf returns the engine that matches the existing tables. For a new database, it chooses TimescaleDB
+// if the extension is installed, and otherwise plain PostgreSQL. If timescale is true, the extension is
+// required. The Apache edition, which some hosting providers offer, is treated as plain PostgreSQL.
 func postgresOf(ctx context.Context, db *sql.DB, timescale bool) (engine, error) {
 	if timescale {
 		if _, err := db.ExecContext(ctx, `CREATE EXTENSION IF NOT EXISTS timescaledb`); err != nil {
@@ -143,7 +141,7 @@ const byTime = ` PARTITION BY RANGE (at)`
 
 func (*postgres) schema() [][]string { return postgresSchema(byTime) }
 
-// postgresSchema lists larger columns first, which saves padding.
+// postgresSchema returns the schema migrations for PostgreSQL. Larger columns come first to avoid padding.
 func postgresSchema(partitioned string) [][]string {
 	return [][]string{{
 		`CREATE TABLE etcd_series (
@@ -229,9 +227,9 @@ func (p *postgres) expire(ctx context.Context, db *sql.DB, l *rollupLevel, befor
 	return err
 }
 
-// unlessBusy runs a statement that needs an exclusive lock on a table. It returns
-// false if the table is being read for a long time, for example by pg_dump: the next
-// hour is early enough, and other queries must not queue up behind ours.
+// unlessBusy runs a statement that needs an exclusive table lock. It gives up and returns false if a
+// long-running reader such as pg_dump holds the table. The work can wait for the next hour, and other queries
+// must not queue up behind it.
 func unlessBusy(ctx context.Context, db *sql.DB, statement string, args ...any) (done bool, err error) {
 	err = inTx(ctx, db, func(tx *sql.Tx) error {
 		if _, err := tx.ExecContext(ctx, `SET LOCAL lock_timeout = '5s'`); err != nil {
@@ -246,7 +244,7 @@ func unlessBusy(ctx context.Context, db *sql.DB, statement string, args ...any) 
 	return err == nil, err
 }
 
-// codeOf returns the code of an error of the server; "" for other errors.
+// codeOf returns the SQLSTATE code of a PostgreSQL error, or "" for any other error.
 func codeOf(err error) string {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return e.Code
@@ -266,7 +264,7 @@ func (p *postgres) isPermanent(err error) bool {
 	if !ok {
 		return false
 	}
-	if e.Code == "23514" && e.ConstraintName == "" { // the partition is missing: it was dropped
+	if e.Code == "23514" && e.ConstraintName == "" { // the partition has been dropped
 		p.partitions.Clear()
 		return false
 	}

@@ -4,11 +4,11 @@ package sql
 // are dropped.
 type queue[T any] struct {
 	capacity int           // maximum total size of the items
-	size     func(*T) int  // of one item
+	size     func(*T) int  // returns the size of an item
 	drop     func(item *T) // called for each dropped item
 	items    []T
 	used     int
-	first    uint64 // number of items[0], counting all items ever added
+	first    uint64 // sequence number of items[0], counting all items ever added
 }
 
 func (q *queue[T]) push(item T) {
@@ -25,14 +25,13 @@ func (q *queue[T]) push(item T) {
 	q.used += size
 }
 
-// head returns a copy of the first items, at most n, and the number of the item
-// after them.
+// head returns a copy of the first n items, or of all if there are fewer, and the sequence number that follows them.
 func (q *queue[T]) head(n int) (items []T, next uint64) {
 	n = min(n, len(q.items))
 	return append([]T(nil), q.items[:n]...), q.first + uint64(n)
 }
 
-// done removes the items before number next.
+// done removes the items whose sequence number is less than next.
 func (q *queue[T]) done(next uint64) {
 	var zero T
 	for q.first < next && len(q.items) > 0 {
@@ -46,5 +45,5 @@ func (q *queue[T]) done(next uint64) {
 	}
 }
 
-// end returns the number that the next item will get.
+// end returns the sequence number that the next item will get.
 func (q *queue[T]) end() uint64 { return q.first + uint64(len(q.items)) }

@@ -12,20 +12,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// errNotYet is returned while there has been no connection to the database.
+// errNotYet is returned until the first connection to the database has succeeded.
 var errNotYet = errors.New("not connected to the history database yet")
 
 const (
-	// maxSeries bounds the members of a cluster in one result. The newest ones are
+	// maxSeries is the maximum number of series in one result. If a cluster has more, its newest members are
 	// returned.
 	maxSeries = 300
-	// maxRows bounds the rows of a result, each of half a kilobyte. If the requested
-	// step would need more, the result has a longer one.
+	// maxRows is the maximum number of rows in a result, at about half a kilobyte each. If the requested step
+	// would produce more rows, a longer step is used.
 	maxRows = 100_000
 )
 
-// Open prepares a History whose Run is not called for reading. The file may be one that we
-// cannot write to.
+// Open connects to the database for reading, for callers that do not call Run. An SQLite file does not have
+// to be writable.
 func (h *History) Open(ctx context.Context) error {
 	err := h.connect(ctx)
 	if err == nil || h.c.Path == "" {
@@ -71,7 +71,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	past.Step = step
 	from, to := stepStart(s.From.Unix(), seconds(step)), s.To.Unix()
 
-	for ; i >= 0 && from < to; i-- { // finer levels have what is not summed up yet
+	for ; i >= 0 && from < to; i-- { // finer levels supply the data that has not been rolled up yet
 		last := int64(-1)
 		l := &h.levels[i]
 		err := rowsOf(ctx, h.db, l, ids, from, to, s.Aggregate == store.P95, func(id int64, r *store.Row) {

@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 )
 
-// sqliteFile is an SQLite database. SQLite is translated to Go (modernc.org/sqlite), so that the
-// binary of each platform can be built without a C compiler.
+// sqliteFile is the engine for an SQLite database. It uses a pure Go translation of SQLite
+// (modernc.org/sqlite), so that binaries for all platforms can be built without a C compiler.
 type sqliteFile struct{ path string }
 
 // createFile creates the file of the database if it does not exist, and checks that we may
@@ -39,7 +39,7 @@ func createFile(path string) error {
 	return errors.Join(err, f.Close())
 }
 
-// openFile returns connections to the database, for which createFile must have been called.
+// openFile returns a connection pool for an SQLite file. createFile must be called before the pool is used.
 func openFile(path string) (*sql.DB, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -65,10 +65,10 @@ func fileURL(path string, query url.Values) string {
 	return (&url.URL{Scheme: "file", OmitHost: true, Path: filepath.ToSlash(path), RawQuery: query.Encode()}).String()
 }
 
-// noTable reports whether one of our tables does not exist.
+// noTable reports whether err means that a table does not exist.
 func noTable(err error) bool {
 	if e, ok := errors.AsType[*sqlite.Error](err); ok {
-		return strings.Contains(e.Error(), "no such table") // it has no code of its own
+		return strings.Contains(e.Error(), "no such table") // SQLite has no dedicated error code for this
 	}
 	return codeOf(err) == "42P01"
 }

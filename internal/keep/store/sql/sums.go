@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	maxSumTime     = 5 * time.Second // maximum time for summing up in one go, as new points have to wait meanwhile
-	maxFailed      = 10              // steps that fail before the rest waits for the next time, as all may have the same cause
+	maxSumTime     = 5 * time.Second // time limit for one rollup pass, which delays new points
+	maxFailed      = 10              // failed steps after which a pass stops, as they may share a cause
 	sizeInterval   = time.Minute
 	expireInterval = time.Hour
-	// sumDelay is how long after its end a step is summed up. By then, most of its
-	// points have been written. If more arrive later, it is summed up again.
+	// sumDelay is how long after its end a step is rolled up. By then, most of its points have been written.
+	// If more arrive later, the step is rolled up again.
 	sumDelay = 30 // seconds
 )
 
-// maintenance does the maintenance of a database: sums, size and expiry. None of them waits
-// for the others: a step that cannot be summed up must not fill the disk.
+// maintenance runs the periodic database tasks: rollups, measuring the size, and expiry. A failed rollup does
+// not block the other tasks, because the disk would otherwise fill up.
 type maintenance struct {
 	sized, expired time.Time
-	failed         map[int]int64 // time of the last step that could not be summed up, by level
+	failed         map[int]int64 // start of the last step whose rollup failed, by level
 }
 
 func (u *maintenance) run(ctx context.Context, h *History) error {
@@ -62,7 +62,7 @@ func (u *maintenance) run(ctx context.Context, h *History) error {
 	return errors.Join(errs...)
 }
 
-// expire removes what is older than its retention time.
+// expire deletes the rows that are older than their retention period.
 func (h *History) expire(ctx context.Context, now time.Time) error {
 	var errs []error
 	for i := range h.levels {
@@ -83,9 +83,8 @@ func (h *History) expire(ctx context.Context, now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// sumUp sums up the steps that have ended, finest resolution first. Each
-// resolution is computed from the next finer one. A step that fails is tried again when
-// the later ones are done. The error is that of the first.
+// sumUp rolls up the steps that have ended, finest level first. Each level is computed from the next finer
+// one. A failed step is retried once the later steps are done. The first error is returned.
 func (u *maintenance) sumUp(ctx context.Context, h *History, now time.Time) (first error) {
 	began, failures := time.Now(), 0
 	if u.failed == nil {
@@ -108,8 +107,8 @@ func (u *maintenance) sumUp(ctx context.Context, h *History, now time.Time) (fir
 	return first
 }
 
-// sumOne sums up the oldest pending step of a level that began after that time, and
-// returns its beginning; 0 if there was none.
+// sumOne rolls up the oldest pending step of level i that starts later than after. It returns the start of
+// that step, or 0 if there was none.
 func (h *History) sumOne(ctx context.Context, i int, after, now int64) (at int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout) // new points wait meanwhile
 	defer cancel()
@@ -131,7 +130,8 @@ func (h *History) sumOne(ctx context.Context, i int, after, now int64) (at int64
 
 	err = h.sumStep(ctx, i, at, ids, true)
 	if isOverLimit(err) && len(ids) > 1 {
-		// Rows that were written before, in smaller transactions, are no longer compressed.
+		// Write the rows in smaller transactions first. That decompresses them, so the full transaction then
+		// stays within the limit.
 		err = inParts(ids, func(some []int64) error { return h.sumStep(ctx, i, at, some, false) })
 		if err == nil {
 			err = h.sumStep(ctx, i, at, ids, true)
@@ -140,8 +140,8 @@ func (h *History) sumOne(ctx context.Context, i int, after, now int64) (at int64
 	return at, err
 }
 
-// sumStep writes the sums of some series, in one transaction. If these are all, the step
-// is done.
+// sumStep rolls up one step for the given series in a single transaction. If all is true, ids covers every
+// series and the step is marked as done.
 func (h *History) sumStep(ctx context.Context, i int, at int64, ids []int64, all bool) error {
 	finer, l := &h.levels[i-1], &h.levels[i]
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
@@ -193,7 +193,7 @@ type querier interface {
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
 
-// column returns the results of a query with one column.
+// column runs a single-column query and returns its values.
 func column[T any](ctx context.Context, q querier, query string, args ...any) ([]T, error) {
 	var list []T
 	var v T
@@ -222,8 +222,8 @@ func each(ctx context.Context, q querier, query string, args, into []any, do fun
 	return rows.Err()
 }
 
-// rowsOf reads the rows of some series in a period from a level, sorted by series
-// and time. It is faster without percentiles.
+// rowsOf calls do for each row of the given series in a level between from and to, ordered by series and
+// time. It is faster if percentiles is false.
 func rowsOf(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, to int64, percentiles bool, do func(id int64, r *store.Row)) error {
 	if len(ids) == 0 {
 		return nil

@@ -6,10 +6,9 @@ import (
 	"fmt"
 )
 
-// timescaleDB uses hypertables instead of partitions, and compresses data that
-// are a day old. Our own sums remain, because continuous aggregates cannot
-// combine percentiles. But SQL cannot read our sums, so there is also a continuous
-// aggregate with the hours of each member.
+// timescaleDB is the engine for TimescaleDB. It uses hypertables instead of partitions and compresses data
+// after a day. It keeps our own rollup tables, because continuous aggregates cannot merge percentiles. SQL
+// cannot decode those rollups, so there is also a continuous aggregate with hourly values for each member.
 type timescaleDB struct{ *postgres }
 
 func (*timescaleDB) name() string { return "timescaledb" }
@@ -28,14 +27,13 @@ func (t *timescaleDB) sums(l *rollupLevel) []string {
 	return statements
 }
 
-// isOverLimit reports whether a transaction exceeds a limit of the server. TimescaleDB has
-// one of 100,000 rows that a transaction may decompress
-// (timescaledb.max_tuples_decompressed_per_dml_transaction), and to replace a row it
-// decompresses up to 1000 of the same series.
+// isOverLimit reports whether err means that a transaction exceeded a server limit. TimescaleDB lets a
+// transaction decompress at most 100,000 rows (timescaledb.max_tuples_decompressed_per_dml_transaction), and
+// replacing one row decompresses up to 1000 rows of the same series.
 func isOverLimit(err error) bool { return codeOf(err) == "53400" }
 
-// inParts calls write with all items, or with parts of them if they are too much for one
-// transaction.
+// inParts calls write with all items. If that exceeds the server's limit for a transaction, it retries with
+// each half, recursively.
 func inParts[T any](items []T, write func([]T) error) error {
 	err := write(items)
 	if half := len(items) / 2; half > 0 && isOverLimit(err) {
@@ -56,9 +54,9 @@ func hypertable(table string, chunk int64) []string {
 
 const hour = 3600
 
-// hourly creates the continuous aggregate for SQL and Grafana. TimescaleDB keeps it
-// up to date. It looks back for less than the time for which points are kept:
-// otherwise it would delete the hours whose points are gone.
+// hourly contains the statements that create the continuous aggregate for SQL users and Grafana. TimescaleDB
+// refreshes the aggregate automatically. The refresh window is shorter than the retention of points, because
+// a refresh would delete the hours whose points have expired.
 var hourly = []string{
 	`CREATE OR REPLACE FUNCTION etcd_now() RETURNS bigint LANGUAGE sql STABLE AS 'SELECT extract(epoch FROM now())::bigint'`,
 	`SELECT set_integer_now_func('etcd_points', 'etcd_now', replace_if_exists => true)`,

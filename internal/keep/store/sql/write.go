@@ -72,12 +72,12 @@ func drain[T any](ctx context.Context, h *History, q *queue[T], write func(conte
 	}
 }
 
-// prepare creates the series and the partitions of a level that the points belong to.
+// prepare creates the series and the partitions that are needed to store points in level l.
 func (h *History) prepare(ctx context.Context, l *rollupLevel, points []pointRow) error {
 	if err := h.resolveSeries(ctx, points); err != nil {
 		return err
 	}
-	for _, m := range points { // engines remember the partitions that exist
+	for _, m := range points { // cheap, as engines cache which partitions exist
 		if err := h.engine.prepare(ctx, h.db, l, m.at); err != nil {
 			return err
 		}
@@ -85,8 +85,7 @@ func (h *History) prepare(ctx context.Context, l *rollupLevel, points []pointRow
 	return nil
 }
 
-// resolveSeries looks up the numbers of series that are not cached yet, and creates
-// missing ones.
+// resolveSeries looks up the series IDs that are not cached yet, and creates missing series.
 func (h *History) resolveSeries(ctx context.Context, points []pointRow) error {
 	labels := map[member]string{}
 	for _, m := range points {
@@ -124,7 +123,7 @@ func sanitize(s string) string {
 	return strings.ReplaceAll(strings.ToValidUTF8(s, "\uFFFD"), "\x00", "\uFFFD")
 }
 
-// columns has the column of each store.Metric, in their order.
+// columns lists the column name of each store.Metric, in order.
 var columns = func() (names []string) {
 	for _, f := range store.Metrics {
 		names = append(names, f.Column)
@@ -132,7 +131,7 @@ var columns = func() (names []string) {
 	return names
 }()
 
-const maxLatency = 1<<31 - 1 // in microseconds; their columns have 32 bits
+const maxLatency = 1<<31 - 1 // in microseconds; the latency columns have 32 bits
 
 // writePoints writes points in the order of their keys, to avoid deadlocks
 // between processes that write the same ones.
@@ -140,8 +139,7 @@ func (h *History) writePoints(ctx context.Context, points []pointRow) error {
 	return inParts(points, func(some []pointRow) error { return h.addPoints(ctx, some, 0) })
 }
 
-// addPoints is like writePoints, but points older than summed are not summed up
-// again.
+// addPoints is like writePoints, but does not schedule a rollup for points older than summed.
 func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64) error {
 	if err := h.prepare(ctx, &h.levels[0], points); err != nil {
 		return err
@@ -165,9 +163,8 @@ func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64
 	})
 }
 
-// onPointConflict returns the clause for rows that exist already. If two processes
-// monitored the same member at the same time, the values of the one that reached
-// it win.
+// onPointConflict returns the ON CONFLICT clause for points. If two processes monitored the same member at
+// the same time, the values from the process that could reach the member take precedence.
 func onPointConflict() string {
 	var updates []string
 	for _, c := range columns {
@@ -192,19 +189,20 @@ func (h *History) valuesOf(m *pointRow) []any {
 	return row
 }
 
-// markUnsummed marks steps that have to be summed up. The rows stay locked until the
-// transaction ends, so that the process that sums up sees everything it wrote.
+// markUnsummed marks steps as needing a rollup. The rows stay locked until tx ends, so the process that does
+// the rollup sees everything that tx wrote.
 func markUnsummed(ctx context.Context, tx *sql.Tx, step int64, times []int64) error {
 	slices.Sort(times)
 	return insert(ctx, tx, "etcd_unsummed (step, at)", "ON CONFLICT (step, at) DO UPDATE SET at = excluded.at", slices.Compact(times),
 		func(at *int64) []any { return []any{step, *at} })
 }
 
-// maxPerInsert is the maximum number of rows per statement. Below it, only powers
-// of two are used, so that there are few different statements to prepare.
+// maxPerInsert is the maximum number of rows per statement. Smaller statements always contain a power of two,
+// so that there are few distinct statements to prepare.
 const maxPerInsert = 128
 
-// insert writes rows. values returns as many values as into has columns.
+// insert inserts rows in batches. into names the table and its columns, after is appended to each statement,
+// and values returns one value per column.
 func insert[T any](ctx context.Context, tx *sql.Tx, into, after string, rows []T, values func(*T) []any) error {
 	for len(rows) > 0 {
 		n := maxPerInsert
@@ -224,7 +222,7 @@ func insert[T any](ctx context.Context, tx *sql.Tx, into, after string, rows []T
 	return nil
 }
 
-// arguments are those of a statement.
+// arguments collects the bind parameters of an SQL statement.
 type arguments []any
 
 // add adds values, and returns their placeholders.
@@ -237,20 +235,20 @@ func (a *arguments) add(values ...any) string {
 	return strings.Join(placeholders, ", ")
 }
 
-// dedupWindow is how far apart two processes may see the same event, because they query
-// the cluster at different times.
+// dedupWindow is the time within which matching events from two processes count as duplicates. Their
+// timestamps differ because the processes poll the cluster at different times.
 const dedupWindow = 45 * time.Second
 
-// record is a record with the process that created it.
+// record is a store.Record together with the ID of the process that created it.
 type record struct {
 	store.Record
 
 	source   string
-	imported bool // it is old, and replaces nothing, not even the record of a backup
+	imported bool // imported records never overwrite existing ones, even for backups
 }
 
-// writeRecords writes each record once. Every process that monitors a cluster
-// creates its own events; only those of the first one are written.
+// writeRecords writes records, skipping duplicates. Every process that monitors a cluster creates its own
+// copy of each event, and only the first copy is stored.
 func (h *History) writeRecords(ctx context.Context, records []record) error {
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		if err := h.engine.lock(ctx, tx, lockRecords); err != nil {
