@@ -52,7 +52,8 @@ func (t *Throttling) SinceLastCall() (throttled time.Duration, known bool) {
 	return throttled, known
 }
 
-// findCounters returns the files that together cover all limits on the process, with their present values.
+// findCounters returns the counter files that together cover all CPU limits on the process, with their
+// current values.
 func (t *Throttling) findCounters() map[string]time.Duration {
 	counters := map[string]time.Duration{}
 	for _, dir := range directories(t.text("proc/self/cgroup"), t.text("proc/self/mountinfo")) {
@@ -82,11 +83,11 @@ func (t *Throttling) text(file string) string {
 	return string(content)
 }
 
-// units has the name of the counter in versions 1 and 2.
+// units maps the name of the throttling counter in cgroup v1 and v2 to its unit.
 var units = map[string]time.Duration{"throttled_time": time.Nanosecond, "throttled_usec": time.Microsecond}
 
-// parseThrottled returns the throttled time in cpu.stat or cpu.stat.local. A group without the CPU
-// controller has none.
+// parseThrottled returns the throttled time from the contents of cpu.stat or cpu.stat.local. It returns false
+// if the counter is missing, as it is in a group without the CPU controller.
 func parseThrottled(stat string) (time.Duration, bool) {
 	for line := range strings.Lines(stat) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -125,7 +126,7 @@ func directories(groups, mounts string) (dirs []string) {
 			continue
 		}
 
-		// The last mount counts, because it may hide an earlier one.
+		// Use the last matching mount, because it may hide an earlier one.
 		dirs = nil
 		for dir := path.Clean("/" + below); dir != "/"; dir = path.Dir(dir) {
 			dirs = append(dirs, path.Join(mountPoint, dir))
@@ -151,7 +152,8 @@ func cpuGroup(groups string) (group, fsType string) {
 	return group, "cgroup2"
 }
 
-// cpuMount returns which group a line of mountinfo mounts where, and whether that is in the CPU's hierarchy:
+// cpuMount parses a line of mountinfo. It returns the group that is mounted, the mount point, and
+// whether the mount belongs to the CPU controller's hierarchy. For example:
 //
 //	37 36 0:33 /docker/1f /sys/fs/cgroup/cpu rw master:9 - cgroup cgroup rw,cpu
 func cpuMount(line, fsType string) (top, mountPoint string, isCPU bool) {

@@ -20,11 +20,11 @@ const (
 	dnsInterval = 30 * time.Second
 	dnsRetry    = 5 * time.Second
 	dnsTimeout  = 5 * time.Second
-	// maxEndpoints limits how many addresses DNS can make us connect to.
+	// maxEndpoints limits how many endpoints are accepted from a DNS response.
 	maxEndpoints = 200
 )
 
-// The kinds of sources.
+// The values that Source.Kind returns.
 const (
 	File = "file"
 	DNS  = "dns_srv"
@@ -35,7 +35,7 @@ type Source struct {
 	cluster  config.Cluster
 	resolver *net.Resolver
 
-	info os.FileInfo // of the file when it was last read; nil if it was never read
+	info os.FileInfo // the target file's metadata at the last read; nil if it was never read
 	read time.Time
 	last Result
 }
@@ -68,7 +68,7 @@ func Find(ctx context.Context, c config.Cluster) ([]string, error) {
 	return r.Endpoints, nil
 }
 
-// Kind is File or DNS.
+// Kind returns the type of the source: File or DNS.
 func (s *Source) Kind() string {
 	if s.cluster.TargetsFile != "" {
 		return File

@@ -65,8 +65,8 @@ func write(t *testing.T, file, text string, at time.Time) {
 	}
 }
 
-// TestFile: changes are noticed even if the timestamp is the same, and an
-// invalid file gives no endpoints.
+// TestFile checks that changes are noticed even if the timestamp is the same, and that an invalid file yields
+// no endpoints.
 func TestFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "targets.yml")
 	s := New(config.Cluster{TargetsFile: file, TLS: config.TLS{Enabled: true}})

@@ -20,7 +20,7 @@ const (
 
 func name(service, domain string) string { return "_" + service + "._tcp." + domain }
 
-// service returns the name of a service of the cluster.
+// service returns an SRV service name with the cluster's configured suffix appended, if there is one.
 func (s *Source) service(general string) string {
 	if s.cluster.DNSSRVName == "" {
 		return general
@@ -28,9 +28,9 @@ func (s *Source) service(general string) string {
 	return general + "-" + s.cluster.DNSSRVName
 }
 
-// records looks up the SRV records for TLS. It uses those without TLS only if there are no others
-// and TLS is not configured, so that neither a missing record nor one that an attacker adds leads
-// to unencrypted connections.
+// records looks up the cluster's endpoints in the SRV records for TLS. It falls back to the plain HTTP
+// records only if there are no TLS records and TLS is not configured, so that neither a missing record nor
+// one that an attacker adds leads to unencrypted connections.
 func (s *Source) records(ctx context.Context) ([]string, error) {
 	secure, plain := s.service(secureService), s.service(plainService)
 	endpoints, err := s.lookup(ctx, secure, "https")

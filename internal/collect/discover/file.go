@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// targets reads the target file if it may have changed.
+// targets returns the endpoints from the target file. It rereads the file only if it may have changed.
 func (s *Source) targets() Result {
 	name := s.cluster.TargetsFile
 	info, err := textfile.Promptly(name, func() (os.FileInfo, error) { return os.Stat(name) })
@@ -22,14 +22,14 @@ func (s *Source) targets() Result {
 	return s.last
 }
 
-// unchanged reports whether the file is certainly the same as when it was read. If it had been
-// modified just before that, it may have been modified again with the same timestamp.
+// unchanged reports whether the file is certain not to have changed since it was last read. A file that was
+// modified just before that read does not qualify, because a second write could have the same timestamp.
 func (s *Source) unchanged(info os.FileInfo) bool {
 	return s.info != nil && os.SameFile(s.info, info) && s.info.Size() == info.Size() &&
 		s.info.ModTime().Equal(info.ModTime()) && s.read.Sub(info.ModTime()) > fileInterval
 }
 
-// String says where the endpoints are looked up.
+// String returns the target file's path or the SRV record names.
 func (s *Source) String() string {
 	if s.Kind() == File {
 		return s.cluster.TargetsFile
