@@ -21,14 +21,15 @@ var (
 	errEmpty  = errors.New("the file is empty")
 )
 
-// Unreadable reports whether an error is that of a system call. It is then about this machine, and
-// says nothing about the content of a file.
+// Unreadable reports whether err comes from a system call. Such an error indicates a problem on this machine,
+// not damage to the file's contents.
 func Unreadable(err error) bool {
 	_, is := errors.AsType[syscall.Errno](err)
 	return is
 }
 
-// view calls read with a database. What that gets from tx is only valid until it returns.
+// view opens a database read-only and calls read in a transaction. Data obtained from tx is valid only until
+// read returns.
 func view(file string, read func(tx *bbolt.Tx) error) (err error) {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -63,8 +64,8 @@ func view(file string, read func(tx *bbolt.Tx) error) (err error) {
 	})
 }
 
-// each calls visit with the pairs in a bucket, until it returns an error. A bucket that does not
-// exist is empty.
+// each calls visit for every key-value pair in a bucket, and stops at the first error. A missing bucket is
+// treated as empty.
 func each(tx *bbolt.Tx, bucket string, visit func(key, value []byte) error) error {
 	b := tx.Bucket([]byte(bucket))
 	if b == nil {
@@ -81,7 +82,8 @@ func each(tx *bbolt.Tx, bucket string, visit func(key, value []byte) error) erro
 	})
 }
 
-// copyTo copies a file to a new one in a directory, unless that would fill a disk that etcd may use.
+// copyTo copies file to a new temporary file in dir and returns its path. It fails if the copy would fill the
+// disk, which etcd may be using.
 func copyTo(dir, file string) (string, error) {
 	from, err := os.Open(file)
 	if err != nil {

@@ -13,38 +13,37 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Database is the state of an etcd database. The names of its buckets and keys are those in etcd's
-// server/storage/schema/bucket.go.
+// Database summarises an etcd database. The bucket and key names come from etcd's server/storage/schema/bucket.go.
 type Database struct {
-	File string // where it can be opened
-	// Applied is the last raft entry that was applied to it. etcd 3.4 does not record every entry
-	// that changes no key.
+	File string // path of the database, or of its copy if it was locked
+	// Applied is the index of the last applied raft entry. etcd 3.4 does not always record entries that
+	// change no key.
 	Applied   uint64
 	Revision  int64
 	Compacted int64 // Changes up to this revision may have been removed; 0 if none were.
-	// Version is that of the cluster, such as 3.5.0 for every release of 3.5; "" if it is unknown.
+	// Version is the cluster version, such as 3.5.0 for any 3.5 release, or "" if it is unknown.
 	Version string
 	Members []cluster.ListedMember
 	Alarms  []cluster.Alarm
 }
 
-// The numbers of the fields in a stored change (mvccpb.KeyValue).
+// Protobuf field numbers of mvccpb.KeyValue.
 const (
 	keyField      = 1
 	revisionField = 3
 	valueField    = 5
 )
 
-// revisionSize is the size of a revision in a database: its number, an underscore, and the position
-// in its transaction. A further byte marks a deletion.
+// revisionSize is the length in bytes of a stored revision: the main revision, an underscore and the
+// sub-revision. An extra byte marks a tombstone.
 const revisionSize = 17
 
 func revisionOf(stored []byte) int64 { return int64(binary.BigEndian.Uint64(stored)) }
 
-// ReadDatabase visits everything in a database, so that it fails if etcd could not read a part. If a
+// ReadDatabase reads every key in a database, so it fails if any part would be unreadable for etcd. If a
 // running member has locked the file, it reads a copy, which it leaves in the directory work.
 func ReadDatabase(file, work string) (Database, error) {
-	d := Database{File: file, Revision: 1} // etcd begins at 1, but no key says so.
+	d := Database{File: file, Revision: 1} // An empty database is at revision 1, but does not store that.
 	err := view(d.File, d.read)
 
 	if errors.Is(err, errLocked) {
@@ -102,7 +101,7 @@ func (d *Database) noteChange(place, change []byte) error {
 }
 
 func (d *Database) noteMember(_, value []byte) error {
-	var m cluster.ListedMember // Its fields have the names that etcd uses.
+	var m cluster.ListedMember // The field names match etcd's JSON.
 	err := json.Unmarshal(value, &m)
 	d.Members = append(d.Members, m)
 	return err
@@ -132,7 +131,7 @@ func Members(file string) ([]cluster.ListedMember, error) {
 	return d.Members, nil
 }
 
-// errFound ends a search.
+// errFound is a sentinel that stops an iteration at the first match.
 var errFound = errors.New("found")
 
 // StoresKubernetes reports whether Kubernetes has written to the database in a file.

@@ -1,5 +1,5 @@
-// Package datadir reads the files of an etcd member: its write-ahead log and its database, which is
-// also the content of a backup. It changes none of them.
+// Package datadir reads an etcd member's write-ahead log and database. Backups have the same format as the
+// database. The package never modifies these files.
 package datadir
 
 import (
@@ -19,25 +19,26 @@ import (
 // errNoLog is returned for a directory without a log, or with an empty one.
 var errNoLog = errors.New("no etcd write-ahead log found")
 
-// Directory is what a data directory holds.
+// Directory describes the contents of a data directory.
 type Directory struct {
-	// Path is the absolute path of the directory with wal and snap, which etcd calls member.
+	// Path is the absolute path of the directory that contains wal and snap, which etcd names "member".
 	Path     string
 	Log      Log
 	Database *Database // nil if it is missing or damaged
 	// Start is the raft index from which etcd replays the log.
 	Start uint64
-	// Damage says why etcd cannot use the directory.
+	// Damage explains why etcd cannot start from the directory. It is "" if the directory is intact.
 	Damage string
 
 	wal *wal
 }
 
-// Read reads a data directory, or its directory member under any name, and checks what etcd needs
-// to start from it. work is as in [ReadDatabase].
+// Read reads a data directory and checks that etcd could start from it. dir may also be the "member"
+// subdirectory, even if it has been renamed. See [ReadDatabase] for work.
 func Read(dir, work string) (Directory, error) { return ReadWithLog(dir, "", work) }
 
-// ReadWithLog is [Read] for a member with --wal-dir. If that has no log, the one in the directory is read.
+// ReadWithLog is like [Read], for a member that uses --wal-dir. If walDir contains no log, it falls back to
+// the log in the data directory.
 func ReadWithLog(dir, walDir, work string) (Directory, error) {
 	d, err := read(dir, walDir, work)
 	if err != nil {
@@ -51,7 +52,7 @@ func read(dir, walDir, work string) (d Directory, err error) {
 		return d, err
 	}
 
-	// The database comes first, so that the log of a running member is not behind it.
+	// Read the database first, so that a running member's log is at least as recent as its database.
 	var w wal
 	database, databaseErr := ReadDatabase(d.DatabaseFile(), work)
 	switch {
@@ -90,7 +91,8 @@ func read(dir, walDir, work string) (d Directory, err error) {
 // DatabaseFile returns the path at which etcd keeps the database.
 func (d *Directory) DatabaseFile() string { return filepath.Join(d.Path, "snap", "db") }
 
-// Outside returns the current directory as ".", or the data directory if it lies below its member.
+// Outside returns a directory that is not inside a "member" directory: "." if the working directory
+// qualifies, and otherwise the enclosing data directory.
 func Outside() (string, error) {
 	current, err := absolute(".", "")
 	if above, _, below := strings.Cut(current+"/", "/member/"); below {
@@ -99,21 +101,21 @@ func Outside() (string, error) {
 	return ".", err
 }
 
-// Contains reports whether a file may lie below the directory member of a data directory, by its own
-// path or by that to which links lead.
+// Contains reports whether file may be inside a data directory's "member" subdirectory, before or after
+// resolving symlinks.
 func Contains(file string) bool {
 	resolved, err := absolute(file, "")
 	return err != nil || strings.Contains(filepath.ToSlash("/"+file+resolved), "/member/")
 }
 
-// memberDirectory returns the absolute path of the directory that has the log.
+// memberDirectory returns the absolute path of the directory that contains wal and snap.
 func memberDirectory(dir string) (string, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return "", textfile.Reason(err)
 	}
 
-	// What cannot be looked at counts as present, so that reading it gives the reason.
+	// Treat an inaccessible path as present, so that reading it reports the real error.
 	has := func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dir, name))
 		return !errors.Is(err, fs.ErrNotExist)
@@ -136,7 +138,8 @@ func memberDirectory(dir string) (string, error) {
 	return "", errNoLog
 }
 
-// absolute resolves links first, because ".." after a link does not lead back to where the link is.
+// absolute returns the absolute path of dir, joined with below. It resolves symlinks before cleaning the
+// path, because ".." after a symlink refers to the parent of its target.
 func absolute(dir, below string) (string, error) {
 	if !filepath.IsAbs(dir) {
 		current, err := os.Getwd()
@@ -150,13 +153,15 @@ func absolute(dir, below string) (string, error) {
 	return filepath.Join(dir, below), err
 }
 
-// needsDatabase reports whether etcd may begin after the first raft entry. Only a database shows the version, and
-// from 3.7 a snapshot counts without its file.
+// needsDatabase reports whether etcd may start replaying after the first raft entry, and so cannot rebuild
+// the database from the log. It ignores .snap files, because etcd 3.7 does not need them and the version is
+// unknown without a database.
 func (d *Directory) needsDatabase() bool {
 	return d.Log.First > 0 || slices.ContainsFunc(d.wal.snapshots, func(s raftSnapshot) bool { return s.index > 0 && s.index <= d.Log.Commit })
 }
 
-// dropBlank takes the database for missing if it is the one that a failed start has created in its place.
+// dropBlank treats the database as missing if it is the empty one that etcd creates during a failed start. It
+// returns the updated database error.
 func (d *Directory) dropBlank(databaseErr error) error {
 	if db := d.Database; db == nil || db.Applied > 0 || db.Revision > 1 || !d.needsDatabase() {
 		return databaseErr
@@ -173,11 +178,12 @@ func (d *Directory) receivedDatabase() string {
 	return filepath.Join(d.Path, "snap", fmt.Sprintf("%016x.snap.db", d.Start))
 }
 
-// misfit says how the database and raft's snapshots do not fit the log; "" if they do.
+// misfit describes how the database or the raft snapshots are inconsistent with the log. It returns "" if
+// they are consistent.
 func (d *Directory) misfit(databaseErr error) (string, error) {
 	switch {
 	case errors.Is(databaseErr, fs.ErrNotExist), errors.Is(databaseErr, errEmpty):
-		if d.needsDatabase() { // Otherwise, etcd builds it again from the log.
+		if d.needsDatabase() { // Otherwise, etcd rebuilds it from the log.
 			return "member/snap/db is missing or empty", nil
 		}
 	case databaseErr != nil:
@@ -195,7 +201,8 @@ func (d *Directory) misfit(databaseErr error) (string, error) {
 	return "", nil
 }
 
-// gap says how the database does not end within the part of the log that etcd replays; "" if it does.
+// gap describes the problem if the database's applied index is outside the part of the log that etcd replays.
+// Otherwise it returns "".
 func (d *Directory) gap() (string, error) {
 	applied := d.Database.Applied
 	if end := max(d.Log.Last, d.Start); applied > end {

@@ -128,7 +128,7 @@ func TestLogBehindDatabase(t *testing.T) {
 	}
 }
 
-// The files of a real member are intact, unless its log is from an earlier time.
+// A real member's files are reported as intact until its log is replaced with an older copy.
 func TestOlderLogOfEtcd(t *testing.T) {
 	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
@@ -154,7 +154,7 @@ func TestOlderLogOfEtcd(t *testing.T) {
 	})
 }
 
-// What this machine cannot read says nothing about the member. A link to itself fails even for root.
+// An I/O error must not be reported as damage. The test uses a symlink loop, which fails even for root.
 func TestUnreadableIsNotDamaged(t *testing.T) {
 	for _, name := range []string{"snap/db", snapAtFive, "snap/0000000000000005.snap.db", "wal", newer} {
 		dir := dataDirWith(t, 4, map[string][]byte{newer: logOf(snapshotAtFive, committedNine), snapAtFive: snap})

@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
-// Difference returns a revision that two databases have both reached, and in which they differ. It
-// returns 0 if there is none, as far as compactions have left something to compare.
+// Difference returns a revision that both databases have reached but at which their contents differ, or 0 if
+// there is none. Revisions that have been compacted cannot be compared.
 func Difference(a, b *Database) (revision int64, err error) {
 	err = view(a.File, func(ofA *bbolt.Tx) error {
 		return view(b.File, func(ofB *bbolt.Tx) error {
@@ -24,8 +24,8 @@ func Difference(a, b *Database) (revision int64, err error) {
 	return revision, err
 }
 
-// firstNotIn returns the first revision in ours that the other database should have, and has not or
-// with other content; 0 if there is none.
+// firstNotIn returns the first revision in ours that should also be in theirs but is missing or different
+// there, or 0 if there is none.
 func firstNotIn(ours, theirs *bbolt.Tx, other *Database) (revision int64, err error) {
 	changes := theirs.Bucket([]byte("key"))
 	if changes == nil {
@@ -53,7 +53,7 @@ type Put struct {
 	Key, Value []byte
 }
 
-// LastPuts returns the last n writes up to a revision, the latest first.
+// LastPuts returns the last n puts at or before revision upTo, newest first.
 func (d *Database) LastPuts(n int, upTo int64) (puts []Put, err error) {
 	err = view(d.File, func(tx *bbolt.Tx) error {
 		changes := tx.Bucket([]byte("key"))

@@ -19,14 +19,15 @@ type Depth int
 
 // The depths of an inspection.
 const (
-	// Identity takes milliseconds: the members in the database, and the beginning of the log.
+	// Identity reads only the member list in the database and the start of the log, which takes milliseconds.
 	Identity Depth = iota
-	// Everything reads all that etcd reads at its start.
+	// Everything reads all the data that etcd reads at startup.
 	Everything
 )
 
-// Inspect returns what the data of a member says, which may start at any moment. Unlike [Read], it takes no
-// lock and makes no copy. An error is about this machine or the deadline, and says nothing about the data.
+// Inspect summarises the data of a member that may start at any moment. Unlike [Read], it takes no lock and
+// makes no copy. An error means a problem on this machine or an expired context; damaged data is reported in
+// stored.
 func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored host.Stored, err error) {
 	d := Directory{Path: filepath.Join(dataDir, "member")}
 	database, removed, databaseErr := readUnlocked(ctx, d.DatabaseFile(), depth)
@@ -44,7 +45,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 	if err != nil || len(names) == 0 {
 		return stored, err
 	}
-	w := wal{applied: ^uint64(0)} // No write is of interest.
+	w := wal{applied: ^uint64(0)} // Do not collect any writes.
 	if depth == Identity {
 		err = w.readBeginning(names[0])
 	} else {
@@ -64,18 +65,18 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 		return stored, err
 	}
 
-	// etcd does start from a database that is ahead of its log.
+	// A database that is ahead of its log does not prevent etcd from starting.
 	damaged := stored.LogDamage+stored.DatabaseDamage != ""
 	if !damaged && (d.Database == nil || database.Applied <= max(w.Last, d.Start)) {
 		stored.Gap, err = d.misfit(d.dropBlank(databaseErr))
 	}
 	if err == nil && (damaged || stored.Gap != "") {
-		_, stored.Replay, err = d.Repaired() // It cuts no log, because no write was noted that this would save.
+		_, stored.Replay, err = d.Repaired() // This never truncates the log, because no writes were collected to justify that.
 	}
 	return stored, err
 }
 
-// readUnlocked returns a database, and the IDs of the members that were removed.
+// readUnlocked reads a database without locking it. It also returns the IDs of the removed members.
 func readUnlocked(ctx context.Context, file string, depth Depth) (d Database, removed []string, err error) {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -112,7 +113,7 @@ func readPages(ctx context.Context, file io.ReaderAt, size int64, depth Depth) (
 	return d, removed, err
 }
 
-// readBeginning reads as far as the IDs, which follow the first record of each file.
+// readBeginning reads just enough of a log file to get the member and cluster IDs, which follow its first record.
 func (w *wal) readBeginning(name string) error {
 	f, err := os.Open(name)
 	if err != nil {
@@ -123,5 +124,5 @@ func (w *wal) readBeginning(name string) error {
 	if err := w.read(bufio.NewReader(io.LimitReader(f, sectorSize))); Unreadable(err) {
 		return err
 	}
-	return nil // The record that the limit has cut off is no damage.
+	return nil // A record truncated by the read limit is not damage.
 }

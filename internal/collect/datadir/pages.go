@@ -10,8 +10,9 @@ import (
 	"io"
 )
 
-// bbolt locks a file even to read it, and etcd does not start while that lock is held. So this file reads
-// the pages of a database that etcd may want at any moment. The layout is that of bbolt's internal/common.
+// bbolt locks a file even for reading, and etcd cannot start while that lock is held. This file therefore
+// parses the pages directly, for databases that etcd may open at any moment. The layout follows bbolt's
+// internal/common.
 const (
 	boltMagic, boltVersion = 0xED0CDAED, 2
 
@@ -20,24 +21,25 @@ const (
 	metaLength              = 64 // with its checksum
 	bucketHeader            = 16
 
-	// maxTreeDepth is far above that of any real tree, and ends a circle of pages.
+	// maxTreeDepth stops the traversal if pages form a cycle. No real tree is nearly this deep.
 	maxTreeDepth = 32
-	// maxPageRun is above what the largest request that etcd can take leaves in one page.
+	// maxPageRun limits the size in bytes of a page with its overflow pages. It is more than etcd's largest
+	// possible request needs.
 	maxPageRun = 256 << 20
 )
 
 var native = binary.NativeEndian
 
-// pages is a database that is read without a lock, one page at a time.
+// pages reads a database one page at a time, without locking it.
 type pages struct {
 	file      io.ReaderAt
 	pageSize  uint64
-	root, end uint64 // the page of the buckets, and the first one that is not in use
+	root, end uint64 // IDs of the root bucket's page and of the first unallocated page
 	visited   uint64
-	buffers   [2 * maxTreeDepth][]byte // by depth, so that memory does not grow with the file
+	buffers   [2 * maxTreeDepth][]byte // one per tree level, so that memory use does not grow with the file
 }
 
-// openPages chooses the later of the two valid meta pages, as bbolt does.
+// openPages opens a database using the newest valid meta page, as bbolt does.
 func openPages(file io.ReaderAt, size int64) (*pages, error) {
 	if size == 0 {
 		return nil, errEmpty
@@ -69,7 +71,7 @@ func openPages(file io.ReaderAt, size int64) (*pages, error) {
 	return newest, nil
 }
 
-// each calls visit with the pairs in the wanted buckets. They are only valid until it returns.
+// each calls visit for every key-value pair in the wanted buckets. The slices are valid only during the call.
 func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
 	p.visited = 0
 	return p.walk(ctx, p.root, 0, func(name, header []byte) error {
@@ -93,7 +95,7 @@ func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit
 		if root := native.Uint64(header); root != 0 {
 			return p.walk(ctx, root, maxTreeDepth, inOrder)
 		}
-		return p.elements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket has its page in its value.
+		return p.elements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket is stored inline.
 	})
 }
 
@@ -145,7 +147,7 @@ func (p *pages) elements(ctx context.Context, page []byte, depth int, visit func
 	}
 
 	for i := range count {
-		element := page[pageHeader+i*pageElement:] // Its positions count from its own start.
+		element := page[pageHeader+i*pageElement:] // Offsets are relative to the element.
 		if kind == branchPage {
 			if err := p.walk(ctx, native.Uint64(element[8:]), depth+1, visit); err != nil {
 				return err

@@ -17,15 +17,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Repaired returns a damaged directory as it would be after a repair that lets etcd replay its log. Both
-// results are nil if there is no such repair.
+// Repaired plans a repair that lets etcd replay the log of a damaged directory. It returns the directory as
+// it would be afterwards, and the plan. Both are nil if no such repair is possible.
 func (d *Directory) Repaired() (*Directory, *host.Replay, error) {
 	w := d.wal
 	if w == nil || w.Member == 0 && len(w.names) < 2 {
 		return nil, nil, nil
 	}
 
-	// etcd reads all files of the log, even those before its snapshot.
+	// etcd reads every log file, even those before its snapshot, so try skipping the damaged ones.
 	for rest := w; rest.Damage != "" && rest.file+1 < len(rest.names); {
 		names := rest.names[rest.file+1:]
 		rest = &wal{applied: w.applied}
@@ -46,7 +46,8 @@ func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, er
 		return nil, nil, err
 	}
 
-	// A restore can keep all IDs and begins the raft indexes anew, so the log must have the backup's last write.
+	// A restore can keep all IDs while restarting the raft index, so matching IDs are not enough: the log
+	// must contain the backup's last write.
 	w, found := &wal{applied: backup.Applied}, false
 	w.visit = func(request []byte) {
 		found = found || w.Last <= backup.Applied && bytes.Contains(request, puts[0].Key) && bytes.Contains(request, puts[0].Value)
@@ -68,7 +69,8 @@ func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, er
 	return after, replay, err
 }
 
-// replay works out how etcd applies a log to a database, or to none.
+// replay plans how etcd can replay log w onto database, which is nil if there is none. The results are nil if
+// that is impossible.
 func (d *Directory) replay(w *wal, database *Database) (*Directory, *host.Replay, error) {
 	var db Database
 	if database != nil {
@@ -115,9 +117,9 @@ func (w *wal) continues(db *Database) bool {
 	return w.Damage == "" || slices.ContainsFunc(w.Writes, func(write Write) bool { return write.Member == 0 })
 }
 
-// rewind finds the newest snapshot that the database has reached, and notes how etcd is made to begin there.
-// Until 3.6, etcd takes the newest one with a file. From 3.7, it takes the last record in the log
-// (recoverSnapshot in its etcdserver/bootstrap.go).
+// rewind finds the newest snapshot at or before the database's applied index, and records in r how to make
+// etcd start from it. Up to 3.6, etcd uses the newest snapshot that has a .snap file. From 3.7, it uses the
+// last snapshot record in the log (recoverSnapshot in etcdserver/bootstrap.go).
 func (w *wal) rewind(r *host.Replay, dir string, db *Database) (found bool, err error) {
 	passed := false
 	for _, s := range slices.Backward(w.snapshots) {
@@ -145,7 +147,7 @@ func (w *wal) rewind(r *host.Replay, dir string, db *Database) (found bool, err 
 	return found, nil
 }
 
-// nextRecord returns a record that can follow the last one, as etcd's wal/encoder.go writes it.
+// nextRecord encodes a record that can be appended to the log, in the format of etcd's wal/encoder.go.
 func (w *wal) nextRecord(kind byte, data []byte) []byte {
 	const typeTag, checksumTag, dataTag = 1 << 3, 2 << 3, 3<<3 | 2
 	record := binary.AppendUvarint([]byte{typeTag, kind, checksumTag}, uint64(crc32.Update(w.checksum, castagnoli, data)))
@@ -159,7 +161,7 @@ func (w *wal) nextRecord(kind byte, data []byte) []byte {
 	return slices.Concat(binary.LittleEndian.AppendUint64(nil, length), record, make([]byte, padding))
 }
 
-// noteEntry keeps what a replay depends on. The entry replaces all from its index on.
+// noteEntry updates the replay state for a raft entry. The entry overwrites any entries at or after its index.
 func (w *wal) noteEntry(kind, term, index uint64, request []byte) {
 	if index > w.Last+1 {
 		w.floor = max(w.floor, index-1)
@@ -181,8 +183,8 @@ func (w *wal) noteEntry(kind, term, index uint64, request []byte) {
 	}
 }
 
-// noteSnapshot finds the snapshots whose data did not come through the log: those that a leader has sent, and
-// that of a restore, which has term 1.
+// noteSnapshot records a snapshot, and raises replayFloor if the snapshot's data is not in the log. That is
+// the case for a snapshot received from the leader, and for one created by a restore, which has term 1.
 func (w *wal) noteSnapshot(s raftSnapshot) {
 	w.snapshots = append(w.snapshots, s)
 	if s.index > w.Last || s.term == 1 || s.term != w.termAt(s.index) {
@@ -205,7 +207,7 @@ func (w *wal) termAt(index uint64) uint64 {
 func (w *wal) noteMember(request []byte) {
 	change, details := numbers(request)
 	var m cluster.ListedMember
-	_ = json.Unmarshal(details, &m) // A removal has none.
+	_ = json.Unmarshal(details, &m) // A removal has no details.
 	m.ID = cluster.ID(change[3])
 
 	switch i := slices.IndexFunc(w.Members, func(l cluster.ListedMember) bool { return l.ID == m.ID }); {

@@ -18,9 +18,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// The write-ahead log of etcd, in member/wal below the data directory. Each
-// record has a length of eight bytes, little endian, and a protobuf of type,
-// checksum and data. The checksum covers the data of all records so far.
+// The format of etcd's write-ahead log, which is in member/wal under the data directory. Each record is an
+// 8-byte little-endian length, followed by a protobuf message with a type, a checksum and the data. The
+// checksum covers the data of all records so far.
 const (
 	recordMetadata = 1 // member and cluster IDs
 	recordEntry    = 2 // type, term and index of a raft entry
@@ -36,41 +36,42 @@ var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 	errChecksum = errors.New("crc mismatch")
-	// errTorn is what a crash leaves at the end of the log. etcd repairs it there.
+	// errTorn indicates a torn write, which a crash can leave at the end of the log. etcd repairs it only in
+	// that position.
 	errTorn = errors.New("incomplete record")
 )
 
-// Log is what a member's write-ahead log holds, up to the first damage.
+// Log summarises a member's write-ahead log, up to the first damaged record.
 type Log struct {
 	Member, Cluster cluster.ID // 0 if the log is missing, or damaged at its beginning
 	Term            uint64
 	// Commit is the last raft entry that the log records as committed. etcd does not sync the log if
 	// only this index changes, so after a crash, later entries may have been acknowledged, too.
 	Commit      uint64
-	First, Last uint64 // raft indexes: where the oldest file begins, and the last entry
-	// Writes are the entries that ask for a change, and that the database has not applied.
+	First, Last uint64 // raft indexes of the start of the oldest file and of the last entry
+	// Writes are the entries that request a change and have not been applied to the database.
 	Writes []Write
-	// Members is the list that its entries result in, as far as it has all of them from the first one on.
+	// Members is the member list built from the log's configuration changes, up to the first gap in the log.
 	Members []cluster.ListedMember
-	// Damage says why the log cannot be read to its end.
+	// Damage explains why the log cannot be read to its end. It is "" if the log is intact.
 	Damage string
 }
 
-// wal is what has been read of a write-ahead log.
+// wal is the state of a write-ahead log reader.
 type wal struct {
 	Log
 
-	applied   uint64 // the last entry in the database
+	applied   uint64 // the database's applied index
 	checksum  uint32
 	snapshots []raftSnapshot
 	terms     []raftTerm
 	floor     uint64 // Entries up to this one cannot be replayed.
 
 	names []string
-	file  int   // the index of the name that was read last
-	end   int64 // the offset after its last intact record
+	file  int   // index in names of the file that was read last
+	end   int64 // offset after the last intact record in that file
 
-	visit func(request []byte) // is called for each entry, unless it is nil
+	visit func(request []byte) // called for each entry; may be nil
 }
 
 type raftSnapshot struct {
@@ -80,7 +81,7 @@ type raftSnapshot struct {
 
 func (s raftSnapshot) file() string { return fmt.Sprintf("%016x-%016x.snap", s.term, s.index) }
 
-// intactIn reports whether a directory has the file of the snapshot, with the right checksum.
+// intactIn reports whether dir contains the snapshot's .snap file with a valid checksum.
 func (s raftSnapshot) intactIn(dir string) (bool, error) {
 	text, err := os.ReadFile(filepath.Join(dir, s.file()))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -111,7 +112,7 @@ func (w *wal) readFiles(names []string) error {
 	for i, name := range names {
 		var sequence, index uint64
 		if _, err := fmt.Sscanf(filepath.Base(name), "%16x-%16x.wal", &sequence, &index); err != nil {
-			continue // etcd also passes over other names
+			continue // etcd also ignores files with other names
 		}
 		if i == 0 {
 			w.First = index
@@ -136,7 +137,7 @@ func (w *wal) readFiles(names []string) error {
 	return nil
 }
 
-// read reads one file of a log. Its unused rest is zeros.
+// read parses one log file. The unused space at the end of a file is filled with zeros.
 func (w *wal) read(r io.Reader) error {
 	var length [8]byte
 	for offset := uint64(0); ; {
@@ -180,8 +181,8 @@ func tornAtEOF(err error) error {
 	return err
 }
 
-// hasEmptySector reports whether a record at an offset has only zeros in one sector of
-// the disk. That is how etcd tells an interrupted write from damage.
+// hasEmptySector reports whether the record at offset contains only zeros within any one disk sector. etcd
+// uses the same test to distinguish a torn write from corruption.
 func hasEmptySector(record []byte, offset uint64) bool {
 	for len(record) > 0 {
 		n := min(sectorSize-offset%sectorSize, uint64(len(record)))
@@ -201,7 +202,7 @@ func (w *wal) apply(record []byte) error {
 		return errors.New("unknown record type")
 	}
 
-	oldest := kind == recordChecksum && w.checksum == 0 // etcd has removed the files before
+	oldest := kind == recordChecksum && w.checksum == 0 // etcd has purged the earlier files
 	if !oldest && checksum != crc32.Update(w.checksum, castagnoli, data) {
 		return errChecksum
 	}
@@ -211,7 +212,7 @@ func (w *wal) apply(record []byte) error {
 	case recordMetadata:
 		who, _ := numbers(data)
 		w.Member, w.Cluster = cluster.ID(who[1]), cluster.ID(who[2])
-	case recordEntry: // It replaces all entries from its index on.
+	case recordEntry: // An entry overwrites any entries at or after its index.
 		entry, request := numbers(data)
 		w.noteEntry(entry[1], entry[2], entry[3], request)
 		for len(w.Writes) > 0 && w.Writes[len(w.Writes)-1].Index >= w.Last {
@@ -230,11 +231,11 @@ func (w *wal) apply(record []byte) error {
 	return nil
 }
 
-// ignoresSnapFiles reports whether etcd of that version takes its snapshots from the log alone.
+// ignoresSnapFiles reports whether this etcd version finds its snapshots in the log alone, without .snap files.
 func ignoresSnapFiles(version string) bool { return cluster.VersionAtLeast(version, 3, 7, 0) }
 
-// newestSnapshot returns the raft index from which etcd replays the log: that of the newest
-// committed snapshot in it. Until etcd 3.6, that also needs an intact file in dir.
+// newestSnapshot returns the index of the newest committed snapshot in the log, from which etcd starts
+// replaying. Up to etcd 3.6, the snapshot must also have an intact .snap file in dir.
 func (w *wal) newestSnapshot(dir, version string) (uint64, error) {
 	for _, s := range slices.Backward(w.snapshots) {
 		if s.index > w.Commit {
@@ -251,7 +252,8 @@ func (w *wal) newestSnapshot(dir, version string) (uint64, error) {
 	return 0, nil
 }
 
-// numbers returns the first integer fields of a protobuf by field number, and its last bytes field.
+// numbers decodes a protobuf message. It returns the integer fields 1 to 3, indexed by field number, and the
+// last bytes field.
 func numbers(message []byte) (fields [4]uint64, data []byte) {
 	for f := range wire.Fields(message) {
 		switch {

@@ -5,18 +5,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Write is a raft entry that asks for a change: of keys, leases, users, roles or members. The log
-// does not show whether etcd has rejected it, nor which branch of a transaction it took.
+// Write is a raft entry that requests a change to keys, leases, users, roles or members. The log does not
+// show whether etcd rejected the request, or which branch of a transaction it took.
 type Write struct {
 	Index uint64
-	Keys  []string // of a range, the first
-	// Member is the one that it adds, promotes or removes, or 0. A learner neither votes nor is removed.
+	Keys  []string // for a range, only the start key
+	// Member is the ID of the member that the entry adds, promotes or removes, or 0. Votes and Removed are
+	// both false if it adds a learner.
 	Member         cluster.ID
 	Votes, Removed bool
 }
 
-// The numbers of types and fields in raftpb/raft.proto of etcd's raft, and in raft_internal.proto and
-// rpc.proto of etcd's api/etcdserverpb.
+// Enum values and field numbers from raftpb/raft.proto in etcd's raft module, and from raft_internal.proto
+// and rpc.proto in etcd's api/etcdserverpb.
 const (
 	entryConfChange = 1
 
@@ -33,7 +34,7 @@ const (
 	opPut, opDelete, opTxn = 2, 3, 4
 )
 
-// appendWrite appends an entry, unless it is one of those that etcd writes for itself.
+// appendWrite appends a raft entry to writes, unless the entry is part of etcd's internal housekeeping.
 func appendWrite(writes []Write, index, entryType uint64, request []byte) []Write {
 	w := Write{Index: index}
 	if entryType == entryConfChange {
@@ -45,7 +46,7 @@ func appendWrite(writes []Write, index, entryType uint64, request []byte) []Writ
 
 	for f := range wire.Fields(request) {
 		switch n := f.Number; {
-		case n == 1, n == 2: // Only requests of the API v2 set these. With them, members publish their names.
+		case n == 1, n == 2: // Only v2 API requests set these fields. Members use them to publish their names.
 			return writes
 		case n == requestPut, n == requestDelete:
 			w.Keys = []string{string(wire.Find(f.Bytes, keyField).Bytes)}
@@ -61,7 +62,7 @@ func appendWrite(writes []Write, index, entryType uint64, request []byte) []Writ
 	return writes
 }
 
-// keysOfTxn returns the keys that a transaction, and those within it, may write.
+// keysOfTxn returns the keys that a transaction or its nested transactions may write.
 func keysOfTxn(txn []byte) (keys []string) {
 	for pending := [][]byte{txn}; len(pending) > 0; pending = pending[1:] {
 		for branch := range wire.Fields(pending[0]) {
