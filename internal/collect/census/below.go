@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// below returns what a census has with a prefix. If it lists the prefix only as a part of a
-// shorter one, the size is zero, and unknown is how many bytes there may be at most.
+// below returns the total size of the keys under prefix. If the census includes them only as part of a
+// shorter prefix, s is zero and unknown is an upper bound in bytes.
 func (c *Census) below(prefix string) (s Size, unknown int64) {
 	if c.directories != nil && !c.Truncated {
 		at, _ := slices.BinarySearchFunc(c.directories, prefix, func(d directory, p string) int { return strings.Compare(d.path, p) })
@@ -18,9 +18,9 @@ func (c *Census) below(prefix string) (s Size, unknown int64) {
 	}
 
 	outer := Group{Size: c.Size}
-	for _, g := range c.Prefixes { // one comes before those below it
+	for _, g := range c.Prefixes { // parents are sorted before their children
 		if strings.HasPrefix(g.Name, prefix) {
-			return g.Size, 0 // a large prefix is only left out if a longer one has all its keys
+			return g.Size, 0 // a large prefix is omitted only if a longer one contains all its keys
 		}
 		if strings.HasPrefix(prefix, g.Name) {
 			outer = g
@@ -40,7 +40,7 @@ func (c *Census) below(prefix string) (s Size, unknown int64) {
 		return Size{}, unknown
 	}
 
-	// Outside the control planes, there is usually nothing. This proves that a tenant is new.
+	// There is usually nothing outside the known control planes, so this bound can prove that a tenant is new.
 	elsewhere := c.Unprefixed
 	if k := c.Kubernetes; k != nil && !overlaps(prefix, k.Prefixes) {
 		elsewhere += k.Stored()
@@ -48,11 +48,11 @@ func (c *Census) below(prefix string) (s Size, unknown int64) {
 	return Size{}, min(unknown, c.minListedSize()-1, c.Stored()-elsewhere)
 }
 
-// mayBeTruncated also considers format 1, which does not record it.
+// mayBeTruncated reports whether the census may have reached maxDirectories. Format 1 does not record this,
+// so it is inferred from the number of revisions.
 func (c *Census) mayBeTruncated() bool {
 	return c.Truncated || c.Format == 1 && c.Keys+c.OldRevisions >= maxDirectories
 }
 
-// survivesJSON reports whether a name is the same in a census that was read from JSON, which
-// replaces bytes that are not UTF-8.
+// survivesJSON reports whether a name is unchanged by a JSON round trip, which replaces invalid UTF-8.
 func survivesJSON(name string) bool { return !strings.ContainsRune(name, utf8.RuneError) }

@@ -1,34 +1,34 @@
-// Package census counts what a database of etcd holds, in a backup or a copied file: keys,
-// their size and old revisions, by prefix, and by the resources and namespaces of Kubernetes.
+// Package census analyses the contents of an etcd database in a backup or a copied file. It counts keys,
+// bytes and old revisions by prefix, and by Kubernetes resource and namespace.
 //
-// It reads the file once, in its order, and keeps the names of all keys in memory, but no
-// values. Of the values of Kubernetes, it reads only the type and the metadata.
+// It reads the file once, sequentially, and keeps all key names in memory, but no values. From Kubernetes
+// objects, it parses only the type and the metadata.
 package census
 
 import "time"
 
-// format is the version of the format of a census. Increase it when an earlier version of
-// etcd-monitor would misunderstand one.
+// format is the version of the census JSON format. Increase it if older versions of etcd-monitor would
+// misinterpret a new census.
 //
-// Format 1 has no control planes, and calls some resources by the names of others.
+// Format 1 has no control planes and misnames some resources.
 const format = 2
 
-// Census is what a database holds.
+// Census is a breakdown of the contents of a database.
 type Census struct {
 	Format    int       `json:"census_format"`
 	Cluster   string    `json:"cluster,omitempty"`
-	ClusterID string    `json:"cluster_id,omitempty"` // hexadecimal; empty for backups of other tools
+	ClusterID string    `json:"cluster_id,omitempty"` // hexadecimal; empty for backups made by other tools
 	TakenAt   time.Time `json:"taken_at"`             // when the database was copied
-	// Revision is the latest one.
+	// Revision is the database's latest revision.
 	Revision int64 `json:"revision"`
-	// Database says what the space in the file is used for.
+	// Database breaks down how the space in the file is used.
 	Database Database `json:"database"`
 	Size
 	Leases Leases `json:"leases"`
-	// Kubernetes is nil if it has not written to the database.
+	// Kubernetes is nil if the database contains no Kubernetes data.
 	Kubernetes *Kubernetes `json:"kubernetes,omitempty"`
-	// Prefixes are those with at least a hundredth of all bytes, by name. One below another
-	// is part of it.
+	// Prefixes lists the prefixes that hold at least 1 % of all bytes, sorted by name. A prefix's size
+	// includes that of the prefixes under it.
 	Prefixes []Group `json:"prefixes"`
 	// Unprefixed is the size of the keys without a slash, such as compact_rev_key, with their old
 	// revisions, in bytes. It is 0 if the census is truncated.
@@ -39,13 +39,13 @@ type Census struct {
 	Rewritten []Key `json:"rewritten"`
 	// LargestValue is the size of the largest current value, without its key, in bytes.
 	LargestValue int64 `json:"largest_value_bytes"`
-	// Truncated means that there were too many directories to tell all apart. The totals and the
-	// listed prefixes are exact, but resources and namespaces may lack keys.
+	// Truncated is true if there were too many directories to track separately. The totals and the listed
+	// prefixes are still exact, but resources and namespaces may be undercounted.
 	Truncated bool `json:"truncated,omitempty"`
-	// Growth is nil without an earlier census.
+	// Growth is nil unless the census has been compared with an earlier one.
 	Growth *Growth `json:"growth,omitempty"`
 
-	// directories are all of them, by name. They are nil in a census that was read from JSON.
+	// directories lists every directory, sorted by path. It is nil in a census that was parsed from JSON.
 	directories []directory
 }
 
@@ -53,25 +53,25 @@ type Census struct {
 type Database struct {
 	Total int64 `json:"size_bytes"`
 	Free  int64 `json:"free_bytes"` // pages that are not in use
-	// Other is for leases, users and the structure of the file, with unused parts of pages.
+	// Other is the space for leases, users, the file's own structure and the unused parts of pages.
 	Other int64 `json:"other_bytes"`
-	// What would be left after a defragmentation, and if all old revisions were compacted
-	// before.
+	// Defragmented is the estimated file size after a defragmentation. Compacted is the estimate if all old
+	// revisions are compacted first.
 	Defragmented int64 `json:"defragmented_bytes"`
 	Compacted    int64 `json:"compacted_and_defragmented_bytes"`
 }
 
-// Size counts keys and their revisions. Bytes are those that etcd stores for a revision: key,
-// value and some numbers.
+// Size counts keys and their revisions. Byte counts include everything that etcd stores for a revision: the
+// key, the value and metadata.
 type Size struct {
 	Keys  int64 `json:"keys"`
-	Bytes int64 `json:"bytes"` // of their latest revisions
-	// OldRevisions and OldBytes go with the next compaction: earlier values, and deletions.
+	Bytes int64 `json:"bytes"` // size of the keys' latest revisions
+	// OldRevisions and OldBytes count the overwritten values and tombstones that the next compaction can remove.
 	OldRevisions int64 `json:"old_revisions"`
 	OldBytes     int64 `json:"old_revision_bytes"`
-	// Managed is the part of Bytes that Kubernetes uses to remember who has set which field.
+	// Managed is the part of Bytes that is used by Kubernetes managedFields.
 	Managed int64 `json:"managed_fields_bytes,omitempty"`
-	// Encrypted keys have values that Kubernetes has encrypted.
+	// Encrypted is the number of keys whose values Kubernetes has encrypted.
 	Encrypted int64 `json:"encrypted_keys,omitempty"`
 }
 
@@ -87,33 +87,34 @@ func (s *Size) add(o Size) {
 	s.Encrypted += o.Encrypted
 }
 
-// Group is a part of the keys.
+// Group is a named set of keys, such as a prefix, a resource or a namespace.
 type Group struct {
 	Name string `json:"name"`
-	// Prefix is that of the keys of a resource in a control plane.
+	// Prefix is the key prefix, if the group is a resource in one control plane.
 	Prefix string `json:"key_prefix,omitempty"`
 	Size
-	// Namespace is the one with most of a resource, with the size of all revisions there.
+	// Namespace is the namespace in which a resource uses the most space, and NamespaceBytes is the size of
+	// all its revisions there.
 	Namespace      string `json:"largest_namespace,omitempty"`
 	NamespaceBytes int64  `json:"largest_namespace_bytes,omitempty"`
 }
 
-// Key is a single key.
+// Key holds the size and write counts of a single key.
 type Key struct {
 	Key       string `json:"key"`
-	Bytes     int64  `json:"bytes"`     // of the latest revision, 0 if the key is deleted
-	Revisions int64  `json:"revisions"` // in the database
-	Writes    int64  `json:"writes"`    // since the key was created
+	Bytes     int64  `json:"bytes"`     // size of the latest revision; 0 if the key is deleted
+	Revisions int64  `json:"revisions"` // revisions still stored in the database
+	Writes    int64  `json:"writes"`    // writes since the key was created
 }
 
-// Leases are those of etcd, not the objects of Kubernetes with that name.
+// Leases counts etcd leases, not Kubernetes Lease objects.
 type Leases struct {
 	Count int `json:"count"`
-	// Unused leases have no key. Something renews them all the same, or they are new.
+	// Unused is the number of leases with no keys attached. They are either new or still being renewed by a client.
 	Unused int `json:"unused"`
 }
 
-// Count counts the database in a file, which must not be packed.
+// Count takes a census of the database in file, which must be a plain, unpacked database.
 func Count(file string) (*Census, error) {
 	r, err := NewReader(file)
 	if err != nil {
@@ -140,7 +141,7 @@ func Count(file string) (*Census, error) {
 		}
 	}
 
-	result := c.census(d) // This comes first, because each page that is read counts as used.
+	result := c.census(d) // Call this first, because every page that is read afterwards is counted as used again.
 	least, err := r.leastRevision()
 	if err != nil {
 		return nil, err

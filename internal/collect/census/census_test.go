@@ -223,7 +223,7 @@ func checkKubernetes(t *testing.T, k *Kubernetes) {
 	}
 }
 
-// TestOldRevisions: if most of a file are old revisions, the text says what removes them.
+// TestOldRevisions checks that the text explains how to remove old revisions if they fill most of the file.
 func TestOldRevisions(t *testing.T) {
 	for want, k := range map[string]*Kubernetes{"--auto-compaction-retention=1h": nil, "runbook EtcdCompactionStalled": {}} {
 		c := Census{Size: Size{OldBytes: 600}, Database: Database{Total: 1000}, Kubernetes: k}

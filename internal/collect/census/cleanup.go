@@ -9,24 +9,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Events are those that should have expired.
+// Events counts the Kubernetes events that should have expired.
 type Events struct {
 	// Endless events have no lease, so that they never expire.
 	Endless int `json:"endless"`
-	// Overdue events ended longer ago than twice their lease lasts. etcd renews all leases
-	// when the leader changes.
+	// Overdue events last occurred more than twice their lease's TTL ago. This can happen because etcd renews
+	// all leases when the leader changes.
 	Overdue int `json:"overdue"`
 }
 
-// Releases are Secrets of Helm.
+// Releases counts the Secrets in which Helm stores releases.
 type Releases struct {
 	Secrets int   `json:"secrets"`
 	Bytes   int64 `json:"bytes"`
 }
 
-// countEvents counts the events in these directories, for their control plane and for all. It
-// compares them with the latest object, so that the result does not depend on when the database
-// is counted.
+// countEvents counts the endless and overdue events in the given directories, per control plane and in total.
+// Ages are measured from the newest object's creation time, so the result does not depend on when the census
+// runs.
 func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
 	for i := range c.all {
 		k := &c.all[i]
@@ -45,8 +45,8 @@ func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
 	}
 }
 
-// countOldReleases finds the Secrets of Helm in these directories by their names:
-// sh.helm.release.v1.NAME.v12.
+// countOldReleases counts the superseded Helm release Secrets in the given directories. It recognises them by
+// names such as sh.helm.release.v1.NAME.v12.
 func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 	type release struct {
 		directory uint32
@@ -86,11 +86,12 @@ func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 	}
 }
 
-// advice says what can be cleaned up, and how. No command contains a part of a key, and each
-// ends its line, so that it can be copied.
+// advice returns notes on what can be cleaned up and how. The commands never include text from a key, and
+// each comes at the end of its line so that it is easy to copy.
 //
-// kubectl reaches one control plane, which need not be the one that was counted. Unless there
-// can be no doubt, the commands therefore fail until the user has chosen a context.
+// kubectl may be pointing at a different control plane from the one that was counted. Unless the control
+// plane is unambiguous, the commands therefore contain a placeholder and fail until the user fills in a
+// context.
 func (k *Kubernetes) advice() []string {
 	if len(k.ControlPlanes) == 1 && slices.Contains([]string{"/registry/", openShiftCore}, k.ControlPlanes[0].Name) {
 		return k.ControlPlanes[0].advice("kubectl")

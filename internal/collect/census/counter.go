@@ -10,15 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
-// counter counts the entries of a database.
+// counter accumulates a census while the entries of a database are read.
 type counter struct {
 	*keys
 
 	leases   map[int64]lease
 	revision int64
 	created  int64  // when the latest object was created, in seconds since 1970
-	packer   packer // of all revisions
-	others   int64  // pages of other buckets than that of keys
+	packer   packer // estimates the pages needed for all revisions
+	others   int64  // pages used by buckets other than "key"
 
 	hasKubernetes bool // Kubernetes wrote at least one revision
 }
@@ -28,7 +28,7 @@ type lease struct {
 	used bool
 }
 
-// write counts a revision. They come in any order.
+// write counts one entry of the "key" bucket. Entries can arrive in any order.
 func (c *counter) write(_ uint32, revision, entry []byte) error {
 	w, err := parseWrite(revision, entry)
 	if err != nil {
@@ -43,7 +43,7 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 	k := c.at(w.key)
 	k.revisions++
 	d := &c.directories[k.directory]
-	d.OldRevisions++ // until we know which is the latest
+	d.OldRevisions++ // corrected later for each key's latest revision
 	d.OldBytes += w.size
 
 	o := kubernetes.Parse(w.value)
@@ -66,13 +66,13 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 	return nil
 }
 
-// lease notes a lease, which is a message with its ID and its time to live.
+// lease records an entry of the "lease" bucket, which is a protobuf message with the lease's ID and TTL.
 func (c *counter) lease(_ uint32, _, entry []byte) error {
 	c.leases[int64(wire.Find(entry, 1).Integer)] = lease{ttl: int64(wire.Find(entry, 2).Integer)}
 	return nil
 }
 
-// census sums up what was counted.
+// census builds the Census from the accumulated counts.
 func (c *counter) census(d *database) *Census {
 	compacted := packer{pageSize: d.pageSize}
 	for i := range c.all {
@@ -132,11 +132,11 @@ func (c *counter) largestValue() (size int64) {
 	return size
 }
 
-// topKeys is how many single keys are reported.
+// topKeys is the length of each list of top keys.
 const topKeys = 20
 
-// top returns the keys for which rank returns the greatest numbers, greatest first. Keys with
-// the first number 0 are left out.
+// top returns the highest-ranked keys in descending order. The second result of rank breaks ties, and keys
+// whose first result is 0 are omitted.
 func (c *counter) top(rank func(*key) (first, second uint32)) []Key {
 	compare := func(a, b *key) int {
 		a1, a2 := rank(a)
@@ -164,8 +164,8 @@ func (c *counter) top(rank func(*key) (first, second uint32)) []Key {
 	return keys
 }
 
-// packer computes how many pages entries take after a defragmentation. etcd fills nine tenths
-// of a page, but stores at least two entries in one, which then spans several.
+// packer estimates how many pages the entries need after a defragmentation. etcd fills pages to 90 %, but
+// puts at least two entries in each, using overflow pages if necessary.
 type packer struct {
 	pageSize              int64
 	pages, entries, bytes int64
@@ -185,9 +185,9 @@ func (p *packer) flush() {
 	p.entries, p.bytes = 0, 0
 }
 
-// size returns the size of the file, with that many pages of other content.
+// size returns the estimated file size in bytes. others is the number of pages used by the other buckets.
 func (p *packer) size(others int64) int64 {
 	p.flush()
 	branches := p.pages * (elementSize + revisionSize) * 10 / 9 / p.pageSize
-	return (p.pages + branches + others + 4) * p.pageSize // with two that describe the file, the root and a list of free pages
+	return (p.pages + branches + others + 4) * p.pageSize // 4 = two meta pages, the root and the freelist
 }

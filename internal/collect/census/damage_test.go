@@ -125,7 +125,7 @@ func FuzzObject(f *testing.F) {
 	})
 }
 
-// TestPlaces: where keys of Kubernetes are, by the objects in them.
+// TestPlaces checks that API server prefixes and resources are inferred from the stored objects.
 func TestPlaces(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys      map[string]string // values

@@ -12,11 +12,11 @@ import (
 	"unicode/utf8"
 )
 
-// diffFormat is the version of the format of a diff. Increase it when a field changes its meaning.
+// diffFormat is the version of the diff JSON format. Increase it when a field changes its meaning.
 const diffFormat = 1
 
-// Diff is the difference between the current keys of two backups. Its sizes are those of key and
-// value, without the numbers that etcd stores with them, which change with every write.
+// Diff is the difference between the current keys of two backups. Its sizes count only keys and values, not
+// etcd's metadata, which changes with every write.
 type Diff struct {
 	Format int        `json:"diff_format"`
 	Old    DiffBackup `json:"old"`
@@ -26,24 +26,25 @@ type Diff struct {
 	// ValuesOnly means that the backups have different histories, so their revisions and leases
 	// were not compared, and no key counts as recreated or rewritten.
 	ValuesOnly bool `json:"values_only"`
-	// Prefix is that of all keys that were compared.
+	// Prefix is set if only the keys with this prefix were compared.
 	Prefix   string   `json:"prefix,omitempty"`
 	Warnings []string `json:"warnings"`
 
 	Changes
 	Unchanged int64 `json:"unchanged_keys"`
-	// Encrypted is how many of the changed and recreated keys Kubernetes has encrypted.
+	// Encrypted is the number of changed or recreated keys whose values Kubernetes has encrypted.
 	Encrypted int64 `json:"encrypted_keys"`
 
-	// ControlPlanes have the keys of Kubernetes, and Prefixes all others, each key once. Groups
-	// without a difference are left out, and those with the most keys come first.
+	// ControlPlanes covers the Kubernetes keys and Prefixes covers all others, so each key is counted once.
+	// Both omit unchanged groups and are sorted by the number of differing keys, highest first.
 	ControlPlanes []ControlPlaneDiff `json:"control_planes"`
 	Prefixes      []GroupDiff        `json:"prefixes"`
-	// Keys are those that differ, by name. It is nil unless they were requested.
+	// Keys lists the keys that differ, sorted by name. It is nil unless the list was requested.
 	Keys []KeyDiff `json:"keys,omitzero"`
 }
 
-// DiffBackup is one of the two backups. Cluster, ClusterID and TakenAt are from its record, if it has one.
+// DiffBackup describes one of the two backups. Cluster, ClusterID and TakenAt come from the backup's metadata
+// record, if it has one.
 type DiffBackup struct {
 	File      string    `json:"file"`
 	Cluster   string    `json:"cluster,omitempty"`
@@ -58,7 +59,7 @@ type DiffBackup struct {
 type Changes struct {
 	Added   Amount `json:"added"`
 	Deleted Amount `json:"deleted"`
-	// Changed keys have another value.
+	// Changed keys have a different value.
 	Changed Amount `json:"changed"`
 	// Recreated keys were deleted and created again, with any value.
 	Recreated Amount `json:"recreated"`
@@ -75,10 +76,10 @@ type Amount struct {
 
 // KeyDiff is a key that differs. Its size and revision are 0 in a backup that does not have it.
 type KeyDiff struct {
-	// Key is quoted, with escapes, if it is not valid UTF-8. Base64 then has its bytes.
+	// Key is quoted and escaped if it is not valid UTF-8. In that case, Base64 holds the raw bytes.
 	Key    string `json:"key"`
 	Base64 string `json:"key_base64,omitempty"`
-	// Change is the name of a field of [Changes] in JSON.
+	// Change is the kind of change, named after the matching JSON field of [Changes].
 	Change      string `json:"change"`
 	OldBytes    uint32 `json:"old_bytes"`
 	NewBytes    uint32 `json:"new_bytes"`
@@ -97,7 +98,7 @@ const (
 	keyRewritten = "rewritten"
 )
 
-// changeKinds are in the order of the text.
+// changeKinds lists the kinds of change in the order of the text output.
 var changeKinds = []string{keyAdded, keyDeleted, keyChanged, keyRecreated, keyRewritten}
 
 // The values of [Diff.Clusters].
@@ -140,8 +141,8 @@ func (a *Amount) add(o Amount) {
 	a.NewBytes += o.NewBytes
 }
 
-// Diff compares the keys with a prefix in the two backups that were read. With listKeys, the result
-// has each key that differs. The Differ cannot be used afterwards.
+// Diff compares the keys under prefix in the two backups that were read. If listKeys is true, the result
+// lists every key that differs. The Differ cannot be used afterwards.
 func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 	r := &Diff{Format: diffFormat, Old: d.backups[0], New: d.backups[1], Warnings: []string{}}
 	r.Prefix, _ = jsonName(prefix)
@@ -149,7 +150,7 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 
 	var differing []namedStates
 	if listKeys {
-		differing = make([]namedStates, 0, len(d.states)) // growing it would leave several times as much garbage
+		differing = make([]namedStates, 0, len(d.states)) // preallocated, because growing it creates several times as much garbage
 	}
 
 	var buffer []byte
@@ -188,7 +189,8 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 	}
 	if listKeys {
 		r.Keys = keyDiffs(differing, r.ValuesOnly)
-		// Otherwise, the garbage of printing could grow to the size of the list and the states together.
+		// Free the states first. Otherwise the GC would let the garbage from printing grow as large as the
+		// list and the states combined.
 		d.states = nil
 		runtime.GC()
 	}
@@ -227,7 +229,7 @@ type namedStates struct {
 	states *keyStates
 }
 
-// keyDiffs returns the differences of these keys, sorted by their bytes as in etcd.
+// keyDiffs converts the differing keys to KeyDiffs, sorted bytewise as in etcd.
 func keyDiffs(differing []namedStates, valuesOnly bool) []KeyDiff {
 	slices.SortFunc(differing, func(a, b namedStates) int { return strings.Compare(a.name, b.name) })
 	list := make([]KeyDiff, len(differing))
@@ -247,7 +249,7 @@ func keyDiffs(differing []namedStates, valuesOnly bool) []KeyDiff {
 	return list
 }
 
-// jsonName returns a name as it is, if JSON can keep it. Otherwise it returns it quoted, and in base64.
+// jsonName returns name unchanged if it is valid UTF-8. Otherwise it returns the quoted name and its base64 encoding.
 func jsonName(name string) (text, encoded string) {
 	if utf8.ValidString(name) {
 		return name, ""
@@ -255,9 +257,9 @@ func jsonName(name string) (text, encoded string) {
 	return strconv.Quote(name), base64.StdEncoding.EncodeToString([]byte(name))
 }
 
-// diverged reports whether the keys prove that neither backup continues the history of the other.
-// If one does, whatever it dates to a revision that the other has reached is there too. This needs
-// no old revisions, so compactions do not matter.
+// diverged reports whether the keys prove that neither backup continues the history of the other. In a shared
+// history, every creation or write in the newer backup at a revision that the older backup has reached must
+// also be in the older one. The check uses only current keys, so compactions do not affect it.
 func (d *Differ) diverged() bool {
 	for _, k := range d.states {
 		for i := range k {
@@ -277,7 +279,8 @@ func (d *Differ) diverged() bool {
 	return false
 }
 
-// compareOrigins notes whether the backups are of one cluster, and in the right order.
+// compareOrigins sets r.Clusters and r.ValuesOnly, and warns if the backups may be from different clusters or
+// in the wrong order.
 func (r *Diff) compareOrigins(diverged bool) {
 	before, after := r.Old, r.New
 	recorded := before.ClusterID != "" && after.ClusterID != ""
@@ -302,7 +305,8 @@ func (r *Diff) compareOrigins(diverged bool) {
 	}
 	r.ValuesOnly = diverged || r.Clusters == clustersDifferent
 
-	// Without an ID, the date may be that of a copy. In different histories, only dates give an order.
+	// Without a cluster ID, the date may only be when the file was copied. If the histories differ, only the
+	// dates can order the backups.
 	const swapped = "if the arguments are swapped, the keys shown as added were actually deleted"
 	higher := before.Revision > after.Revision
 	switch {
@@ -315,7 +319,7 @@ func (r *Diff) compareOrigins(diverged bool) {
 	}
 }
 
-// origin names the cluster of a backup.
+// origin returns the name and ID of the backup's cluster, for display.
 func (b DiffBackup) origin() string {
 	if b.ClusterID == "" {
 		return cmp.Or(plain(b.Cluster), clustersUnknown)

@@ -9,7 +9,7 @@ import (
 
 // GroupDiff is the difference in a resource, a namespace or a prefix.
 type GroupDiff struct {
-	// Name is quoted, with escapes, if it is not valid UTF-8. Base64 then has its bytes.
+	// Name is quoted and escaped if it is not valid UTF-8. In that case, Base64 holds the raw bytes.
 	Name   string `json:"name"`
 	Base64 string `json:"name_base64,omitempty"`
 	Changes
@@ -22,7 +22,7 @@ type ControlPlaneDiff struct {
 	Namespaces []GroupDiff `json:"namespaces"`
 }
 
-// changesByName sums up groups.
+// changesByName maps a group's name to its total changes.
 type changesByName map[string]Changes
 
 func (m changesByName) add(name string, c Changes) {
@@ -30,7 +30,7 @@ func (m changesByName) add(name string, c Changes) {
 	m[name] = c
 }
 
-// names returns the names of the groups, the one with the most keys first.
+// names returns the group names, sorted by the number of differing keys, highest first.
 func (m changesByName) names() []string {
 	return slices.SortedFunc(maps.Keys(m), func(a, b string) int {
 		x, y := m[a], m[b]
@@ -52,10 +52,11 @@ func (m changesByName) groups() []GroupDiff {
 	return list
 }
 
-// group sums up the changes of directories, which are given by their position, as a census does.
+// group aggregates the per-directory changes by control plane, resource, namespace and prefix, as a census
+// does. changes is keyed by index in directories.
 func (r *Diff) group(directories []directory, changes map[uint32]*Changes) {
 	l := layoutOf(directories)
-	objectGroups := map[string]string{} // by the prefix of a resource
+	objectGroups := map[string]string{} // API group by resource prefix
 	for i := range directories {
 		if d := &directories[i]; d.group != "" {
 			objectGroups[l.locate(d.path).prefix] = d.group
@@ -94,9 +95,9 @@ func (r *Diff) group(directories []directory, changes map[uint32]*Changes) {
 	}
 }
 
-// byPrefix sums up directories by the prefixes with a fiftieth of the keys or of the bytes that
-// differ, so that neither many small keys nor a few large ones hide the others. A directory counts
-// for the longest of them.
+// byPrefix aggregates directories into prefixes that account for at least 2 % of the differing keys or bytes.
+// Using both measures means that neither many small keys nor a few large ones hide the rest. Each directory
+// is counted under its longest matching prefix.
 func (m changesByName) byPrefix() changesByName {
 	listed := layout{}
 	for _, weight := range []func(Amount) int64{
@@ -115,7 +116,7 @@ func (m changesByName) byPrefix() changesByName {
 	return sums
 }
 
-// heavy returns what [Census.Heavy] would if the directories had these weights as their sizes.
+// heavy selects prefixes as [Census.Heavy] does, but uses weight as each directory's size.
 func (m changesByName) heavy(weight func(Amount) int64) []Group {
 	var all Census
 	sorted := make([]directory, 0, len(m))

@@ -8,18 +8,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
-// Differ compares two backups. It reads one after the other, so only one has to be on the disk at
-// a time, and keeps each name once, with a hash in place of each value.
+// Differ compares two backups. It reads them one after the other, so only one has to be on disk at a time. It
+// stores each key name once, and a hash instead of each value.
 type Differ struct {
 	backups []DiffBackup
 	states  map[string]*keyStates
-	// tree has the directories of both backups, so that a key is in the same group in both.
+	// tree holds the directories of both backups, so that a key falls into the same group in both.
 	tree *keys
-	// seed is random, so nobody can prepare two values with the same hash.
+	// seed is random, so that hash collisions cannot be crafted.
 	seed maphash.Seed
 }
 
-// keyStates is a key in the old backup and in the new one.
+// keyStates holds a key's state in the old backup and in the new one.
 type keyStates [2]keyState
 
 // keyState is the latest write of a key in one backup.
@@ -28,8 +28,8 @@ type keyState struct {
 	created   int64 // the revision that created the key
 	lease     int64
 	hash      uint64 // of the value
-	position  uint32 // in its transaction
-	size      uint32 // of key and value in bytes, 0 if the key does not exist
+	position  uint32 // sub-revision within the transaction
+	size      uint32 // key plus value in bytes; 0 if the key does not exist
 	encrypted bool
 }
 
@@ -40,8 +40,8 @@ func NewDiffer() *Differ {
 	return &Differ{states: map[string]*keyStates{}, tree: newKeys(), seed: maphash.MakeSeed()}
 }
 
-// Read reads the database of a backup from a file, which must not be packed. It takes the name and
-// the origin of the backup from b.
+// Read reads one backup's database from file, which must be a plain, unpacked database. b supplies the
+// backup's display name and cluster details.
 func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 	r, err := NewReader(file)
 	if err != nil {
@@ -69,8 +69,8 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 	return nil
 }
 
-// note keeps a write of the backup that is being read, unless a later one is known. They come in
-// any order.
+// note records a write from the backup that is being read, unless a later write to that key has already been
+// seen. Writes can arrive in any order.
 func (d *Differ) note(w write, created int64) {
 	if !w.hasKey() {
 		return

@@ -13,15 +13,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// changeMeanings explain the kinds of change in the text.
+// changeMeanings holds the explanations that are printed next to the kinds of change.
 var changeMeanings = map[string]string{
 	keyChanged:   "the value differs",
 	keyRecreated: "deleted and created again",
 	keyRewritten: "written, but the value is the same",
 }
 
-// WriteText prints a diff for people, without its warnings: the backups, the totals, the groups,
-// and the keys if it has them.
+// WriteText prints the diff in human-readable form: the backups, the totals, the groups and, if they were
+// requested, the keys. It does not print the warnings.
 func (r *Diff) WriteText(w io.Writer) error {
 	t := &text{}
 	t.line("BACKUP\tFILE\tCLUSTER\tTAKEN\tREVISION\tKEYS\tSIZE")
@@ -52,7 +52,7 @@ func (t *text) diffBackup(role string, b DiffBackup) {
 	t.line("%s\t%s\t%s\t%s\t%d\t%d\t%s", role, plain(b.File), b.origin(), taken, b.Revision, b.Keys, size(b.Bytes))
 }
 
-// kinds returns the kinds of change that were looked for.
+// kinds returns the kinds of change that this diff can detect.
 func (r *Diff) kinds() []string {
 	if r.ValuesOnly {
 		return []string{keyAdded, keyDeleted, keyChanged}
@@ -99,7 +99,7 @@ func (t *text) diffGroups(r *Diff) {
 	t.diffTable("PREFIX", r.kinds(), r.Prefixes, manyRows)
 }
 
-// diffTable prints the first rows of a list of groups, and the others as one.
+// diffTable prints the first groups as a table, and sums the remaining ones into a single row.
 func (t *text) diffTable(heading string, kinds []string, groups []GroupDiff, rows int) {
 	if len(groups) == 0 {
 		return
@@ -148,7 +148,7 @@ func writeKeyDiffs(w *bufio.Writer, keys []KeyDiff) {
 	}
 }
 
-// shownName returns a result of jsonName for the text.
+// shownName formats the results of jsonName for text output.
 func shownName(name, encoded string) string {
 	switch {
 	case encoded != "": // it is quoted already
@@ -159,9 +159,9 @@ func shownName(name, encoded string) string {
 	return plain(name)
 }
 
-// WriteJSON prints a diff as JSON, with a line for each key. It encodes one key at a time, because
-// the text of millions would need more memory than the comparison. It also escapes the characters
-// that JSON allows, but that control a terminal.
+// WriteJSON prints the diff as JSON, with one line per key. It encodes one key at a time, because buffering
+// millions of keys would need more memory than the comparison itself. It also escapes terminal control
+// characters that JSON would allow.
 func (r *Diff) WriteJSON(w io.Writer) error {
 	summary := *r
 	summary.Keys = nil

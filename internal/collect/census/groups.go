@@ -32,11 +32,11 @@ func sortLargest(groups []Group) {
 	})
 }
 
-// minListedSize returns the size from which a prefix is listed, in bytes.
+// minListedSize returns the minimum size in bytes for a prefix to be listed: 1 % of the total.
 func (c *Census) minListedSize() int64 { return max(c.Stored()/100, 1) }
 
-// prefixes returns all prefixes with at least that many bytes. It must come last, because it
-// sorts the directories, and keys refer to them by their position.
+// prefixes returns all prefixes that hold at least the given number of bytes. It must be called last, because
+// it sorts c.directories and so invalidates the keys' directory indexes.
 func (c *counter) prefixes(least int64) []Group {
 	slices.SortFunc(c.directories, func(a, b directory) int { return strings.Compare(a.path, b.path) })
 	found := []Group{}
@@ -44,7 +44,8 @@ func (c *counter) prefixes(least int64) []Group {
 	return found
 }
 
-// split appends the prefix that all these directories have, and those below.
+// split appends a group for prefix, which all the sorted directories share, and recurses into longer
+// prefixes. It skips prefixes with fewer than least bytes.
 func split(sorted []directory, prefix string, least int64, to *[]Group) {
 	g := Group{Name: prefix}
 	for i := range sorted {
@@ -76,17 +77,17 @@ func split(sorted []directory, prefix string, least int64, to *[]Group) {
 		parts++
 	}
 
-	if prefix == "" || parts == 1 && len(*to) > at+1 { // it has nothing that the next one has not
+	if prefix == "" || parts == 1 && len(*to) > at+1 { // drop the root, or a prefix that only repeats its single child
 		*to = slices.Delete(*to, at, at+1)
 	}
 }
 
-// rest is the name of what no group has.
+// rest is the name of the group for keys that belong to no other group.
 const rest = "*"
 
-// Heavy returns the prefixes with at least a fiftieth of all bytes that are neither of
-// Kubernetes nor below another prefix of the list, largest first. If as much is left over, it
-// comes last, as *.
+// Heavy returns the non-Kubernetes prefixes that hold at least 2 % of all bytes, largest first. A prefix's
+// size excludes any longer prefixes in the result. If the remaining keys also reach 2 %, they are appended as
+// "*".
 func (c *Census) Heavy() []Group {
 	left := Group{Name: rest, Size: c.Size}
 	var found []Group
@@ -94,7 +95,7 @@ func (c *Census) Heavy() []Group {
 		left.subtract(c.Kubernetes.Size)
 	}
 
-	for _, g := range slices.Backward(c.Prefixes) { // those below come before
+	for _, g := range slices.Backward(c.Prefixes) { // children before their parents
 		if c.Kubernetes != nil && overlaps(g.Name, c.Kubernetes.Prefixes) {
 			continue
 		}

@@ -7,14 +7,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// maxDirectories limits memory. Keys in further directories are counted in the one above.
+// maxDirectories limits memory use. Beyond it, keys in new directories are counted under the nearest known ancestor.
 const maxDirectories = 1 << 18
 
-// keys has every key of the database, with what is known about its latest revision. It needs no
-// memory for older revisions and for values.
+// keys indexes every key in the database, with details of its latest revision. It stores neither values nor
+// older revisions.
 type keys struct {
 	all         []key
-	byName      map[string]uint32 // positions in all
+	byName      map[string]uint32 // indexes into all
 	directories []directory
 	byPath      map[string]uint32
 }
@@ -22,25 +22,25 @@ type keys struct {
 type key struct {
 	revision  int64
 	lease     int64
-	name      string // without its directory; it shares its memory with the key of byName
-	size      uint32 // of the latest revision in bytes, 0 if it deleted the key
-	position  uint32 // of the latest revision in its transaction
+	name      string // excludes the directory; shares memory with the key in byName
+	size      uint32 // bytes in the latest revision; 0 if that is a deletion
+	position  uint32 // sub-revision of the latest revision
 	managed   uint32
-	revisions uint32 // in the database, all of them
+	revisions uint32 // number of revisions stored in the database
 	version   uint32 // number of writes since it was created
-	last      uint32 // when an event happened last, in seconds since 1970
+	last      uint32 // for a Kubernetes event, its last occurrence in Unix seconds
 	directory uint32
 	encrypted bool
 	framing   uint8 // the part of size that is neither key nor value
 }
 
-// directory is the part of keys up to the last slash.
+// directory holds the totals for the keys that are identical up to their last slash.
 type directory struct {
 	path string
-	// merged: it also has the keys of directories below.
+	// merged is true if keys from subdirectories are counted here too, because maxDirectories was reached.
 	merged bool
 	Size
-	// The type of its objects, if they are of Kubernetes.
+	// The API group and kind of the directory's Kubernetes objects, if it has any.
 	group, kind string
 	namespaced  bool
 }
@@ -51,7 +51,7 @@ func newKeys() *keys {
 	return k
 }
 
-// at returns the key with that name, which is added if it is new.
+// at returns the entry for the named key, and creates it if necessary.
 func (k *keys) at(name []byte) *key {
 	if i, ok := k.byName[string(name)]; ok {
 		return &k.all[i]
@@ -63,7 +63,7 @@ func (k *keys) at(name []byte) *key {
 	return &k.all[len(k.all)-1]
 }
 
-// directory returns the directory of a key.
+// directory returns the index of a key's directory. It adds the directory if it is new and there is room.
 func (k *keys) directory(name []byte) uint32 {
 	path := name[:bytes.LastIndexByte(name, '/')+1]
 	if at, ok := k.byPath[string(path)]; ok {
@@ -84,8 +84,8 @@ func (k *keys) directory(name []byte) uint32 {
 	}
 }
 
-// recordType notes the type of the objects in a directory. The object must be in its place, which
-// shows where Kubernetes keeps its keys.
+// recordType records the type of the Kubernetes objects in a directory. It ignores an object that does not
+// match its key, because the type is used to infer the API server's prefix.
 func (d *directory) recordType(o kubernetes.Object, key []byte) {
 	if d.kind != "" || d.merged {
 		return

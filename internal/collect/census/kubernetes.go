@@ -8,12 +8,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// Kubernetes is what all control planes together have stored.
+// Kubernetes summarises the data stored by all Kubernetes control planes.
 type Kubernetes struct {
-	// Prefixes are those of its keys, such as /registry/. It is empty if no object shows them.
+	// Prefixes lists the API servers' key prefixes, such as /registry/. It is empty if none could be inferred.
 	Prefixes []string `json:"prefixes"`
 	Objects
-	// Groups are sorted by size, largest first. The group of pods is empty.
+	// Groups lists the API groups, largest first. The core group has an empty name.
 	Groups []Group `json:"api_groups"`
 	// ControlPlanes are sorted by size, largest first.
 	ControlPlanes []ControlPlane `json:"control_planes"`
@@ -21,7 +21,7 @@ type Kubernetes struct {
 
 // ControlPlane is one Kubernetes cluster.
 type ControlPlane struct {
-	// Name is the prefix of its API server. Prefixes also has those of aggregated API servers.
+	// Name is the main API server's key prefix. Prefixes also includes the prefixes of aggregated API servers.
 	Name     string   `json:"name"`
 	Prefixes []string `json:"prefixes"`
 	Objects
@@ -30,12 +30,12 @@ type ControlPlane struct {
 // Objects counts the objects of one control plane, or of all.
 type Objects struct {
 	Size
-	// Resources and Namespaces are sorted by size, largest first. A resource is named as in pods
-	// or deployments.apps.
+	// Resources and Namespaces are sorted by size, largest first. Resource names look like "pods" or
+	// "deployments.apps".
 	Resources  []Group `json:"resources"`
 	Namespaces []Group `json:"namespaces"`
 	Events     Events  `json:"events"`
-	// OldReleases are Secrets with the earlier revisions of Helm releases.
+	// OldReleases counts the Secrets that hold superseded revisions of Helm releases.
 	OldReleases Releases `json:"old_helm_releases"`
 }
 
@@ -61,7 +61,8 @@ func newTally() *tally {
 	return &tally{resources: map[string]*Group{}, namespaces: map[string]*Group{}}
 }
 
-// count adds a directory to the resource with that key, and returns the resource.
+// count adds a directory's size to the totals for its resource and namespace. It returns the resource's
+// group, which key identifies.
 func (t *tally) count(key, namespace string, s Size) *Group {
 	t.add(s)
 	g := addToGroup(t.resources, key, s)
@@ -79,14 +80,14 @@ func (t *tally) objects() Objects {
 	return t.Objects
 }
 
-// kubernetes returns nil if Kubernetes has not written to the database.
+// kubernetes groups the Kubernetes keys by control plane, resource and namespace. It returns nil if there are none.
 func (c *counter) kubernetes() *Kubernetes {
 	if !c.hasKubernetes {
 		return nil
 	}
 
 	l := layoutOf(c.directories)
-	objectGroups := map[string]string{} // by the prefix of a resource
+	objectGroups := map[string]string{} // API group by resource prefix
 	for i := range c.directories {
 		if d := &c.directories[i]; d.group != "" {
 			objectGroups[l.locate(d.path).prefix] = d.group

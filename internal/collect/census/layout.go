@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// layout has the prefixes below which API servers keep their keys, each with the name of its
-// control plane. Prefixes can be configured, so they follow from where objects are.
+// layout maps each API server's key prefix to the name of its control plane. Prefixes are configurable, so
+// they are inferred from where objects are stored.
 //
-// Keys are PREFIX/GROUP/RESOURCE/NAMESPACE/NAME. Most built-in resources have no group there,
-// and cluster-scoped ones have no namespace.
+// Keys have the form PREFIX/GROUP/RESOURCE/NAMESPACE/NAME. Most built-in resources omit the group, and
+// cluster-scoped resources omit the namespace.
 type layout map[string]string
 
-// The prefixes of OpenShift's API servers, which are one control plane.
+// The prefixes of OpenShift's API servers, which together form one control plane.
 const (
 	openShiftCore = "/kubernetes.io/"
 	openShiftOwn  = "/openshift.io/"
@@ -33,7 +33,7 @@ func layoutOf(directories []directory) layout {
 		}
 	}
 
-	// Of encrypted objects only the keys are known. The more reliable signs come first.
+	// For encrypted objects, the prefix must be guessed from the keys. Try the most reliable heuristic first.
 	for _, guess := range []func(path string) string{l.beforeNamespaces, l.beforeBuiltIn, l.firstWord} {
 		var found []string
 		for i := range directories {
@@ -43,14 +43,14 @@ func layoutOf(directories []directory) layout {
 		}
 		slices.Sort(found)
 		for _, prefix := range slices.Compact(found) {
-			if guess(prefix+"namespaces/") != "" { // a shorter one may have explained it meanwhile
+			if guess(prefix+"namespaces/") != "" { // a shorter prefix that was just added may already cover it
 				l.add(prefix)
 				independent[prefix] = true
 			}
 		}
 	}
 
-	for _, prefix := range l.prefixes() { // an enclosing one comes first
+	for _, prefix := range l.prefixes() { // parents are sorted before their children
 		parent, isOpenShift := strings.CutSuffix(prefix, openShiftOwn)
 		if outer := l.prefixOf(prefix[:len(prefix)-1]); outer != "" && !independent[prefix] {
 			l[prefix] = l[outer]
@@ -61,7 +61,7 @@ func layoutOf(directories []directory) layout {
 	return l
 }
 
-// add ignores the prefix /, below which the keys of other programs would count as resources.
+// add registers a prefix. It ignores "/", which would make other programs' keys count as Kubernetes resources.
 func (l layout) add(prefix string) {
 	if len(prefix) > 1 {
 		l[prefix] = prefix
@@ -81,8 +81,8 @@ func (l layout) prefixOf(path string) string {
 	}
 }
 
-// prefix returns the prefix of the API server that has written the objects of a directory. own
-// is false if it looks like an aggregated API server, which is part of a control plane.
+// prefix returns the key prefix of the API server that wrote the directory's objects. own is false if that
+// looks like an aggregated API server, which belongs to another server's control plane.
 func (d *directory) prefix() (prefix string, own bool) {
 	above := d.path
 	if d.namespaced {
@@ -109,12 +109,12 @@ func cutLast(path string) (above, last string) {
 	return path[:at], path[at:]
 }
 
-// isGroup reports whether a part of a key is a group. That of a custom resource must have a dot,
-// and the name of a resource must not.
+// isGroup reports whether a key segment is an API group. A custom resource's group must contain a dot, and a
+// resource name cannot.
 func isGroup(part string) bool { return strings.Contains(part, ".") }
 
-// beforeNamespaces returns the prefix of a directory with the namespaces of a control plane, or
-// "". A custom resource or a namespace can be called namespaces too.
+// beforeNamespaces returns the API server prefix if path holds a control plane's Namespace objects, and
+// otherwise "". It excludes custom resources and namespaces that happen to be named "namespaces".
 func (l layout) beforeNamespaces(path string) string {
 	prefix, last := cutLast(path)
 	if last != "namespaces" {
@@ -128,8 +128,8 @@ func (l layout) beforeNamespaces(path string) string {
 	return prefix
 }
 
-// beforeBuiltIn returns what comes before a built-in resource in a directory that has no prefix
-// yet, or "".
+// beforeBuiltIn returns the part of path before the name of a built-in resource. It returns "" if there is no
+// such name or path already has a known prefix.
 func (l layout) beforeBuiltIn(path string) string {
 	if l.prefixOf(path) != "" {
 		return ""
@@ -143,7 +143,7 @@ func (l layout) beforeBuiltIn(path string) string {
 	return ""
 }
 
-// firstWord returns the first part of a directory that has no prefix yet, or "".
+// firstWord returns the first segment of path, or "" if path already has a known prefix.
 func (l layout) firstWord(path string) string {
 	if len(path) < 2 || l.prefixOf(path) != "" {
 		return ""
@@ -151,13 +151,13 @@ func (l layout) firstWord(path string) string {
 	return path[:strings.IndexByte(path[1:], '/')+2]
 }
 
-// location is what the path of a directory says about it. It does not depend on any value, so that
-// two censuses with the same prefixes put a key in the same location.
+// location is the control plane, resource and namespace that a directory's path implies. It does not depend
+// on any values, so two censuses with the same prefixes give a key the same location.
 type location struct {
 	controlPlane string
-	prefix       string // of all keys of the resource; empty if they are not of Kubernetes
+	prefix       string // the resource's key prefix; empty for non-Kubernetes keys
 	group        string // empty if it is not in the path
-	directory    string // of the resource, such as pods or services/specs
+	directory    string // the resource's part of the path, such as pods or services/specs
 	namespace    string
 }
 
@@ -184,8 +184,8 @@ func (l layout) locate(path string) location {
 	return p
 }
 
-// resource returns the resource at this location. objectGroup is the group of its objects, or empty
-// if none could be read.
+// resource returns the resource at this location. objectGroup is the API group found in its objects, or "" if
+// none could be parsed.
 func (p location) resource(objectGroup string) kubernetes.Resource {
 	if r, ok := kubernetes.BuiltIn(p.directory, objectGroup); ok && p.group == "" {
 		return r

@@ -7,33 +7,33 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// liveFormat is the version of the format of a live census.
+// liveFormat is the version of the live census JSON format.
 const liveFormat = 1
 
-// Live is what was written to a cluster while it was watched.
+// Live is a live census: a breakdown of the writes that were observed through a watch on a cluster.
 type Live struct {
 	Format int `json:"live_census_format"`
 	Window
 	Traffic
-	// Groups are the resources of Kubernetes and, for other keys, the prefixes with at least a
-	// fiftieth of the changes or bytes. Each change is in one of them. The busiest come first.
+	// Groups lists the Kubernetes resources and, for other keys, the prefixes with at least 2 % of the
+	// changes or bytes, busiest first. Each change is counted in exactly one group.
 	Groups []LiveGroup `json:"groups"`
-	// Truncated means that there were too many directories to tell all apart. Their changes are
-	// counted for a shorter prefix.
+	// Truncated is true if there were too many directories or writers to track separately. Changes in the
+	// extra directories are counted under a shorter prefix.
 	Truncated bool `json:"truncated,omitempty"`
-	// Writers are the probable ones of the objects of Kubernetes, those with most writes first.
+	// Writers lists the likely writers of Kubernetes objects, most active first.
 	Writers []Writer `json:"probable_writers"`
 	// Encrypted is the number of writes whose values Kubernetes has encrypted.
 	Encrypted int64 `json:"encrypted_writes,omitempty"`
-	// MostChanged and MostBytes are the hottest keys by the two measures.
+	// MostChanged and MostBytes are the hottest keys, by number of changes and by bytes written.
 	MostChanged []HotKey `json:"keys_by_changes"`
 	MostBytes   []HotKey `json:"keys_by_bytes"`
-	// KeysEstimated means that there were too many keys to remember all.
+	// KeysEstimated is true if there were too many keys to track, so the per-key figures are estimates.
 	KeysEstimated bool     `json:"keys_estimated,omitempty"`
 	Quota         Forecast `json:"quota"`
 }
 
-// Window says where and when writes were counted.
+// Window identifies the member, the period and the revision range that a live census covers.
 type Window struct {
 	Cluster   string    `json:"cluster,omitempty"`
 	ClusterID string    `json:"cluster_id,omitempty"` // hexadecimal
@@ -47,7 +47,7 @@ type Window struct {
 	Incomplete string `json:"incomplete,omitempty"`
 }
 
-// Traffic counts changes of keys. Bytes are those that etcd stores for them, as in [Size].
+// Traffic counts writes and deletions. Bytes includes etcd's metadata, as in [Size].
 type Traffic struct {
 	Writes             int64   `json:"writes"`
 	Deletions          int64   `json:"deletions"`
@@ -65,7 +65,7 @@ func (t *Traffic) add(o Traffic) {
 	t.Bytes += o.Bytes
 }
 
-// per returns the same counts with their rates.
+// per returns a copy of t with the per-second rates filled in.
 func (t Traffic) per(seconds float64) Traffic {
 	t.WritesPerSecond = float64(t.Writes) / seconds
 	t.DeletionsPerSecond = float64(t.Deletions) / seconds
@@ -73,19 +73,20 @@ func (t Traffic) per(seconds float64) Traffic {
 	return t
 }
 
-// LiveGroup is a resource of Kubernetes or a prefix, with its changes.
+// LiveGroup is the traffic of one Kubernetes resource or key prefix.
 type LiveGroup struct {
 	Name string `json:"name"`
-	// ControlPlane and Prefix are empty unless it is a resource.
+	// ControlPlane and Prefix are set only for Kubernetes resources.
 	ControlPlane string `json:"control_plane,omitempty"`
 	Prefix       string `json:"key_prefix,omitempty"`
 	Traffic
-	// Namespace is the one with most changes of a resource.
+	// Namespace is the namespace in which the resource changed most often.
 	Namespace string   `json:"busiest_namespace,omitempty"`
 	Writers   []Writer `json:"probable_writers,omitempty"`
 }
 
-// Writer is a field manager of Kubernetes, or several that cannot be told apart: "a or b".
+// Writer is the traffic of a Kubernetes field manager. If several managers cannot be distinguished, Name has
+// the form "a or b".
 type Writer struct {
 	Name string `json:"name"`
 	Traffic
@@ -95,15 +96,15 @@ type Writer struct {
 type HotKey struct {
 	Key string `json:"key"`
 	Traffic
-	// MissedChanges and MissedBytes are the most that the counts may lack. They are 0 if those are
-	// exact.
+	// MissedChanges and MissedBytes are upper bounds on how much the counts are too low. They are 0 if the
+	// counts are exact.
 	MissedChanges int64 `json:"max_missed_changes,omitempty"`
 	MissedBytes   int64 `json:"max_missed_bytes,omitempty"`
-	// Writer is that of the last write.
+	// Writer is the likely author of the last write.
 	Writer string `json:"probable_writer,omitempty"`
 }
 
-// Space is the database of a member before the watch, in bytes.
+// Space is a member's database size and quota at the start of the watch, in bytes.
 type Space struct {
 	Member string
 	InUse  cluster.Opt[int64] // without free pages
@@ -111,24 +112,25 @@ type Space struct {
 	Alarm  bool               // NOSPACE is raised in the cluster
 }
 
-// Forecast says when the first member reaches its quota, if nothing is compacted and free pages are
-// used first.
+// Forecast estimates when the first member will reach its quota, assuming that nothing is compacted and free
+// pages are reused first.
 type Forecast struct {
-	// Growth is that of the pages in use, estimated from the sizes of the changes.
+	// Growth is how fast the space in use grows, in bytes per second. It is estimated from the sizes of the changes.
 	Growth float64 `json:"growth_bytes_per_second"`
-	// Reached means that the alarm NOSPACE was raised before the watch.
+	// Reached is true if the NOSPACE alarm was already active when the watch started.
 	Reached bool `json:"reached,omitempty"`
-	// Member has the least room. It is empty if no member is known to have a limit.
+	// Member is the member closest to its quota. It is empty if no member is known to have a quota.
 	Member string `json:"member,omitempty"`
 	Quota  int64  `json:"quota_bytes,omitempty"`
 	InUse  int64  `json:"in_use_bytes,omitempty"`
-	// Seconds is nil without a member, or without growth.
+	// Seconds is the time until the quota is reached. It is nil if Member is empty, nothing grew or Reached is true.
 	Seconds *float64 `json:"reached_in_seconds,omitempty"`
-	// Unknown are the members whose quota or size is unknown. They may be full earlier.
+	// Unknown lists the members whose quota or size is unknown. They may fill up sooner.
 	Unknown []string `json:"unknown_members,omitempty"`
 }
 
-// forecast returns when databases are full that have grown by that many bytes in that time.
+// forecast estimates when the first quota will be reached, given that each database grew by grown bytes in
+// the given number of seconds.
 func forecast(members []Space, grown int64, seconds float64) Forecast {
 	f := Forecast{Growth: float64(grown) / seconds}
 	for _, m := range members {

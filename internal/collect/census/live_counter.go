@@ -16,13 +16,13 @@ import (
 const (
 	maxLiveDirectories = 1 << 15
 	maxLiveWriters     = 1 << 15 // pairs of a directory and a writer
-	maxName            = 512     // of a key, in bytes
+	maxName            = 512     // longest key name that is stored, in bytes
 )
 
 // minSeconds keeps rates finite if a watch ends at once.
 const minSeconds = 0.001
 
-// usualPageSize is that of etcd's database on most machines. Clients cannot read it.
+// usualPageSize is the page size of etcd's database on most machines. The API does not expose the real value.
 const usualPageSize = 4096
 
 // LiveCounter counts changes as they happen, in bounded memory. It keeps no values.
@@ -33,7 +33,7 @@ type LiveCounter struct {
 	hot       hotKeys
 
 	directories []directory
-	traffic     []Traffic // of each directory
+	traffic     []Traffic // parallel to directories
 	byPath      map[string]int
 	writers     map[directoryWriter]Traffic
 	truncated   bool
@@ -44,7 +44,7 @@ type directoryWriter struct {
 	name      string
 }
 
-// NewLiveCounter returns a counter without changes.
+// NewLiveCounter returns an empty LiveCounter.
 func NewLiveCounter() *LiveCounter {
 	return &LiveCounter{
 		packer: packer{pageSize: usualPageSize}, hot: hotKeys{byName: map[string]*HotKey{}},
@@ -52,7 +52,8 @@ func NewLiveCounter() *LiveCounter {
 	}
 }
 
-// Count counts a change. size is that of etcd's record with key, value and revisions, in bytes.
+// Count records one write or deletion. size is the size in bytes of etcd's stored record, including key,
+// value and revisions.
 func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 	change := Traffic{Writes: 1, Bytes: int64(revisionSize + size)}
 	if deleted {
@@ -72,14 +73,15 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 	c.hot.count(shortened(key), change, writer)
 }
 
-// recordObject notes what shows the layout of the keys of Kubernetes.
+// recordObject records an object's type and whether it is encrypted, from which the Kubernetes key layout is
+// inferred.
 func (c *LiveCounter) recordObject(at int, key []byte, o kubernetes.Object) {
 	d := &c.directories[at]
 	if o.Encrypted {
 		c.encrypted++
 	}
 	if len(d.path) != bytes.LastIndexByte(key, '/')+1 {
-		return // the key is counted for a shorter prefix, which says nothing about its place
+		return // the key was merged into a parent directory, whose type it does not indicate
 	}
 
 	if o.Encrypted {
@@ -103,8 +105,8 @@ func (c *LiveCounter) countWriter(w directoryWriter, change Traffic) {
 	c.writers[w] = sum
 }
 
-// directory returns the position of the directory of a key. When there are too many, it is a
-// shorter prefix: each depth has some room of its own, so that new resources are still told apart.
+// directory returns the index of a key's directory. If there are too many directories, it uses a shorter
+// prefix. Each depth has some reserved capacity, so that new resources can still be tracked separately.
 func (c *LiveCounter) directory(key []byte) int {
 	path := key[:bytes.LastIndexByte(key[:min(len(key), maxName)], '/')+1]
 	room := maxLiveDirectories
@@ -129,7 +131,7 @@ func (c *LiveCounter) directory(key []byte) int {
 	return at
 }
 
-// shortened returns a key, or the beginning of a long one with a checksum that tells it from others.
+// shortened returns key as a string. A long key is truncated and given a checksum to keep it distinct.
 func shortened(key []byte) string {
 	if len(key) <= maxName {
 		return string(key)
@@ -137,7 +139,7 @@ func shortened(key []byte) string {
 	return fmt.Sprintf("%s... (%d bytes, CRC %08x)", key[:maxName], len(key), crc32.ChecksumIEEE(key))
 }
 
-// Result returns what was counted in that window.
+// Result builds the live census for window w. members is used for the quota forecast.
 func (c *LiveCounter) Result(w Window, members []Space) *Live {
 	seconds := max(w.Seconds, minSeconds)
 	l := &Live{
@@ -164,8 +166,8 @@ func (c *LiveCounter) Result(w Window, members []Space) *Live {
 	return l
 }
 
-// weight returns the fraction of all changes or of all bytes, whichever is greater. Many small
-// writes load a cluster as a few large ones do.
+// weight returns t's fraction of all changes or of all bytes, whichever is greater. Many small writes can
+// load a cluster as much as a few large ones.
 func (c *LiveCounter) weight(t Traffic) float64 {
 	return max(float64(t.changes())/float64(c.total.changes()), float64(t.Bytes)/float64(c.total.Bytes))
 }
@@ -175,11 +177,12 @@ type resourceTally struct {
 	Traffic
 	location
 	objectGroup string
-	namespaces  map[string]int64 // changes
+	namespaces  map[string]int64 // number of changes in each namespace
 	writers     writerTally
 }
 
-// resources returns those of Kubernetes, and the traffic of the other directories by their paths.
+// resources groups the Kubernetes traffic by resource. It also returns the traffic of all other directories,
+// keyed by path.
 func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map[string]Traffic) {
 	l := layoutOf(c.directories)
 	byPrefix, byDirectory := map[string]*resourceTally{}, map[int]*resourceTally{}
@@ -218,8 +221,8 @@ func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map
 	return groups, others
 }
 
-// heavyPrefixes groups directories as [Census.Heavy] does: one with less than a fiftieth is
-// counted for the one above. It empties the map.
+// heavyPrefixes groups directories as [Census.Heavy] does: a directory with less than 2 % of the traffic is
+// merged into its parent. It empties the map.
 func (c *LiveCounter) heavyPrefixes(directories map[string]Traffic) (groups []LiveGroup) {
 	var byLength [maxName + 1][]string
 	for path := range directories {
@@ -248,7 +251,7 @@ func (c *LiveCounter) heavyPrefixes(directories map[string]Traffic) (groups []Li
 	return groups
 }
 
-// writerTally has the traffic of writers, by name.
+// writerTally maps each writer's name to its traffic.
 type writerTally map[string]Traffic
 
 func (w writerTally) add(name string, t Traffic) {
@@ -256,7 +259,7 @@ func (w writerTally) add(name string, t Traffic) {
 	w[name] = t
 }
 
-// list returns the writers, that with most writes first.
+// list returns the writers, sorted by number of writes, highest first.
 func (w writerTally) list(seconds float64) []Writer {
 	list := make([]Writer, 0, len(w))
 	for name, t := range w {

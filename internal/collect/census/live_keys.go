@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// maxHotKeys is how many keys a live census remembers.
+// maxHotKeys is the maximum number of keys that a live census tracks.
 const maxHotKeys = 1 << 15
 
-// hotKeys finds the keys with most changes and with most bytes, among any number of them. It is the
-// algorithm Space-Saving, with evictions in batches: a key that is new to the table may have had
-// as much as any that was evicted, and that is the error of its counts.
+// hotKeys finds the keys with the most changes and the most bytes, in bounded memory. It uses the
+// Space-Saving algorithm with batched evictions. A key that enters the table may have been evicted earlier,
+// so its counts can be too low by up to the highest count of any evicted key.
 type hotKeys struct {
 	byName    map[string]*HotKey
-	forgotten struct{ changes, bytes int64 } // the most that an evicted key may have had
+	forgotten struct{ changes, bytes int64 } // upper bounds on the counts of any evicted key
 }
 
 func (k *HotKey) maxChanges() int64 { return k.changes() + k.MissedChanges }
@@ -37,7 +37,7 @@ func (h *hotKeys) count(name string, change Traffic, writer string) {
 	}
 }
 
-// evict removes the keys that are in the top quarter by neither measure.
+// evict removes every key that is not in the top quarter by changes or by bytes.
 func (h *hotKeys) evict() {
 	changes, bytes := h.upperQuartile((*HotKey).maxChanges), h.upperQuartile((*HotKey).maxBytes)
 	for name, k := range h.byName {

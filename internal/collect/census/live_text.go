@@ -9,10 +9,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// rateHeadings are those of the cells that rates returns.
+// rateHeadings holds the column headings for the cells that Traffic.rates returns.
 const rateHeadings = "WRITES/S\tDELETIONS/S\tBYTES/S"
 
-// WriteText prints a live census for people: first how much is written, then where and by whom.
+// WriteText prints the live census in human-readable form: the totals first, then the busiest groups, writers
+// and keys.
 func (l *Live) WriteText(w io.Writer) error {
 	t := &text{}
 	if l.Incomplete != "" {
@@ -41,7 +42,7 @@ func (t Traffic) rates() string {
 	return fmt.Sprintf("%s\t%s\t%s", rate(t.WritesPerSecond), rate(t.DeletionsPerSecond), size(int64(t.BytesPerSecond+0.5)))
 }
 
-// rate formats a number of changes a second so that a rare one does not look like none.
+// rate formats a per-second rate, with enough precision that a low rate does not appear as zero.
 func rate(perSecond float64) string {
 	if perSecond < 1 {
 		return fmt.Sprintf("%.2g", perSecond)
@@ -111,7 +112,7 @@ func (t *text) hotKeys(heading string, keys []HotKey) {
 	}
 }
 
-// notes returns the limits of the figures.
+// notes returns caveats about the accuracy of the figures.
 func (l *Live) notes() (notes []string) {
 	if len(l.Writers) > 0 {
 		notes = append(notes, "The probable writer is the most recent manager in the object's managedFields. "+
@@ -131,7 +132,7 @@ func (l *Live) notes() (notes []string) {
 	return notes
 }
 
-// notes returns when the quota is reached, and what that assumes.
+// notes describes when the quota will be reached and what that estimate assumes.
 func (f Forecast) notes() (notes []string) {
 	growth := fmt.Sprintf("At this rate, keys and their history grow by about %s an hour", size(int64(f.Growth*3600)))
 	switch {
@@ -156,7 +157,7 @@ func (f Forecast) notes() (notes []string) {
 	return notes
 }
 
-// roughly formats a time with no more precision than a forecast has.
+// roughly formats a duration coarsely, such as "about 3 hours", because a forecast is imprecise.
 func roughly(seconds float64) string {
 	const minute, hour, day = 60, 3600, 86400
 	switch {

@@ -8,13 +8,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// maxResources limits the series of a cluster: the others are pushed as one, other.
+// maxResources limits the number of per-resource series for a cluster. The remaining resources are summed
+// into a series labelled "other".
 const maxResources = 20
 
-// maxControlPlanes does the same for control planes.
+// maxControlPlanes limits the number of control planes that are reported separately. The remaining ones are summed.
 const maxControlPlanes = 100
 
-// metrics are pushed through a Pushgateway. All are gauges.
+// metrics defines the gauges that are pushed to a Pushgateway.
 var metrics = []struct {
 	name, help, label string
 	values            func(*Census) map[string]float64
@@ -52,7 +53,7 @@ func MetricNames() []string {
 	return names
 }
 
-// Metrics returns what is pushed of a census.
+// Metrics returns the census's gauges, ready to be pushed.
 func (c *Census) Metrics() prometheus.Gatherer {
 	r := prometheus.NewRegistry()
 	for _, m := range metrics {
@@ -73,8 +74,8 @@ func (c *Census) Metrics() prometheus.Gatherer {
 	return r
 }
 
-// perResource returns a number for each of the largest resources and prefixes, and for all
-// others together.
+// perResource returns a metric value for each of the largest resources and prefixes, and the sum of the rest
+// as "other".
 func (c *Census) perResource(of func(Size) int64) map[string]float64 {
 	groups := c.Heavy()
 	if c.Kubernetes != nil {
@@ -84,7 +85,7 @@ func (c *Census) perResource(of func(Size) int64) map[string]float64 {
 	return limited(groups, maxResources, of)
 }
 
-// limited returns a number for each of the first n groups, and for all others together.
+// limited returns a metric value for each of the first n groups, keyed by label, and the sum of the rest as "other".
 func limited(groups []Group, n int, of func(Size) int64) map[string]float64 {
 	values := map[string]float64{}
 	for i, g := range groups {

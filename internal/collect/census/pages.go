@@ -10,23 +10,24 @@ import (
 	"slices"
 )
 
-// The file format of bbolt, in the byte order of the machine. Page 0 and 1 describe the
-// database, the one with the higher transaction after the last commit. Each bucket is a tree
-// of pages. Pages that no tree refers to are free, and still have their old content.
+// The bbolt file format, which uses the machine's byte order. Pages 0 and 1 are meta pages, and the one with
+// the higher transaction ID reflects the last commit. Each bucket is a tree of pages. Pages that no tree
+// refers to are free, but keep their old contents.
 //
-// We read it ourselves, because bbolt maps the file and reads it in the order of revisions,
-// page by page: minutes for a large file that is not in memory.
+// We parse the file directly because bbolt maps it into memory and reads one page at a time in revision
+// order, which takes minutes for a large file that is not cached.
 const (
 	boltMagic   = 0xED0CDAED
 	noFreelist  = math.MaxUint64
-	pageHeader  = 16 // number (8 bytes), kind (2), elements (2), further pages that it spans (4)
+	pageHeader  = 16 // page ID (8 bytes), type (2), element count (2), overflow page count (4)
 	elementSize = 16
 	branchPage  = 1
 	leafPage    = 2
-	bucketFlag  = 1 // of an element that is a bucket
-	// maxDepth of a tree is far more than any has: each page refers to dozens of others.
+	bucketFlag  = 1 // marks an element that is a bucket
+	// maxDepth limits the depth of a tree. Real trees are much shallower, because each branch page has dozens
+	// of children.
 	maxDepth = 32
-	// windowSize is how much is read at once, unless one page is larger.
+	// windowSize is the size of each read in bytes, unless a single page is larger.
 	windowSize = 4 << 20
 )
 
@@ -36,10 +37,10 @@ var errDamaged = errors.New("the database is damaged")
 type database struct {
 	file     io.ReaderAt
 	pageSize int64
-	pages    int64 // in the file, free ones included
-	used     int64 // pages of the trees that were read
+	pages    int64 // total page count, including free pages
+	used     int64 // pages used by the trees read so far
 	root     uint64
-	// The part of the file that was read last.
+	// window caches the most recent read, which started at file offset from.
 	window []byte
 	from   int64
 }
@@ -75,7 +76,7 @@ func openDatabase(file io.ReaderAt, size int64) (*database, error) {
 		return nil, fmt.Errorf("%w: its header lists %d pages of %d bytes, but the file has only %d bytes", errDamaged, d.pages, d.pageSize, size)
 	}
 
-	if freelist != noFreelist { // members of etcd do not store one
+	if freelist != noFreelist { // etcd members do not persist a freelist
 		page, err := d.page(freelist)
 		if err != nil {
 			return nil, err
@@ -85,7 +86,7 @@ func openDatabase(file io.ReaderAt, size int64) (*database, error) {
 	return d, nil
 }
 
-// page returns a page with those that it spans, until the next call.
+// page returns a page together with its overflow pages. The result is valid only until the next call.
 func (d *database) page(number uint64) ([]byte, error) {
 	if number < 2 || number >= uint64(d.pages) {
 		return nil, fmt.Errorf("%w: it refers to page %d, which is not a valid data page (the database has %d pages)", errDamaged, number, d.pages)
@@ -127,7 +128,7 @@ func (d *database) buckets() (map[string]bucket, error) {
 		}
 		b := bucket{root: binary.NativeEndian.Uint64(value)}
 		if b.root == 0 {
-			b.inline = slices.Clone(value[pageHeader:]) // after the number of its root and a sequence
+			b.inline = slices.Clone(value[pageHeader:]) // skip the root page ID and the sequence number
 		}
 		found[string(name)] = b
 		return nil
@@ -135,14 +136,13 @@ func (d *database) buckets() (map[string]bucket, error) {
 	return found, err
 }
 
-// bucket is a tree of pages, or a small page inside of another one.
+// bucket is a bbolt bucket: either the root of a tree of pages, or a small page stored inline in its parent.
 type bucket struct {
 	root   uint64
 	inline []byte
 }
 
-// each calls visit with every element of a bucket, in the order of the file. The slices are
-// only valid during the call.
+// each calls visit for every element of a bucket, in file order. The slices are valid only during the call.
 func (d *database) each(b bucket, visit func(flags uint32, key, value []byte) error) error {
 	if b.inline != nil {
 		return elements(b.inline, visit)
@@ -168,8 +168,8 @@ func (d *database) each(b bucket, visit func(flags uint32, key, value []byte) er
 	return nil
 }
 
-// leaves appends the pages of a tree that have its content. All are at the same depth, so
-// that only one on each branch has to be read.
+// leaves appends the IDs of a tree's leaf pages. All leaves are at the same depth, so only the first leaf
+// under each branch page has to be read.
 func (d *database) leaves(number uint64, depth int, to *[]uint64) error {
 	page, err := d.page(number)
 	if err != nil {

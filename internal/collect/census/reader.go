@@ -20,7 +20,7 @@ type Reader struct {
 	buckets  map[string]bucket
 }
 
-// NewReader opens the database in a file, which must not be packed.
+// NewReader opens the database in file, which must be a plain, unpacked database.
 func NewReader(file string) (*Reader, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -58,7 +58,7 @@ func (r *Reader) Close() error { return r.file.Close() }
 // Revision is one change of a key. Its slices are only valid during the call that receives it.
 type Revision struct {
 	Revision int64
-	Position int64 // in its transaction
+	Position int64 // sub-revision within the transaction
 	Created  int64 // the revision that created the key; 0 for a deletion
 	Lease    int64
 	Deleted  bool
@@ -66,7 +66,7 @@ type Revision struct {
 	Value    []byte
 }
 
-// Revisions calls visit with every revision of a key in the order of the file, until it returns an error.
+// Revisions calls visit for every stored revision, in file order, and stops at the first error.
 func (r *Reader) Revisions(visit func(Revision) error) error {
 	return r.database.each(r.buckets["key"], func(_ uint32, revision, entry []byte) error {
 		w, err := parseWrite(revision, entry)
@@ -80,7 +80,7 @@ func (r *Reader) Revisions(visit func(Revision) error) error {
 	})
 }
 
-// Compacted returns the revision of the last compaction, even if that has not finished, or 0.
+// Compacted returns the revision of the last compaction, even if it has not finished, or 0 if there was none.
 func (r *Reader) Compacted() (revision int64, err error) {
 	err = r.eachIn("meta", func(name, value []byte) error {
 		if string(name) != "scheduledCompactRev" && string(name) != "finishedCompactRev" {
@@ -95,8 +95,9 @@ func (r *Reader) Compacted() (revision int64, err error) {
 	return revision, err
 }
 
-// leastRevision returns the revision of the last compaction, or 1, with which etcd begins. A
-// compaction can remove the latest writes, if they were deletions.
+// leastRevision returns a lower bound for the current revision: the last compaction's revision, or etcd's
+// initial revision 1. The stored keys alone are not enough, because a compaction removes the latest writes if
+// they were deletions.
 func (r *Reader) leastRevision() (int64, error) {
 	compacted, err := r.Compacted()
 	return max(compacted, 1), err
@@ -112,7 +113,7 @@ func (r *Reader) Leases() (map[int64]bool, error) {
 	return ids, err
 }
 
-// eachIn calls visit with the elements of a bucket. One that does not exist is empty.
+// eachIn calls visit for every element of the named bucket. A missing bucket is treated as empty.
 func (r *Reader) eachIn(name string, visit func(key, value []byte) error) error {
 	b, ok := r.buckets[name]
 	if !ok {
@@ -121,7 +122,8 @@ func (r *Reader) eachIn(name string, visit func(key, value []byte) error) error 
 	return r.database.each(b, func(_ uint32, key, value []byte) error { return visit(key, value) })
 }
 
-// StoredValue is the place of a value in a database. The zero value is an empty one.
+// StoredValue refers to a value in a database file, so that it can be read later. The zero StoredValue refers
+// to an empty value.
 type StoredValue struct {
 	from     io.ReaderAt
 	at       int64
@@ -129,7 +131,8 @@ type StoredValue struct {
 	checksum uint32
 }
 
-// Locate returns the place of the value of the revision that is being visited.
+// Locate returns a reference to a revision's value. It must be called while [Reader.Revisions] is visiting
+// that revision.
 func (r *Reader) Locate(visited Revision) StoredValue {
 	value := visited.Value
 	if len(value) == 0 {
@@ -137,7 +140,7 @@ func (r *Reader) Locate(visited Revision) StoredValue {
 	}
 	v := StoredValue{size: uint32(len(value)), checksum: crc32.ChecksumIEEE(value)}
 
-	if r.buckets["key"].inline != nil { // All revisions together are smaller than a page.
+	if r.buckets["key"].inline != nil { // The bucket is inline and smaller than a page, so copying is cheap.
 		v.from = bytes.NewReader(slices.Clone(value))
 		return v
 	}

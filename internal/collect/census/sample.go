@@ -8,35 +8,36 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// enoughSamples is how many entries of a range stand for the rest of it.
+// enoughSamples is the number of entries that must be read from a range before the rest of it is extrapolated.
 const enoughSamples = 50
 
-// Sample estimates a census of the current keys from a part of them, which it is given in key
-// order. It keeps no values.
+// Sample estimates a census of the current keys from a subset of them, which must be added in key order. It
+// stores no values.
 type Sample struct {
-	counter *LiveCounter     // has the directories, and groups them
-	sums    map[int]Estimate // by the position of a directory
-	stems   map[int]string   // of the first name in each directory
-	mixed   map[int]bool     // the directories that have several stems, or were skipped along with others
+	counter *LiveCounter     // tracks the directories and groups them
+	sums    map[int]Estimate // by directory index
+	stems   map[int]string   // the stem of the first key in each directory
+	mixed   map[int]bool     // directories with several stems, or skipped together with other directories
 	last    string
-	// runs has, for each directory above the last key, the entries that begin with the same byte as
-	// that key's. Skipping whole directories instead would hide what else they hold.
+	// runs holds one range for each ancestor directory of the last key: the entries whose first byte matches
+	// that of the key's path segment. Skipping these ranges rather than whole directories avoids hiding other
+	// kinds of keys.
 	runs []run
 }
 
-// run is a range of keys that has been read up to the last key.
+// run holds the totals for a range of keys, up to the last key that was added.
 type run struct {
 	Estimate
 	entries int // keys and subdirectories
 }
 
-// Estimate sums up all keys with a prefix.
+// Estimate holds the estimated totals for all keys under a prefix.
 type Estimate struct {
-	Prefix string // * for the keys that no other estimate has
+	Prefix string // "*" for the keys that no other estimate covers
 	Keys   int64
-	Bytes  int64 // of the current keys and values
-	Writes int64 // since the keys were created
-	// Resource is empty unless the keys are objects of Kubernetes.
+	Bytes  int64 // size of the current keys and values
+	Writes int64 // writes since the keys were created
+	// Resource is the name of the Kubernetes resource, or "" for other keys.
 	Resource string
 	// Mixed means that the keys may be of several kinds, because they are in several directories or
 	// their names differ before the first digit.
@@ -49,12 +50,12 @@ func (e *Estimate) add(o Estimate) {
 	e.Writes += o.Writes
 }
 
-// NewSample returns a sample without keys.
+// NewSample returns an empty Sample.
 func NewSample() *Sample {
 	return &Sample{counter: NewLiveCounter(), sums: map[int]Estimate{}, stems: map[int]string{}, mixed: map[int]bool{}}
 }
 
-// Add counts the next key. Its version is how often it was written.
+// Add adds the next key. version is the number of times that the key has been written.
 func (s *Sample) Add(name, value []byte, version int64) {
 	key := string(name)
 	one := Estimate{Keys: 1, Bytes: int64(len(key) + len(value)), Writes: version}
@@ -80,7 +81,8 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	s.last = key
 }
 
-// noteStem compares a key with the first of its directory. A stem is a name up to its first digit, such as run- for run-17.
+// noteStem marks a directory as mixed if key has a different stem from the directory's first key. A stem is a
+// name up to its first digit, such as "run-" for "run-17".
 func (s *Sample) noteStem(directory int, key string) {
 	stem := key[len(s.counter.directories[directory].path):min(len(key), maxName)]
 	if digit := strings.IndexAny(stem, "0123456789"); digit >= 0 {
@@ -94,7 +96,7 @@ func (s *Sample) noteStem(directory int, key string) {
 	}
 }
 
-// count adds to the directory of a key, and returns its position.
+// count adds e to the totals of the key's directory, and returns the directory's index.
 func (s *Sample) count(key string, e Estimate) int {
 	at := s.counter.directory([]byte(key))
 	traffic := Traffic{Writes: e.Writes, Bytes: e.Bytes}
@@ -106,8 +108,9 @@ func (s *Sample) count(key string, e Estimate) int {
 	return at
 }
 
-// Enough returns the keys read so far of a range that has the last key, if they can stand for the
-// rest of that range. The range ends before end, or with the prefix of the estimate if end is "".
+// Enough reports whether enough keys have been read to extrapolate the rest of a range that contains the last
+// key. read holds the range's totals so far. The range ends just before end or, if end is "", after the last
+// key under read.Prefix.
 func (s *Sample) Enough() (read Estimate, end string, ok bool) {
 	path := s.last[:strings.LastIndexByte(s.last, '/')+1]
 	if resource := layoutOf(s.counter.directories).locate(path).prefix; resource != "" {
@@ -123,8 +126,9 @@ func (s *Sample) Enough() (read Estimate, end string, ok bool) {
 	return Estimate{}, "", false
 }
 
-// endOfStem returns where the numbered names of a run end if its directory has shown no others, and otherwise "".
-// What follows them must be read, or the directory would pass for one kind of keys.
+// endOfStem returns the end of a run's numbered keys if their directory has had only one stem so far, and
+// otherwise "". The keys after that point must still be read, or the directory could wrongly appear to hold
+// only one kind of key.
 func (s *Sample) endOfStem(r run) string {
 	const afterDigits = string('9' + 1)
 
@@ -136,7 +140,7 @@ func (s *Sample) endOfStem(r run) string {
 	return path + stem + afterDigits
 }
 
-// Skip counts the unread keys of a range that [Sample.Enough] has returned.
+// Skip extrapolates from read to the given number of unread keys, for a range that [Sample.Enough] has returned.
 func (s *Sample) Skip(read Estimate, keys int64) {
 	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
 	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
@@ -147,7 +151,7 @@ func (s *Sample) Skip(read Estimate, keys int64) {
 	}
 }
 
-// below sums up a directory and those below it.
+// below returns the totals for a directory and its subdirectories.
 func (s *Sample) below(prefix string) Estimate {
 	sum := Estimate{Prefix: prefix}
 	for i := range s.counter.directories {
@@ -159,9 +163,9 @@ func (s *Sample) below(prefix string) Estimate {
 	return sum
 }
 
-// Result returns the resources of Kubernetes and the heavy prefixes of other keys, largest first.
-// People delete what it lists, so it leaves out a prefix that has resources below it or owes most
-// of its size to a longer one.
+// Result returns the Kubernetes resources and the largest other prefixes, largest first. Users may delete the
+// listed prefixes, so it omits any prefix that contains Kubernetes resources or gets most of its size from a
+// longer prefix.
 func (s *Sample) Result() []Estimate {
 	var list []Estimate
 	var ofKubernetes []string

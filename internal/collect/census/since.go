@@ -11,22 +11,23 @@ import (
 	"time"
 )
 
-// Growth is the difference to an earlier census. Its groups are sorted by growth, and those that
-// shrank come last. Those that did not change are left out.
+// Growth is the change since an earlier census. Its groups are sorted by growth, so the groups that shrank
+// come last. Unchanged groups are omitted.
 type Growth struct {
-	Since    time.Time `json:"since"` // when the earlier one was taken
+	Since    time.Time `json:"since"` // when the earlier census was taken
 	Writes   int64     `json:"writes"`
 	Database int64     `json:"database_bytes"` // growth of the file
 	Size               // growth of everything stored
-	// Resources and Namespaces are those of all control planes together. They are empty unless
-	// all could be compared.
+	// Resources and Namespaces are totals across all control planes. They are empty unless every control
+	// plane could be compared.
 	Resources     []Group              `json:"resources,omitempty"`
 	Namespaces    []Group              `json:"namespaces,omitempty"`
 	ControlPlanes []ControlPlaneGrowth `json:"control_planes,omitempty"`
-	// Prefixes are those whose size is known in both censuses, and Bounded the others.
+	// Prefixes lists the prefixes whose size is known in both censuses. Bounded lists the remaining prefixes,
+	// for which only bounds are known.
 	Prefixes []Group  `json:"prefixes,omitempty"`
 	Bounded  []Bounds `json:"bounded_prefixes,omitempty"`
-	// Caveats say what could not be compared, and why.
+	// Caveats explains what could not be compared, and why.
 	Caveats []string `json:"caveats,omitempty"`
 
 	// compared are the prefixes of the control planes that were compared, changed or not.
@@ -43,7 +44,7 @@ type ControlPlaneGrowth struct {
 	Namespaces []Group `json:"namespaces,omitempty"`
 }
 
-// Bounds is the growth of a prefix that one of the censuses does not list, with old revisions.
+// Bounds is the range of possible growth for a prefix that only one census lists. It includes old revisions.
 type Bounds struct {
 	Name    string `json:"name"`
 	AtLeast int64  `json:"min_bytes"`
@@ -74,7 +75,7 @@ func Parse(text []byte) (*Census, error) {
 	return &c, nil
 }
 
-// Compare notes in c what grew since an earlier census.
+// Compare sets c.Growth to the change since an earlier census of the same cluster.
 func (c *Census) Compare(earlier *Census) error {
 	if err := c.follows(earlier); err != nil {
 		return err
@@ -95,9 +96,9 @@ func (c *Census) Compare(earlier *Census) error {
 	return nil
 }
 
-// follows returns an error if the other census is not an earlier one of the same cluster.
+// follows returns an error unless earlier could be an older census of the same cluster.
 func (c *Census) follows(earlier *Census) error {
-	// A backup without an ID has no record either, and its date may be that of a copy.
+	// A backup without a cluster ID has no metadata record, so its date may only be when the file was copied.
 	recorded := c.ClusterID != "" && earlier.ClusterID != ""
 
 	switch {
@@ -120,8 +121,8 @@ func (g *Growth) caveat(format string, args ...any) {
 	g.Caveats = append(g.Caveats, fmt.Sprintf(format, args...))
 }
 
-// comparePrefixes compares every prefix that one of the censuses lists. That the other one does
-// not list it says little: it may only be small beside another prefix.
+// comparePrefixes compares every prefix that either census lists. A prefix that is missing from one census
+// was not necessarily empty: it may just have been too small to be listed.
 func (g *Growth) comparePrefixes(earlier, now *Census) {
 	var names []string
 	for _, c := range []*Census{earlier, now} {
@@ -141,7 +142,7 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 		change, isUnknown := now.below(name)
 		change.subtract(was)
 		switch {
-		case name == "": // it is the total
+		case name == "": // the empty prefix is the total
 		case wasUnknown == 0 && isUnknown == 0:
 			if change != (Size{}) {
 				g.Prefixes = append(g.Prefixes, Group{Name: name, Size: change})
@@ -154,7 +155,7 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 	slices.SortStableFunc(g.Bounded, func(a, b Bounds) int { return cmp.Compare(b.AtLeast, a.AtLeast) })
 }
 
-// compareKubernetes compares the control planes whose keys both censuses have grouped alike.
+// compareKubernetes compares the control planes whose keys are grouped the same way in both censuses.
 func (g *Growth) compareKubernetes(earlier, now *Census) {
 	was, is := cmp.Or(earlier.Kubernetes, &Kubernetes{}), cmp.Or(now.Kubernetes, &Kubernetes{})
 	switch {
@@ -207,8 +208,7 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)
 }
 
-// regrouped returns the prefixes of API servers in one census whose keys the other one may have
-// counted for something else.
+// regrouped returns the API server prefixes in one whose keys may have been grouped differently in other.
 func regrouped(one, other *Census) (prefixes []string) {
 	if one.Kubernetes == nil {
 		return nil
@@ -235,8 +235,9 @@ func (c *Census) hasNothing(prefix string) bool {
 	return s == Size{} && unknown == 0
 }
 
-// growthOf compares resources by their keys, because their names can depend on whether a value
-// could be read. It leaves out names that no API server accepts and JSON does not keep.
+// growthOf returns the growth of a control plane. It matches resources by key prefix, because their names can
+// depend on whether a value could be parsed. It omits names with invalid UTF-8, which no API server accepts
+// and JSON does not preserve.
 func growthOf(name string, was, is ControlPlane) ControlPlaneGrowth {
 	names := map[string]string{}
 	for _, r := range is.Resources {
@@ -252,7 +253,8 @@ func growthOf(name string, was, is ControlPlane) ControlPlaneGrowth {
 	return p
 }
 
-// difference compares two complete lists by name.
+// difference returns the change in size of each group that changed, matching groups by name. Both lists must
+// be complete.
 func difference(was, is []Group) []Group {
 	grown := map[string]*Group{}
 	for _, g := range is {

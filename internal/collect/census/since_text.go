@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// signed returns the size of a change.
+// signed formats a change in bytes with a leading plus or minus sign.
 func signed(n int64) string {
 	if n < 0 {
 		return "-" + size(-n)
@@ -47,7 +47,8 @@ func (g *Growth) inControlPlane(prefix string) bool {
 	return slices.ContainsFunc(g.compared, func(p string) bool { return strings.HasPrefix(prefix, p) })
 }
 
-// significantPrefixes returns the prefixes whose change no control plane and no longer prefix explains.
+// significantPrefixes returns the prefixes whose change is not already explained by a control plane or a
+// longer prefix.
 func (g *Growth) significantPrefixes() []Group {
 	return slices.DeleteFunc(slices.Clone(g.Prefixes), func(p Group) bool {
 		var explained Size
@@ -63,8 +64,8 @@ func (g *Growth) significantPrefixes() []Group {
 	})
 }
 
-// changes prints the groups that grew most and those that shrank most. The others are not added
-// up, because a prefix can be part of another.
+// changes prints the groups that grew or shrank the most. It does not sum the remaining groups, because
+// prefixes can overlap.
 func (t *text) changes(heading string, groups []Group) {
 	if len(groups) == 0 {
 		return
@@ -82,7 +83,8 @@ func (t *text) changes(heading string, groups []Group) {
 	t.more(hidden)
 }
 
-// bounds prints no number for a prefix that may not have changed at all.
+// bounds prints the prefixes for which only a range of growth is known. It omits the numbers if the range
+// includes zero.
 func (t *text) bounds(list []Bounds) {
 	if len(list) == 0 {
 		return

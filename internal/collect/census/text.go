@@ -10,16 +10,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// How many rows the text has. JSON has all.
+// Row limits for the tables in the text output. The JSON output is not limited by these.
 const (
 	manyRows = 12
 	fewRows  = 6
 )
 
-// barWidth is the width of a bar for the whole file.
+// barWidth is the width in characters of a bar that represents the whole file.
 const barWidth = 30
 
-// WriteText prints a census for people: first what the space is used for, then by whom.
+// WriteText prints the census in human-readable form: first how the file's space is used, then which
+// resources, prefixes and keys use it.
 func (c *Census) WriteText(w io.Writer) error {
 	t := &text{total: c.Database.Total}
 	d := c.Database
@@ -33,7 +34,7 @@ func (c *Census) WriteText(w io.Writer) error {
 		size(d.Defragmented), size(d.Compacted))
 	t.growth(c.Growth)
 	t.kubernetes(c.Kubernetes)
-	if others := c.Heavy(); len(others) > 0 { // the keys that are not of Kubernetes
+	if others := c.Heavy(); len(others) > 0 { // non-Kubernetes keys
 		t.groups("PREFIX", "KEYS", first(others, manyRows))
 	}
 	t.notes(c)
@@ -43,7 +44,7 @@ func (c *Census) WriteText(w io.Writer) error {
 	return err
 }
 
-// text is a census as it is printed. The cells of its tables are separated by tabs.
+// text builds the text output. Table cells are separated by tabs.
 type text struct {
 	strings.Builder
 
@@ -65,8 +66,8 @@ func size(n int64) string {
 	return display.Bytes(float64(n))
 }
 
-// kubernetes prints each control plane by itself, because equal names in two of them have nothing
-// to do with each other.
+// kubernetes prints each control plane separately, because resources and namespaces with the same name in
+// different control planes are unrelated.
 func (t *text) kubernetes(k *Kubernetes) {
 	if k == nil || len(k.ControlPlanes) == 0 {
 		return
@@ -100,7 +101,7 @@ func (t *text) controlPlane(p ControlPlane, rows int) {
 	}
 }
 
-// groups prints the sizes of groups, with the headings for their names and their keys.
+// groups prints a table of group sizes. name and keys are the headings of the name and key count columns.
 func (t *text) groups(name, keys string, groups []Group) {
 	t.line("\n%s\tSIZE\tOF FILE\t\t%s\tOLD REVISIONS", name, keys)
 	for _, g := range groups {
@@ -108,7 +109,7 @@ func (t *text) groups(name, keys string, groups []Group) {
 	}
 }
 
-// first returns the first n groups, and the others as one.
+// first returns the first n groups, followed by one group that sums the rest.
 func first(groups []Group, n int) []Group {
 	if len(groups) <= n+1 {
 		return groups
@@ -169,7 +170,7 @@ func (t *text) keys(heading string, keys []Key) {
 	}
 }
 
-// plain returns the name of a key so that it stays in its row.
+// plain returns name, quoted if it contains special characters that could break a table row.
 func plain(name string) string {
 	if quoted := strconv.Quote(name); quoted != `"`+name+`"` {
 		return quoted

@@ -7,21 +7,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
-// write is one revision of a key, as etcd stores it in the bucket "key". Its slices are those
-// of the page.
+// write is one revision of a key, as etcd stores it in the "key" bucket. Its slices point into the page buffer.
 type write struct {
 	revision int64
-	position uint32 // in its transaction
+	position uint32 // sub-revision within the transaction
 	deleted  bool
 	key      []byte
 	value    []byte
 	version  int64 // number of writes since the key was created
 	lease    int64
-	size     int64 // of the whole entry in the database
+	size     int64 // size of the whole database entry, in bytes
 }
 
-// A revision is a number of eight bytes, an underscore and the position in its transaction.
-// One that deletes the key has a mark.
+// A stored revision is an 8-byte main revision, an underscore and an 8-byte sub-revision. A tombstone has an
+// extra marker byte.
 const (
 	revisionSize = 17
 	deletionMark = 't'
@@ -29,11 +28,11 @@ const (
 
 var errNoRevision = errors.New("the database contains an entry that is not a valid etcd revision")
 
-// hasKey reports whether a client has written the entry. etcdutl snapshot restore --bump-revision
-// adds an empty one, which only sets the revision.
+// hasKey reports whether the entry is a real write. etcdutl snapshot restore --bump-revision adds an entry
+// without a key, which only sets the revision.
 func (w write) hasKey() bool { return len(w.key) > 0 }
 
-// before reports whether the write precedes another one. Pages are read in any order.
+// before reports whether w precedes the given revision and sub-revision. Pages are not read in revision order.
 func (w write) before(revision int64, position uint32) bool {
 	return w.revision < revision || (w.revision == revision && w.position < position)
 }
