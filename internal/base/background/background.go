@@ -1,19 +1,18 @@
-// Package background runs goroutines whose owner waits for them, lets them sleep and wake, and notices pauses of the process.
+// Package background provides helpers to start, wake and wait for background goroutines, and detects when the
+// whole process was paused.
 package background
 
 import "sync"
 
-// Group holds the goroutines of one owner. Unlike with a sync.WaitGroup, it is safe to call
-// Go during or after Close: it then does not start the goroutine. The zero Group is ready
-// to use.
+// Group tracks a set of goroutines. Unlike with a sync.WaitGroup, it is safe to call Go during or after
+// Close, in which case no goroutine is started. The zero value is ready to use.
 type Group struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	closed  bool
 	running sync.WaitGroup
 }
 
-// Go runs f in a goroutine and reports true, or reports false because the group
-// is closed.
+// Go runs f in a new goroutine and returns true. If the group is closed, it returns false without running f.
 func (g *Group) Go(f func()) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -24,8 +23,8 @@ func (g *Group) Go(f func()) bool {
 	return true
 }
 
-// Close prevents new goroutines from starting and waits until all running ones have ended.
-// The caller must make them end first.
+// Close prevents new goroutines from starting and waits for the running ones to return. The caller must
+// signal them to stop first.
 func (g *Group) Close() {
 	g.mu.Lock()
 	g.closed = true
@@ -33,8 +32,7 @@ func (g *Group) Close() {
 	g.running.Wait()
 }
 
-// Wake makes the goroutine that receives from c look for work, and never blocks. c needs
-// room for one value.
+// Wake signals the goroutine that receives from c, without blocking. c must have a buffer of one.
 func Wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

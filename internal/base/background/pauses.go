@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	// Beat is the resolution with which Pauses notices that time passes.
+	// Beat is the interval at which Pauses checks that the process is running.
 	Beat = 250 * time.Millisecond
-	// pausesKept is for how long a pause is remembered.
+	// pausesKept is how long a pause is remembered after it ends.
 	pausesKept = 2 * time.Minute
 )
 
-// Pauses notices when this process itself did not run, as on a paused virtual machine. All answers
-// then seem late. The zero value is ready to use.
+// Pauses detects periods in which this process was not running, for example on a suspended virtual machine.
+// Such a pause makes all responses appear slow. The zero value is ready to use.
 type Pauses struct {
 	mu     sync.Mutex // guards the fields below
-	last   time.Time  // when the process was last seen to run
+	last   time.Time  // when the process was last seen running
 	recent []pause
 }
 
@@ -38,7 +38,8 @@ func (p *Pauses) Watch(ctx context.Context) {
 	}
 }
 
-// Saw notes that the process ran at that time. It counts as paused since the last call if that was long before.
+// Saw records that the process was running at the given time. A gap of more than two check intervals since
+// the previous call counts as a pause.
 func (p *Pauses) Saw(at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -51,7 +52,8 @@ func (p *Pauses) Saw(at time.Time) {
 	}
 }
 
-// Overlapping returns the whole length of the pauses that overlap a period.
+// Overlapping returns the total duration of the pauses that overlap the given period, including their parts
+// outside it.
 func (p *Pauses) Overlapping(from, to time.Time) (length time.Duration) {
 	p.Saw(time.Now()) // After a pause, the caller may run before Watch does.
 

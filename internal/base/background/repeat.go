@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// Repeat calls f after the first pause, and again after each pause that f returns,
-// until ctx ends. It returns at once; wg waits for the last call. Between two calls
-// there is no goroutine: for hundreds of clusters, the stacks of sleeping ones would
-// take more memory than their data.
+// Repeat calls f after the delay first, and again after each delay that f returns, until ctx is done. It
+// returns immediately; use wg to wait for the last call. No goroutine exists between calls, because with
+// hundreds of clusters the stacks of sleeping goroutines would use more memory than the clusters' data.
 func Repeat(ctx context.Context, wg *sync.WaitGroup, first time.Duration, f func() time.Duration) {
 	var mu sync.Mutex // held while the timer is set or stopped
 	var timer *time.Timer

@@ -11,20 +11,20 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// compressors are reused, because each takes hundreds of kilobytes. They use the fastest
-// level: the next one takes twice the time to save a tenth. Go's own gzip takes twice the time
-// and half as much memory again.
+// compressors pools gzip writers, because each one uses hundreds of kilobytes. They use the fastest level,
+// since the next level takes twice as long for 10 % less output. The standard library's gzip takes twice as
+// long and uses 50 % more memory.
 var compressors = sync.Pool{New: func() any {
 	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
 	return z
 }}
 
-// spare is used first. With only the pool, every core that served a scrape would keep a compressor.
+// spare caches one writer in front of the pool. With the pool alone, every CPU core that served a scrape
+// would keep its own writer.
 var spare atomic.Pointer[gzip.Writer]
 
-// Coding says how the response to r may be compressed. It returns the value for the
-// header Content-Encoding and a function that returns a compressing writer; "" and nil
-// for no compression.
+// Coding negotiates compression for the response to r. It returns the Content-Encoding value and a
+// constructor for the compressing writer, or "" and nil if the client does not accept gzip.
 func Coding(r *http.Request) (name string, compress func(io.Writer) io.WriteCloser) {
 	for part := range strings.SplitSeq(strings.Join(r.Header.Values("Accept-Encoding"), ","), ",") {
 		coding, q, _ := strings.Cut(strings.TrimSpace(part), ";")
@@ -52,7 +52,7 @@ func newCompressor(w io.Writer) io.WriteCloser {
 // Close implements io.Closer.
 func (c compressor) Close() error {
 	err := c.Writer.Close()
-	c.Reset(nil) // it must not keep the response
+	c.Reset(nil) // drop the reference to the response
 	if !spare.CompareAndSwap(nil, c.Writer) {
 		compressors.Put(c.Writer)
 	}

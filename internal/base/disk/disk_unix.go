@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Of returns the space of the file system with that directory; ok is false if it is unknown.
+// Of returns the space of the file system that contains dir. ok is false if it cannot be determined.
 func Of(dir string) (space Space, ok bool) {
 	var s unix.Statfs_t
 	if unix.Statfs(dir, &s) != nil {
@@ -18,7 +18,7 @@ func Of(dir string) (space Space, ok bool) {
 	return Space{Free: int64(s.Bavail) * block, Size: int64(s.Blocks) * block}, true
 }
 
-// access returns an error if this process may not write to a file, or in a directory.
+// access returns an error if this process lacks write permission for the file or directory.
 func access(path string) error {
 	if err := unix.Access(path, unix.W_OK); err != nil {
 		return fmt.Errorf("%s: %w", path, err)

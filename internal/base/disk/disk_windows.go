@@ -2,7 +2,7 @@ package disk
 
 import "golang.org/x/sys/windows"
 
-// Of returns the space of the file system with that directory; ok is false if it is unknown.
+// Of returns the space of the file system that contains dir. ok is false if it cannot be determined.
 func Of(dir string) (space Space, ok bool) {
 	name, err := windows.UTF16PtrFromString(dir)
 	if err != nil {
@@ -15,5 +15,6 @@ func Of(dir string) (space Space, ok bool) {
 	return Space{Free: int64(free), Size: int64(size)}, true
 }
 
-// access is decided by lists that only the system can evaluate, when the file is opened.
+// access always succeeds on Windows, where permissions depend on ACLs that the system evaluates only when the
+// file is opened.
 func access(string) error { return nil }

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// Rename gives a file another name, and replaces a file that has it.
+// Rename renames a file, replacing the destination if it exists.
 func Rename(from, to string) error { return os.Rename(from, to) }
 
 // Remove removes a file.
@@ -25,7 +25,7 @@ func SyncDirectory(name string) error {
 	return errors.Join(err, d.Close())
 }
 
-// Full reports whether an error means that the disk, or the user's quota on it, has no room.
+// Full reports whether err means that the disk is full or the user's disk quota is exhausted.
 func Full(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }

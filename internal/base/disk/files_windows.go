@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Rename gives a file another name, and replaces a file that has it. The caller must have closed both.
+// Rename renames a file, replacing the destination if it exists. The caller must have closed both files.
 func Rename(from, to string) error {
 	err := whenClosed(func() error { return move(from, to) })
 	if err != nil {
@@ -18,7 +18,7 @@ func Rename(from, to string) error {
 	return nil
 }
 
-// move differs from os.Rename in that it asks Windows to write the change to the disk at once.
+// move is like os.Rename, but asks Windows to flush the change to disk before returning.
 func move(from, to string) error {
 	source, err := windows.UTF16PtrFromString(from)
 	if err != nil {
@@ -37,11 +37,11 @@ func Remove(name string) error {
 	return whenClosed(func() error { return os.Remove(name) })
 }
 
-// readerLimit is how long a change waits for other programs to close the file.
+// readerLimit is how long a rename or removal waits for other programs to close the file.
 const readerLimit = 2 * time.Second
 
-// whenClosed repeats a change that Windows refuses while a file is open. Virus scanners open every new
-// file for a moment, and so does an exporter that watches the backups.
+// whenClosed retries an operation that Windows rejects while the file is open. Virus scanners briefly open
+// every new file, and so does an exporter that monitors the backups.
 func whenClosed(change func() error) error {
 	deadline := time.Now().Add(readerLimit)
 	for {
@@ -55,10 +55,10 @@ func whenClosed(change func() error) error {
 	}
 }
 
-// SyncDirectory does nothing, because [Rename] has asked for its result to be written.
+// SyncDirectory does nothing on Windows, because [Rename] already flushes the change to disk.
 func SyncDirectory(string) error { return nil }
 
-// Full reports whether an error means that the disk, or the user's quota on it, has no room.
+// Full reports whether err means that the disk is full or the user's disk quota is exhausted.
 func Full(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || // Our own checks of the free space return this on every system.
 		errors.Is(err, windows.ERROR_DISK_FULL) ||

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Writable returns an error if this process could not write to a file, or create it with its
-// missing directories. It creates and changes nothing.
+// Writable returns an error if this process could neither write to the file nor create it along with any
+// missing parent directories. It does not modify the file system.
 func Writable(path string) error {
 	info, err := os.Stat(path)
 	switch {

@@ -6,14 +6,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// The lines in this file copy and move data in a [Script].
+// This file generates the [Script] lines that copy and move data.
 
 // RestoreOverhead is the number of bytes that etcdutl 3.5 to 3.7 writes in addition to the backup: one file of the
 // write-ahead log, and a few blocks for directories, the raft snapshot and changed pages.
 const RestoreOverhead = 64_000_000 + 65_536
 
-// MoveAside returns the lines that empty a data directory, unless it is in use. The data directory itself stays,
-// with its owner: it may be the mount point of a disk. The lines of before run once it is known to be unused.
+// MoveAside returns script lines that move the member directory out of dataDir, or fail if the data is in
+// use. dataDir itself and its ownership are kept, because it may be a mount point. The before lines run
+// between the check and the move.
 func MoveAside(dataDir string, before ...string) []string {
 	return slices.Concat([]string{Call("require_unused", dataDir)}, before, MoveToNew(dataDir+"/member", dataDir+".old"))
 }
@@ -23,17 +24,17 @@ func MoveToNew(file, prefix string) []string {
 	return display.If("[ -e "+quoted(file)+" ]", Call("mv", file)+" "+NewDirectory(prefix))
 }
 
-// NewDirectory returns a word that creates a directory. That has another name each time, so that a second attempt
-// neither fails nor replaces what the first has kept.
+// NewDirectory returns a command substitution that creates a uniquely named directory and expands to its
+// path. A second attempt therefore neither fails nor overwrites what the first attempt saved.
 func NewDirectory(prefix string) string { return `"$(` + Call("mktemp -d", prefix+".XXXX") + `)"` }
 
-// KeepCopy returns the lines that copy data, and not just a link that leads to it, to a [NewDirectory].
+// KeepCopy returns script lines that copy dir to a [NewDirectory], following symbolic links.
 func KeepCopy(dir, prefix string) []string {
 	return Writing(NewDirectory(prefix), Call("cp -a -L", dir)+` "$copy"`)
 }
 
-// Writing surrounds the commands that write to a path, which is quoted for a shell. They find it in $copy.
-// It is removed unless they all succeed.
+// Writing wraps commands so that target is removed unless they all succeed. target must already be
+// shell-quoted, and the commands can refer to it as $copy.
 func Writing(target string, commands ...string) []string {
 	return slices.Concat([]string{"remove_on_failure " + target}, commands, []string{"trap - EXIT HUP INT TERM # The copy is complete."})
 }

@@ -10,25 +10,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// People paste steps on the wrong machine, twice, or without what is only in words. The lines in this file, which
-// are for a [Script], check on the machine itself what a step assumes. They need no etcd-monitor there.
+// Operators may paste a step on the wrong machine, paste it twice, or skip its written instructions. This
+// file generates [Script] lines that check a step's preconditions on the machine itself, without needing
+// etcd-monitor there.
 
-// Unlocked returns the condition that no etcd has locked the database of a data directory.
+// Unlocked returns a shell condition that is true if no etcd process holds the database lock in dataDir.
 func Unlocked(dataDir string) string {
 	return fmt.Sprintf("[ ! -e %[1]s ] || flock -n %[1]s true", quoted(dataDir+"/member/snap/db"))
 }
 
-// BelongsTo returns the condition that a data directory is that of a member. Each file of the write-ahead log
-// begins with a checksum and the member's ID (Create and cut in etcd's wal.go).
+// BelongsTo returns a shell condition that is true if dataDir belongs to the given member. It relies on each
+// WAL file beginning with a checksum and the member ID (see Create and cut in etcd's wal.go).
 func BelongsTo(dataDir string, member uint64) string {
 	return Call("holds_member", dataDir, hex.EncodeToString(binary.AppendUvarint(nil, member)))
 }
 
-// LogInPlace is [RequireLogInPlace] as a block.
+// LogInPlace returns the lines of [RequireLogInPlace] wrapped in a [Script].
 func (s Site) LogInPlace() []string { return Script(RequireLogInPlace(s)...) }
 
-// RequireLogInPlace returns the lines that fail while the member is known to have a write-ahead log outside its data
-// directory. etcd would replay that log onto other data.
+// RequireLogInPlace returns script lines that fail if the member is known to have WAL files outside its data
+// directory. etcd would replay that WAL on top of different data.
 func RequireLogInPlace(s Site) []string {
 	if s.WALDir == "" {
 		return nil
@@ -37,20 +38,21 @@ func RequireLogInPlace(s Site) []string {
 		"First stop etcd, move its --wal-dir to member/wal in its data directory, and remove "+Settings(s, "wal-dir")+".")}
 }
 
-// Backup is a file that a plan has read.
+// Backup describes the backup file that a plan was based on.
 type Backup struct {
 	File   string
 	Size   int64  // in bytes
 	SHA256 string // "" if it is unknown
-	Live   bool   // It is in a data directory, so etcd may change it.
+	Live   bool   // The file is in a data directory, so etcd may modify it.
 }
 
-// Require returns the lines that fail unless the machine has that very file; none if its hash is unknown.
+// Require returns script lines that fail unless the machine has a file with the same path and hash. It
+// returns nil if the hash is unknown.
 func (b Backup) Require(s Site) []string {
 	return b.require(s, "Then copy the backup from the machine that printed the plan, or print a new plan if it has changed there.")
 }
 
-// require is [Backup.Require] with what to do once another file has been moved out of the way.
+// require implements [Backup.Require]. next tells the operator what to do after moving a mismatched file aside.
 func (b Backup) require(s Site, next string) []string {
 	if b.SHA256 == "" {
 		return nil
@@ -66,31 +68,32 @@ func (b Backup) require(s Site, next string) []string {
 	return []string{Call("require_backup", b.File, b.SHA256, advice)}
 }
 
-// StopsInWords reports whether no command stops the member.
+// StopsInWords reports whether the operator must stop the member by hand because there is no command for it.
 func (s Site) StopsInWords() bool { return slices.ContainsFunc(s.Stop(), display.InWords) }
 
-// Mark is the path of an empty directory, which says that a plan has changed the data of a machine. A second run
-// of that plan would drop what was written since.
+// Mark is the path of an empty marker directory, which records that a plan has already changed the data on a
+// machine. Running the plan again would discard everything written since.
 type Mark string
 
-// MarkOf returns the mark of a plan. It is beside the data directory, which etcdutl wants empty.
+// MarkOf returns the marker path for a plan. The marker is next to the data directory rather than in it,
+// because etcdutl requires that directory to be empty.
 func MarkOf(dataDir, planID string) Mark { return Mark(dataDir + ".done." + planID) }
 
-// Set returns the command that leaves the mark.
+// Set returns the command that creates the marker.
 func (m Mark) Set() string { return "mkdir -p " + quoted(string(m)) }
 
-// Absent returns a command that fails if the machine has the mark.
+// Absent returns a command that fails if the marker exists.
 func (m Mark) Absent() string {
 	return display.Require("[ ! -e "+quoted(string(m))+" ]", "This plan has already changed this machine. To start again, print a new plan.")
 }
 
-// Unless returns the lines that run commands, except on a machine with the mark.
+// Unless returns script lines that exit successfully if the marker exists, and otherwise run commands.
 func (m Mark) Unless(commands ...string) []string {
 	skip := display.If("[ -e "+quoted(string(m))+" ]", "echo 'The step has succeeded: it has nothing to do on this machine.' >&2", "exit 0")
 	return append(skip, commands...)
 }
 
-// Present returns a command that fails unless the machine has the mark.
+// Present returns a command that fails unless the marker exists.
 func (m Mark) Present() string {
 	return display.Require("[ -e "+quoted(string(m))+" ]", "The steps before this one were not done on this machine.")
 }

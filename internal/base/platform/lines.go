@@ -5,14 +5,17 @@ import (
 	"strings"
 )
 
-// Scripts pass each line of a plan to a shell, and people copy single lines. Such a line has lost its guards,
-// so this file makes it fail instead.
+// A line of a plan may be run on its own, either by a script that passes each line to a shell or by an
+// operator who copies it. That would bypass the block's guards, so this file makes such lines fail outside
+// their block.
 
-// onlyInBlock expands to nothing in a block. Anywhere else, the shell abandons the line before it runs a command or
-// opens a file. A function in its place would not prevent "> file", nor what follows "||".
+// onlyInBlock is a line prefix that expands to nothing inside a block. Elsewhere the expansion fails, so the
+// shell aborts the line before it runs a command or opens a file. A guard function could not prevent a ">
+// file" redirection or a command after "||".
 const onlyInBlock = "${in_block?} "
 
-// enterBlock enables the lines with [onlyInBlock], unless the shell would continue after a guard has failed.
+// enterBlock enables the lines prefixed with [onlyInBlock], but only if the shell has -e set and therefore
+// exits when a guard fails.
 const enterBlock = "case $- in *e*) in_block= ;; esac # Run the whole block, in a root shell (sudo -i)."
 
 // harmless matches the lines that need no [onlyInBlock]. Any other line is assumed to change something.
@@ -22,13 +25,13 @@ var harmless = regexp.MustCompile(strings.Join([]string{
 	`^etcd-monitor ctl `, // It has its own guards, and asks before it changes anything.
 }, "|"))
 
-// confine returns the commands with [onlyInBlock] before each line that may change something.
+// confine splits commands into lines and prefixes [onlyInBlock] to each line that may change something.
 func confine(commands []string) []string {
 	lines := strings.Split(escapeNewlines(strings.Join(commands, "\n")), "\n")
 
 	continued := false
 	for i, line := range lines {
-		// A loop that waits for etcd to stop would never end by itself.
+		// Guard loop conditions too: run on its own, a loop that waits for etcd to stop would never end.
 		command := strings.TrimPrefix(strings.TrimLeft(line, " "), "while ")
 		if !continued && !harmless.MatchString(command) {
 			lines[i] = strings.TrimSuffix(line, command) + onlyInBlock + command
@@ -38,7 +41,8 @@ func confine(commands []string) []string {
 	return lines
 }
 
-// quotation matches quoted names, and also escapes and comments, in which an apostrophe does not begin one.
+// quotation matches quoted shell strings. It also matches escapes and comments, so that an apostrophe in them
+// is not mistaken for an opening quote.
 var quotation = regexp.MustCompile(`\\.|\$'(\\.|[^'\\])*'|'[^']*'|# .*`)
 
 const (
@@ -46,7 +50,7 @@ const (
 	defineNewline = "newline='\n'"
 )
 
-// escapeNewlines keeps each quoted name on one line, so that no part of it can be taken for a command.
+// escapeNewlines keeps each quoted string on one line, so that no part of it can be mistaken for a command.
 func escapeNewlines(script string) string {
 	return quotation.ReplaceAllStringFunc(script, func(name string) string {
 		if strings.HasPrefix(name, "$") {

@@ -9,15 +9,15 @@ import (
 // ManualStep is a step that an operator carries out on a machine.
 type ManualStep struct {
 	Text     string   `json:"text"`
-	Commands []string `json:"commands"` // for systemd
-	// Kubeadm replaces the commands if etcd is a static pod of kubeadm.
+	Commands []string `json:"commands"` // the commands for systemd
+	// Kubeadm holds the commands to use instead if etcd is a kubeadm static pod.
 	Kubeadm []string `json:"kubeadm,omitempty"`
 	Outline string   `json:"-"` // see [display.Step]
 
-	commandsAt func(Site) []string // nil if they are the same everywhere
+	commandsAt func(Site) []string // nil if the commands do not depend on the platform
 }
 
-// Manual returns a step whose commands depend on what starts etcd. They become one [Script].
+// Manual returns a step whose commands depend on the platform. The commands are combined into one [Script].
 func Manual(outline, text string, commandsAt func(Site) []string) ManualStep {
 	script := func(site Site) []string { return Script(commandsAt(site)...) }
 	return ManualStep{
@@ -35,11 +35,13 @@ func (s ManualStep) At(site Site) display.Step {
 	return step
 }
 
-// readBackSeconds covers the 20 seconds in which the kubelet notices a manifest, and an election.
+// readBackSeconds is how long the final check waits for etcd. It allows 20 seconds for the kubelet to notice
+// a manifest, plus time for an election.
 const readBackSeconds = 30
 
-// ReadBack returns the last step of a plan, which counts the keys, compares the members, and never fails.
-// ctl is the start of a command line for the cluster, or "" if its address is unknown.
+// ReadBack returns the last step of a plan, which counts the keys and compares the members. The step always
+// exits successfully. ctl is the ctl command prefix for the cluster, or "" if the cluster's address is
+// unknown.
 func ReadBack(ctl string) ManualStep {
 	outline := "this machine: reads the data back; changes nothing"
 	text := "Count the keys, and compare the members. Keep the old data until you know that all keys are there."

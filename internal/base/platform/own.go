@@ -7,12 +7,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// OwnRestore is [Site.Restore] for a backup that the plan has read. Each block first runs the guard.
+// OwnRestore is like [Site.Restore], but also checks the backup's size and hash. Each script block runs the
+// guard lines first.
 func OwnRestore(s Site, backup Backup, guard []string) (_ display.Step, ok bool) {
 	return s.own(s.Name.row().Restore, ownInput{Backup: backup, guard: guard})
 }
 
-// OwnRecovery is [Site.Recover] for a database of that many bytes. Each block first runs the guard.
+// OwnRecovery is like [Site.Recover], but also takes the database size in bytes. Each script block runs the
+// guard lines first.
 func OwnRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool) {
 	return s.own(s.Name.row().Recover, ownInput{Backup: Backup{Size: size}, guard: guard})
 }
@@ -23,14 +25,15 @@ func RecoversRemotely(s Site) bool {
 	return p.Recover.Text != "" && p.Unit == "" && p.Manifest == ""
 }
 
-// ownInput is what a plan adds to a platform's own step.
+// ownInput holds the plan-specific values for a platform's own procedure.
 type ownInput struct {
-	Backup // In a recovery, it has only a lower bound for the size.
+	Backup // A recovery sets only Size, as a lower bound.
 
 	guard []string
 }
 
-// own begins a new block wherever a step names other machines.
+// own expands a platform's own procedure into script blocks, starting a new block after each written
+// instruction such as "On the others:". It returns false if the platform has no such procedure.
 func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
 	if len(step.Commands) == 1 && len(in.guard) == 0 {
 		step.Commands = s.ownLines(step.Commands[0], in)
@@ -64,7 +67,7 @@ func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
 	return step, step.Text != ""
 }
 
-// ownLines returns what a command of the table stands for.
+// ownLines expands one command or placeholder from the platform table into script lines.
 func (s Site) ownLines(command string, in ownInput) []string {
 	if s.PlanID == "" && (command == once || command == done) {
 		return nil
@@ -84,7 +87,7 @@ func (s Site) ownLines(command string, in ownInput) []string {
 	case sameBackup:
 		return in.Require(s)
 	case noOtherBackup:
-		if in.SHA256 == "" || in.Live { // Each server has a database of its own at the path of a live file.
+		if in.SHA256 == "" || in.Live { // A live database differs on every server.
 			return nil
 		}
 

@@ -1,7 +1,8 @@
-// Package platform knows what starts etcd on a machine, and turns what a step intends into commands.
+// Package platform describes the platforms that run etcd, such as systemd or kubeadm, and generates the
+// shell commands for an operation on each of them.
 //
-// The table (table.go) has one row for each platform, from which docs/platforms.md is generated. A Site
-// (site.go) is a row with the real paths of one member. The package is pure.
+// table.go has one row per platform, from which docs/platforms.md is generated. A Site (site.go)
+// combines a row with one member's actual paths. The package performs no I/O.
 package platform
 
 import (
@@ -11,10 +12,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Name is a value of --platform, and appears in JSON. The empty one stands for an unknown platform.
+// Name identifies a platform in --platform and in JSON output. It is empty if the platform is unknown.
 type Name string
 
-// The platforms.
+// The supported platforms.
 const (
 	Systemd   Name = "systemd"
 	Debian    Name = "debian"
@@ -33,41 +34,43 @@ const (
 	Compose   Name = "compose"
 )
 
-// Platform is a row of the table.
+// Platform describes how to operate etcd on one platform.
 //
-// Its commands may have names in braces, such as {unit}, which a Site fills in. A command
-// that begins with # describes in words what has no command.
+// Its commands may contain placeholders such as {unit}, which a Site fills in. An entry that begins
+// with # is a written instruction for something that has no command.
 type Platform struct {
 	Name  Name
 	Title string
-	// Recognised says how its members are found on their host; "" if they are not.
+	// Recognised describes how the platform's members are detected on their host. It is empty if they cannot
+	// be detected.
 	Recognised string
-	// sign matches the paths, URLs and names that only this platform uses. If others have copied
-	// them, secondSign must match a clue too.
+	// sign matches paths, URLs and names that are specific to this platform. If other platforms have copied
+	// them, secondSign is set and must match one of the clues too.
 	sign, secondSign *regexp.Regexp
-	// WasRun says that our tests run its steps on the real thing. The others were taken from its source.
+	// WasRun is true if our tests run the steps on the real platform. Otherwise the steps were derived from
+	// the platform's source code.
 	WasRun bool
 
-	Unit, Manifest, DataDir string // by default
+	Unit, Manifest, DataDir string // default values
 
 	Status, Log []string
 	Stop, Start []string
-	// Resume starts a member that has ended by itself; nil if Start does that.
+	// Resume restarts a member that exited on its own. If it is nil, Start is used.
 	Resume []string
-	// Reload makes a changed definition count at the next start.
+	// Reload makes a changed service definition take effect at the next start.
 	Reload []string
-	// Renew replaces the certificates of a member that have expired.
+	// Renew replaces a member's expired certificates.
 	Renew []string
-	// Configure says where flags belong.
+	// Configure tells the user where to set etcd's flags.
 	Configure string
-	// form is that of the settings, if the platform determines it.
+	// form is how etcd receives its settings, if the platform dictates that.
 	form Form
 
-	// These have a text only if the platform does that itself, and the steps for etcd would do harm.
+	// These steps are set only if the platform has its own procedure and the generic etcd steps would do harm.
 	Restore, Recover, Replace display.Step
 }
 
-// All returns the table.
+// All returns a copy of the platform table.
 func All() []Platform { return slices.Clone(table) }
 
 // Names returns the values of --platform.
@@ -87,8 +90,8 @@ func (n Name) row() *Platform {
 	return &unknown
 }
 
-// Infer returns the platform that paths, URLs or names point to. It is unknown if none does, or if they
-// contradict each other: wrong steps would stop another etcd.
+// Infer identifies the platform from clues such as paths, URLs and names. It returns "" if no platform or
+// more than one matches, because the wrong platform's steps could stop a different etcd.
 func Infer(clues ...string) Name {
 	seen := func(sign *regexp.Regexp) bool { return slices.ContainsFunc(clues, sign.MatchString) }
 

@@ -17,8 +17,8 @@ var (
 	isDefinition = regexp.MustCompile(`^\w+\(\) \{\n`)
 )
 
-// Script returns the commands of a step as one block, which begins with the functions that they call or define.
-// Commands that are all in words stay as they are.
+// Script combines a step's commands into one shell block, preceded by the functions that they call or define.
+// If commands contains only written instructions, it is returned unchanged.
 func Script(commands ...string) []string {
 	if !slices.ContainsFunc(commands, func(command string) bool { return !display.InWords(command) }) {
 		return commands
@@ -53,7 +53,8 @@ func Script(commands ...string) []string {
 	return []string{display.Block(enterBlock, body)}
 }
 
-// reportSuccess returns the last line of a step. It leaves the standard output to the commands, for scripts that parse it.
+// reportSuccess returns the last line of a step, which prints a success message. The message goes to stderr
+// so that scripts can parse the commands' stdout.
 func reportSuccess(commands []string) string {
 	message := "The step has succeeded."
 	if words, isLeft := strings.CutPrefix(commands[len(commands)-1], "# "); isLeft {
@@ -62,7 +63,7 @@ func reportSuccess(commands []string) string {
 	return Call("echo", message) + " >&2"
 }
 
-// Call returns the command that calls a program, or a function of functions.sh, with literal arguments.
+// Call returns a command line that runs a program, or a function from functions.sh, with shell-quoted arguments.
 func Call(name string, args ...string) string {
 	words := []string{name}
 	for _, arg := range args {
@@ -71,8 +72,9 @@ func Call(name string, args ...string) string {
 	return strings.Join(words, " ")
 }
 
-// DefineIsStopped returns the shell function is_stopped. It also asks the platform, because the member that
-// [Site.Stop] would stop may have another data directory than the plan assumes.
+// DefineIsStopped returns the definition of the shell function is_stopped. Besides checking that dataDir is
+// unused, the function queries the platform, because the member that [Site.Stop] stops may use a different
+// data directory than the plan assumes.
 func DefineIsStopped(s Site, dataDir string) string {
 	var ask []string
 	switch p := s.Name.row(); {

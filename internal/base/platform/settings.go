@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// Form is the way in which a member gets its settings. etcd exits if a setting is both
-// a flag and a variable, and ignores both if it has a configuration file.
+// Form is how a member receives its settings: as flags, environment variables or keys in a configuration
+// file. etcd exits if a setting is given as both a flag and a variable, and ignores both if it has a
+// configuration file.
 type Form int
 
-// The forms of settings.
+// The ways to pass settings to etcd.
 const (
 	UnknownForm Form = iota
 	Flags
@@ -18,13 +19,14 @@ const (
 	Keys
 )
 
-// WithForm returns the site of a member whose settings were seen to have that form.
+// WithForm returns a copy of s that records how the member was observed to receive its settings.
 func WithForm(s Site, form Form) Site {
 	s.seenForm = form
 	return s
 }
 
-// FormOf returns the form that a member was seen to use, or else the one that its platform prescribes.
+// FormOf returns how the member receives its settings: as observed if that is known, otherwise as its
+// platform dictates.
 func FormOf(s Site) Form {
 	if s.ConfigFile != "" {
 		return Keys
@@ -32,13 +34,13 @@ func FormOf(s Site) Form {
 	return cmp.Or(s.seenForm, s.Name.row().form)
 }
 
-// VariableFor returns the environment variable that stands for one of etcd's flags.
+// VariableFor returns the environment variable that corresponds to an etcd flag.
 func VariableFor(flag string) string {
 	return "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// Settings writes settings, each given as "name" or "name=value", in the form that a member uses.
-// It gives all forms if that is unknown.
+// Settings formats settings, each given as "name" or "name=value", as flags, variables or file keys to match
+// the member's configuration. If the member's form is unknown, the result mentions all three.
 func Settings(s Site, settings ...string) string {
 	var flags, variables, keys []string
 	for _, setting := range settings {
@@ -60,7 +62,8 @@ func Settings(s Site, settings ...string) string {
 	}
 }
 
-// HowToRejoin says how to start a member that a plan has stopped, once ctl has added it again.
+// HowToRejoin returns instructions for starting a member that a plan has stopped, after ctl has added it back
+// to the cluster.
 func HowToRejoin(s Site) string {
 	if s.Name.row().Manifest == "" {
 		return "start the member on its old machine or a new one, with the settings that the command prints."

@@ -9,34 +9,35 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Site is a platform with the paths of one member. What is empty has the default of the platform, and
-// the zero Site is an unknown platform.
+// Site is a platform together with one member's paths. Empty fields use the platform's defaults. The zero
+// value is an unknown platform.
 type Site struct {
 	Name                    Name
 	Unit, Manifest, DataDir string
-	// ConfigFile is etcd's --config-file, if a command can append a key to it. With one, etcd ignores all flags and variables.
+	// ConfigFile is etcd's --config-file, provided that a command can append a key to it. When etcd has a
+	// configuration file, it ignores all flags and environment variables.
 	ConfigFile string
 	// ServerConfig is the configuration file of k3s or RKE2, if that is known.
 	ServerConfig string
 	// WALDir is etcd's --wal-dir, if the member is known to have one.
 	WALDir string
-	// PlanID is that of the plan that is being printed, if any; see [Mark].
+	// PlanID is the ID of the plan being printed, if any; see [Mark].
 	PlanID string
 
 	seenForm Form
 }
 
-// Hint belongs to steps that are printed for an unknown platform.
+// Hint is printed with the steps when the platform is unknown.
 const Hint = "The platform that starts etcd is unknown. Pass --platform to get the commands for your platform: see " +
 	"https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/platforms.md"
 
 // Known reports whether the platform is known.
 func (s Site) Known() bool { return s.Name.row() != &unknown }
 
-// Title returns the name of the platform for a sentence; "" if it is unknown.
+// Title returns the platform's display name, or "" if the platform is unknown.
 func (s Site) Title() string { return s.Name.row().Title }
 
-// Caveat says how far the steps can be trusted; "" if our tests run them.
+// Caveat returns a warning that the platform is unknown or its steps are untested, or "" if our tests run the steps.
 func (s Site) Caveat() string {
 	switch p := s.Name.row(); {
 	case !s.Known():
@@ -51,7 +52,7 @@ func (s Site) Caveat() string {
 // Data returns the data directory.
 func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.row().DataDir, UsualDataDir) }
 
-// Configure says where flags belong; "" if that is unknown.
+// Configure returns a sentence that tells the user where to set etcd's flags, or "" if that is unknown.
 func (s Site) Configure() string {
 	if s.ConfigFile != "" {
 		return "Flags are keys in " + s.ConfigFile + "."
@@ -59,14 +60,14 @@ func (s Site) Configure() string {
 	return strings.ReplaceAll(s.Name.row().Configure, "{config}", cmp.Or(s.ServerConfig, "/etc/rancher/"+string(s.Name)+"/config.yaml"))
 }
 
-// Status returns the commands that show whether the member runs.
+// Status returns the commands that show whether the member is running.
 func (s Site) Status() []string { return s.fill(s.Name.row().Status) }
 
-// Log returns the commands that explain the log of the member.
+// Log returns the commands that run etcd-monitor explain on the member's log.
 func (s Site) Log() []string { return s.fill(s.Name.row().Log) }
 
-// Stop returns the commands that stop the member, and keep it stopped. Static pods beside it are
-// named without .yaml.
+// Stop returns the commands that stop the member and keep it stopped. otherPods lists other static pods to
+// stop with it, by manifest name without .yaml.
 func (s Site) Stop(otherPods ...string) []string {
 	return slices.Concat(s.forPods(otherPods, park), s.fill(s.Name.row().Stop))
 }
@@ -76,7 +77,8 @@ func (s Site) Start(otherPods ...string) []string {
 	return slices.Concat(s.fill(s.Name.row().Start), s.forPods(otherPods, "[ ! -e {parked} ] || "+unpark))
 }
 
-// forPods returns a command for each of these static pods, if the member is one too.
+// forPods expands command once for each of the given static pods. It returns nil unless the member is itself
+// a static pod.
 func (s Site) forPods(pods []string, command string) (commands []string) {
 	if s.Name.row().Manifest == "" {
 		return nil
@@ -91,7 +93,8 @@ func (s Site) forPods(pods []string, command string) (commands []string) {
 
 func (s Site) manifest() string { return cmp.Or(s.Manifest, s.Name.row().Manifest) }
 
-// StartAndWait is Start for a member that needs no other one to become ready.
+// StartAndWait is like Start, but lets systemctl wait for the unit. Use it only for a member that can become
+// ready without its peers.
 func (s Site) StartAndWait() []string {
 	commands := s.Start()
 	for i := range commands {
@@ -100,7 +103,7 @@ func (s Site) StartAndWait() []string {
 	return commands
 }
 
-// Resume returns the commands that start a member which has ended by itself.
+// Resume returns the commands that restart a member that exited on its own.
 func (s Site) Resume() []string {
 	if p := s.Name.row(); p.Resume != nil {
 		return s.fill(p.Resume)
@@ -108,10 +111,11 @@ func (s Site) Resume() []string {
 	return s.Start()
 }
 
-// Reload returns the commands that make a changed definition count at the next start.
+// Reload returns the commands that make a changed service definition take effect at the next start.
 func (s Site) Reload() []string { return s.fill(s.Name.row().Reload) }
 
-// Renew returns the commands that replace expired certificates of the member; none if the platform does not.
+// Renew returns the commands that replace the member's expired certificates, or nil if the platform has no
+// such commands.
 func (s Site) Renew() []string { return s.fill(s.Name.row().Renew) }
 
 // Restart returns the commands that stop and start the member.
@@ -122,27 +126,28 @@ func (s Site) Restart() []string {
 	return slices.Concat(s.Stop(), s.Start())
 }
 
-// StartForced is [Site.ForceNewCluster] for the member of this host, and leaves nothing to do afterwards.
-// Programs reach it through the exported benchmark.Config.
+// StartForced calls [Site.ForceNewCluster] for the member on the local host. The afterwards result is always
+// nil. External programs can reach this method through the exported benchmark.Config.
 func (s Site) StartForced() (start, afterwards []string) {
 	return s.ForceNewCluster("etcd-monitor ctl --local get any-key"), nil
 }
 
-// ForceNewCluster returns the commands that start the stopped member once with --force-new-cluster. They take the flag
-// away even if the start fails. The command answers succeeds once the member serves requests.
+// ForceNewCluster returns the commands that start the stopped member once with --force-new-cluster. They
+// remove the flag again even if the start fails. readyCheck is a command that succeeds once the member is
+// serving requests.
 func (s Site) ForceNewCluster(answers string) []string {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	switch p := s.Name.row(); {
 	case p.Manifest != "":
-		// The kubelet reports no start, and restarts the pod when the flag is gone.
+		// The kubelet does not report when etcd has started, and it restarts the pod once the flag is removed.
 		force := s.fill([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`})[0]
 		return []string{
 			s.fill([]string{`sed -i --follow-symlinks '/^ *- --force-new-cluster/d' {parked}`})[0],
 			finally(s.Start()[0], force, Await(answers)),
 		}
 	case p.Unit != "" && s.ConfigFile != "":
-		// The file may have the key already, with the value false, or from an earlier attempt. A unit of
-		// Type=simple counts as started before etcd has read the file.
+		// The file may already contain the key, either set to false or left by an earlier attempt. systemd
+		// considers a Type=simple unit started before etcd has read the file.
 		file := quoted(s.ConfigFile)
 		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
 		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file
@@ -153,7 +158,7 @@ func (s Site) ForceNewCluster(answers string) []string {
 	return []string{"# Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."}
 }
 
-// finally returns a command that runs undo after the others, also if they fail or are interrupted.
+// finally returns a subshell that runs commands and then undo, even if the commands fail or are interrupted.
 func finally(undo string, commands ...string) string {
 	lines := []string{"trap " + quoted(undo+" || exit 1") + " EXIT", "trap 'exit 1' HUP INT TERM"}
 	for _, command := range commands {
@@ -162,26 +167,28 @@ func finally(undo string, commands ...string) string {
 	return "(\n" + strings.Join(display.Indented(lines...), "\n") + "\n)"
 }
 
-// Await returns a command that repeats another until it succeeds, for at least a minute. It prints only the last
-// error, if it gives up. The command gets no input, because its questions would be hidden too.
+// Await returns a shell loop that retries command for at least a minute, until it succeeds. On timeout it
+// prints only the last error. The command's stdin is /dev/null, because any prompts would be hidden along
+// with its output.
 func Await(command string) string {
 	return "(for _ in $(seq 60); do error=$(" + command + ` 2>&1 >/dev/null </dev/null) && exit; sleep 1; done; ` +
 		`printf 'The wait has timed out. %s\n' "$error" >&2; false)`
 }
 
-// Restore returns how the platform restores a backup; ok is false if etcd's own commands do that.
+// Restore returns the platform's own procedure for restoring a backup. ok is false if the generic etcd
+// commands apply.
 func (s Site) Restore(file string) (_ display.Step, ok bool) {
 	return OwnRestore(s, Backup{File: file}, nil)
 }
 
-// Recover is like Restore, for going on from the data of one member after the quorum is lost.
+// Recover is like Restore, but for rebuilding the cluster from one member's data after the quorum is lost.
 func (s Site) Recover() (_ display.Step, ok bool) { return OwnRecovery(s, 0, nil) }
 
 // Replace is like Restore, for replacing a member while the others have a quorum.
 func (s Site) Replace() (_ display.Step, ok bool) { return s.own(s.Name.row().Replace, ownInput{}) }
 
-// Do returns a step with the commands for this site. If its platform is unknown, the released
-// fields of JSON keep those for systemd.
+// Do returns a step with the commands for this site. If the platform is unknown, the step's Released field
+// holds the systemd commands, to keep the JSON output backward compatible.
 func (s Site) Do(text string, commands func(Site) []string) display.Step {
 	step := display.Do(text, commands(s)...)
 	if !s.Known() {
@@ -196,7 +203,7 @@ func (s Site) fill(commands []string) []string {
 		"{manifest}", quoted(manifest), "{parked}", quoted(Parked+"/"+path.Base(manifest)), "{manifests}", quoted(path.Dir(manifest)))
 }
 
-// replace fills in all names in one pass, so that a path with braces stays what it is.
+// replace fills in all placeholders in one pass, so that braces within a path are not expanded again.
 func (s Site) replace(commands []string, more ...string) (filled []string) {
 	rootFlag := ""
 	if root := s.rancherRoot(); root+inRancher != s.Name.row().DataDir {
@@ -210,8 +217,9 @@ func (s Site) replace(commands []string, more ...string) (filled []string) {
 	return filled
 }
 
-// rancherRoot returns the data directory of k3s or RKE2, which has that of etcd within it. Any other path must not
-// lead to moving what is above it.
+// rancherRoot returns the k3s or RKE2 data directory, which contains etcd's data directory. If etcd's path
+// does not have the expected suffix, it returns the platform's default, so that an unrelated parent directory
+// is never moved.
 func (s Site) rancherRoot() string {
 	if root, ok := strings.CutSuffix(s.Data(), inRancher); ok {
 		return root

@@ -8,29 +8,29 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// UsualDataDir is where most platforms keep the data.
+// UsualDataDir is etcd's data directory on most platforms.
 const UsualDataDir = "/var/lib/etcd"
 
-// Parked is where manifests are kept while their pods must not run.
+// Parked is the directory that static pod manifests are moved to in order to stop their pods.
 const Parked = "/root"
 
-// A manifest may be parked already, by an attempt that failed later.
+// These commands move a manifest to ParkingDir and back. A failed earlier attempt may have moved it there already.
 const (
 	park   = "[ ! -e {manifest} ] || mv {manifest} " + Parked
 	unpark = "mv {parked} {manifests}"
 )
 
-// These stand for lines of a platform's own steps.
+// Placeholders in a platform's own procedures, which ownLines expands into script lines.
 const (
-	once        = "{once}"         // checks the [Mark] of a plan
-	done        = "{done}"         // sets it
+	once        = "{once}"         // fails if the plan's [Mark] exists
+	done        = "{done}"         // creates the plan's [Mark]
 	moveDB      = "{move db}"      // moves the data of k3s or RKE2 aside
-	roomBeside  = "{room beside}"  // checks that a restore fits beside the old data
-	roomInstead = "{room instead}" // checks that it fits once the old data has left the data directory
+	roomBeside  = "{room beside}"  // checks for space to restore next to the old data
+	roomInstead = "{room instead}" // checks for space to restore after the old data is moved out
 	roomHere    = "{room here}"    // checks that the database fits into the current directory
 
 	sameBackup      = "{same backup}"       // checks that the machine has the backup that the plan has read
-	noOtherBackup   = "{no other backup}"   // does so if the file exists, before a machine that may not need it is stopped
+	noOtherBackup   = "{no other backup}"   // checks the backup only if it exists, before stopping a machine that may not need it
 	keepEarlierCopy = "{keep earlier copy}" // moves aside the database that an earlier attempt has fetched
 )
 
@@ -38,7 +38,7 @@ const usualManifest = "/etc/kubernetes/manifests/etcd.yaml"
 
 const findOnHost = "sudo etcd-monitor diagnose"
 
-// unknown has only what is right everywhere.
+// unknown is the row for an unknown platform. It contains only steps that are valid on every platform.
 var unknown = Platform{
 	DataDir: UsualDataDir,
 	Status:  []string{findOnHost}, Log: []string{"sudo etcd-monitor explain"},
@@ -60,7 +60,7 @@ var table = []Platform{
 		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: usualManifest, DataDir: UsualDataDir,
 		Recognised: "a static pod with kubeadm's annotation",
 		sign:       regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
-		secondSign: regexp.MustCompile(`/kube-system_etcd-|/etcd-[^/]+_kube-system_etcd-`), // the kubelet's names for the log of the pod
+		secondSign: regexp.MustCompile(`/kube-system_etcd-|/etcd-[^/]+_kube-system_etcd-`), // the kubelet's pod log paths
 		Log:        []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
 		Renew:      []string{"kubeadm certs renew all"},
 		Configure:  "Flags are in the manifest. Also add them to etcd's extraArgs in the kubeadm-config ConfigMap so that an upgrade keeps them.",
@@ -166,7 +166,8 @@ var table = []Platform{
 	},
 }
 
-// The kubelet doubles the wait after each crash, up to MaxContainerBackOff in pkg/kubelet/kubelet.go.
+// byKubelet explains that the kubelet restarts etcd automatically. The kubelet doubles its back-off after
+// each crash, up to MaxContainerBackOff in pkg/kubelet/kubelet.go.
 var byKubelet = []string{"# If the kubelet runs, it starts etcd by itself: at once if the manifest has changed, otherwise within five minutes."}
 
 const (
@@ -174,7 +175,8 @@ const (
 	talosReset = "talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
 )
 
-// orGoOn follows a copy that a full disk or a dead cluster can prevent, which must not block a restore.
+// orGoOn is appended to a command that saves the current data. That command can fail on a full disk or a dead
+// cluster, and its failure must not block a restore.
 const orGoOn = " || echo 'Continuing without a copy of the current data.' >&2"
 
 var (
@@ -197,7 +199,7 @@ func outlined(outline, text string, commands ...string) display.Step {
 	return display.Step{Outline: outline, Text: text, Commands: commands}
 }
 
-// underSystemd completes a platform whose etcd starts and stops with a unit.
+// underSystemd fills in the commands for a platform that runs etcd through a systemd unit.
 func underSystemd(p Platform) Platform {
 	if p.Unit == "" {
 		p.Unit = "etcd"
@@ -205,11 +207,11 @@ func underSystemd(p Platform) Platform {
 
 	p.Status, p.Log = []string{"systemctl status {unit}"}, []string{"journalctl -u {unit} -n 1000 | etcd-monitor explain"}
 	p.Stop, p.Reload = []string{"systemctl stop {unit}"}, []string{"systemctl daemon-reload"}
-	p.Start = []string{"systemctl start --no-block {unit}"} // A member is ready only when enough others run.
+	p.Start = []string{"systemctl start --no-block {unit}"} // A member is not ready until enough peers are running.
 	return p
 }
 
-// underKubelet completes a platform whose etcd is a static pod.
+// underKubelet fills in the commands for a platform that runs etcd as a static pod.
 func underKubelet(p Platform) Platform {
 	p.Status = []string{"crictl ps -a --name etcd"}
 	p.Stop = []string{park, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"}
@@ -219,7 +221,7 @@ func underKubelet(p Platform) Platform {
 
 const inRancher = "/server/db/etcd"
 
-// rancher completes k3s and RKE2, which share their code for etcd (pkg/etcd in k3s-io/k3s).
+// rancher fills in the paths and commands for k3s and RKE2, which share their etcd code (pkg/etcd in k3s-io/k3s).
 func rancher(own Platform) Platform {
 	name := string(own.Name)
 	p := underSystemd(own)
@@ -240,7 +242,7 @@ func rancher(own Platform) Platform {
 		)...)
 	}
 
-	// With S3 in its configuration, the server would look for the file in the bucket.
+	// Without --etcd-s3=false, a server configured for S3 would look for the file in the bucket.
 	p.Restore = reset("Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd aside and try again:",
 		"--cluster-reset-restore-path={file} --etcd-s3=false", once, roomBeside)
 	p.Recover = reset("Reset the cluster on the server with the latest data. That data is kept:", "", once)

@@ -6,11 +6,12 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// Normal has the forms in which queries are compared, since each server prints them in its own way.
+// Normal holds the normalised forms of a query. Queries are compared in these forms because each server
+// formats them differently.
 type Normal struct {
-	// Exact is equal for queries that differ only in spelling.
+	// Exact is the same for queries that differ only in formatting or label order.
 	Exact string
-	// Shape lacks all labels and numbers, so it is equal for one query with the settings of two sites.
+	// Shape omits all labels, numbers and strings, so it stays the same when a query is adapted to another site.
 	Shape string
 }
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// edits are changes to a text at positions that a parser has found. Printing the parser's tree
-// instead would lose the lines in which people read the text.
+// edits is a list of text replacements at positions reported by a parser. The text is edited in place because
+// printing the syntax tree would lose the original line breaks.
 type edits []edit
 
 type edit struct {
@@ -19,7 +19,7 @@ func (e *edits) replace(at int, old, text string) { *e = append(*e, edit{at, at 
 
 func (e *edits) insert(at int, text string) { e.replace(at, "", text) }
 
-// apply returns the changed text. No two edits overlap.
+// apply returns text with all edits applied. The edits must not overlap.
 func (e *edits) apply(text string) string {
 	slices.SortStableFunc(*e, func(a, b edit) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
 

@@ -2,8 +2,9 @@ package promql
 
 import "iter"
 
-// Kept returns those of a cluster's labels that are on all its series, in the order of Keep. Empty ones are
-// left out: with honor_labels, an empty label would remove the target's label of that name.
+// Kept yields the cluster labels that are listed in s.Keep, in that order. These labels are attached to all
+// of the cluster's series. Empty values are skipped because, with honor_labels, an empty label would remove
+// the target label of the same name.
 func (s Site) Kept(labels map[string]string) iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		for _, name := range s.Keep {

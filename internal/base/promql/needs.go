@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// Query is a parsed query, about which questions can be answered without any data.
+// Query is a parsed PromQL query that can be analysed statically, without any data.
 type Query struct{ expr parser.Expr }
 
 // Parse parses the query of a rule.
@@ -16,18 +16,19 @@ func Parse(query string) (Query, error) {
 	return Query{expr}, err
 }
 
-// Selector is a part of a query that reads series.
+// Selector is a vector selector in a query: a metric name and its label matchers.
 type Selector struct {
 	Name     string
 	matchers []*labels.Matcher
 }
 
-// String returns the name and the matchers.
+// String formats the selector as PromQL.
 func (s Selector) String() string {
 	return (&parser.VectorSelector{Name: s.Name, LabelMatchers: s.matchers}).String()
 }
 
-// Admits reports whether the selector can read a series that has these labels among others.
+// Admits reports whether the selector could match a series, given only some of the series' labels. Matchers
+// on other labels are ignored.
 func (s Selector) Admits(some map[string]string) bool {
 	return !slices.ContainsFunc(s.matchers, func(m *labels.Matcher) bool {
 		value, known := some[m.Name]
@@ -35,12 +36,12 @@ func (s Selector) Admits(some map[string]string) bool {
 	})
 }
 
-// Reads reports whether the selector reads the series with exactly these labels, which include its name.
+// Reads reports whether the selector matches the series with exactly these labels, including __name__.
 func (s Selector) Reads(all map[string]string) bool {
 	return !slices.ContainsFunc(s.matchers, func(m *labels.Matcher) bool { return !m.Matches(all[m.Name]) })
 }
 
-// Selectors returns all selectors, whether the query needs their series or not.
+// Selectors returns every selector in the query, including those whose series are optional.
 func (q Query) Selectors() (all []Selector) {
 	walk(q.expr, func(node parser.Node) {
 		if s, ok := node.(*parser.VectorSelector); ok {
@@ -50,13 +51,13 @@ func (q Query) Selectors() (all []Selector) {
 	return all
 }
 
-// Supply says whether an expression can have a result and, if not, for lack of which series.
+// Supply describes whether an expression is always empty and, if so, which missing series are the cause.
 type Supply struct {
 	Empty bool
 	Lacks []string
 }
 
-// Or returns the supply of an expression for which one of two parts is enough.
+// Or combines two alternatives: the result is empty only if both s and other are empty.
 func (s Supply) Or(other Supply) Supply {
 	if !s.Empty || !other.Empty {
 		return Supply{}
@@ -64,7 +65,8 @@ func (s Supply) Or(other Supply) Supply {
 	return s.merge(other)
 }
 
-// and blames no series if one part stays empty even with all of them, like a rule's own earlier result.
+// and combines two operands that are both required. It lists no missing series if one operand would be empty
+// even with all series present, as when a rule reads its own earlier result.
 func (s Supply) and(other Supply) Supply {
 	if s.Empty && len(s.Lacks) == 0 || other.Empty && len(other.Lacks) == 0 {
 		return Supply{Empty: true}
@@ -78,7 +80,8 @@ func (s Supply) merge(other Supply) Supply {
 	return Supply{Empty: s.Empty || other.Empty, Lacks: slices.Compact(lacks)}
 }
 
-// Supply returns whether the query can have a result for any values, given that of each selector.
+// Supply determines whether the query can ever return a result, whatever the sample values. The callback
+// provides the same information for each selector.
 func (q Query) Supply(of func(Selector) Supply) Supply { return supply(q.expr, of) }
 
 func supply(node parser.Node, of func(Selector) Supply) Supply {
@@ -109,7 +112,8 @@ func isAbsent(call *parser.Call) bool {
 	return call.Func.Name == "absent" || call.Func.Name == "absent_over_time"
 }
 
-// Keeps reports whether the result can have a label, given whether the series of each selector can.
+// Keeps reports whether the query's result can carry the label. The callback reports whether a selector's
+// series can carry it.
 func (q Query) Keeps(label string, has func(Selector) bool) bool {
 	var keeps func(parser.Node) bool
 	keeps = func(node parser.Node) bool {
@@ -135,7 +139,7 @@ func (q Query) Keeps(label string, has func(Selector) bool) bool {
 	return keeps(q.expr)
 }
 
-// labelSources returns the operands from which the result of an operation takes a label.
+// labelSources returns the operands of e from which the result inherits the label.
 func labelSources(e *parser.BinaryExpr, label string) []parser.Node {
 	switch m := e.VectorMatching; {
 	case m == nil, e.Op == parser.LOR:

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// masked returns a query with a valid value for what others fill in before it runs: Grafana's durations,
-// and printf's %q. Each value is as long as its placeholder, so that all positions stay the same.
+// masked makes a query parsable by substituting valid values for Grafana's duration variables and printf's
+// %q. Each value is padded to the length of its placeholder, so that positions in the query do not shift.
 var masked = strings.NewReplacer(
 	"$__rate_interval", "5m              ",
 	"$__interval", "5m         ",
@@ -35,7 +35,7 @@ func walk(node parser.Node, visit func(parser.Node)) {
 	}
 }
 
-// Metrics returns the names of the metrics and recorded series that a query reads, sorted.
+// Metrics returns the sorted names of the metrics and recorded series that a query reads.
 func Metrics(query string) ([]string, error) {
 	expr, err := parseQuery(query)
 	if err != nil {
@@ -56,7 +56,7 @@ func Metrics(query string) ([]string, error) {
 	return slices.Compact(names), nil
 }
 
-// ParseSelector reads matchers such as job="etcd", with or without braces, and returns them without.
+// ParseSelector parses label matchers such as job="etcd", with or without braces, and returns them without braces.
 func ParseSelector(text string) (string, error) {
 	text = strings.TrimSpace(text)
 	if !strings.HasPrefix(text, "{") {

@@ -8,25 +8,28 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// Guess is the matcher by which a query recognizes a target of etcd that has never answered. The
-// selector of a site takes its place.
+// Guess is the default matcher that queries use to find etcd targets that have never been scraped
+// successfully. If the site configures a selector, that selector replaces it.
 const Guess = `job=~".*etcd.*"`
 
-// noCompanion may follow Guess, to leave out programs that are only named after etcd. It is a part of the
-// guess, and so gives way to a selector too.
+// noCompanion is an optional matcher after [DefaultJobMatcher] that excludes other programs with etcd in
+// their job name. A site's selector replaces both matchers.
 const noCompanion = `, job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"`
 
-// Options say which slots a form has beside those for labels.
+// Options selects the slots that [QueryForm] inserts in addition to the slots for label names.
 type Options struct {
-	// Native limits the scraped series that the query reads to etcd's own targets.
+	// Native marks a query on etcd's own metrics. Its scraped series are restricted to the site's etcd targets.
 	Native bool
-	// Pin follows each matcher on the cluster, once for each kept label, as in `,LABEL=%q`.
+	// Pin is a matcher template such as `,LABEL=%q`. It is appended to each matcher on the cluster label,
+	// once per kept label.
 	Pin string
-	// Limits has the default of each limit in the query, which must stand once to the right of > or >=.
+	// Limits maps each threshold name to its default value, which must appear exactly once on the right of >
+	// or >= in the query.
 	Limits map[string]float64
 }
 
-// QueryForm returns the form of a query. It may have Grafana's variables.
+// QueryForm converts a query to a form, with slots for [Site.Fill] to fill in. The query may contain Grafana
+// variables.
 func QueryForm(query string, o Options) (string, error) {
 	expr, err := parseQuery(query)
 	if err != nil {
@@ -57,7 +60,7 @@ type queryForm struct {
 	edits
 
 	text string
-	// The parser's tree has no positions for the names of labels, but its tokens do.
+	// tokens provides the positions of label names, which the syntax tree does not record.
 	tokens []parser.Item
 }
 
@@ -76,14 +79,14 @@ func tokensOf(query string) []parser.Item {
 	}
 }
 
-// until returns the tokens from an index to the next one of a type, and the position of that one.
+// until returns the tokens from index from up to the next token of type end, and that token's position in the text.
 func (f *queryForm) until(from int, end parser.ItemType) ([]parser.Item, int) {
 	rest := f.tokens[from:]
 	n := slices.IndexFunc(rest, func(t parser.Item) bool { return t.Typ == end })
 	return rest[:n], int(rest[n].Pos)
 }
 
-// groupings handles the lists of labels after by, on and the like.
+// groupings inserts slots into the label lists after by, without, on, ignoring, group_left and group_right.
 func (f *queryForm) groupings() {
 	keywords := []parser.ItemType{parser.BY, parser.WITHOUT, parser.ON, parser.IGNORING, parser.GROUP_LEFT, parser.GROUP_RIGHT}
 	for i, keyword := range f.tokens {
@@ -100,8 +103,9 @@ func (f *queryForm) groupings() {
 			}
 		}
 
-		// Two sites may have equal clusters and equal members, so a join on either needs the kept labels. A
-		// join on the exporter's target must do without: its `up` lacks those that come from a cluster.
+		// Cluster and member names can repeat across sites, so a join on either also needs the kept labels. A
+		// join on the exporter's target must not use them, because its `up` series lacks the labels that come
+		// from a cluster.
 		identifies := has[Cluster] || (f.Native && (has["job"] || has["instance"]))
 		if (keyword.Typ == parser.BY && len(list) > 0) || (keyword.Typ == parser.ON && identifies) {
 			f.insert(end, KeepSlot(", LABEL"))
@@ -149,8 +153,8 @@ func (f *queryForm) selector(s *parser.VectorSelector) {
 	}
 }
 
-// labelArguments handles the functions that take the names of labels. In single quotes, 'cluster' is
-// another program's label of that name, and stays.
+// labelArguments inserts slots into the label name arguments of label_replace and label_join. A single-quoted
+// 'cluster' refers to another program's label and is left unchanged.
 func (f *queryForm) labelArguments(call *parser.Call) {
 	var names parser.Expressions
 	switch call.Func.Name {
@@ -167,7 +171,8 @@ func (f *queryForm) labelArguments(call *parser.Call) {
 	}
 }
 
-// limit makes a slot of each comparison with the usual value, and returns their number.
+// limit replaces the default threshold with a slot wherever it appears on the right of > or >=, and returns
+// the number of replacements.
 func (f *queryForm) limit(expr parser.Expr, name string, usual float64) int {
 	found := 0
 	walk(expr, func(node parser.Node) {

@@ -8,10 +8,10 @@ import (
 	"github.com/prometheus/prometheus/model/relabel"
 )
 
-// Relabelling is a list such as alert_relabel_configs in the configuration of Prometheus.
+// Relabelling is a list of Prometheus relabelling rules, such as alert_relabel_configs.
 type Relabelling struct{ steps []*relabel.Config }
 
-// UnmarshalYAML reads and checks the list.
+// UnmarshalYAML decodes and validates the rules.
 func (r *Relabelling) UnmarshalYAML(unmarshal func(any) error) error {
 	if err := unmarshal(&r.steps); err != nil {
 		return err

@@ -9,8 +9,9 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// Unscope returns a query without the matchers by which the chart's _scope.tpl limits it to one release,
-// and these matchers as a selector without a name. An invalid query is returned as it is.
+// Unscope removes the matchers that the chart's _scope.tpl adds to restrict a query to one Helm release. It
+// returns the remaining query, and the removed matchers as a selector without a metric name. An invalid query
+// is returned unchanged.
 func Unscope(query string) (rest string, scope Selector) {
 	expr, err := parseQuery(query)
 	if err != nil {
@@ -27,7 +28,8 @@ func Unscope(query string) (rest string, scope Selector) {
 	return expr.String(), scope
 }
 
-// scopeOf returns the matchers on the release, on its clusters or none, and on its namespace and Service.
+// scopeOf returns the matchers that the chart added. They select the release, its clusters (or series without
+// a cluster), or its namespace and Service.
 func scopeOf(matchers []*labels.Matcher) []*labels.Matcher {
 	var added, target []*labels.Matcher
 	for _, m := range matchers {

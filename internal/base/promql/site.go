@@ -1,8 +1,9 @@
-// Package promql reads the bundled queries and templates with their real parsers, and adapts them to
-// the labels of a site.
+// Package promql parses the bundled queries and templates with the upstream parsers, and adapts them
+// to the label conventions of a site (one Prometheus installation).
 //
-// That takes two steps, because Helm cannot run a parser. A parser turns a text into a form, which has
-// a slot wherever sites differ. [Site.Fill] or the chart's _site.tpl then fills the slots.
+// Adapting takes two steps, because Helm cannot run a parser. First the text is converted to a "form",
+// which has a placeholder ("slot") wherever sites differ. Then [Site.Fill] or the chart's _site.tpl
+// fills in the slots.
 package promql
 
 import (
@@ -12,49 +13,52 @@ import (
 	"strings"
 )
 
-// Cluster is our own name for the label that tells etcd clusters apart.
+// Cluster is the default name of the label that identifies an etcd cluster.
 const Cluster = "cluster"
 
-// Site is how one Prometheus labels etcd's series. The zero value stands for the bundled files.
+// Site describes how one Prometheus installation labels etcd's series. The zero value matches the bundled files.
 type Site struct {
-	ClusterLabel string   // "" for Cluster
+	ClusterLabel string   // defaults to Cluster if empty
 	Keep         []string // the labels that every alert and recorded series keeps
-	// OfClusters are those of Keep that the exporter puts on a cluster's series. No query depends on them.
+	// OfClusters is the subset of Keep that the exporter attaches to a cluster's series. It does not affect
+	// any query.
 	OfClusters []string
-	Selector   string             // for etcd's own targets, as ParseSelector returns it
-	Limits     map[string]float64 // those limits of the native rules that differ from the default
+	Selector   string             // matches etcd's own targets; normalised by ParseSelector
+	Limits     map[string]float64 // threshold overrides for the native rules
 }
 
 // Label returns the label that names the etcd cluster.
 func (s Site) Label() string { return cmp.Or(s.ClusterLabel, Cluster) }
 
-// Identity returns the labels that together tell one etcd cluster from all others.
+// Identity returns the labels that together uniquely identify an etcd cluster.
 func (s Site) Identity() []string { return append([]string{s.Label()}, s.Keep...) }
 
-// IsDefault reports whether the bundled files fit the site as they are.
+// IsDefault reports whether the site can use the bundled files unchanged.
 func (s Site) IsDefault() bool {
 	return s.Label() == Cluster && len(s.Keep) == 0 && s.Selector == "" && len(s.Limits) == 0
 }
 
-// ClusterSlot stands for the label that names the etcd cluster. No slot may contain another.
+// ClusterSlot is the placeholder for the name of the cluster label. Slots must not be nested.
 const ClusterSlot = "«cluster:»"
 
-// KeepSlot stands for the text once for each kept label, with its name in place of LABEL.
+// KeepSlot returns a slot that expands to one copy of text per kept label, with LABEL replaced by the label's name.
 func KeepSlot(text string) string { return "«keep:" + text + "»" }
 
-// selectorSlot stands for the text with the selector in place of SELECTOR, or without one for nothing.
+// selectorSlot returns a slot that expands to text with SELECTOR replaced by the site's selector, or to
+// nothing if the site has no selector.
 func selectorSlot(text string) string { return "«selector:" + text + "»" }
 
-// guessSlot stands for the selector, or without one for the text.
+// guessSlot returns a slot that expands to the site's selector, or to text if the site has no selector.
 func guessSlot(text string) string { return "«guess:" + text + "»" }
 
-// LimitSlot stands for the value of a limit, or for the text if it is not set.
+// LimitSlot returns a slot that expands to the site's value for the named threshold, or to text if the site
+// does not override it.
 func LimitSlot(name, text string) string { return "«limit:" + name + "=" + text + "»" }
 
 var slot = regexp.MustCompile(`«(\w+):([^»]*)»`)
 
-// Fill returns a form with its slots filled. If they stand inside of strings, as in JSON, the caller
-// escapes s.Selector first; names of labels never need that.
+// Fill replaces every slot in form with its value for this site. If the slots are inside string literals, as
+// in JSON, the caller must escape s.Selector first. Label names never need escaping.
 func (s Site) Fill(form string) string {
 	return slot.ReplaceAllStringFunc(form, func(found string) string {
 		parts := slot.FindStringSubmatch(found)
@@ -82,7 +86,7 @@ func (s Site) fill(kind, text string) string {
 		}
 		return usual
 	}
-	panic("promql: there is no slot " + kind) // Only our own files become forms.
+	panic("promql: there is no slot " + kind) // Forms are built only from bundled files.
 }
 
 func (s Site) repeat(text string) string {

@@ -9,10 +9,11 @@ import (
 	"text/template/parse"
 )
 
-// ruleVariables declares what Prometheus declares before the template of an annotation.
+// ruleVariables declares the variables that Prometheus predefines for annotation templates.
 const ruleVariables = "{{ $labels := 0 }}{{ $externalLabels := 0 }}{{ $externalURL := 0 }}{{ $value := 0 }}"
 
-// TemplateForm returns the form of an annotation or of a template for Alertmanager, with the queries in it.
+// TemplateForm converts an annotation or Alertmanager template, including its embedded queries, to a form for
+// [Site.Fill].
 func TemplateForm(text string) (string, error) {
 	f, err := readTemplate(text)
 	if err != nil {
@@ -92,8 +93,8 @@ func (f *templateForm) field(node parse.Node, names []string) {
 	}
 }
 
-// clusterIn returns where the last name of a field such as .Labels.cluster begins. The parser gives
-// only the position of one of the dots.
+// clusterIn returns the offset of "cluster" in a field chain such as .Labels.cluster. The parser only reports
+// the position of one of the dots.
 func (f *templateForm) clusterIn(node parse.Node) int {
 	at := int(node.Position())
 	return at + strings.Index(f.text[at:], "."+Cluster) + 1
@@ -119,8 +120,8 @@ func (f *templateForm) pipe(pipe *parse.PipeNode) {
 	}
 }
 
-// query handles the command that has the text of a query. Wherever printf selects the alert's cluster,
-// it selects the alert's kept labels too.
+// query inserts slots into the query string that command contains. Wherever a printf query matches on the
+// alert's cluster, matchers and arguments for the kept labels are added too.
 func (f *templateForm) query(command *parse.CommandNode) error {
 	var text *parse.StringNode
 	if len(command.Args) > 1 && slices.Contains([]string{"query", "printf"}, command.Args[0].String()) {
@@ -142,7 +143,7 @@ func (f *templateForm) query(command *parse.CommandNode) error {
 		f.replace(int(text.Pos), text.Quoted, strconv.Quote(form))
 	}
 
-	// Each verb takes one argument, so the text before a pin tells which argument it follows.
+	// Each %q consumes one argument, so counting the verbs before a slot shows where to insert its arguments.
 	values, before := command.Args[2:], strings.Split(form, KeepSlot(pin))
 	verbs := 0
 	for _, part := range before[:len(before)-1] {

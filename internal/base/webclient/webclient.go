@@ -1,5 +1,5 @@
-// Package webclient is the policy for requests to the servers of others: credentials stay on
-// the host that they are for, and no response is read without an end.
+// Package webclient provides the HTTP client for third-party servers. It keeps redirects from leaking
+// credentials to another host, and limits the size and duration of responses.
 package webclient
 
 import (
@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// New returns a client that follows redirects only on the same host, as a transport may add
-// credentials to every request. A response with more than most bytes, after decompression,
-// is an error. The timeout includes reading the response.
+// New returns a client that follows redirects only on the same host, because the transport may add
+// credentials to every request. A response larger than maxBytes after decompression is an error. The timeout
+// includes reading the response.
 func New(transport http.RoundTripper, timeout time.Duration, most int64) *http.Client {
 	return &http.Client{Transport: bounded{transport, most}, Timeout: timeout, CheckRedirect: sameHost}
 }
 
-// sameHost allows up to two redirects, which may change to https but not back.
+// sameHost allows up to two redirects on the same host. A redirect may upgrade to HTTPS but not downgrade to HTTP.
 func sameHost(r *http.Request, via []*http.Request) error {
 	from := via[len(via)-1].URL
 	if !strings.EqualFold(r.URL.Host, from.Host) || r.URL.Scheme != from.Scheme && r.URL.Scheme != "https" {
@@ -34,7 +34,7 @@ func sameHost(r *http.Request, via []*http.Request) error {
 // bounded limits the size of responses.
 type bounded struct {
 	next http.RoundTripper
-	most int64 // bytes
+	most int64
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -46,14 +46,14 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// CloseIdleConnections is for http.Client.CloseIdleConnections.
+// CloseIdleConnections forwards http.Client.CloseIdleConnections to the wrapped transport.
 func (b bounded) CloseIdleConnections() {
 	if c, ok := b.next.(interface{ CloseIdleConnections() }); ok {
 		c.CloseIdleConnections()
 	}
 }
 
-// body rewords the error of http.MaxBytesReader, which speaks of a request.
+// body wraps a response body to reword the error from http.MaxBytesReader, whose message refers to a request body.
 type body struct{ io.ReadCloser }
 
 // Read implements io.Reader.

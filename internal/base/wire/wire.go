@@ -1,4 +1,4 @@
-// Package wire reads single fields of protobuf messages, without their types and without copying.
+// Package wire reads individual fields of protobuf messages without generated types and without copying.
 package wire
 
 import (
@@ -10,11 +10,11 @@ import (
 // Field is a field of a protobuf message.
 type Field struct {
 	Number  protowire.Number
-	Integer uint64 // of a varint
-	Bytes   []byte // of a text, bytes or message
+	Integer uint64 // value of a varint field
+	Bytes   []byte // value of a string, bytes or message field
 }
 
-// Fields returns the fields of a message, and false instead of one that cannot be read.
+// Fields iterates over the fields of a message. On malformed input it yields a zero Field with false, and stops.
 func Fields(message []byte) iter.Seq2[Field, bool] {
 	return func(yield func(Field, bool) bool) {
 		for len(message) > 0 {
@@ -44,7 +44,7 @@ func Fields(message []byte) iter.Seq2[Field, bool] {
 	}
 }
 
-// Find returns the first field of a message with that number, or an empty one.
+// Find returns the first field with the given number, or a zero Field if there is none.
 func Find(message []byte, number protowire.Number) Field {
 	for f := range Fields(message) {
 		if f.Number == number {
