@@ -33,7 +33,7 @@ func (h *localCluster) collectEvidence(ctx context.Context, view *fleet.View, ob
 
 		observedMember := memberByLabel(v, m.Name())
 		serving := observedMember != nil && (cluster.IsTrue(observedMember.Confirmed) || (observedMember.Learner && cluster.IsTrue(observedMember.Up)))
-		m = local.Again(ctx, h.Host, m) // The member may have crashed or restarted during the observation.
+		m = local.RefreshIfExited(ctx, h.Host, m) // The member may have crashed or restarted during the observation.
 		h.Members[i], h.inspectedMembers = m, append(h.inspectedMembers, m)
 		if len(v.List) == 0 {
 			local.ReadMemberList(ctx, m)
@@ -133,7 +133,7 @@ func (h *localCluster) addForcedStarts(ctx context.Context, m *host.Member) {
 }
 
 // analyseMemberLogs reads and analyses the logs of local members.
-func analyseMemberLogs(ctx context.Context, analysis *logs.Analysis, amount local.Amount, members ...*host.Member) (logs.Report, error) {
+func analyseMemberLogs(ctx context.Context, analysis *logs.Analysis, amount local.LogLimit, members ...*host.Member) (logs.Report, error) {
 	var readErr error
 	excerptCount := 0
 	for _, m := range members {

@@ -20,7 +20,7 @@ func (m *machine) inspectFiles(c *candidate) {
 			return nil
 		}
 
-		file, text := m.fileOf(c, name)
+		file, text := m.inspectFile(c, name)
 		file.Certificates = certificatesIn(text)
 		file.OtherBlocks = len(blocksIn(text)) > len(file.Certificates)
 		c.Files[flag] = file
@@ -60,11 +60,11 @@ func (m *machine) inspectFiles(c *candidate) {
 	}
 
 	if dir := c.Settings.Value("wal-dir"); dir != "" {
-		c.Files["wal-dir"] = host.File{Path: m.pathOf(c, dir, true, func(string) []need { return nil })}
+		c.Files["wal-dir"] = host.File{Path: m.inspectPath(c, dir, true, func(string) []requiredAccess { return nil })}
 	}
 	if outputs := logFilesOf(c.Settings); len(outputs) > 0 {
-		path := m.pathOf(c, outputs[0], true, func(path string) []need { return []need{{path, toChange}} })
-		path.NoDirectory = path.Missing && existingAbove(path.OnHost) != filepath.Dir(path.OnHost) && !c.mayProvide(path.OnHost, true)
+		path := m.inspectPath(c, outputs[0], true, func(path string) []requiredAccess { return []requiredAccess{{path, toChange}} })
+		path.NoDirectory = path.Missing && nearestExistingPath(path.OnHost) != filepath.Dir(path.OnHost) && !c.mayBeAvailable(path.OnHost, true)
 		c.Files["log-outputs"] = host.File{Path: path}
 	}
 }

@@ -13,21 +13,21 @@ import (
 // Processes, sockets and locks are not read atomically. Without a second check, a member that starts or exits
 // between the reads would appear to be stopped, with another program holding its ports and its database.
 
-// exitTime is how long a process that is no longer listed may take to release its sockets and locks.
-const exitTime = 200 * time.Millisecond
+// exitGracePeriod is how long a process that is no longer listed may take to release its sockets and locks.
+const exitGracePeriod = 200 * time.Millisecond
 
 // recheck lists the processes again, and discards sockets and locks that are inconsistent with the first
 // listing. It reports whether an etcd process has started or exited in the meantime.
 func (m *machine) recheck(ctx context.Context) (changed bool) {
 	contested := slices.ContainsFunc(m.Members, m.isContested)
 	if contested {
-		background.Sleep(ctx, exitTime)
+		background.Sleep(ctx, exitGracePeriod)
 	}
 
 	now := readProcesses(m.accounts)
 	started := slices.DeleteFunc(slices.Clone(now), func(p *process) bool { return hasPID(m.processes, p.pid) })
 	if contested {
-		m.forgetPassingHolders(started)
+		m.dropTransientHolders(started)
 	}
 	return len(started) > 0 || len(now) != len(m.processes)
 }
@@ -43,18 +43,18 @@ func (m *machine) isContested(member *host.Member) bool {
 	return member.Data.LockedBy != 0
 }
 
-// forgetPassingHolders drops the sockets and locks that have been released, or whose process has just started or is exiting.
-func (m *machine) forgetPassingHolders(started []*process) {
+// dropTransientHolders drops the sockets and locks that have been released, or whose process has just started or is exiting.
+func (m *machine) dropTransientHolders(started []*process) {
 	passing := func(pid int) bool {
 		if pid == 0 { // The unknown holder may be one of the new processes.
 			return len(started) > 0
 		}
 		holder := &process{pid: pid}
-		exiting := holder.text("cmdline") == "" && holder.text("comm") != ""
+		exiting := holder.readProcFile("cmdline") == "" && holder.readProcFile("comm") != ""
 		return exiting || hasPID(started, pid)
 	}
 
-	open := listening("/proc/self")
+	open := listeningSockets("/proc/self")
 	for name, l := range m.sockets {
 		if open[name] == nil || passing(l.PID) {
 			delete(m.sockets, name)
@@ -75,13 +75,13 @@ func hasPID(processes []*process, pid int) bool {
 
 // Runs reports whether the member's process is still running.
 func Runs(m *host.Member) bool {
-	return m.Process != nil && (&process{pid: m.Process.PID}).text("cmdline") != ""
+	return m.Process != nil && (&process{pid: m.Process.PID}).readProcFile("cmdline") != ""
 }
 
-// Again inspects the host again if m's process has exited, and returns the member's current state. Otherwise
+// RefreshIfExited inspects the host again if m's process has exited, and returns the member's current state. Otherwise
 // it returns m. It also updates that member's listeners in here. The listeners of other members are left
 // unchanged, so that they still match the processes from the first inspection.
-func Again(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
+func RefreshIfExited(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
 	if m.Process == nil || m.Definition == "" || Runs(m) {
 		return m
 	}

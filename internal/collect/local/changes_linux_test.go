@@ -13,7 +13,7 @@ import (
 )
 
 // The test itself holds the port and the database of a member that is not running.
-func TestOnlyALastingHolderIsAConflict(t *testing.T) {
+func TestTransientPortOrLockHolderIsNotAConflict(t *testing.T) {
 	self := &process{pid: os.Getpid()}
 	for name, c := range map[string]struct {
 		started  []*process
@@ -29,13 +29,13 @@ func TestOnlyALastingHolderIsAConflict(t *testing.T) {
 			address, release := holdPortAndDatabase(t, dir)
 
 			member := &host.Member{Data: host.Data{Path: host.Path{OnHost: dir}, LockedBy: self.pid}}
-			m := &machine{Host: host.Host{Members: []*host.Member{member}}, sockets: listening("/proc/self")}
-			m.own(self)
+			m := &machine{Host: host.Host{Members: []*host.Member{member}}, sockets: listeningSockets("/proc/self")}
+			m.attributeSockets(self)
 			if c.releases {
 				release()
 			}
 
-			m.forgetPassingHolders(c.started)
+			m.dropTransientHolders(c.started)
 			m.listSockets()
 			if _, held := m.Holder(address); held != c.conflict || (member.Data.LockedBy != 0) != c.conflict {
 				t.Errorf("the port is held: %t; the database is locked by %d", held, member.Data.LockedBy)
@@ -68,7 +68,7 @@ func holdPortAndDatabase(t *testing.T, dir string) (_ netip.AddrPort, release fu
 	return netip.MustParseAddrPort(listener.Addr().String()), release
 }
 
-func TestAListFromBeforeTheJoinIsUnknown(t *testing.T) {
+func TestMemberListFromBeforeJoinIsDropped(t *testing.T) {
 	founder := []cluster.ListedMember{{ID: 1}}
 	for name, c := range map[string]struct {
 		stored host.Stored
@@ -78,7 +78,7 @@ func TestAListFromBeforeTheJoinIsUnknown(t *testing.T) {
 		"a member that joins": {stored: host.Stored{ID: 2, Members: founder}},
 		"a removed member":    {stored: host.Stored{ID: 2, Members: founder, Removed: true}, want: 1},
 	} {
-		if got := withoutEarlyList(c.stored).Members; len(got) != c.want {
+		if got := dropPreJoinMemberList(c.stored).Members; len(got) != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

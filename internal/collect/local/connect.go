@@ -18,19 +18,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// pair holds the paths of a certificate and its private key.
-type pair struct {
-	cert, key string
-	inside    bool // the paths are as the member sees them, not host paths
+// keyPair holds the paths of a certificate and its private key.
+type keyPair struct {
+	cert, key   string
+	memberPaths bool // the paths are as the member sees them, not host paths
 }
 
-// connect fills in c.Connection: an endpoint of the member, a CA that verifies its certificate, and a client
+// findConnection fills in c.Connection: an endpoint of the member, a CA that verifies its certificate, and a client
 // certificate that it accepts.
-func (m *machine) connect(c *candidate, r reach) {
+func (m *machine) findConnection(c *candidate, r networkInfo) {
 	s := c.InUse()
-	certFile := c.at(s.Value("cert-file"))
+	certFile := c.resolvePath(s.Value("cert-file"))
 	if certFile == "" && s.On("auto-tls") {
-		certFile = c.at(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
+		certFile = c.resolvePath(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
 	}
 
 	// A process running as root has already opened these files, so it does not matter who wrote its arguments.
@@ -38,7 +38,9 @@ func (m *machine) connect(c *candidate, r reach) {
 	if _, fromFile := s.ConfigFile(); c.process != nil && c.process.user.ID == 0 && !fromFile {
 		authors = nil
 	}
-	c.lends = func(path string) bool { return c.confined() || m.withheld(authors, need{path, toRead}) == "" }
+	c.mayRead = func(path string) bool {
+		return c.isSandboxed() || m.denialReason(authors, requiredAccess{path, toRead}) == ""
+	}
 	chain := c.certificates(certFile)
 
 	endpoint, serverName, ok := m.endpoint(c, r, chain)
@@ -49,46 +51,46 @@ func (m *machine) connect(c *candidate, r reach) {
 
 	// If --listen-client-http-urls is set, the client port does not serve metrics.
 	if !c.Foreign && len(s.URLs("listen-client-http-urls")) > 0 {
-		if urls := m.reachable(c, r, slices.Concat(s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))); len(urls) > 0 && !urls[0].Unix() {
+		if urls := m.dialURLs(c, r, slices.Concat(s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))); len(urls) > 0 && !urls[0].Unix() {
 			c.Connection.MetricsURL = urls[0].String()
 		}
 	}
 	if !endpoint.TLS() {
-		c.connectToPeers(certFile, chain)
+		c.findTLSFilesForPeers(certFile, chain)
 		return
 	}
 
 	// If no CA is found, trust the server certificate directly. That is enough to verify this one member.
-	authority := c.authority(certFile, chain)
+	authority := c.findCAFile(certFile, chain)
 	if authority == "" && len(chain) > 0 {
 		authority = certFile
 	}
 	c.Connection.CA = c.pin(authority)
-	if trusted := c.at(s.Value("trusted-ca-file")); trusted != "" || s.On("client-cert-auth") {
+	if trusted := c.resolvePath(s.Value("trusted-ca-file")); trusted != "" || s.On("client-cert-auth") {
 		p, accepted := c.clientPair(certFile, c.certificates(trusted))
 		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pin(p.cert), c.pin(p.key), !accepted
 	}
 }
 
-// connectToPeers finds TLS files for a member that is reached over plain HTTP, because the other members may
+// findTLSFilesForPeers finds TLS files for a member that is reached over plain HTTP, because the other members may
 // require TLS. If the member has no certificate for serving clients, its peer certificate is the best guess.
-func (c *candidate) connectToPeers(certFile string, chain []*x509.Certificate) {
+func (c *candidate) findTLSFilesForPeers(certFile string, chain []*x509.Certificate) {
 	if len(chain) == 0 {
-		certFile = c.at(c.InUse().Value("peer-cert-file"))
+		certFile = c.resolvePath(c.InUse().Value("peer-cert-file"))
 		chain = c.certificates(certFile)
 	}
 
-	authority := c.authority(certFile, chain)
-	trusted := cmp.Or(c.at(c.InUse().Value("trusted-ca-file")), authority)
+	authority := c.findCAFile(certFile, chain)
+	trusted := cmp.Or(c.resolvePath(c.InUse().Value("trusted-ca-file")), authority)
 	if p, accepted := c.clientPair(certFile, c.certificates(trusted)); accepted {
 		c.Connection.Cert, c.Connection.Key = c.pin(p.cert), c.pin(p.key)
 	}
 	c.Connection.CA, c.Connection.Denied = c.pin(authority), "" // The member itself needs none of these files.
 }
 
-// at translates a path in the member's settings into a path that this process can open. It returns "" if
+// resolvePath translates a path in the member's settings into a path that this process can open. It returns "" if
 // there is none.
-func (c *candidate) at(name string) string {
+func (c *candidate) resolvePath(name string) string {
 	if name == "" {
 		return ""
 	}
@@ -98,12 +100,12 @@ func (c *candidate) at(name string) string {
 
 // read returns the contents of a certificate or key file, or nil if the file cannot or must not be read.
 func (c *candidate) read(path string) []byte {
-	if !c.lends(path) {
+	if !c.mayRead(path) {
 		return nil
 	}
 
 	text, err := readFile(path)
-	if errors.Is(err, fs.ErrPermission) && !c.confined() && c.Connection.Denied == "" {
+	if errors.Is(err, fs.ErrPermission) && !c.isSandboxed() && c.Connection.Denied == "" {
 		c.Connection.Denied = path
 	}
 	return text
@@ -115,11 +117,11 @@ func (c *candidate) certificates(path string) []*x509.Certificate {
 
 // endpoint chooses the URL at which to connect to the member. It prefers addresses that the certificate
 // covers, and among those loopback, which does not depend on the network.
-func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ host.URL, serverName string, ok bool) {
+func (m *machine) endpoint(c *candidate, r networkInfo, chain []*x509.Certificate) (_ host.URL, serverName string, ok bool) {
 	s := c.InUse()
-	listen := m.reachable(c, r, s.URLs("listen-client-urls"))
+	listen := m.dialURLs(c, r, s.URLs("listen-client-urls"))
 	if len(listen) == 0 { // The settings are unknown or differ from those of the process.
-		listen = m.reachable(c, r, guessed(s, r, len(chain) > 0))
+		listen = m.dialURLs(c, r, guessClientURLs(s, r, len(chain) > 0))
 	}
 	if len(listen) == 0 {
 		return host.URL{}, "", false
@@ -140,7 +142,7 @@ func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ 
 	// could point anywhere, so it is then used only for verification.
 	for _, u := range s.URLs("advertise-client-urls") {
 		if _, isAddress := u.Socket(); u.TLS() && covered(u) && (!isAddress || c.OwnNetwork) {
-			if c.confined() || c.Author != "" {
+			if c.isSandboxed() || c.Author != "" {
 				return listen[0], u.Host, true
 			}
 			return u, "", true
@@ -149,9 +151,9 @@ func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ 
 	return listen[0], "", true
 }
 
-// guessed returns URLs for the process's listening sockets, except those that are for peers, metrics or plain
+// guessClientURLs returns URLs for the process's listening sockets, except those that are for peers, metrics or plain
 // HTTP requests.
-func guessed(s host.Settings, r reach, encrypted bool) (urls []host.URL) {
+func guessClientURLs(s host.Settings, r networkInfo, encrypted bool) (urls []host.URL) {
 	taken := slices.Concat(s.URLs("listen-peer-urls"), s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))
 	for _, socket := range r.sockets {
 		u := host.URL{Scheme: "http", Host: socket.Addr().String(), Port: strconv.Itoa(int(socket.Port()))}
@@ -165,13 +167,13 @@ func guessed(s host.Settings, r reach, encrypted bool) (urls []host.URL) {
 	return urls
 }
 
-// reachable converts listen URLs into URLs to connect to, with loopback addresses first. None of them points
+// dialURLs converts listen URLs into URLs to connect to, with loopback addresses first. None of them points
 // to another host.
-func (m *machine) reachable(c *candidate, r reach, listen []host.URL) (urls []host.URL) {
+func (m *machine) dialURLs(c *candidate, r networkInfo, listen []host.URL) (urls []host.URL) {
 	var sockets []host.URL
 	for _, u := range listen {
-		if u.Unix() && !c.confined() && c.at(u.Host) != "" && m.mayLend(c, c.at(u.Host), toChange) {
-			sockets = append(sockets, host.URL{Scheme: u.Scheme, Host: c.at(u.Host)})
+		if u.Unix() && !c.isSandboxed() && c.resolvePath(u.Host) != "" && m.mayAccessFor(c, c.resolvePath(u.Host), toChange) {
+			sockets = append(sockets, host.URL{Scheme: u.Scheme, Host: c.resolvePath(u.Host)})
 		}
 
 		socket, ok := u.Socket()
@@ -204,11 +206,11 @@ func (m *machine) reachable(c *candidate, r reach, listen []host.URL) (urls []ho
 	return append(urls, sockets...)
 }
 
-// authority returns the file of the CA that signed the member's certificate, or "" if none is found on this host.
-func (c *candidate) authority(certFile string, chain []*x509.Certificate) string {
+// findCAFile returns the file of the CA that signed the member's certificate, or "" if none is found on this host.
+func (c *candidate) findCAFile(certFile string, chain []*x509.Certificate) string {
 	s := c.InUse()
-	named := []string{c.at(s.Value("trusted-ca-file")), c.at(s.Value("peer-trusted-ca-file"))}
-	for _, file := range slices.Concat(named, beside(certFile)) {
+	named := []string{c.resolvePath(s.Value("trusted-ca-file")), c.resolvePath(s.Value("peer-trusted-ca-file"))}
+	for _, file := range slices.Concat(named, siblingCertFiles(certFile)) {
 		roots := c.certificates(file)
 		if len(chain) > 0 && len(roots) > 0 && roots[0].IsCA && host.IsSignedBy(chain, roots) {
 			return file
@@ -217,16 +219,16 @@ func (c *candidate) authority(certFile string, chain []*x509.Certificate) string
 	return ""
 }
 
-// maxBeside limits how many certificate files are tried. kubespray keeps three certificates per host in a
+// maxSiblingCerts limits how many certificate files are tried. kubespray keeps three certificates per host in a
 // single directory.
-const maxBeside = 200
+const maxSiblingCerts = 200
 
-// beside returns the paths of the certificate files that are in the same directory as file.
-func beside(file string) (all []string) {
+// siblingCertFiles returns the paths of the certificate files that are in the same directory as file.
+func siblingCertFiles(file string) (all []string) {
 	entries, _ := os.ReadDir(filepath.Dir(file)) // An unreadable directory has no candidates.
 	for _, entry := range entries {
 		name := entry.Name()
-		if file != "" && len(all) < maxBeside && !strings.Contains(name, "key") && (filepath.Ext(name) == ".crt" || filepath.Ext(name) == ".pem") {
+		if file != "" && len(all) < maxSiblingCerts && !strings.Contains(name, "key") && (filepath.Ext(name) == ".crt" || filepath.Ext(name) == ".pem") {
 			all = append(all, filepath.Join(filepath.Dir(file), name))
 		}
 	}
@@ -236,12 +238,12 @@ func beside(file string) (all []string) {
 // clientPair returns the first key pair that the member would accept, trying client certificates before the
 // member's own. If none would be accepted, it returns the first pair that loads, because the running process
 // may still trust an older CA.
-func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fallback pair, accepted bool) {
+func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fallback keyPair, accepted bool) {
 	s := c.InUse()
-	var forClients, others []pair
-	for _, cert := range beside(certFile) {
+	var forClients, others []keyPair
+	for _, cert := range siblingCertFiles(certFile) {
 		stem := strings.TrimSuffix(cert, filepath.Ext(cert))
-		p := pair{cert: cert, key: stem + ".key"}
+		p := keyPair{cert: cert, key: stem + ".key"}
 		if !exists(p.key) {
 			p.key = stem + "-key.pem"
 		}
@@ -252,11 +254,11 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 			others = append(others, p)
 		}
 	}
-	own := []pair{{s.Value("cert-file"), s.Value("key-file"), true}, {s.Value("peer-cert-file"), s.Value("peer-key-file"), true}}
+	own := []keyPair{{s.Value("cert-file"), s.Value("key-file"), true}, {s.Value("peer-cert-file"), s.Value("peer-key-file"), true}}
 
 	for _, p := range slices.Concat(c.clientPairs, forClients, own, others) {
-		if p.inside {
-			p.cert, p.key = c.at(p.cert), c.at(p.key)
+		if p.memberPaths {
+			p.cert, p.key = c.resolvePath(p.cert), c.resolvePath(p.key)
 		}
 		loaded, err := tls.X509KeyPair(c.read(p.cert), c.read(p.key))
 		if err != nil || loaded.Leaf.IsCA && p.cert != certFile { // A CA's key must not be used for routine connections.
@@ -281,7 +283,7 @@ var pinned struct {
 // descriptor's path: the member's paths may not be valid on the host, and its user could later redirect them
 // to one of root's keys.
 func (c *candidate) pin(path string) string {
-	if !c.confined() || path == "" {
+	if !c.isSandboxed() || path == "" {
 		return path
 	}
 

@@ -18,24 +18,24 @@ import (
 )
 
 const (
-	// justEnded is how long a container's exit counts as recent. It is twice the kubelet's maximum restart back-off.
-	justEnded = 10 * time.Minute
+	// recentExitWindow is how long a container's exit counts as recent. It is twice the kubelet's maximum restart back-off.
+	recentExitWindow = 10 * time.Minute
 	// maxContainers limits the number of exited containers that are reported and whose logs are read.
 	maxContainers = 8
 
-	podmanContainers = "/var/lib/containers/storage/overlay-containers"
+	podmanContainersDir = "/var/lib/containers/storage/overlay-containers"
 )
 
 // addContainer is a callback for a container that may be a member. runsEtcd is true if the container's
 // command proves that it is one.
 type addContainer func(id string, runsEtcd bool, c host.Container)
 
-// findEndedContainers finds etcd containers that have exited recently. It reads the runtimes' state files,
+// findExitedContainers finds etcd containers that have exited recently. It reads the runtimes' state files,
 // which only root can write, and does not call their APIs.
-func (m *machine) findEndedContainers() {
+func (m *machine) findExitedContainers() {
 	var groups strings.Builder
 	for _, p := range m.processes {
-		groups.WriteString(strings.ReplaceAll(p.text("cgroup"), "_", "-")) // systemd writes a pod's UID with underscores.
+		groups.WriteString(strings.ReplaceAll(p.readProcFile("cgroup"), "_", "-")) // systemd writes a pod's UID with underscores.
 	}
 
 	add := func(id string, runsEtcd bool, c host.Container) {
@@ -46,14 +46,14 @@ func (m *machine) findEndedContainers() {
 			return
 		}
 
-		if runsEtcd || slices.ContainsFunc(c.Log.Files, m.isLogOfServer) {
+		if runsEtcd || slices.ContainsFunc(c.Log.Files, m.isServerLog) {
 			c.Name = cluster.SafeLabel(c.Name)
 			m.Containers = append(m.Containers, c)
 		}
 	}
-	endedInDocker(add)
-	endedInPodman(add)
-	endedInPods(add)
+	findExitedInDocker(add)
+	findExitedInPodman(add)
+	findExitedInPods(add)
 }
 
 // serverLine matches log lines that an etcd server writes, but etcdctl, etcdutl and the proxies do not.
@@ -64,9 +64,9 @@ var serverLine = regexp.MustCompile(strings.Join([]string{
 	`Starting etcd setup`, // Bitnami's script, before it starts a member
 }, "|"))
 
-// isLogOfServer reports whether an etcd server wrote the log, rather than another program that was run from
+// isServerLog reports whether an etcd server wrote the log, rather than another program that was run from
 // the etcd image or under the name etcd.
-func (m *machine) isLogOfServer(file string) bool {
+func (m *machine) isServerLog(file string) bool {
 	const enough = 256 << 10
 	text, err := tail(file, enough)
 	if err != nil {
@@ -85,8 +85,8 @@ func startsMember(program string, args []string) bool {
 	return ok
 }
 
-// dockerContainers returns the directory in which Docker keeps one subdirectory per container.
-func dockerContainers() string {
+// dockerContainersDir returns the directory in which Docker keeps one subdirectory per container.
+func dockerContainersDir() string {
 	var daemon struct {
 		Root string `json:"data-root"`
 	}
@@ -110,7 +110,7 @@ type dockerContainer struct {
 // Like a shell, Docker reports termination by a signal as exit code 128 plus the signal number.
 const (
 	signalBase = 128
-	lastSignal = 64
+	maxSignal  = 64
 )
 
 // failed reports whether the container crashed, ran out of memory or exited with an error. The signals that
@@ -124,14 +124,14 @@ func (c *dockerContainer) failed() bool {
 
 // signal returns the signal that killed the container, or 0 if there was none.
 func (c *dockerContainer) signal() int {
-	if signal := c.State.ExitCode - signalBase; signal > 0 && signal <= lastSignal {
+	if signal := c.State.ExitCode - signalBase; signal > 0 && signal <= maxSignal {
 		return signal
 	}
 	return 0
 }
 
-// lastEnd describes how the container last exited, as a phrase to follow its name.
-func (c *dockerContainer) lastEnd() string {
+// describeExit describes how the container last exited, as a phrase to follow its name.
+func (c *dockerContainer) describeExit() string {
 	text := fmt.Sprintf("has stopped in Docker with exit code %d", c.State.ExitCode)
 	if c.State.Restarting {
 		text = fmt.Sprintf("keeps restarting in Docker and last stopped with exit code %d", c.State.ExitCode)
@@ -149,38 +149,38 @@ func (c *dockerContainer) lastEnd() string {
 	return text
 }
 
-func endedInDocker(add addContainer) {
-	for _, file := range glob(dockerContainers() + "/*/config.v2.json") {
+func findExitedInDocker(add addContainer) {
+	for _, file := range glob(dockerContainersDir() + "/*/config.v2.json") {
 		var c dockerContainer
-		if !readJSON(file, &c) || (!etcdProgram.MatchString(path.Base(c.Path)) && !isImageOfEtcd(c.Config.Image)) {
+		if !readJSON(file, &c) || (!etcdProgram.MatchString(path.Base(c.Path)) && !isEtcdImage(c.Config.Image)) {
 			continue
 		}
 
-		justFailed := !c.State.Running && c.failed() && time.Since(c.State.FinishedAt) < justEnded
+		justFailed := !c.State.Running && c.failed() && time.Since(c.State.FinishedAt) < recentExitWindow
 		if c.State.Restarting || justFailed {
 			dir, name := filepath.Dir(file), strings.TrimPrefix(c.Name, "/")
 			add(filepath.Base(dir), startsMember(c.Path, c.Args), host.Container{
-				Name: name, State: c.lastEnd(), Log: host.Log{Files: glob(dir + "/*-json.log")}, ShowLog: "docker logs --tail=50 " + display.ShellQuote(name),
+				Name: name, State: c.describeExit(), Log: host.Log{Files: glob(dir + "/*-json.log")}, ShowLog: "docker logs --tail=50 " + display.ShellQuote(name),
 			})
 		}
 	}
 }
 
-// endedInPodman finds exited Podman containers by their log files, because Podman keeps container state in a
+// findExitedInPodman finds exited Podman containers by their log files, because Podman keeps container state in a
 // database. It misses containers that log to the journal.
-func endedInPodman(add addContainer) {
+func findExitedInPodman(add addContainer) {
 	var all []struct {
 		ID, Metadata string
 		Names        []string
 	}
-	readJSON(podmanContainers+"/containers.json", &all)
+	readJSON(podmanContainersDir+"/containers.json", &all)
 
 	for _, c := range all {
 		var metadata struct {
 			Image string `json:"image-name"`
 		}
-		log := filepath.Join(podmanContainers, filepath.Base(c.ID), "userdata/ctr.log")
-		if json.Unmarshal([]byte(c.Metadata), &metadata) == nil && isImageOfEtcd(metadata.Image) && len(c.Names) > 0 && justWritten(log) {
+		log := filepath.Join(podmanContainersDir, filepath.Base(c.ID), "userdata/ctr.log")
+		if json.Unmarshal([]byte(c.Metadata), &metadata) == nil && isEtcdImage(metadata.Image) && len(c.Names) > 0 && wasRecentlyWritten(log) {
 			add(c.ID, false, host.Container{
 				Name: c.Names[0], State: "in Podman wrote to its log in the last few minutes but has no etcd process now",
 				Log: host.Log{Files: []string{log}}, ShowLog: "podman logs --tail=50 " + display.ShellQuote(c.Names[0]),
@@ -189,12 +189,12 @@ func endedInPodman(add addContainer) {
 	}
 }
 
-// endedInPods finds exited etcd containers from the kubelet's pod log files.
-func endedInPods(add addContainer) {
+// findExitedInPods finds exited etcd containers from the kubelet's pod log files.
+func findExitedInPods(add addContainer) {
 	for _, dir := range glob("/var/log/pods/*_*_*/etcd") {
 		pod := strings.Split(filepath.Base(filepath.Dir(dir)), "_") // namespace, name and UID
 		restarts := podRestarts(dir)
-		if log := fmt.Sprintf("%s/%d.log", dir, restarts); restarts > 0 && justWritten(log) {
+		if log := fmt.Sprintf("%s/%d.log", dir, restarts); restarts > 0 && wasRecentlyWritten(log) {
 			add(pod[2], false, host.Container{
 				Name: pod[1], State: "in namespace " + cluster.SafeLabel(pod[0]) + " is not running after " + display.Count(restarts, "restart"),
 				Log: host.Log{Files: []string{log}}, ShowLog: "tail -n 50 " + display.ShellQuote(log),
@@ -206,29 +206,29 @@ func endedInPods(add addContainer) {
 // podRestarts returns a container's restart count, which the kubelet uses as the name of each log file in dir.
 func podRestarts(dir string) (restarts int) {
 	for _, file := range glob(dir + "/*.log") {
-		restarts = max(restarts, number(strings.TrimSuffix(filepath.Base(file), ".log")))
+		restarts = max(restarts, parseNumber(strings.TrimSuffix(filepath.Base(file), ".log")))
 	}
 	return restarts
 }
 
-// restartedBy describes how often a member's container was restarted. It returns "" if there were no restarts.
-func restartedBy(runtime string, restarts int) string {
+// describeRestarts describes how often a member's container was restarted. It returns "" if there were no restarts.
+func describeRestarts(runtime string, restarts int) string {
 	if restarts == 0 {
 		return ""
 	}
 	return fmt.Sprintf("Container restarts by %s: %d", runtime, restarts)
 }
 
-// isImageOfEtcd recognises names such as quay.io/coreos/etcd:v3.6.4.
-func isImageOfEtcd(image string) bool {
+// isEtcdImage recognises names such as quay.io/coreos/etcd:v3.6.4.
+func isEtcdImage(image string) bool {
 	image, _, _ = strings.Cut(image, "@")
 	name, _, _ := strings.Cut(path.Base(image), ":")
 	return name == "etcd" || strings.HasSuffix(name, "-etcd")
 }
 
-func justWritten(file string) bool {
+func wasRecentlyWritten(file string) bool {
 	info, err := os.Stat(file)
-	return err == nil && time.Since(info.ModTime()) < justEnded
+	return err == nil && time.Since(info.ModTime()) < recentExitWindow
 }
 
 // readJSON reports whether a file could be read and decoded.

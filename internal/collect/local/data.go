@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// scanLimit is long enough to scan the largest database that etcd recommends (8 GiB) at 300 MB/s.
-const scanLimit = 30 * time.Second
+// scanTimeout is long enough to scan the largest database that etcd recommends (8 GiB) at 300 MB/s.
+const scanTimeout = 30 * time.Second
 
 // inspectData checks the data directory's permissions, disk and lock. If the member is not running, it also
 // reads the member's identity from the data.
@@ -29,11 +29,11 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	}
 
 	wal := cmp.Or(c.Settings.Value("wal-dir"), c.InUse().Value("wal-dir"))
-	walDir := c.at(cmp.Or(wal, filepath.Join(name, "member/wal")))
+	walDir := c.resolvePath(cmp.Or(wal, filepath.Join(name, "member/wal")))
 	logs := filesIn(walDir, ".wal")
 	d := &c.Data
-	d.Path, d.WALDir, d.HasLog = m.pathOf(c, name, true, func(dir string) []need { return neededIn(dir, walDir, logs) }), walDir, len(logs) > 0
-	if d.OnHost == "" || d.Unchecked != "" || c.confined() {
+	d.Path, d.WALDir, d.HasLog = m.inspectPath(c, name, true, func(dir string) []requiredAccess { return dataDirPermissions(dir, walDir, logs) }), walDir, len(logs) > 0
+	if d.OnHost == "" || d.Unchecked != "" || c.isSandboxed() {
 		return
 	}
 	c.Site.DataDir = d.OnHost
@@ -44,19 +44,19 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	entries := slices.DeleteFunc(filesIn(d.OnHost, ""), func(file string) bool { return filepath.Base(file) == "lost+found" })
 	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
 
-	above, _ := filepath.EvalSymlinks(existingAbove(d.OnHost)) // It exists.
+	above, _ := filepath.EvalSymlinks(nearestExistingPath(d.OnHost)) // It exists.
 	if disk, readOnly, err := spaceAt(above, c.userOrRoot().ID == 0); err == nil {
 		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
-		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, notMounted(d.OnHost, above, disk.MountPoint)
+		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, findMissingMount(d.OnHost, above, disk.MountPoint)
 	} else {
-		c.unchecked("The free space on its disk", err)
+		c.noteUnchecked("The free space on its disk", err)
 	}
 	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); c.Process != nil && d.LockedBy == c.Process.PID {
 		d.LockedBy = 0
 	}
 
 	if c.Process == nil {
-		d.Elsewhere = dataElsewhere(ctx, &c.Member, func(dir string) bool { return m.mayLend(c, dir+"/member", toChange|toEnter) })
+		d.Elsewhere = findOtherDataDirs(ctx, &c.Member, func(dir string) bool { return m.mayAccessFor(c, dir+"/member", toChange|toEnter) })
 	}
 
 	// Intact data would look damaged if the WAL cannot be located.
@@ -69,18 +69,18 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	}
 }
 
-// neededIn returns the permissions that etcd needs in its data directory. etcd writes only to the last WAL file.
-func neededIn(dir, walDir string, logs []string) (all []need) {
+// dataDirPermissions returns the permissions that etcd needs in its data directory. etcd writes only to the last WAL file.
+func dataDirPermissions(dir, walDir string, logs []string) (all []requiredAccess) {
 	for _, below := range []string{dir, dir + "/member", dir + "/member/snap", walDir} {
 		if info, err := os.Stat(below); err == nil && info.IsDir() {
-			all = append(all, need{below, toChange | toEnter})
+			all = append(all, requiredAccess{below, toChange | toEnter})
 		}
 	}
 
-	all = append(all, need{dir + "/member/snap/db", toChange})
+	all = append(all, requiredAccess{dir + "/member/snap/db", toChange})
 	for i, log := range logs {
-		if all = append(all, need{log, toRead}); i == len(logs)-1 {
-			all = append(all, need{log, toChange})
+		if all = append(all, requiredAccess{log, toRead}); i == len(logs)-1 {
+			all = append(all, requiredAccess{log, toChange})
 		}
 	}
 	return all
@@ -114,14 +114,14 @@ func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 		err = errors.New("etcd modified the data directory while it was being read")
 	}
 	if err == nil {
-		d.Stored = cluster.Known(withoutEarlyList(stored))
+		d.Stored = cluster.Known(dropPreJoinMemberList(stored))
 	}
 	return err
 }
 
-// withoutEarlyList drops a stored member list that predates the member itself. A joining member replays the
+// dropPreJoinMemberList drops a stored member list that predates the member itself. A joining member replays the
 // cluster's history, so it would otherwise appear to belong to a smaller cluster.
-func withoutEarlyList(stored host.Stored) host.Stored {
+func dropPreJoinMemberList(stored host.Stored) host.Stored {
 	if stored.ID != 0 && !stored.Removed && cluster.FindMember(stored.Members, stored.ID).ID == 0 {
 		stored.Members = nil
 	}
@@ -135,10 +135,10 @@ func Scan(ctx context.Context, m *host.Member) error {
 		return nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, scanLimit)
+	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
 	copied := m.Data
-	scanned, err := within(ctx, scanLimit, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Everything) })
+	scanned, err := runWithTimeout(ctx, scanTimeout, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Everything) })
 	if err != nil {
 		return fmt.Errorf("%s could not be scanned for damage: %w", m.Data.OnHost, err)
 	}
@@ -156,7 +156,7 @@ func ReadMemberList(ctx context.Context, m *host.Member) {
 	}
 
 	copied := m.Data
-	read, err := within(ctx, lookLimit, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Identity) })
+	read, err := runWithTimeout(ctx, stageTimeout, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Identity) })
 	if err != nil {
 		return // The list stays unknown. The report already explains why.
 	}
@@ -174,9 +174,9 @@ func lockedBy(file string) int {
 	}
 
 	_, _, name := ownerOf(info)
-	for _, fields := range table("/proc/locks", strings.Fields) {
+	for _, fields := range readTable("/proc/locks", strings.Fields) {
 		if len(fields) > 5 && fields[1] == "FLOCK" && fields[5] == name {
-			return max(number(fields[4]), 0)
+			return max(parseNumber(fields[4]), 0)
 		}
 	}
 	return 0
@@ -185,36 +185,36 @@ func lockedBy(file string) int {
 // mountOf returns the mount that contains path, which must be free of symlinks. If several mounts share a
 // mount point, the last one wins.
 func mountOf(path string) (point, device, kind string) {
-	for _, fields := range table("/proc/self/mounts", strings.Fields) {
-		if len(fields) > 2 && below(path, unescaped(fields[1])) && len(fields[1]) >= len(point) {
-			point, device, kind = unescaped(fields[1]), fields[0], fields[2]
+	for _, fields := range readTable("/proc/self/mounts", strings.Fields) {
+		if len(fields) > 2 && isUnder(path, unescapeMountPath(fields[1])) && len(fields[1]) >= len(point) {
+			point, device, kind = unescapeMountPath(fields[1]), fields[0], fields[2]
 		}
 	}
 	return point, device, kind
 }
 
-// notMounted returns a mount point from /etc/fstab that should contain path but is not mounted, or "" if
+// findMissingMount returns a mount point from /etc/fstab that should contain path but is not mounted, or "" if
 // there is none. inUse is the mount point that currently contains path.
-func notMounted(path, resolved, inUse string) string {
-	for _, fields := range table("/etc/fstab", strings.Fields) {
+func findMissingMount(path, resolved, inUse string) string {
+	for _, fields := range readTable("/etc/fstab", strings.Fields) {
 		if len(fields) < 4 || !filepath.IsAbs(fields[1]) || slices.Contains(strings.Split(fields[3], ","), "noauto") {
 			continue
 		}
 
-		point := filepath.Clean(unescaped(fields[1]))
+		point := filepath.Clean(unescapeMountPath(fields[1]))
 		target, err := filepath.EvalSymlinks(point)
 		if err != nil {
 			target = point
 		}
-		if (below(path, point) || below(resolved, target)) && target != inUse && below(target, inUse) {
+		if (isUnder(path, point) || isUnder(resolved, target)) && target != inUse && isUnder(target, inUse) {
 			return point
 		}
 	}
 	return ""
 }
 
-func below(path, dir string) bool {
+func isUnder(path, dir string) bool {
 	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
 }
 
-func unescaped(field string) string { return strings.ReplaceAll(field, `\040`, " ") }
+func unescapeMountPath(field string) string { return strings.ReplaceAll(field, `\040`, " ") }

@@ -35,7 +35,7 @@ func (m *machine) platformOfUnit(u *unit, s service) platform.Name {
 
 	// KubeKey uses the same files as kubespray, but adds a backup unit.
 	kubeKey := slices.ContainsFunc(m.units, func(other *unit) bool { return other.name == "backup-etcd" })
-	packaged := below(u.files[0], "/lib") || below(u.files[0], "/usr/lib") || strings.Contains(u.last("ExecStart").Text, "$DAEMON_ARGS")
+	packaged := isUnder(u.files[0], "/lib") || isUnder(u.files[0], "/usr/lib") || strings.Contains(u.last("ExecStart").Text, "$DAEMON_ARGS")
 	switch {
 	case reads("/etc/default/etcd") && packaged:
 		return platform.Debian
@@ -87,27 +87,27 @@ func (s service) option(names ...string) (value string) {
 	return value
 }
 
-// rancher is the configuration of a k3s or RKE2 server. The two distributions share their etcd code.
-type rancher struct {
+// rancherServer is the configuration of a k3s or RKE2 server. The two distributions share their etcd code.
+type rancherServer struct {
 	unit        *unit // nil if there is none
 	config      string
 	dataDir     string
 	options     map[string]string
 	environment variables
 
-	etcdArgs map[string]host.Origin
-	once     map[string]host.Setting // the last value of each option, to detect recovery leftovers
-	changed  time.Time               // the latest modification time of its configuration files
+	etcdArgs     map[string]host.Origin
+	lastSettings map[string]host.Setting // the last value of each option, to detect recovery leftovers
+	modTime      time.Time               // the latest modification time of its configuration files
 }
 
 // rancherOf reads the configuration as pkg/configfilearg of k3s does: the file, its drop-ins, and then the flags.
-func (m *machine) rancherOf(name platform.Name) rancher {
+func (m *machine) rancherOf(name platform.Name) rancherServer {
 	u, s := m.unitOf(string(name), "server")
-	r := rancher{unit: u, environment: s.environment, options: map[string]string{}, etcdArgs: map[string]host.Origin{}}
+	r := rancherServer{unit: u, environment: s.environment, options: map[string]string{}, etcdArgs: map[string]host.Origin{}}
 
 	reset := strings.ToUpper(string(name)) + "_CLUSTER_RESET"
 	given, _ := s.environment.lookup(reset)
-	r.once = map[string]host.Setting{
+	r.lastSettings = map[string]host.Setting{
 		host.ClusterReset: {Name: host.ClusterReset, Written: reset, Value: given.Value(given.Text), Form: host.Variable, Origin: given.Origin},
 	}
 
@@ -122,7 +122,7 @@ func (m *machine) rancherOf(name platform.Name) rancher {
 		}
 	}
 
-	r.keepFlags(s)
+	r.recordFlags(s)
 	for _, key := range []string{"cluster-init", "server", "datastore-endpoint", "disable-etcd"} {
 		variable := "K3S_" + strings.ToUpper(strings.ReplaceAll(strings.Replace(key, "server", "url", 1), "-", "_"))
 		r.options[key] = cmp.Or(s.option("--"+key), s.environment.value(variable), r.options[key])
@@ -131,13 +131,13 @@ func (m *machine) rancherOf(name platform.Name) rancher {
 	return r
 }
 
-func (r *rancher) read(file string, top *yaml.Node) {
-	if info, err := os.Stat(file); err == nil && info.ModTime().After(r.changed) {
-		r.changed = info.ModTime()
+func (r *rancherServer) read(file string, top *yaml.Node) {
+	if info, err := os.Stat(file); err == nil && info.ModTime().After(r.modTime) {
+		r.modTime = info.ModTime()
 	}
 
 	for key, value := range host.Pairs(top) {
-		r.keepKey(file, key, value)
+		r.recordConfigKey(file, key, value)
 		if r.options[key.Value] = value.Value; strings.TrimSuffix(key.Value, "+") != "etcd-arg" {
 			continue
 		}
@@ -148,15 +148,15 @@ func (r *rancher) read(file string, top *yaml.Node) {
 	}
 }
 
-// manage marks a member as managed by the server, which writes the member's configuration file and
+// markManaged marks a member as managed by the server, which writes the member's configuration file and
 // certificates at each start.
-func (r *rancher) manage(c *candidate) {
-	c.clientPairs = []pair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
-	c.Generated, c.Prepared, c.written = true, true, r.etcdArgs
+func (r *rancherServer) markManaged(c *candidate) {
+	c.clientPairs = []keyPair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
+	c.Generated, c.Prepared, c.keyOrigins = true, true, r.etcdArgs
 	c.Site.ServerConfig = r.config
-	r.leftovers(c)
+	r.addRecoveryOptions(c)
 	if info, err := os.Stat(r.dataDir + "/server/db/etcd/config"); err == nil {
-		c.Outdated = r.changed.After(info.ModTime())
+		c.Outdated = r.modTime.After(info.ModTime())
 	}
 }
 
@@ -167,7 +167,7 @@ func (m *machine) findRancher(name platform.Name) {
 	r, site := m.rancherOf(name), platform.Site{Name: name}
 	db := r.dataDir + "/server/db"
 	_, err := os.ReadDir(db)
-	m.unread(db, err)
+	m.recordReadError(db, err)
 	if err != nil || slices.ContainsFunc(m.found, func(c *candidate) bool { return c.Site.Name == name }) {
 		return
 	}
@@ -188,7 +188,7 @@ func (m *machine) findRancher(name platform.Name) {
 
 	c := &candidate{}
 	c.Definition, c.Site, c.Wanted, c.User = config, site, r.unit == nil || r.unit.enabled, cluster.Known(host.User{Name: "root"})
-	r.manage(c)
+	r.markManaged(c)
 	if r.unit != nil {
 		c.Site.Unit = r.unit.name
 	}
@@ -198,22 +198,22 @@ func (m *machine) findRancher(name platform.Name) {
 	}
 
 	tls := r.dataDir + "/server/tls/etcd/"
-	c.Settings = fixed(site, "--config-file="+config)
+	c.Settings = hardCodedSettings(site, "--config-file="+config)
 	if !exists(config) { // The server has not generated the file yet.
 		c.Definition = db + "/etcd"
-		c.Settings = fixed(site, "--data-dir="+db+"/etcd", "--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
+		c.Settings = hardCodedSettings(site, "--data-dir="+db+"/etcd", "--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
 			"--trusted-ca-file="+tls+"server-ca.crt", "--cert-file="+tls+"server-client.crt", "--key-file="+tls+"server-client.key")
 		c.Settings.Partial = true
 	}
 	c.Settings.Proxies = host.NewSettings(nil, r.environment).Proxies
 	if p := m.k3sServer(); p != nil && name == platform.K3s {
-		c.run(p, c.Settings)
+		c.attachProcess(p, c.Settings)
 	}
 	m.found = append(m.found, c)
 }
 
-// fixed returns the settings for flags that a platform hard-codes.
-func fixed(site platform.Site, flags ...string) host.Settings {
+// hardCodedSettings returns the settings for flags that a platform hard-codes.
+func hardCodedSettings(site platform.Site, flags ...string) host.Settings {
 	var args []host.Word
 	for _, flag := range flags {
 		args = append(args, host.Word{Text: flag, Origin: host.Origin{File: "set by " + site.Title()}})
@@ -227,7 +227,7 @@ func (m *machine) findK0s() {
 	u, s := m.unitOf("k0s", "controller")
 	dir := cmp.Or(s.option("--data-dir"), "/var/lib/k0s")
 	_, err := os.ReadDir(dir + "/etcd")
-	m.unread(dir+"/etcd", err)
+	m.recordReadError(dir+"/etcd", err)
 	if err != nil {
 		if exists(dir + "/db/state.db") {
 			m.NoEtcd = "k0s keeps its data in SQLite (" + dir + "/db/state.db), so there is no etcd on this host."
@@ -237,7 +237,7 @@ func (m *machine) findK0s() {
 
 	c := &candidate{program: dir + "/bin/etcd"}
 	c.Generated = true
-	c.clientPairs = []pair{{cert: dir + "/pki/apiserver-etcd-client.crt", key: dir + "/pki/apiserver-etcd-client.key"}}
+	c.clientPairs = []keyPair{{cert: dir + "/pki/apiserver-etcd-client.crt", key: dir + "/pki/apiserver-etcd-client.key"}}
 	c.Definition, c.Site, c.Wanted, c.Prepared = dir+"/etcd", platform.Site{Name: platform.K0s, Unit: "k0scontroller"}, u == nil || u.enabled, true
 	if u != nil {
 		c.Definition, c.Site.Unit = u.files[0], u.name
@@ -252,11 +252,11 @@ func (m *machine) findK0s() {
 	c.User = cluster.Known(user)
 
 	name, _ := os.Hostname() // On error, the member name is empty.
-	c.Settings = fixed(c.Site, "--name="+name, "--data-dir="+dir+"/etcd", "--trusted-ca-file="+dir+"/pki/etcd/ca.crt",
+	c.Settings = hardCodedSettings(c.Site, "--name="+name, "--data-dir="+dir+"/etcd", "--trusted-ca-file="+dir+"/pki/etcd/ca.crt",
 		"--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
 		"--cert-file="+dir+"/pki/etcd/server.crt", "--key-file="+dir+"/pki/etcd/server.key")
 	c.Settings.Partial = true
-	if m.admits(&candidate{Member: c.Member}, dir+"/etcd") {
+	if m.trustsDefinition(&candidate{Member: c.Member}, dir+"/etcd") {
 		m.found = append(m.found, c)
 	}
 }
@@ -275,7 +275,7 @@ func (m *machine) findMicroK8s() {
 	}
 
 	// The snap lets the microk8s group edit the arguments, so that group can already run anything as root.
-	if why := m.accounts.influenceOn(file, host.User{Group: m.accounts.groups["microk8s"]}).doubt; why != "" {
+	if why := m.accounts.controlOf(file, host.User{Group: m.accounts.groups["microk8s"]}).untrustedReason; why != "" {
 		m.note("%s is not trusted because %s.", file, why)
 		return
 	}

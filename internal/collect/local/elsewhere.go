@@ -14,12 +14,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// setAside matches the directories to which etcd-monitor's recovery steps move old data.
-var setAside = regexp.MustCompile(`\.(old|before-[a-z]+)\.\w{4}$`)
+// movedAsideDir matches the directories to which etcd-monitor's recovery steps move old data.
+var movedAsideDir = regexp.MustCompile(`\.(old|before-[a-z]+)\.\w{4}$`)
 
-// dataElsewhere returns unused data directories near the member's own that belong to a member with the same
+// findOtherDataDirs returns unused data directories near the member's own that belong to a member with the same
 // name or peer URL. The member may have used one of them before a setting was changed.
-func dataElsewhere(ctx context.Context, m *host.Member, mayUse func(dir string) bool) (found []string) {
+func findOtherDataDirs(ctx context.Context, m *host.Member, mayUse func(dir string) bool) (found []string) {
 	own := filepath.Clean(m.Data.OnHost)
 	above := filepath.Dir(own)
 	near := slices.Concat([]string{above, platform.UsualDataDir}, filesIn(own, ""), filesIn(platform.UsualDataDir, ""))
@@ -33,7 +33,7 @@ func dataElsewhere(ctx context.Context, m *host.Member, mayUse func(dir string) 
 	self, _ := os.Stat(own) // It may be missing.
 	for _, dir := range slices.Compact(near) {
 		info, err := os.Stat(dir)
-		if err != nil || os.SameFile(self, info) || setAside.MatchString(dir) || lockedBy(filepath.Join(dir, "member/snap/db")) != 0 {
+		if err != nil || os.SameFile(self, info) || movedAsideDir.MatchString(dir) || lockedBy(filepath.Join(dir, "member/snap/db")) != 0 {
 			continue
 		}
 		if !mayUse(dir) {

@@ -32,7 +32,7 @@ func (v variables) value(name string) string {
 type environment struct {
 	// incomplete is true if there may be more variables. presumed is true if the known variables may be
 	// overridden too.
-	open, presumed bool
+	incomplete, presumed bool
 
 	assigned variables
 	index    map[string]int  // position in assigned of each variable's effective value
@@ -53,9 +53,9 @@ func (e *environment) set(assignments ...host.Word) {
 	}
 }
 
-// presumeUnless marks all settings as uncertain if understood is false, which callers pass for syntax that
+// markUncertainUnless marks all settings as uncertain if understood is false, which callers pass for syntax that
 // they cannot interpret.
-func (e *environment) presumeUnless(understood bool) {
+func (e *environment) markUncertainUnless(understood bool) {
 	if !understood {
 		e.presumed = true
 	}
@@ -84,7 +84,7 @@ func (e *environment) all() (all variables) {
 // multiply the size of a file.
 func (e *environment) reference(name string, certain bool) host.Word {
 	i, ok := e.index[name]
-	if !ok && certain && !e.open {
+	if !ok && certain && !e.incomplete {
 		return host.Word{}
 	}
 	if !ok {
@@ -93,7 +93,7 @@ func (e *environment) reference(name string, certain bool) host.Word {
 
 	w := e.assigned[i]
 	e.used[name], w.Text = true, w.Text[len(name)+1:]
-	if e.expanded += len(w.Text); w.Unresolved || e.expanded > maxFile {
+	if e.expanded += len(w.Text); w.Unresolved || e.expanded > maxFileSize {
 		w.Text, w.Unresolved = unresolved, true
 	}
 	return w
@@ -103,8 +103,8 @@ var (
 	variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 
 	// These match a reference to a variable, or an escaped dollar sign.
-	inUnit = regexp.MustCompile(`\$\$|\$\{[^$}]*\}`)
-	inPod  = regexp.MustCompile(`\$\$|\$\(\w+\)`)
+	unitVariableRef = regexp.MustCompile(`\$\$|\$\{[^$}]*\}`)
+	podVariableRef  = regexp.MustCompile(`\$\$|\$\(\w+\)`)
 )
 
 // expand substitutes the variable references in a word. In a unit, an unset variable is empty. In a pod, it
@@ -117,7 +117,7 @@ func (e *environment) expand(w host.Word, references *regexp.Regexp) host.Word {
 		}
 
 		name := reference[2 : len(reference)-1]
-		value := e.reference(name, references == inUnit && variableName.MatchString(name))
+		value := e.reference(name, references == unitVariableRef && variableName.MatchString(name))
 		if before, last := strings.CutSuffix(w.Text, reference); last && (before == "" || strings.HasSuffix(before, "=")) && value.Origin.Line > 0 {
 			w.Origin = value.Origin
 		}
@@ -131,18 +131,18 @@ func (e *environment) expand(w host.Word, references *regexp.Regexp) host.Word {
 // settings returns the settings that etcd would have with these arguments in this environment.
 func (e *environment) settings(args []host.Word) host.Settings {
 	s := host.NewSettings(args, e.all())
-	s.Partial, s.Presumed = s.Partial || e.open || e.presumed, s.Presumed || e.presumed
+	s.Partial, s.Presumed = s.Partial || e.incomplete || e.presumed, s.Presumed || e.presumed
 
 	// A variable such as ETCD_HOME that the command uses is not a misspelt setting.
 	s.All = slices.DeleteFunc(s.All, func(given host.Setting) bool { return e.used[given.Written] && host.KindOf(given.Name) == "" })
-	if e.open { // NO_PROXY may be one of the unknown variables.
+	if e.incomplete { // NO_PROXY may be one of the unknown variables.
 		s.Proxies = nil
 	}
 	return s
 }
 
-// ofTheManager is the origin of the variables that systemd gives to all units.
-var ofTheManager = host.Origin{File: "systemctl show-environment"}
+// systemdEnvOrigin is the origin of the variables that systemd gives to all units.
+var systemdEnvOrigin = host.Origin{File: "systemctl show-environment"}
 
 var defaultEnvironment = regexp.MustCompile(`(?m)^\s*DefaultEnvironment\s*=\s*\S`)
 
@@ -151,17 +151,17 @@ func managerEnvironment(ctx context.Context) *environment {
 	e := newEnvironment()
 	if !exists("/run/systemd/system") { // There is no systemd to ask.
 		files := slices.Concat(glob("/etc/systemd/system.conf"), glob("/etc/systemd/system.conf.d/*.conf"))
-		e.open = slices.ContainsFunc(files, func(file string) bool { text, _ := readFile(file); return defaultEnvironment.Match(text) })
+		e.incomplete = slices.ContainsFunc(files, func(file string) bool { text, _ := readFile(file); return defaultEnvironment.Match(text) })
 		return e
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
+	ctx, cancel := context.WithTimeout(ctx, systemdTimeout)
 	defer cancel()
-	out, err := system(ctx, maxFile, "systemctl", "show-environment")
-	e.open = err != nil
+	out, err := runSystemdTool(ctx, maxFileSize, "systemctl", "show-environment")
+	e.incomplete = err != nil
 	for line := range strings.SplitSeq(string(out), "\n") {
 		// systemctl shell-quotes values that contain special characters.
-		if w := (host.Word{Text: line, Origin: ofTheManager, Unresolved: strings.ContainsAny(line, `'"\`)}); isAssignment(w) {
+		if w := (host.Word{Text: line, Origin: systemdEnvOrigin, Unresolved: strings.ContainsAny(line, `'"\`)}); isAssignment(w) {
 			e.set(w)
 		}
 	}

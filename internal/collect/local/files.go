@@ -15,9 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// maxFile is the largest file that is read, in bytes. It is far more than any unit, manifest or certificate
+// maxFileSize is the largest file that is read, in bytes. It is far more than any unit, manifest or certificate
 // chain needs.
-const maxFile = 1 << 20
+const maxFileSize = 1 << 20
 
 var errNotRegular = errors.New("not a regular file")
 
@@ -41,7 +41,7 @@ func open(path string) (*os.File, fs.FileInfo, error) {
 	return f, info, nil
 }
 
-func readFile(path string) ([]byte, error) { return readAtMost(path, maxFile) }
+func readFile(path string) ([]byte, error) { return readAtMost(path, maxFileSize) }
 
 func readAtMost(path string, limit int64) ([]byte, error) {
 	f, _, err := open(path)
@@ -60,22 +60,22 @@ func readAtMost(path string, limit int64) ([]byte, error) {
 // readDefinition reads a file that may define a member. ok is false if the file cannot be read, in which case
 // the reason is recorded unless the file is simply missing.
 func (m *machine) readDefinition(path string) (text string, ok bool) {
-	content, err := m.readUnlessLinked(path)
-	m.unread(path, err)
+	content, err := m.readCheckingSymlinks(path)
+	m.recordReadError(path, err)
 	return string(content), err == nil
 }
 
-// readUnlessLinked reads a file, but refuses to follow a user's symlink to a file which that user is not
+// readCheckingSymlinks reads a file, but refuses to follow a user's symlink to a file which that user is not
 // allowed to read.
-func (m *machine) readUnlessLinked(path string) ([]byte, error) {
-	if why := m.withheld(nil, need{path, toRead}); why != "" {
+func (m *machine) readCheckingSymlinks(path string) ([]byte, error) {
+	if why := m.denialReason(nil, requiredAccess{path, toRead}); why != "" {
 		return nil, errors.New(why)
 	}
 	return readFile(path)
 }
 
-// unread records why a file or directory that may describe a member was not read.
-func (m *machine) unread(path string, err error) {
+// recordReadError records why a file or directory that may describe a member was not read.
+func (m *machine) recordReadError(path string, err error) {
 	switch {
 	case err == nil, errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 	case !errors.Is(err, fs.ErrPermission):
@@ -98,23 +98,23 @@ func readAccounts() accounts {
 	a := accounts{groups: map[string]int{}, complete: true}
 	fieldsOf := func(line string) []string { return strings.Split(line, ":") }
 	groupsOf := map[string][]int{}
-	for _, fields := range table("/etc/group", fieldsOf) {
+	for _, fields := range readTable("/etc/group", fieldsOf) {
 		if len(fields) < 4 {
 			continue
 		}
-		a.groups[fields[0]] = number(fields[2])
+		a.groups[fields[0]] = parseNumber(fields[2])
 		for name := range strings.SplitSeq(fields[3], ",") {
 			groupsOf[name] = append(groupsOf[name], a.groups[fields[0]])
 		}
 	}
 
-	for _, fields := range table("/etc/passwd", fieldsOf) {
+	for _, fields := range readTable("/etc/passwd", fieldsOf) {
 		if len(fields) > 3 {
-			a.users = append(a.users, host.User{Name: fields[0], ID: number(fields[2]), Group: number(fields[3]), Groups: groupsOf[fields[0]]})
+			a.users = append(a.users, host.User{Name: fields[0], ID: parseNumber(fields[2]), Group: parseNumber(fields[3]), Groups: groupsOf[fields[0]]})
 		}
 	}
 
-	for _, fields := range table("/etc/nsswitch.conf", strings.Fields) {
+	for _, fields := range readTable("/etc/nsswitch.conf", strings.Fields) {
 		remote := func(source string) bool { return source != "files" && source != "systemd" && source != "compat" }
 		a.complete = a.complete && (fields[0] != "passwd:" || !slices.ContainsFunc(fields[1:], remote))
 	}
@@ -139,9 +139,9 @@ func (a accounts) withID(id int) host.User {
 
 func (a accounts) name(id int) string { return a.withID(id).Name }
 
-// table splits each line of a system file into fields, skipping comments and blank lines. It returns nil if
+// readTable splits each line of a system file into fields, skipping comments and blank lines. It returns nil if
 // the file cannot be read.
-func table(path string, split func(string) []string) (rows [][]string) {
+func readTable(path string, split func(string) []string) (rows [][]string) {
 	const limit = 64 << 20 // The socket table of a busy host is megabytes long.
 	text, _ := readAtMost(path, limit)
 	for line := range strings.Lines(string(text)) {
@@ -152,8 +152,8 @@ func table(path string, split func(string) []string) (rows [][]string) {
 	return rows
 }
 
-// number parses an integer. For invalid input it returns -1, which is never a valid UID or PID.
-func number(text string) int {
+// parseNumber parses an integer. For invalid input it returns -1, which is never a valid UID or PID.
+func parseNumber(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil {
 		return -1

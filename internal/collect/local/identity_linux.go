@@ -30,7 +30,7 @@ func asUser(user host.User, root, dir string, do func()) error {
 			return
 		}
 
-		err := become(user, root, dir)
+		err := switchUser(user, root, dir)
 		if err == nil {
 			do()
 		}
@@ -42,7 +42,7 @@ func asUser(user host.User, root, dir string, do func()) error {
 // errNotRoot is returned if an unprivileged process tries to act as another user or to change its root directory.
 var errNotRoot = fmt.Errorf("only root can check file access as another user: %w", fs.ErrPermission)
 
-func become(user host.User, root, dir string) error {
+func switchUser(user host.User, root, dir string) error {
 	if os.Geteuid() != 0 {
 		if user.ID != os.Geteuid() || root != "" {
 			return errNotRoot
@@ -51,7 +51,7 @@ func become(user host.User, root, dir string) error {
 	}
 
 	if root != "" {
-		if err := enter(root, dir); err != nil {
+		if err := enterRoot(root, dir); err != nil {
 			return fmt.Errorf("enter the root directory of the process: %w", err)
 		}
 	}
@@ -71,7 +71,7 @@ func become(user host.User, root, dir string) error {
 	return nil
 }
 
-func enter(root, dir string) error {
+func enterRoot(root, dir string) error {
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
 		return err
 	}

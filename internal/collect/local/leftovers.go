@@ -13,10 +13,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// findForced determines whether the member's next start will use --force-new-cluster. The flag on the running
+// detectForceNewCluster determines whether the member's next start will use --force-new-cluster. The flag on the running
 // process proves nothing, because that is normal after a recovery. defined holds the settings from the
 // member's definition, and inSystemd those that exist only in systemd's memory.
-func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
+func (c *candidate) detectForceNewCluster(defined host.Settings, inSystemd systemdForceFlags) {
 	if c.Site.Name == platform.K3s || c.Site.Name == platform.RKE2 {
 		return // A reset leaves the key in etcd's file, but the server regenerates that file before each start.
 	}
@@ -26,10 +26,10 @@ func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 		defined = c.Settings
 	}
 	next, running := defined.Get(host.ForceNewCluster), c.InUse().Get(host.ForceNewCluster)
-	mentioned := slices.ContainsFunc(defined.All, func(s host.Setting) bool { return s.Name == host.ForceNewCluster && s.Origin != ofTheManager })
+	mentioned := slices.ContainsFunc(defined.All, func(s host.Setting) bool { return s.Name == host.ForceNewCluster && s.Origin != systemdEnvOrigin })
 
 	switch {
-	case next.On() && next.Origin != ofTheManager && (fromFile || c.Definition != ""):
+	case next.On() && next.Origin != systemdEnvOrigin && (fromFile || c.Definition != ""):
 		c.Forced = &host.Leftover{Setting: next}
 	case fromFile:
 	case inSystemd.loaded.On():
@@ -44,27 +44,27 @@ func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 	}
 }
 
-// remembered holds the --force-new-cluster settings that systemd has in memory, in its global environment and
+// systemdForceFlags holds the --force-new-cluster settings that systemd has in memory, in its global environment and
 // in the loaded unit.
-type remembered struct {
+type systemdForceFlags struct {
 	global, loaded host.Setting
 	unknown        bool
 }
 
-// askSystemd looks for --force-new-cluster in systemd's global environment and, if the unit files have
+// querySystemdForceFlags looks for --force-new-cluster in systemd's global environment and, if the unit files have
 // changed since they were loaded, in the loaded unit.
-func (m *machine) askSystemd(ctx context.Context, unit string, outdated bool) (r remembered) {
+func (m *machine) querySystemdForceFlags(ctx context.Context, unit string, outdated bool) (r systemdForceFlags) {
 	if unit == "" || !exists("/run/systemd/system") {
 		return r
 	}
-	r.global, r.unknown = host.NewSettings(nil, m.manager.all()).Get(host.ForceNewCluster), m.manager.open
+	r.global, r.unknown = host.NewSettings(nil, m.manager.all()).Get(host.ForceNewCluster), m.manager.incomplete
 	if !outdated {
 		return r
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
+	ctx, cancel := context.WithTimeout(ctx, systemdTimeout)
 	defer cancel()
-	out, err := system(ctx, maxFile, "systemctl", "show", "--property=Environment,ExecStart", "--", unit+".service")
+	out, err := runSystemdTool(ctx, maxFileSize, "systemctl", "show", "--property=Environment,ExecStart", "--", unit+".service")
 
 	var flags, environment []host.Word
 	for text := range strings.FieldsSeq(string(out)) {
@@ -79,8 +79,8 @@ func (m *machine) askSystemd(ctx context.Context, unit string, outdated bool) (r
 	return r
 }
 
-// keep records a server option. Later values override earlier ones.
-func (r *rancher) keep(s host.Setting) {
+// recordOption records a server option. Later values override earlier ones.
+func (r *rancherServer) recordOption(s host.Setting) {
 	switch s.Name {
 	case "etcd-arg":
 		arg, _ := s.Value.Text()
@@ -89,24 +89,24 @@ func (r *rancher) keep(s host.Setting) {
 	case host.ForceNewCluster:
 		return // This is valid only inside etcd-arg, not as a server option.
 	}
-	r.once[s.Name] = s
+	r.lastSettings[s.Name] = s
 }
 
-// keepKey records a key from one of the server's configuration files. Unless the key ends in "+", its list
+// recordConfigKey records a key from one of the server's configuration files. Unless the key ends in "+", its list
 // replaces the list from earlier files.
-func (r *rancher) keepKey(file string, key, value *yaml.Node) {
+func (r *rancherServer) recordConfigKey(file string, key, value *yaml.Node) {
 	if key.Value == "etcd-arg" {
-		delete(r.once, host.ForceNewCluster)
+		delete(r.lastSettings, host.ForceNewCluster)
 	}
 
 	name := strings.TrimSuffix(key.Value, "+")
 	for _, n := range append([]*yaml.Node{value}, value.Content...) {
-		r.keep(host.Setting{Name: name, Written: name, Value: host.Known(n.Value), Form: host.Key, Origin: host.Origin{File: file, Line: n.Line}})
+		r.recordOption(host.Setting{Name: name, Written: name, Value: host.Known(n.Value), Form: host.Key, Origin: host.Origin{File: file, Line: n.Line}})
 	}
 }
 
-// keepFlags records the options on the server's command line.
-func (r *rancher) keepFlags(s service) {
+// recordFlags records the options on the server's command line.
+func (r *rancherServer) recordFlags(s service) {
 	for i, w := range s.command {
 		written, _, _ := strings.Cut(w.Text, "=")
 		if name, isFlag := strings.CutPrefix(written, "--"); isFlag {
@@ -114,20 +114,20 @@ func (r *rancher) keepFlags(s service) {
 			if w.Text == written && name != host.ClusterReset && i+1 < len(s.command) {
 				value = s.command[i+1].Text
 			}
-			r.keep(host.Setting{Name: name, Written: written, Value: w.Value(value), Origin: w.Origin})
+			r.recordOption(host.Setting{Name: name, Written: written, Value: w.Value(value), Origin: w.Origin})
 		}
 	}
 }
 
-// leftovers adds to c the recovery options that are still in the server's configuration.
-func (r *rancher) leftovers(c *candidate) {
-	if s := r.once[host.ForceNewCluster]; s.On() {
+// addRecoveryOptions adds to c the recovery options that are still in the server's configuration.
+func (r *rancherServer) addRecoveryOptions(c *candidate) {
+	if s := r.lastSettings[host.ForceNewCluster]; s.On() {
 		c.Forced = &host.Leftover{Setting: s}
 	}
-	if s := r.once[host.ClusterReset]; s.On() {
+	if s := r.lastSettings[host.ClusterReset]; s.On() {
 		c.Resets = append(c.Resets, s)
 	}
-	if s := r.once[host.ClusterResetPath]; s.Value.Present() {
+	if s := r.lastSettings[host.ClusterResetPath]; s.Value.Present() {
 		c.Resets = append(c.Resets, s)
 	}
 }

@@ -16,26 +16,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Amount limits how many lines and bytes are read from the end of a log.
-type Amount struct {
+// LogLimit limits how many lines and bytes are read from the end of a log.
+type LogLimit struct {
 	lines, bytes int64
 }
 
 // The limits that can be passed to ReadLog.
 var (
 	// LastStart covers several failed starts with their stack traces, and takes about 0.1 s to read.
-	LastStart = Amount{lines: 1000, bytes: 1 << 20}
+	LastStart = LogLimit{lines: 1000, bytes: 1 << 20}
 	// LastMinutes suits a running member and takes about a second to read. Errors about failing peers can
 	// fill it within a minute.
-	LastMinutes = Amount{lines: 10_000, bytes: 4 << 20}
+	LastMinutes = LogLimit{lines: 10_000, bytes: 4 << 20}
 	// Recent covers several hours of an unhealthy member's log.
-	Recent = Amount{lines: 100_000, bytes: 64 << 20}
+	Recent = LogLimit{lines: 100_000, bytes: 64 << 20}
 )
 
 // findLog adds the log files that etcd is configured to write, or the file to which its standard error is redirected.
 func (c *candidate) findLog(mayRead func(file string) bool) {
 	for _, name := range logFilesOf(c.InUse()) {
-		if file := c.at(name); exists(file) && mayRead(file) {
+		if file := c.resolvePath(name); exists(file) && mayRead(file) {
 			c.Log.Files = append(c.Log.Files, file)
 		}
 	}
@@ -52,17 +52,17 @@ var dockerID = regexp.MustCompile(`docker[-/]([0-9a-f]{64})`)
 // findInDocker finds the member's Docker log files and restart count. It ignores other users' processes,
 // because users can choose the names of their cgroups.
 func (c *candidate) findInDocker() {
-	id := dockerID.FindStringSubmatch(c.process.text("cgroup"))
+	id := dockerID.FindStringSubmatch(c.process.readProcFile("cgroup"))
 	if id == nil || c.Foreign {
 		return
 	}
 
-	dir := dockerContainers() + "/" + id[1]
+	dir := dockerContainersDir() + "/" + id[1]
 	c.Log.Files = glob(dir + "/*-json.log")
 
 	var container dockerContainer
 	if readJSON(dir+"/config.v2.json", &container) {
-		c.State = restartedBy("Docker", container.RestartCount)
+		c.State = describeRestarts("Docker", container.RestartCount)
 	}
 }
 
@@ -74,9 +74,9 @@ type Excerpt struct {
 
 // ReadLog returns the end of a member's log files, or of its journal. If some sources cannot be read, it
 // returns the others along with an error.
-func ReadLog(ctx context.Context, m *host.Member, amount Amount) (excerpts []Excerpt, err error) {
+func ReadLog(ctx context.Context, m *host.Member, amount LogLimit) (excerpts []Excerpt, err error) {
 	for _, file := range m.Log.Files {
-		text, failure := within(ctx, lookLimit, func() ([]byte, error) { return tail(file, amount.bytes) })
+		text, failure := runWithTimeout(ctx, stageTimeout, func() ([]byte, error) { return tail(file, amount.bytes) })
 		if failure != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", file, textfile.Reason(failure)))
 		} else if len(text) > 0 {
@@ -88,18 +88,18 @@ func ReadLog(ctx context.Context, m *host.Member, amount Amount) (excerpts []Exc
 	if m.Log.Unit == "" || len(excerpts) > 0 {
 		return excerpts, err
 	}
-	text, failure := system(ctx, amount.bytes, "journalctl", "--unit="+m.Log.Unit, fmt.Sprint("--lines=", amount.lines),
+	text, failure := runSystemdTool(ctx, amount.bytes, "journalctl", "--unit="+m.Log.Unit, fmt.Sprint("--lines=", amount.lines),
 		"--output=short-iso-precise", "--all", "--quiet", "--no-pager")
 	if len(text) > 0 {
-		excerpts = append(excerpts, Excerpt{Name: "the journal of " + m.Log.Unit, Text: withoutK0s(text)})
+		excerpts = append(excerpts, Excerpt{Name: "the journal of " + m.Log.Unit, Text: unwrapK0sLines(text)})
 	}
 	return excerpts, errors.Join(err, failure)
 }
 
 var k0sLine = regexp.MustCompile(`(?m)k0s(\[\d+\]: )time="[^"]*" level=\w+ msg="(.*)" (?:chunk=\d+ )?component=etcd\b.*$`)
 
-// withoutK0s extracts etcd's log lines from the k0s log lines that wrap them.
-func withoutK0s(text []byte) []byte {
+// unwrapK0sLines extracts etcd's log lines from the k0s log lines that wrap them.
+func unwrapK0sLines(text []byte) []byte {
 	unquote := strings.NewReplacer(`\\`, `\`, `\"`, `"`)
 	return k0sLine.ReplaceAllFunc(text, func(line []byte) []byte {
 		parts := k0sLine.FindSubmatch(line)
@@ -123,10 +123,10 @@ func tail(file string, limit int64) ([]byte, error) {
 	return text, err
 }
 
-// system runs a systemd tool from a standard system directory, ignoring PATH, and returns the end of its
+// runSystemdTool runs a systemd tool from a standard system directory, ignoring PATH, and returns the end of its
 // output. If the tool is not installed, it returns no output and no error.
-func system(ctx context.Context, limit int64, program string, args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+func runSystemdTool(ctx context.Context, limit int64, program string, args ...string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 
 	for _, dir := range []string{"/usr/bin/", "/bin/", "/run/current-system/sw/bin/"} {
@@ -134,7 +134,7 @@ func system(ctx context.Context, limit int64, program string, args ...string) ([
 			continue
 		}
 
-		out := &lastBytes{limit: int(limit)}
+		out := &tailBuffer{limit: int(limit)}
 		cmd := exec.CommandContext(ctx, dir+program, args...)
 		cmd.Env, cmd.Stdout, cmd.WaitDelay = []string{"LC_ALL=C", "PATH=/usr/bin:/bin"}, out, time.Second
 		if err := cmd.Run(); err != nil {
@@ -145,14 +145,14 @@ func system(ctx context.Context, limit int64, program string, args ...string) ([
 	return nil, nil
 }
 
-// lastBytes is a writer that keeps only the most recent lines, at most 2*limit bytes.
-type lastBytes struct {
+// tailBuffer is a writer that keeps only the most recent lines, at most 2*limit bytes.
+type tailBuffer struct {
 	limit int
 	text  []byte
 }
 
 // Write implements io.Writer.
-func (l *lastBytes) Write(p []byte) (int, error) {
+func (l *tailBuffer) Write(p []byte) (int, error) {
 	if l.text = append(l.text, p...); len(l.text) > 2*l.limit {
 		_, rest, _ := bytes.Cut(l.text[len(l.text)-l.limit:], []byte("\n"))
 		l.text = append(l.text[:0], rest...)
@@ -160,24 +160,24 @@ func (l *lastBytes) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// state is the status of a unit as reported by systemd.
-type state struct {
-	text     string
-	tried    bool // the unit was asked to start: it is not inactive
-	active   bool
-	outdated bool // the unit files have changed since systemd loaded them
+// unitStatus is the status of a unit as reported by systemd.
+type unitStatus struct {
+	text           string
+	startRequested bool // the unit was asked to start: it is not inactive
+	active         bool
+	outdated       bool // the unit files have changed since systemd loaded them
 }
 
-func unitState(ctx context.Context, name string) state {
+func unitState(ctx context.Context, name string) unitStatus {
 	if name == "" || !exists("/run/systemd/system") { // See sd_booted(3).
-		return state{}
+		return unitStatus{}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
+	ctx, cancel := context.WithTimeout(ctx, systemdTimeout)
 	defer cancel()
-	out, err := system(ctx, maxFile, "systemctl", "show", "--property=ActiveState,Result,ExecMainStatus,NRestarts,NeedDaemonReload", "--", name+".service")
+	out, err := runSystemdTool(ctx, maxFileSize, "systemctl", "show", "--property=ActiveState,Result,ExecMainStatus,NRestarts,NeedDaemonReload", "--", name+".service")
 	if err != nil {
-		return state{text: "The state of its unit is unknown: " + err.Error()}
+		return unitStatus{text: "The state of its unit is unknown: " + err.Error()}
 	}
 
 	var properties variables
@@ -185,16 +185,16 @@ func unitState(ctx context.Context, name string) state {
 		properties = append(properties, host.Word{Text: line})
 	}
 	active := properties.value("ActiveState")
-	s := state{tried: active != "inactive" && active != "", active: active == "active"}
+	s := unitStatus{startRequested: active != "inactive" && active != "", active: active == "active"}
 	s.outdated = properties.value("NeedDaemonReload") == "yes"
 	if active != "" {
-		s.text = "Its unit is " + active + lastEnd(properties)
+		s.text = "Its unit is " + active + describeUnitExit(properties)
 	}
 	return s
 }
 
-// lastEnd describes how a unit's process last exited and how often systemd has restarted it.
-func lastEnd(properties variables) (text string) {
+// describeUnitExit describes how a unit's process last exited and how often systemd has restarted it.
+func describeUnitExit(properties variables) (text string) {
 	status := properties.value("ExecMainStatus")
 	switch result := properties.value("Result"); result {
 	case "", "success":

@@ -25,16 +25,16 @@ import (
 )
 
 const (
-	// lookLimit is the timeout for each stage of an inspection, in case a file system hangs. A stage needs
+	// stageTimeout is the timeout for each stage of an inspection, in case a file system hangs. A stage needs
 	// only tens of milliseconds of CPU time, but on an overloaded host it can wait many seconds to be
 	// scheduled.
-	lookLimit = 20 * time.Second
-	// systemdLimit is the timeout for each systemd query. It is short, because the inspection can continue
+	stageTimeout = 20 * time.Second
+	// systemdTimeout is the timeout for each systemd query. It is short, because the inspection can continue
 	// without the answer.
-	systemdLimit = 3 * time.Second
-	// maxStrangers limits how many processes of other users or in containers are inspected, so that users
+	systemdTimeout = 3 * time.Second
+	// maxSandboxedProcesses limits how many processes of other users or in containers are inspected, so that users
 	// cannot cause unlimited work.
-	maxStrangers = 8
+	maxSandboxedProcesses = 8
 	// clockSlack allows for the kernel recording process start times in whole clock ticks.
 	clockSlack = 100 * time.Millisecond
 )
@@ -59,20 +59,20 @@ type candidate struct {
 	image   string   // the container image, for a static pod
 	dir     string   // its working directory
 	volumes []volume // nil if the member uses the host's file system directly
-	// provided lists the directories in which files may be created or chowned before each start.
-	provided []string
-	// apart is true if the member may see different files or have different permissions than we observe, even
+	// preparedDirs lists the directories in which files may be created or chowned before each start.
+	preparedDirs []string
+	// viewMayDiffer is true if the member may see different files or have different permissions than we observe, even
 	// while it is running.
-	apart bool
+	viewMayDiffer bool
 	// authors are the users, other than root and the current user, who can modify the member's settings.
 	authors []host.User
-	// lends reports whether a file may be read in order to connect to the member.
-	lends func(path string) bool
+	// mayRead reports whether a file may be read in order to connect to the member.
+	mayRead func(path string) bool
 	// clientPairs are the client certificates that the platform provides for connecting to the member.
-	clientPairs []pair
+	clientPairs []keyPair
 	process     *process
-	// written maps each key of a generated configuration file to the place where the user set it.
-	written map[string]host.Origin
+	// keyOrigins maps each key of a generated configuration file to the place where the user set it.
+	keyOrigins map[string]host.Origin
 }
 
 // Look inspects this host and returns the etcd members that it finds.
@@ -91,7 +91,7 @@ func Look(ctx context.Context) *host.Host {
 // lookOnce inspects the host once. changed is true if an etcd process started or exited during the inspection.
 func lookOnce(ctx context.Context) (_ *host.Host, changed bool) {
 	manager := managerEnvironment(ctx)
-	m, err := within(ctx, lookLimit, func() (*machine, error) { return survey(manager), nil })
+	m, err := runWithTimeout(ctx, stageTimeout, func() (*machine, error) { return discoverMembers(manager), nil })
 	if err != nil {
 		return &host.Host{Notes: []string{fmt.Sprintf("This host was not inspected: %v.", err)}}, false
 	}
@@ -104,7 +104,7 @@ func lookOnce(ctx context.Context) (_ *host.Host, changed bool) {
 	}
 	all.Wait()
 
-	m.nameHolders()
+	m.identifySocketOwners()
 	changed = m.recheck(ctx)
 	m.listSockets()
 
@@ -118,13 +118,13 @@ func lookOnce(ctx context.Context) (_ *host.Host, changed bool) {
 	return &m.Host, changed
 }
 
-// survey finds the members, and reads their definitions.
-func survey(manager *environment) *machine {
+// discoverMembers finds the members, and reads their definitions.
+func discoverMembers(manager *environment) *machine {
 	m := &machine{manager: manager, accounts: readAccounts()}
 	m.processes = readProcesses(m.accounts)
 	m.readNetwork()
 
-	m.units = slices.DeleteFunc(m.readUnits(), m.overreaches)
+	m.units = slices.DeleteFunc(m.readUnits(), m.namesForbiddenEnvFile)
 	m.findStaticPods()
 	m.findDistributions()
 	for _, u := range m.units {
@@ -132,7 +132,7 @@ func survey(manager *environment) *machine {
 	}
 	m.findProcesses()
 	m.findParkedManifest()
-	m.findEndedContainers()
+	m.findExitedContainers()
 
 	// The first member gets the configured cluster name, so sort the member on the default port first.
 	rank := func(c *candidate) string {
@@ -156,26 +156,26 @@ func (m *machine) note(format string, args ...any) {
 func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error) {
 	plain := c.Member
 	state := unitState(ctx, c.Site.Unit)
-	inSystemd := m.askSystemd(ctx, c.Site.Unit, state.outdated)
+	inSystemd := m.querySystemdForceFlags(ctx, c.Site.Unit, state.outdated)
 
-	member, err := within(ctx, lookLimit, func() (*host.Member, error) {
+	member, err := runWithTimeout(ctx, stageTimeout, func() (*host.Member, error) {
 		if c.process != nil {
-			c.followProcess()
+			c.fillFromProcess()
 		}
 
-		reach := m.reachOf(&c)
+		reach := m.networkInfoOf(&c)
 		look := func() {
 			m.readConfigFiles(&c)
 			c.noteUnknown()
-			c.findForced(plain.Settings, inSystemd)
+			c.detectForceNewCluster(plain.Settings, inSystemd)
 			m.inspectFiles(&c)
 			m.inspectData(ctx, &c)
-			m.connect(&c, reach)
+			m.findConnection(&c, reach)
 		}
-		if !c.confined() {
+		if !c.isSandboxed() {
 			look()
 			c.findVersion()
-			c.findLog(func(file string) bool { return m.mayLend(&c, file, toRead) })
+			c.findLog(func(file string) bool { return m.mayAccessFor(&c, file, toRead) })
 			c.findParkedPods()
 			return &c.Member, nil
 		}
@@ -189,13 +189,13 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 
 	member.State = cmp.Or(member.State, state.text)
 	member.Active = state.active
-	member.Wanted = member.Wanted || state.tried
+	member.Wanted = member.Wanted || state.startRequested
 	return member, nil
 }
 
-// within runs read, which must not modify any files, and returns its result or an error after the timeout. A
+// runWithTimeout runs read, which must not modify any files, and returns its result or an error after the timeout. A
 // call that is blocked on a hung file system cannot be interrupted, so its goroutine is abandoned.
-func within[T any](ctx context.Context, limit time.Duration, read func() (T, error)) (none T, _ error) {
+func runWithTimeout[T any](ctx context.Context, limit time.Duration, read func() (T, error)) (none T, _ error) {
 	type result struct {
 		value T
 		err   error

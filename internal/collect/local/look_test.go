@@ -7,10 +7,10 @@ import (
 )
 
 // The timeout must be generous, because an inspection is needed most on an overloaded host.
-func TestASlowLookIsAwaited(t *testing.T) {
+func TestStageTimeoutAllowsSlowReadsButNotHangs(t *testing.T) {
 	for takes, awaited := range map[time.Duration]bool{15 * time.Second: true, time.Minute: false} {
 		synctest.Test(t, func(t *testing.T) {
-			done, err := within(t.Context(), lookLimit, func() (bool, error) {
+			done, err := runWithTimeout(t.Context(), stageTimeout, func() (bool, error) {
 				time.Sleep(takes)
 				return true, nil
 			})

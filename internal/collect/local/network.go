@@ -31,16 +31,16 @@ func (m *machine) readNetwork() {
 		m.AnyAddress = m.AnyAddress || strings.TrimSpace(string(allowed)) == "1"
 	}
 
-	m.sockets = listening("/proc/self")
+	m.sockets = listeningSockets("/proc/self")
 }
 
-// listening returns the listening TCP sockets in a process's network namespace, keyed by "socket:[inode]".
+// listeningSockets returns the listening TCP sockets in a process's network namespace, keyed by "socket:[inode]".
 // process is a /proc directory.
-func listening(process string) map[string]*host.Listener {
+func listeningSockets(process string) map[string]*host.Listener {
 	const stateListen = "0A" // See Documentation/networking/proc_net_tcp.rst of Linux.
 	sockets := map[string]*host.Listener{}
 	for _, file := range []string{"/net/tcp", "/net/tcp6"} {
-		for _, fields := range table(process+file, strings.Fields) {
+		for _, fields := range readTable(process+file, strings.Fields) {
 			if len(fields) > 9 && fields[3] == stateListen {
 				sockets["socket:["+fields[9]+"]"] = &host.Listener{Address: parseSocket(fields[1])}
 			}
@@ -63,8 +63,8 @@ func parseSocket(text string) netip.AddrPort {
 	return netip.AddrPortFrom(address.Unmap(), uint16(port))
 }
 
-// held returns the subset of sockets that the process has open.
-func (p *process) held(sockets map[string]*host.Listener) (its []*host.Listener) {
+// openSockets returns the subset of sockets that the process has open.
+func (p *process) openSockets(sockets map[string]*host.Listener) (its []*host.Listener) {
 	descriptors, _ := os.ReadDir(p.path("fd")) // Only root can list another user's descriptors.
 	for _, d := range descriptors {
 		if name, _ := os.Readlink(p.path("fd/" + d.Name())); sockets[name] != nil {
@@ -74,19 +74,19 @@ func (p *process) held(sockets map[string]*host.Listener) (its []*host.Listener)
 	return its
 }
 
-func (m *machine) own(p *process) {
-	for _, l := range p.held(m.sockets) {
-		l.PID, l.Program = p.pid, cluster.SafeLabel(strings.TrimSpace(p.text("comm")))
+func (m *machine) attributeSockets(p *process) {
+	for _, l := range p.openSockets(m.sockets) {
+		l.PID, l.Program = p.pid, cluster.SafeLabel(strings.TrimSpace(p.readProcFile("comm")))
 	}
 }
 
-// nameHolders identifies the processes that listen on the members' addresses. This requires scanning file
+// identifySocketOwners identifies the processes that listen on the members' addresses. This requires scanning file
 // descriptors, and a node can have a million of them, so it scans the members first and other processes only
 // if necessary.
-func (m *machine) nameHolders() {
+func (m *machine) identifySocketOwners() {
 	for _, c := range m.found {
 		if c.process != nil {
-			m.own(c.process)
+			m.attributeSockets(c.process)
 		}
 	}
 
@@ -100,7 +100,7 @@ func (m *machine) nameHolders() {
 	}
 	if slices.ContainsFunc(open, unnamed) {
 		for _, p := range allProcesses() {
-			if m.own(p); !slices.ContainsFunc(open, unnamed) {
+			if m.attributeSockets(p); !slices.ContainsFunc(open, unnamed) {
 				break
 			}
 		}
@@ -119,25 +119,25 @@ func (m *machine) listSockets() {
 // local containers.
 var containerBridge = regexp.MustCompile(`^(docker\d|br-[0-9a-f]{12}$|(cni-)?podman\d|cni\d)`)
 
-// reach holds the sockets on which a process listens and the addresses at which it can be reached.
-type reach struct {
+// networkInfo holds the sockets on which a process listens and the addresses at which it can be reached.
+type networkInfo struct {
 	sockets   []netip.AddrPort // empty if they are unknown
 	addresses []netip.Addr     // set only if the process has its own network namespace
 }
 
-// reachOf returns the sockets and addresses of a member's process. An untrusted user can assign any address
+// networkInfoOf returns the sockets and addresses of a member's process. An untrusted user can assign any address
 // in their own network namespace, so for such a process only addresses on a local container bridge are
 // accepted.
-func (m *machine) reachOf(c *candidate) (r reach) {
+func (m *machine) networkInfoOf(c *candidate) (r networkInfo) {
 	if c.process == nil {
 		return r
 	}
 
 	sockets := m.sockets
 	if c.OwnNetwork {
-		sockets = listening(c.process.path(""))
+		sockets = listeningSockets(c.process.path(""))
 	}
-	for _, l := range c.process.held(sockets) {
+	for _, l := range c.process.openSockets(sockets) {
 		r.sockets = append(r.sockets, l.Address)
 	}
 	slices.SortFunc(r.sockets, netip.AddrPort.Compare)
@@ -146,17 +146,17 @@ func (m *machine) reachOf(c *candidate) (r reach) {
 	}
 
 	var last netip.Addr
-	for _, fields := range table(c.process.path("net/fib_trie"), strings.Fields) {
+	for _, fields := range readTable(c.process.path("net/fib_trie"), strings.Fields) {
 		if address, err := netip.ParseAddr(fields[len(fields)-1]); err == nil {
 			last = address
-		} else if slices.Equal(fields, []string{"/32", "host", "LOCAL"}) && !last.IsLoopback() && (!c.Foreign || behindBridge(last)) {
+		} else if slices.Equal(fields, []string{"/32", "host", "LOCAL"}) && !last.IsLoopback() && (!c.Foreign || isOnContainerBridge(last)) {
 			r.addresses = append(r.addresses, last)
 		}
 	}
 	return r
 }
 
-func behindBridge(address netip.Addr) bool {
+func isOnContainerBridge(address netip.Addr) bool {
 	interfaces, _ := net.Interfaces() // On error, no address matches.
 	for _, i := range interfaces {
 		subnets, _ := i.Addrs()

@@ -24,7 +24,7 @@ func commandOf(text string) []host.Word {
 	return (&machine{manager: newEnvironment()}).serviceOf(u).command
 }
 
-func TestCommandOfAUnit(t *testing.T) {
+func TestUnitExecStartIsSplitAndExpanded(t *testing.T) {
 	for text, want := range map[string]string{
 		"[Service]\nExecStart=-/bin/etcd --a \\\n  # a comment\n  --b 'c d' \\\n\n":                    "2:/bin/etcd|2:--a|4:--b|4:c d",
 		"[Service]\r\nExecStart=a\r\nExecStart=\r\nExecStart = b --name=%i-%p 100%%\r\n":               "4:b|4:--name=a-etcd|4:100%",
@@ -37,14 +37,14 @@ func TestCommandOfAUnit(t *testing.T) {
 	}
 }
 
-func TestFileOfVariables(t *testing.T) {
+func TestParseEnvironmentFile(t *testing.T) {
 	all, flaws := parseEnvironment("file", "# A=1\n B = \"2 3\" \r\nC=4 # five\nD='6\n7'\nE=8,\\\n9\nexport ETCD_F=1\nG=\"a\\\"b\"\nH=\n")
 	if want := "2:B=2 3|3:C=4 # five|4:D=6\n7|6:E=8,9|9:G=a\"b|10:H="; outline(all) != want || len(flaws) != 1 || flaws[0].Origin.Line != 8 {
 		t.Errorf("%q and %v, want %q and line 8", outline(all), flaws, want)
 	}
 }
 
-func TestEtcdInACommand(t *testing.T) {
+func TestEtcdInDetectsDirectAndShellInvocations(t *testing.T) {
 	for _, c := range []struct {
 		command []string
 		name    string // "" if it runs no member, "?" if it is only known later
@@ -98,7 +98,7 @@ func FuzzDefinitions(f *testing.F) {
 		etcdIn(commandOf(text), newEnvironment(environment...))
 		etcdInScript(host.Word{Text: text, Origin: host.Origin{File: "file"}}, newEnvironment(environment...))
 		parseSocket(text)
-		withoutK0s([]byte(text))
+		unwrapK0sLines([]byte(text))
 		if top, err := host.ParseYAML("file", []byte(text)); err == nil {
 			new(candidate).readContainer(top)
 			new(candidate).readVolumes(top, top)

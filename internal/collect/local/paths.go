@@ -15,11 +15,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// confined reports whether the member must be inspected as its own user and inside its own root directory.
-func (c *candidate) confined() bool { return c.Foreign || c.InContainer }
+// isSandboxed reports whether the member must be inspected as its own user and inside its own root directory.
+func (c *candidate) isSandboxed() bool { return c.Foreign || c.InContainer }
 
-// unchecked adds a note that something could not be checked, unless the member already has that note.
-func (c *candidate) unchecked(what string, err error) {
+// noteUnchecked adds a note that something could not be checked, unless the member already has that note.
+func (c *candidate) noteUnchecked(what string, err error) {
 	if note := fmt.Sprintf("%s could not be checked: %v.", what, err); !slices.Contains(c.Notes, note) {
 		c.Notes = append(c.Notes, note)
 	}
@@ -34,9 +34,9 @@ func (c *candidate) userOrRoot() host.User { return c.User.Or(host.User{}) }
 // volume is the root directory.
 func (c *candidate) locate(name string) (string, volume) {
 	if !filepath.IsAbs(name) && c.dir == unresolved {
-		return "", volume{inside: unresolved}
+		return "", volume{mountPath: unresolved}
 	}
-	if !filepath.IsAbs(name) && !c.confined() {
+	if !filepath.IsAbs(name) && !c.isSandboxed() {
 		name = filepath.Join("/", c.dir, name)
 	}
 	if c.volumes == nil {
@@ -45,7 +45,7 @@ func (c *candidate) locate(name string) (string, volume) {
 
 	name = filepath.Clean(name)
 	for _, v := range c.volumes {
-		if rest, ok := strings.CutPrefix(name+"/", strings.TrimSuffix(v.inside, "/")+"/"); ok && v.onHost != "" {
+		if rest, ok := strings.CutPrefix(name+"/", strings.TrimSuffix(v.mountPath, "/")+"/"); ok && v.onHost != "" {
 			return filepath.Join(v.onHost, rest), v
 		} else if ok {
 			return "", v
@@ -54,72 +54,72 @@ func (c *candidate) locate(name string) (string, volume) {
 	return "", volume{}
 }
 
-// need is a permission that etcd needs for a file or directory.
-type need struct {
+// requiredAccess is a permission that etcd needs for a file or directory.
+type requiredAccess struct {
 	path        string
 	permissions uint32
 }
 
-// pathOf checks a path from the member's settings. If the path exists, needs returns the permissions that
+// inspectPath checks a path from the member's settings. If the path exists, needs returns the permissions that
 // etcd requires there. If it is missing and created is true, etcd must be able to create it in the nearest
 // existing parent directory.
-func (m *machine) pathOf(c *candidate, name string, created bool, needs func(path string) []need) host.Path {
+func (m *machine) inspectPath(c *candidate, name string, created bool, needs func(path string) []requiredAccess) host.Path {
 	at, v := c.locate(name)
 	p := host.Path{Name: name, OnHost: at, ReadOnly: v.readOnly}
 	if at == "" {
-		if v.inside == unresolved {
+		if v.mountPath == unresolved {
 			p.Unchecked = "its working directory is only known when etcd starts"
-		} else if v.inside != "" {
+		} else if v.mountPath != "" {
 			p.Unchecked = "its volume is not a directory on the host"
 		}
 		return p
 	}
 
-	var needed []need
+	var needed []requiredAccess
 	switch info, err := os.Stat(at); {
 	case err == nil:
 		p.Mode, needed = info.Mode(), needs(at)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		p.Missing = true
-		if above := existingAbove(at); created && below(above, v.onHost) {
-			needed = []need{{above, toChange | toEnter}}
+		if above := nearestExistingPath(at); created && isUnder(above, v.onHost) {
+			needed = []requiredAccess{{above, toChange | toEnter}}
 		}
 	default:
 		p.Unchecked = textfile.Reason(err).Error()
-		p.Denied = errors.Is(err, fs.ErrPermission) && !c.confined()
+		p.Denied = errors.Is(err, fs.ErrPermission) && !c.isSandboxed()
 	}
 
-	provided := c.mayProvide(at, created)
+	provided := c.mayBeAvailable(at, created)
 	if provided && p.Missing && !created {
 		p.Unchecked = "it is missing, but may be provided when etcd starts"
 	}
-	if user, known := c.User.Get(); known && !provided && user.ID != 0 && !c.confined() && len(needed) > 0 {
+	if user, known := c.User.Get(); known && !provided && user.ID != 0 && !c.isSandboxed() && len(needed) > 0 {
 		var err error
-		if p.Refused, err = m.refusal(user, v.onHost, needed); err != nil {
-			c.unchecked("The permissions of its user", err)
+		if p.Refused, err = m.firstDeniedAccess(user, v.onHost, needed); err != nil {
+			c.noteUnchecked("The permissions of its user", err)
 		}
 	}
-	if c.confined() {
+	if c.isSandboxed() {
 		return p
 	}
 
 	// Omit OnHost, so that nothing reads the path and no suggested step mentions it.
-	if why := m.withheld(c.authors, needed...); why != "" {
+	if why := m.denialReason(c.authors, needed...); why != "" {
 		return host.Path{Name: name, Unchecked: why, Refused: p.Refused}
 	}
 	return p
 }
 
-func existingAbove(path string) string {
+func nearestExistingPath(path string) string {
 	for !exists(path) && filepath.Dir(path) != path {
 		path = filepath.Dir(path)
 	}
 	return path
 }
 
-// refusal returns the first file or directory for which user lacks a needed permission, or nil if there is
+// firstDeniedAccess returns the first file or directory for which user lacks a needed permission, or nil if there is
 // none. It asks the kernel as that user, so ACLs are taken into account.
-func (m *machine) refusal(user host.User, base string, needed []need) (*host.Refusal, error) {
+func (m *machine) firstDeniedAccess(user host.User, base string, needed []requiredAccess) (*host.Refusal, error) {
 	start, release, err := anchor(base)
 	if err != nil {
 		return nil, err
@@ -161,7 +161,7 @@ func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
 	if file, text, ok := m.addKeys(c, &c.Settings); ok {
 		c.Files["config-file"] = file
-		if !c.Generated && !c.confined() && host.CanAppendKeys(text) && m.mayLend(c, file.OnHost, toChange) {
+		if !c.Generated && !c.isSandboxed() && host.CanAppendKeys(text) && m.mayAccessFor(c, file.OnHost, toChange) {
 			c.Site.ConfigFile = file.OnHost
 		}
 	}
@@ -184,8 +184,8 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content 
 	}
 
 	// The configuration file overrides all flags and variables, so it does not matter if some of those are unknown.
-	file, text := m.fileOf(c, name)
-	if text != nil && !c.confined() {
+	file, text := m.inspectFile(c, name)
+	if text != nil && !c.isSandboxed() {
 		file.Unchecked = m.addAuthors(c, file.OnHost)
 	}
 	if file.Unchecked != "" {
@@ -198,16 +198,16 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content 
 		file.Invalid = err.Error()
 	}
 	for i, key := range keys {
-		keys[i].Origin = cmp.Or(c.written[key.Name], key.Origin)
+		keys[i].Origin = cmp.Or(c.keyOrigins[key.Name], key.Origin)
 	}
 
 	s.All, s.Partial = slices.Concat(s.All, keys), text == nil || err != nil
 	return file, text, true
 }
 
-// fileOf checks a file that etcd reads and returns its contents, or nil if it cannot be read.
-func (m *machine) fileOf(c *candidate, name string) (host.File, []byte) {
-	file := host.File{Path: m.pathOf(c, name, false, func(path string) []need { return []need{{path, toRead}} })}
+// inspectFile checks a file that etcd reads and returns its contents, or nil if it cannot be read.
+func (m *machine) inspectFile(c *candidate, name string) (host.File, []byte) {
+	file := host.File{Path: m.inspectPath(c, name, false, func(path string) []requiredAccess { return []requiredAccess{{path, toRead}} })}
 	if file.OnHost == "" || file.Missing || file.Unchecked != "" {
 		return file, nil
 	}
@@ -217,7 +217,7 @@ func (m *machine) fileOf(c *candidate, name string) (host.File, []byte) {
 	case file.Mode.IsDir():
 		file.Invalid = "it is a directory"
 	case err != nil:
-		file.Unchecked, file.Denied = textfile.Reason(err).Error(), errors.Is(err, fs.ErrPermission) && !c.confined()
+		file.Unchecked, file.Denied = textfile.Reason(err).Error(), errors.Is(err, fs.ErrPermission) && !c.isSandboxed()
 	default:
 		return file, append([]byte{}, text...)
 	}

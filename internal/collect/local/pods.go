@@ -19,33 +19,33 @@ import (
 )
 
 const (
-	usualManifests = "/etc/kubernetes/manifests"
-	kubeletConfig  = "/var/lib/kubelet/config.yaml"
+	defaultManifestDir = "/etc/kubernetes/manifests"
+	kubeletConfig      = "/var/lib/kubelet/config.yaml"
 )
 
 // volume is a mount in a static pod or a systemd unit.
 type volume struct {
-	inside, onHost string // onHost is "" unless a host path backs the volume
-	readOnly       bool
+	mountPath, onHost string // onHost is "" unless a host path backs the volume
+	readOnly          bool
 }
 
 // findStaticPods reads the manifests as the kubelet does: all files in its directory whose names do not begin
 // with a dot (pkg/kubelet/config/file.go).
 func (m *machine) findStaticPods() {
-	dirs := []string{usualManifests}
+	dirs := []string{defaultManifestDir}
 	if text, err := readFile(kubeletConfig); err == nil {
 		if top, err := host.ParseYAML(kubeletConfig, text); err == nil && m.trusts(kubeletConfig) {
-			dirs[0] = cmp.Or(host.At(top, "staticPodPath").Value, usualManifests)
+			dirs[0] = cmp.Or(host.At(top, "staticPodPath").Value, defaultManifestDir)
 		}
 	}
 	dirs = append(dirs, m.rancherOf(platform.RKE2).dataDir+"/agent/pod-manifests")
 
 	for _, dir := range dirs {
 		entries, err := os.ReadDir(dir)
-		m.unread(dir, err)
+		m.recordReadError(dir, err)
 
 		// Read the conventional file name first, because users assume that it is the only manifest.
-		slices.SortStableFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(unusual(a.Name()), unusual(b.Name())) })
+		slices.SortStableFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(manifestNameRank(a.Name()), manifestNameRank(b.Name())) })
 		byPod := map[string]*candidate{}
 		for _, entry := range entries {
 			if strings.HasPrefix(entry.Name(), ".") || entry.IsDir() {
@@ -69,7 +69,7 @@ func (m *machine) findStaticPods() {
 	}
 }
 
-func unusual(manifest string) int {
+func manifestNameRank(manifest string) int {
 	switch {
 	case manifest == "etcd.yaml", manifest == "etcd-pod.yaml":
 		return 0
@@ -84,12 +84,12 @@ var mentionsEtcd = regexp.MustCompile(`(?m)^\s*-?\s*"?(/\S*/)?etcd"?\s*$|name"?:
 // readManifest returns the member that a manifest defines and its pod's namespace/name, or nil if the
 // manifest defines no member.
 func (m *machine) readManifest(file string) (_ *candidate, pod string) {
-	content, err := m.readUnlessLinked(file)
+	content, err := m.readCheckingSymlinks(file)
 	if strings.Contains(filepath.Base(file), "etcd") {
-		m.unread(file, err)
+		m.recordReadError(file, err)
 	}
 	c := &candidate{volumes: []volume{}}
-	if !mentionsEtcd.Match(content) || !m.admits(c, file) {
+	if !mentionsEtcd.Match(content) || !m.trustsDefinition(c, file) {
 		return nil, ""
 	}
 
@@ -97,7 +97,7 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 	c.User = cluster.Known(host.User{Name: "root"})
 	top, err := host.ParseYAML(file, content)
 	if errors.Is(err, host.ErrUnsupportedYAML) {
-		m.unread(file, err)
+		m.recordReadError(file, err)
 		return nil, ""
 	} else if err != nil {
 		c.Settings.Partial = true
@@ -121,16 +121,16 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 
 	namespace, name := cmp.Or(host.At(top, "metadata", "namespace").Value, "default"), host.At(top, "metadata", "name").Value
 	c.findPodLog(namespace, name, host.At(container, "name").Value)
-	m.placePod(c, namespace)
+	m.detectPodPlatform(c, namespace)
 	return c, namespace + "/" + name
 }
 
-// placePod detects whether a static pod belongs to RKE2 or OpenShift.
-func (m *machine) placePod(c *candidate, namespace string) {
+// detectPodPlatform detects whether a static pod belongs to RKE2 or OpenShift.
+func (m *machine) detectPodPlatform(c *candidate, namespace string) {
 	switch rke2 := m.rancherOf(platform.RKE2); {
 	case strings.HasPrefix(c.Definition, rke2.dataDir+"/"):
 		c.Site = platform.Site{Name: platform.RKE2}
-		rke2.manage(c)
+		rke2.markManaged(c)
 	case namespace == "openshift-etcd":
 		c.Site.Name = platform.OpenShift
 	}
@@ -158,12 +158,12 @@ func (c *candidate) readContainer(container *yaml.Node) bool {
 	for _, v := range host.At(container, "env").Content {
 		w := word(host.At(v, "value"), host.At(v, "name").Value+"=")
 		w.Origin.Line, w.Unresolved = cmp.Or(w.Origin.Line, v.Line), host.At(v, "valueFrom").Kind != 0
-		env.set(env.expand(w, inPod))
+		env.set(env.expand(w, podVariableRef))
 	}
 
 	var command []host.Word
 	for _, n := range slices.Concat(host.At(container, "command").Content, host.At(container, "args").Content) {
-		command = append(command, env.expand(word(n, ""), inPod))
+		command = append(command, env.expand(word(n, ""), podVariableRef))
 	}
 
 	l, ok := etcdIn(command, env)
@@ -172,10 +172,10 @@ func (c *candidate) readContainer(container *yaml.Node) bool {
 	}
 	c.Settings, c.Flaws, c.Prepared, c.dir = l.settings, flaws, l.scripted, host.At(container, "workingDir").Value
 	if _, fromFile := c.Settings.ConfigFile(); l.scripted { // The script may write files, even outside the volumes.
-		c.Settings.Presumed, c.dir, c.volumes = c.Settings.Presumed || fromFile, unresolved, []volume{{inside: "/"}}
+		c.Settings.Presumed, c.dir, c.volumes = c.Settings.Presumed || fromFile, unresolved, []volume{{mountPath: "/"}}
 	}
 	if all := env.all(); all.value("ETCDCTL_CERT") != "" {
-		c.clientPairs = []pair{{cert: all.value("ETCDCTL_CERT"), key: all.value("ETCDCTL_KEY"), inside: true}}
+		c.clientPairs = []keyPair{{cert: all.value("ETCDCTL_CERT"), key: all.value("ETCDCTL_KEY"), memberPaths: true}}
 	}
 	return true
 }
@@ -198,7 +198,7 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 		}
 
 		const maxPath = 4096 // Linux's PATH_MAX
-		v := volume{inside: filepath.Clean(host.At(mount, "mountPath").Value), readOnly: host.IsTrue(host.At(mount, "readOnly"))}
+		v := volume{mountPath: filepath.Clean(host.At(mount, "mountPath").Value), readOnly: host.IsTrue(host.At(mount, "readOnly"))}
 		if path, kind := hostPath[0], hostPath[1].Value; path.Value != "" && len(path.Value) < maxPath && host.At(mount, "subPathExpr").Value == "" {
 			v.onHost = filepath.Join(path.Value, host.At(mount, "subPath").Value)
 			if _, err := os.Stat(path.Value); errors.Is(err, fs.ErrNotExist) && (kind == "Directory" || kind == "File") {
@@ -210,13 +210,13 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 		}
 		c.volumes = append(c.volumes, v)
 	}
-	deepestFirst(c.volumes)
+	sortDeepestFirst(c.volumes)
 }
 
-// deepestFirst sorts volumes by descending mount path length, so that the first volume that contains a path
+// sortDeepestFirst sorts volumes by descending mount path length, so that the first volume that contains a path
 // is the effective one.
-func deepestFirst(volumes []volume) {
-	slices.SortStableFunc(volumes, func(a, b volume) int { return cmp.Compare(len(b.inside), len(a.inside)) })
+func sortDeepestFirst(volumes []volume) {
+	slices.SortStableFunc(volumes, func(a, b volume) int { return cmp.Compare(len(b.mountPath), len(a.mountPath)) })
 }
 
 func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
@@ -224,12 +224,12 @@ func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
 		return cmp.Or(host.At(container, "securityContext", key).Value, host.At(spec, "securityContext", key).Value, "0")
 	}
 
-	id := max(number(setting("runAsUser")), 0)
-	user := host.User{ID: id, Group: max(number(setting("runAsGroup")), 0), Name: m.accounts.name(id)}
+	id := max(parseNumber(setting("runAsUser")), 0)
+	user := host.User{ID: id, Group: max(parseNumber(setting("runAsGroup")), 0), Name: m.accounts.name(id)}
 	for _, group := range host.At(spec, "securityContext", "supplementalGroups").Content {
-		user.Groups = append(user.Groups, number(group.Value))
+		user.Groups = append(user.Groups, parseNumber(group.Value))
 	}
-	if group := number(host.At(spec, "securityContext", "fsGroup").Value); group >= 0 {
+	if group := parseNumber(host.At(spec, "securityContext", "fsGroup").Value); group >= 0 {
 		user.Groups = append(user.Groups, group)
 	}
 	c.User = cluster.Known(user)
@@ -252,7 +252,7 @@ func (c *candidate) findPodLog(namespace, pod, container string) {
 		// A container that is killed immediately leaves an empty log, which still counts as a restart.
 		if !info.ModTime().Before(started) {
 			started = info.ModTime()
-			c.State = restartedBy("the kubelet", podRestarts(filepath.Dir(file)))
+			c.State = describeRestarts("the kubelet", podRestarts(filepath.Dir(file)))
 		}
 		if info.Size() > 0 && !info.ModTime().Before(written) {
 			written = info.ModTime()
@@ -263,9 +263,9 @@ func (c *candidate) findPodLog(namespace, pod, container string) {
 
 // findParkedManifest finds a kubeadm member that was stopped by moving its manifest out of the kubelet's directory.
 func (m *machine) findParkedManifest() {
-	const manifest = usualManifests + "/etcd.yaml"
+	const manifest = defaultManifestDir + "/etcd.yaml"
 	defined := func(c *candidate) bool { // A member with a different port and data directory is not a replacement.
-		return !c.confined() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.UsualDataDir)
+		return !c.isSandboxed() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.UsualDataDir)
 	}
 	if slices.ContainsFunc(m.found, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {
 		return
@@ -277,7 +277,7 @@ func (m *machine) findParkedManifest() {
 			c.State = ""
 			c.Flaws = append(c.Flaws, host.Flaw{
 				Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,
-				Mend: "If the member should be running, move that file to " + usualManifests + ".",
+				Mend: "If the member should be running, move that file to " + defaultManifestDir + ".",
 			})
 			m.found = append(m.found, c)
 			return

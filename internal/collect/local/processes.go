@@ -26,14 +26,14 @@ type process struct {
 	name        string // from /proc/PID/comm
 	args        []string
 	user        host.User
-	taken       bool // already matched to a member
+	matched     bool // already matched to a member
 }
 
 func (p *process) path(name string) string { return "/proc/" + strconv.Itoa(p.pid) + "/" + name }
 
-// text returns the contents of a file in the process's /proc directory, or "" if the process has exited or
+// readProcFile returns the contents of a file in the process's /proc directory, or "" if the process has exited or
 // the file is unreadable.
-func (p *process) text(name string) string {
+func (p *process) readProcFile(name string) string {
 	text, _ := readFile(p.path(name))
 	return string(text)
 }
@@ -41,7 +41,7 @@ func (p *process) text(name string) string {
 func allProcesses() (all []*process) {
 	entries, _ := os.ReadDir("/proc") // Without /proc, members are found only by their definitions.
 	for _, entry := range entries {
-		if pid := number(entry.Name()); pid > 0 {
+		if pid := parseNumber(entry.Name()); pid > 0 {
 			all = append(all, &process{pid: pid})
 		}
 	}
@@ -50,12 +50,12 @@ func allProcesses() (all []*process) {
 
 func readProcesses(a accounts) (found []*process) {
 	for _, p := range allProcesses() {
-		p.name = strings.TrimSpace(p.text("comm"))
+		p.name = strings.TrimSpace(p.readProcFile("comm"))
 		if !etcdProgram.MatchString(p.name) && p.name != "k3s-server" && p.name != "k3s" {
 			continue
 		}
 
-		p.args = strings.Split(strings.TrimRight(p.text("cmdline"), "\x00"), "\x00")
+		p.args = strings.Split(strings.TrimRight(p.readProcFile("cmdline"), "\x00"), "\x00")
 		proxy := len(p.args) > 1 && (p.args[1] == "grpc-proxy" || p.args[1] == "gateway")
 		if p.args[0] != "" && !proxy && p.readStatus(a) {
 			found = append(found, p)
@@ -67,27 +67,27 @@ func readProcesses(a accounts) (found []*process) {
 // readStatus reads the parent PID and the real user and group IDs. Unlike the effective IDs, the real ones
 // are not changed by a setuid binary.
 func (p *process) readStatus(a accounts) (ok bool) {
-	for _, fields := range table(p.path("status"), strings.Fields) {
+	for _, fields := range readTable(p.path("status"), strings.Fields) {
 		switch values := fields[1:]; {
 		case len(values) == 0:
 		case fields[0] == "PPid:":
-			p.parent = number(values[0])
+			p.parent = parseNumber(values[0])
 		case fields[0] == "Uid:":
-			p.user.ID, p.user.Name, ok = number(values[0]), a.name(number(values[0])), true
+			p.user.ID, p.user.Name, ok = parseNumber(values[0]), a.name(parseNumber(values[0])), true
 		case fields[0] == "Gid:":
-			p.user.Group = number(values[0])
+			p.user.Group = parseNumber(values[0])
 		case fields[0] == "Groups:":
 			for _, group := range values {
-				p.user.Groups = append(p.user.Groups, number(group))
+				p.user.Groups = append(p.user.Groups, parseNumber(group))
 			}
 		}
 	}
 	return ok
 }
 
-// genuine reports whether the executable is neither setuid nor setgid. This excludes programs such as sudo,
+// isNotSetuid reports whether the executable is neither setuid nor setgid. This excludes programs such as sudo,
 // which run as root with a name and arguments chosen by their caller.
-func (p *process) genuine() bool {
+func (p *process) isNotSetuid() bool {
 	info, err := os.Stat(p.path("exe"))
 	if err != nil {
 		return os.Geteuid() != 0 // Unprivileged callers cannot check, but have no privileges to abuse.
@@ -95,9 +95,9 @@ func (p *process) genuine() bool {
 	return info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) == 0
 }
 
-// shares reports whether the process is in the same namespace of the given type as we are. It assumes so if
+// sharesNamespace reports whether the process is in the same namespace of the given type as we are. It assumes so if
 // the namespace cannot be read.
-func (p *process) shares(namespace string) bool {
+func (p *process) sharesNamespace(namespace string) bool {
 	ours, _ := os.Readlink("/proc/self/ns/" + namespace)
 	its, err := os.Readlink(p.path("ns/" + namespace))
 	return err != nil || its == ours
@@ -109,24 +109,24 @@ var systemUnit = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[
 
 // unit returns the name of the systemd service in which the process runs, or "" if there is none.
 func (p *process) unit() string {
-	if match := systemUnit.FindStringSubmatch(p.text("cgroup")); match != nil {
+	if match := systemUnit.FindStringSubmatch(p.readProcFile("cgroup")); match != nil {
 		return match[1]
 	}
 	return ""
 }
 
-// started returns the process's start time, or the zero time if it is unknown. Field 22 of stat gives it in
+// startTime returns the process's start time, or the zero time if it is unknown. Field 22 of stat gives it in
 // 10 ms ticks since boot; see proc(5).
-func (p *process) started() time.Time {
-	stat := p.text("stat")
+func (p *process) startTime() time.Time {
+	stat := p.readProcFile("stat")
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
-	uptime := table("/proc/uptime", strings.Fields)
+	uptime := readTable("/proc/uptime", strings.Fields)
 	if len(fields) < 20 || len(uptime) == 0 {
 		return time.Time{}
 	}
 
 	up, _ := time.ParseDuration(uptime[0][0] + "s") // The kernel writes a number.
-	return time.Now().Add(time.Duration(number(fields[19]))*10*time.Millisecond - up)
+	return time.Now().Add(time.Duration(parseNumber(fields[19]))*10*time.Millisecond - up)
 }
 
 func (p *process) settings() host.Settings {
@@ -143,14 +143,14 @@ func (p *process) settings() host.Settings {
 	return s
 }
 
-// run assigns process p to the member.
-func (c *candidate) run(p *process, settings host.Settings) {
-	p.taken, c.process, c.Process = true, p, &host.Process{PID: p.pid, Started: p.started(), Settings: settings}
+// attachProcess assigns process p to the member.
+func (c *candidate) attachProcess(p *process, settings host.Settings) {
+	p.matched, c.process, c.Process = true, p, &host.Process{PID: p.pid, Started: p.startTime(), Settings: settings}
 }
 
-// followProcess uses the running process to fill in what the member's files leave unknown. It first copies
+// fillFromProcess uses the running process to fill in what the member's files leave unknown. It first copies
 // c.Process, which would otherwise be shared with the candidate that c was copied from.
-func (c *candidate) followProcess() {
+func (c *candidate) fillFromProcess() {
 	copied := *c.Process
 	c.Process = &copied
 
@@ -171,9 +171,9 @@ func (c *candidate) noteUnknown() {
 	}
 
 	if c.Settings.Presumed {
-		c.unchecked("Its settings", errors.New("they are only known when etcd starts"))
+		c.noteUnchecked("Its settings", errors.New("they are only known when etcd starts"))
 	} else if len(names) > 0 {
-		c.unchecked(display.List(names), errors.New("the values are only known when etcd starts"))
+		c.noteUnchecked(display.List(names), errors.New("the values are only known when etcd starts"))
 	}
 }
 
@@ -182,36 +182,36 @@ func (c *candidate) noteUnknown() {
 func (m *machine) findProcesses() {
 	var members []*process
 	for _, p := range m.processes {
-		if etcdProgram.MatchString(p.name) && p.genuine() {
+		if etcdProgram.MatchString(p.name) && p.isNotSetuid() {
 			members = append(members, p)
 		}
 	}
 
-	for least := inItsUnit; least >= onlyTheUser; least-- {
+	for least := matchUnit; least >= matchUserOnly; least-- {
 		for _, c := range m.found {
 			for _, p := range members {
-				if c.process == nil && !p.taken && c.likeness(p) >= least {
-					c.run(p, p.settings())
+				if c.process == nil && !p.matched && c.matchLevel(p) >= least {
+					c.attachProcess(p, p.settings())
 				}
 			}
 		}
 	}
 
-	m.findBehindScripts(members)
+	m.findScriptWrappedUnits(members)
 
 	// Sort root's processes first, so that other users cannot crowd them out.
 	slices.SortStableFunc(members, func(a, b *process) int { return cmp.Compare(min(a.user.ID, 1), min(b.user.ID, 1)) })
 	strangers := 0
-	for _, p := range slices.DeleteFunc(members, func(p *process) bool { return p.taken }) {
+	for _, p := range slices.DeleteFunc(members, func(p *process) bool { return p.matched }) {
 		if _, err := os.Readlink(p.path("ns/mnt")); errors.Is(err, fs.ErrPermission) { // Its paths may be those of a container.
-			m.unread(p.path("root"), err)
+			m.recordReadError(p.path("root"), err)
 			continue
 		}
 
-		c := bareProcess(p)
-		if c.confined() {
-			if strangers++; strangers > maxStrangers {
-				m.note("Only %d of the processes that run in containers or as other users were inspected.", maxStrangers)
+		c := candidateFromProcess(p)
+		if c.isSandboxed() {
+			if strangers++; strangers > maxSandboxedProcesses {
+				m.note("Only %d of the processes that run in containers or as other users were inspected.", maxSandboxedProcesses)
 				continue
 			}
 		}
@@ -221,20 +221,20 @@ func (m *machine) findProcesses() {
 
 // How well a process matches a member's definition, from worst to best.
 const (
-	notItsProcess = iota
-	onlyTheUser
-	sameName
-	sameData
-	inItsUnit
+	matchNone = iota
+	matchUserOnly
+	matchName
+	matchData
+	matchUnit
 )
 
-func (c *candidate) likeness(p *process) int {
+func (c *candidate) matchLevel(p *process) int {
 	user, known := c.User.Get()
 	switch {
 	case c.Site.Unit != "" && p.unit() == c.Site.Unit && (!known || user.ID == p.user.ID || user.ID == 0):
-		return inItsUnit
-	case !known || user.ID != p.user.ID || p.shares("net") == c.OwnNetwork:
-		return notItsProcess
+		return matchUnit
+	case !known || user.ID != p.user.ID || p.sharesNamespace("net") == c.OwnNetwork:
+		return matchNone
 	}
 
 	its := p.settings()
@@ -244,27 +244,27 @@ func (c *candidate) likeness(p *process) int {
 	}
 	file, hasFile := c.Settings.ConfigFile()
 	itsFile, _ := its.ConfigFile()
-	elsewhere := c.servesElsewhere(its)
+	elsewhere := c.usesOtherClientPorts(its)
 	switch {
-	case elsewhere && !same("name") && !p.shares("mnt"): // Containers often use the same path for different data.
-		return notItsProcess
+	case elsewhere && !same("name") && !p.sharesNamespace("mnt"): // Containers often use the same path for different data.
+		return matchNone
 	case hasFile && file.Value.Present() && file.Value == itsFile.Value, same("data-dir"):
-		return sameData
+		return matchData
 	case same("name"):
-		return sameName
+		return matchName
 	case elsewhere:
 	case c.Settings.Partial, len(c.Settings.Unknown()) > 0, its.Partial && len(its.All) == 0, len(its.All)+len(c.Settings.All) == 0:
-		return onlyTheUser
+		return matchUserOnly
 	}
-	return notItsProcess
+	return matchNone
 }
 
-// servesElsewhere reports whether a process's settings are known to share no client port with the member's
+// usesOtherClientPorts reports whether a process's settings are known to share no client port with the member's
 // definition.
-func (c *candidate) servesElsewhere(its host.Settings) bool {
+func (c *candidate) usesOtherClientPorts(its host.Settings) bool {
 	given, set := its.Lookup("listen-client-urls")
 	ours := c.Settings.URLs("listen-client-urls")
-	if len(c.Settings.All) == 0 && c.Definition == usualManifests+"/etcd.yaml" { // The manifest cannot be parsed.
+	if len(c.Settings.All) == 0 && c.Definition == defaultManifestDir+"/etcd.yaml" { // The manifest cannot be parsed.
 		ours = host.Settings{}.URLs("listen-client-urls")
 	}
 
@@ -273,19 +273,19 @@ func (c *candidate) servesElsewhere(its host.Settings) bool {
 	})
 }
 
-// bareProcess creates a member for a process that matches no definition.
-func bareProcess(p *process) *candidate {
+// candidateFromProcess creates a member for a process that matches no definition.
+func candidateFromProcess(p *process) *candidate {
 	c := &candidate{program: p.path("exe")}
-	c.run(p, p.settings())
+	c.attachProcess(p, p.settings())
 	c.Settings, c.User = c.Process.Settings, cluster.Known(p.user)
-	c.Foreign, c.OwnNetwork = p.user.ID != 0 && p.user.ID != os.Geteuid(), !p.shares("net")
-	c.InContainer = !p.shares("mnt")
+	c.Foreign, c.OwnNetwork = p.user.ID != 0 && p.user.ID != os.Geteuid(), !p.sharesNamespace("net")
+	c.InContainer = !p.sharesNamespace("mnt")
 
 	// Any other platform would have been found by its definition.
 	if !c.Foreign && c.InContainer && platform.Infer(c.Settings.Value("cert-file")) == platform.RKE1 {
 		c.Site.Name = platform.RKE1
 	}
-	if !c.confined() {
+	if !c.isSandboxed() {
 		c.dir, _ = os.Readlink(p.path("cwd")) // On error, relative paths are resolved against "/".
 	}
 	return c
@@ -295,7 +295,7 @@ func bareProcess(p *process) *candidate {
 func (m *machine) k3sServer() *process {
 	for _, p := range m.processes {
 		serves := slices.Contains(strings.Fields(strings.Join(p.args, " ")), "server") // k3s writes its command as one argument.
-		if strings.HasPrefix(p.name, "k3s") && serves && p.user.ID == 0 && p.shares("net") && p.genuine() {
+		if strings.HasPrefix(p.name, "k3s") && serves && p.user.ID == 0 && p.sharesNamespace("net") && p.isNotSetuid() {
 			return p
 		}
 	}

@@ -17,7 +17,7 @@ type service struct {
 	command     []host.Word
 	prefixes    string // the special prefixes of ExecStart=, such as "-" or "+"
 	environment variables
-	known       *environment
+	env         *environment
 	files       []string // the unit, drop-in and environment files that were read
 	flaws       []host.Flaw
 }
@@ -30,10 +30,10 @@ var setBySystemd = strings.Fields(`PATH LANG USER LOGNAME HOME SHELL TERM TMPDIR
 // serviceOf resolves a unit's environment and substitutes it into the command line (systemd.service(5),
 // "Command lines").
 func (m *machine) serviceOf(u *unit) service {
-	s := service{files: slices.Clone(u.files), known: newEnvironment()}
-	env := s.known
-	env.presumed = u.unread
-	env.open = m.manager.open || u.runsScripts() || u.last("PAMName").Text != ""
+	s := service{files: slices.Clone(u.files), env: newEnvironment()}
+	env := s.env
+	env.presumed = u.hasUnreadFile
+	env.incomplete = m.manager.incomplete || u.runsScripts() || u.last("PAMName").Text != ""
 
 	for _, w := range m.manager.all() {
 		w.Unresolved = w.Unresolved || u.runsScripts() // The scripts may call systemctl set-environment.
@@ -59,7 +59,7 @@ func (m *machine) serviceOf(u *unit) service {
 		}
 	}
 
-	s.readCommand(words(u.last("ExecStart")))
+	s.readCommand(splitWords(u.last("ExecStart")))
 	s.environment = env.all()
 	return s
 }
@@ -68,7 +68,7 @@ func (m *machine) readEnvironmentFiles(u *unit, s *service) {
 	const maxFiles = 16
 	named, read, size := u.service["EnvironmentFile"], 0, 0
 	if len(named) > maxFiles {
-		named, s.known.presumed = nil, true
+		named, s.env.presumed = nil, true
 	}
 
 	for _, line := range named {
@@ -79,30 +79,30 @@ func (m *machine) readEnvironmentFiles(u *unit, s *service) {
 		}
 
 		switch missing := len(files) == 0; {
-		case strings.Contains(pattern, unresolved), missing && volatile(pattern), missing && optional && u.runsScripts(), u.mayWrite(pattern):
-			s.known.presumed = true
+		case strings.Contains(pattern, unresolved), missing && isVolatilePath(pattern), missing && optional && u.runsScripts(), u.mayWrite(pattern):
+			s.env.presumed = true
 		case missing && !optional:
 			s.flaws = append(s.flaws, host.Flaw{
 				Origin: line.Origin, Text: "its environment file " + pattern + " is missing", Fatal: true,
 				Mend: "Restore " + pattern + ", or correct EnvironmentFile= in " + line.Origin.String() + ".",
 			})
-			s.known.presumed = true
+			s.env.presumed = true
 		}
 
 		for _, file := range files {
-			if read++; read > maxFiles || size > maxFile {
-				s.known.presumed = true
+			if read++; read > maxFiles || size > maxFileSize {
+				s.env.presumed = true
 				return
 			}
 
 			text, ok := m.readDefinition(file)
 			if !ok { // A file that was not read could set any variable.
-				s.known.presumed = true
+				s.env.presumed = true
 			}
 			size += len(text)
 
 			variables, flaws := parseEnvironment(file, text)
-			s.known.set(variables...)
+			s.env.set(variables...)
 			s.flaws = append(s.flaws, flaws...)
 			s.files = append(s.files, file)
 		}
@@ -120,51 +120,51 @@ func (s *service) readCommand(written []host.Word) {
 	if strings.Contains(s.prefixes, "@") { // The first argument is the name of the process.
 		args = args[min(len(args), 1):]
 	}
-	s.known.presumed = s.known.presumed || strings.Contains(s.prefixes, "|") // With "|", the user's shell runs the command.
+	s.env.presumed = s.env.presumed || strings.Contains(s.prefixes, "|") // With "|", the user's shell runs the command.
 
 	for _, w := range args {
 		switch name, whole := strings.CutPrefix(w.Text, "$"); {
 		case strings.Contains(s.prefixes, ":"):
 			s.command = append(s.command, w)
 		case whole && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$"):
-			s.command = append(s.command, words(s.known.reference(name, variableName.MatchString(name)))...)
+			s.command = append(s.command, splitWords(s.env.reference(name, variableName.MatchString(name)))...)
 		default:
-			s.command = append(s.command, s.known.expand(w, inUnit))
+			s.command = append(s.command, s.env.expand(w, unitVariableRef))
 		}
 	}
 }
 
-// volatile reports whether a path is in a directory that is cleared at boot. A file that is missing there may
+// isVolatilePath reports whether a path is in a directory that is cleared at boot. A file that is missing there may
 // be created before each start.
-func volatile(path string) bool {
-	return below(path, "/run") || below(path, "/var/run") || below(path, "/dev/shm")
+func isVolatilePath(path string) bool {
+	return isUnder(path, "/run") || isUnder(path, "/var/run") || isUnder(path, "/dev/shm")
 }
 
-// plainPrograms change nothing but the paths in their arguments.
-var plainPrograms = []string{"mkdir", "chown", "chgrp", "chmod", "rm", "sleep", "true", "test", "echo"}
+// simplePrograms change nothing but the paths in their arguments.
+var simplePrograms = []string{"mkdir", "chown", "chgrp", "chmod", "rm", "sleep", "true", "test", "echo"}
 
 // runsScripts reports whether a command that runs before etcd could have arbitrary side effects.
 func (u *unit) runsScripts() bool {
 	runs, known := u.scripts.Get()
 	if !known {
-		runs = slices.ContainsFunc(u.before(), func(command host.Word) bool {
+		runs = slices.ContainsFunc(u.preStartCommands(), func(command host.Word) bool {
 			program, _, _ := strings.Cut(strings.TrimLeft(command.Text, "@-:+!"), " ")
-			return !slices.Contains(plainPrograms, filepath.Base(program)) || strings.ContainsAny(command.Text, "$"+unresolved)
+			return !slices.Contains(simplePrograms, filepath.Base(program)) || strings.ContainsAny(command.Text, "$"+unresolved)
 		})
 		u.scripts = cluster.Known(runs)
 	}
 	return runs
 }
 
-// before returns the unit's ExecCondition and ExecStartPre commands.
-func (u *unit) before() []host.Word {
+// preStartCommands returns the unit's ExecCondition and ExecStartPre commands.
+func (u *unit) preStartCommands() []host.Word {
 	return slices.Concat(u.service["ExecCondition"], u.service["ExecStartPre"])
 }
 
 // mayWrite reports whether a command that runs before etcd is likely to regenerate file.
 func (u *unit) mayWrite(file string) bool {
 	names := func(command host.Word) bool { return strings.Contains(command.Text, filepath.Base(file)) }
-	return u.runsScripts() && (volatile(file) || slices.ContainsFunc(u.before(), names))
+	return u.runsScripts() && (isVolatilePath(file) || slices.ContainsFunc(u.preStartCommands(), names))
 }
 
 // managedDirs lists the unit settings that make systemd create a directory owned by the unit's user, each
@@ -173,34 +173,34 @@ var managedDirs = [][2]string{
 	{"RuntimeDirectory", "/run"}, {"StateDirectory", "/var/lib"}, {"CacheDirectory", "/var/cache"}, {"LogsDirectory", "/var/log"},
 }
 
-// readSurroundings records the unit settings that make etcd's view of the files and the network differ from
+// readExecEnvironment records the unit settings that make etcd's view of the files and the network differ from
 // what we see before it starts.
-func (c *candidate) readSurroundings(u *unit) {
+func (c *candidate) readExecEnvironment(u *unit) {
 	has := func(keys ...string) bool {
 		return slices.ContainsFunc(keys, func(key string) bool { return len(u.service[key]) > 0 })
 	}
-	c.OwnNetwork = u.on("PrivateNetwork") || has("NetworkNamespacePath")
+	c.OwnNetwork = u.isTrue("PrivateNetwork") || has("NetworkNamespacePath")
 
 	var mounts []volume
 	for _, managed := range managedDirs {
 		for _, w := range u.words(managed[0]) {
 			for name := range strings.SplitSeq(w.Text, ":") { // In "a:b", b is a symlink to a.
 				dir := filepath.Join(managed[1], name)
-				c.provided, mounts = append(c.provided, dir), append(mounts, volume{inside: dir, onHost: dir})
+				c.preparedDirs, mounts = append(c.preparedDirs, dir), append(mounts, volume{mountPath: dir, onHost: dir})
 			}
 		}
 	}
 	for _, w := range u.words("ExecCondition", "ExecStartPre") {
 		if filepath.IsAbs(w.Text) {
-			c.provided = append(c.provided, w.Text)
+			c.preparedDirs = append(c.preparedDirs, w.Text)
 		}
 	}
 
-	unknownPath := slices.ContainsFunc(c.provided, func(dir string) bool { return strings.Contains(dir, unresolved) })
+	unknownPath := slices.ContainsFunc(c.preparedDirs, func(dir string) bool { return strings.Contains(dir, unresolved) })
 	if u.runsScripts() || unknownPath {
-		c.Prepared, c.provided = true, []string{"/"}
+		c.Prepared, c.preparedDirs = true, []string{"/"}
 	}
-	c.apart = c.apart || has("RootDirectory", "RootImage", "MountImages", "ExtensionImages", "ExtensionDirectories") ||
+	c.viewMayDiffer = c.viewMayDiffer || has("RootDirectory", "RootImage", "MountImages", "ExtensionImages", "ExtensionDirectories") ||
 		strings.Contains(u.last("AmbientCapabilities").Text, "CAP_DAC")
 
 	if has("BindPaths", "BindReadOnlyPaths", "RootDirectory", "RootImage") {
@@ -209,10 +209,10 @@ func (c *candidate) readSurroundings(u *unit) {
 }
 
 func (c *candidate) readMounts(u *unit, managed []volume) {
-	root := volume{inside: "/", onHost: filepath.Join("/", u.last("RootDirectory").Text)}
+	root := volume{mountPath: "/", onHost: filepath.Join("/", u.last("RootDirectory").Text)}
 	for _, w := range u.words("BindPaths", "BindReadOnlyPaths") {
 		parts := strings.Split(strings.TrimPrefix(w.Text, "-"), ":")
-		c.volumes = append(c.volumes, volume{onHost: parts[0], inside: filepath.Clean(parts[min(len(parts)-1, 1)])})
+		c.volumes = append(c.volumes, volume{onHost: parts[0], mountPath: filepath.Clean(parts[min(len(parts)-1, 1)])})
 		if w.Unresolved {
 			root.onHost = unresolved
 		}
@@ -220,17 +220,17 @@ func (c *candidate) readMounts(u *unit, managed []volume) {
 
 	c.volumes = append(slices.Concat(c.volumes, managed), root)
 	if len(u.service["RootImage"]) > 0 || strings.Contains(root.onHost, unresolved) {
-		c.volumes = []volume{{inside: "/"}}
+		c.volumes = []volume{{mountPath: "/"}}
 	}
-	deepestFirst(c.volumes)
+	sortDeepestFirst(c.volumes)
 }
 
-// mayProvide reports whether a path that looks missing or inaccessible to us may still be available to etcd.
+// mayBeAvailable reports whether a path that looks missing or inaccessible to us may still be available to etcd.
 // created is true if etcd creates the path itself. Once etcd is running, the files that it only reads must
 // already exist.
-func (c *candidate) mayProvide(path string, created bool) bool {
-	if c.apart || (c.Site.Unit != "" && !created && volatile(path)) {
+func (c *candidate) mayBeAvailable(path string, created bool) bool {
+	if c.viewMayDiffer || (c.Site.Unit != "" && !created && isVolatilePath(path)) {
 		return true
 	}
-	return (c.process == nil || created) && slices.ContainsFunc(c.provided, func(dir string) bool { return below(path, dir) })
+	return (c.process == nil || created) && slices.ContainsFunc(c.preparedDirs, func(dir string) bool { return isUnder(path, dir) })
 }

@@ -19,11 +19,11 @@ var (
 	// separators end a command that runs in the current shell rather than in a subshell.
 	separators = []string{"", "\n", ";", "&&", "||"}
 	// inertCommands change no variable. Any other name may be a builtin that does.
-	inertCommands = slices.Concat(plainPrograms, strings.Fields(": [ cat cd cp etcdctl etcdutl exit false install ln mv touch ulimit umask"))
+	inertCommands = slices.Concat(simplePrograms, strings.Fields(": [ cat cd cp etcdctl etcdutl exit false install ln mv touch ulimit umask"))
 
-	// plainOption matches the shell options that affect neither word expansion nor variables.
-	plainOption  = regexp.MustCompile(`^([-+][ceuvx]*o?|errexit|nounset|pipefail|xtrace)$`)
-	scriptOption = regexp.MustCompile(`^-\w*c\w*$`)
+	// harmlessShellOption matches the shell options that affect neither word expansion nor variables.
+	harmlessShellOption = regexp.MustCompile(`^([-+][ceuvx]*o?|errexit|nounset|pipefail|xtrace)$`)
+	scriptOption        = regexp.MustCompile(`^-\w*c\w*$`)
 	// shellVariable matches the variables that the shell itself sets or interprets.
 	shellVariable = regexp.MustCompile(`^(_|IFS|PS4|(OLD)?PWD|S?RANDOM|SECONDS|LINENO|E?UID|PPID|BASH\w*)$`)
 
@@ -34,14 +34,14 @@ var (
 
 // etcdInScript finds the command that runs etcd in a shell script. If there are several, as in the branches
 // of an if, it returns the last one and marks its settings as uncertain.
-func etcdInScript(text host.Word, env *environment) (found launch, ok bool) {
+func etcdInScript(text host.Word, env *environment) (found etcdInvocation, ok bool) {
 	const maxLaunches = 8
 	s, launches, scripted := newScript(text, env), 0, false
 	for s.rest != "" && launches < maxLaunches {
 		command, operator := s.command()
-		env.presumeUnless(operator != "(" && !s.quoted)
+		env.markUncertainUnless(operator != "(" && !s.quoted)
 		for len(command) > 0 && slices.Contains(slices.Concat(keywords, loops), command[0].Text) {
-			env.presumeUnless(slices.Contains(keywords, command[0].Text))
+			env.markUncertainUnless(slices.Contains(keywords, command[0].Text))
 			command, scripted = command[1:], true
 		}
 
@@ -53,17 +53,17 @@ func etcdInScript(text host.Word, env *environment) (found launch, ok bool) {
 			continue
 		}
 
-		if len(command) > 0 && !s.follow(command, scripted || s.conditional) {
+		if len(command) > 0 && !s.applyAssignments(command, scripted || s.conditional) {
 			scripted = true
 		}
-		s.separate(command, operator)
+		s.applyOperator(command, operator)
 	}
 	return found, ok
 }
 
-// separate records how the operator after a command affects the commands that follow.
-func (s *script) separate(command []host.Word, operator string) {
-	s.env.presumeUnless(slices.Contains(separators, operator))
+// applyOperator records how the operator after a command affects the commands that follow.
+func (s *script) applyOperator(command []host.Word, operator string) {
+	s.env.markUncertainUnless(slices.Contains(separators, operator))
 
 	mayFail := slices.ContainsFunc(command, func(w host.Word) bool { return w.Unresolved })
 	if operator == "||" || (operator == "&&" && mayFail) {
@@ -71,9 +71,9 @@ func (s *script) separate(command []host.Word, operator string) {
 	}
 }
 
-// follow applies a command's effect on variables. It returns false if the command does anything else, in
+// applyAssignments applies a command's effect on variables. It returns false if the command does anything else, in
 // which case it is unknown which of the later commands run.
-func (s *script) follow(command []host.Word, conditional bool) bool {
+func (s *script) applyAssignments(command []host.Word, conditional bool) bool {
 	first := slices.IndexFunc(command, func(w host.Word) bool { return !isAssignment(w) })
 	switch name := command[0].Text; {
 	case first < 0:
@@ -82,12 +82,12 @@ func (s *script) follow(command []host.Word, conditional bool) bool {
 		s.assign(command[1:], true, conditional)
 	case name == "set":
 		for _, option := range command[1:] {
-			s.env.presumeUnless(plainOption.MatchString(option.Text))
+			s.env.markUncertainUnless(harmlessShellOption.MatchString(option.Text))
 		}
 	default:
 		// An external program cannot change the shell's variables, but an assignment before a builtin may persist.
 		isProgram := strings.HasPrefix(command[first].Text, "/")
-		s.env.presumeUnless(isProgram || slices.Contains(inertCommands, name))
+		s.env.markUncertainUnless(isProgram || slices.Contains(inertCommands, name))
 		return false
 	}
 	return true
@@ -135,7 +135,7 @@ func (s *script) take(n int) string {
 // takeUntil consumes the text up to and including the delimiter end, and returns it without the delimiter.
 func (s *script) takeUntil(end string) string {
 	before, _, found := strings.Cut(s.rest, end)
-	s.env.presumeUnless(found || end == "\n")
+	s.env.markUncertainUnless(found || end == "\n")
 	s.take(len(before) + len(end))
 	return before
 }
@@ -156,7 +156,7 @@ func (s *script) command() (_ []host.Word, operator string) {
 			s.substitute()
 		case c == "`":
 			s.add(unresolved)
-			s.env.presumeUnless(!strings.Contains(s.takeUntil("`"), `\`))
+			s.env.markUncertainUnless(!strings.Contains(s.takeUntil("`"), `\`))
 		case c == `"`:
 			s.quoted = !s.quoted
 			s.add("")
@@ -244,7 +244,7 @@ func (s *script) parameter() string {
 	case name != "":
 	case strings.HasPrefix(s.rest, "{"):
 		name = s.takeUntil("}")[1:]
-		s.env.presumeUnless(plainParameter.MatchString(name))
+		s.env.markUncertainUnless(plainParameter.MatchString(name))
 	case strings.HasPrefix(s.rest, "("):
 		from := s.rest
 		for depth := 0; s.rest != ""; {
@@ -253,7 +253,7 @@ func (s *script) parameter() string {
 				break
 			}
 		}
-		s.env.presumeUnless(plainCommand.MatchString(from[:len(from)-len(s.rest)]))
+		s.env.markUncertainUnless(plainCommand.MatchString(from[:len(from)-len(s.rest)]))
 	default:
 		s.env.presumed = true
 	}
@@ -281,7 +281,7 @@ func (s *script) substitute() {
 		s.env.presumed = true
 		s.add(unresolved)
 	case isPattern:
-		s.env.presumeUnless(!strings.ContainsAny(value.Text, " \t\n"))
+		s.env.markUncertainUnless(!strings.ContainsAny(value.Text, " \t\n"))
 		s.add(unresolved)
 	case alone:
 		s.addFields(value)

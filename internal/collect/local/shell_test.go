@@ -40,8 +40,8 @@ var unusualLaunches = []string{
 	`A=(--name a); etcd "${A[@]}"`, `RANDOM=a; etcd --name $RANDOM`,
 }
 
-// TestScriptsAgainstBash checks that every setting the parser reports as known matches what bash passes to etcd.
-func TestScriptsAgainstBash(t *testing.T) {
+// TestScriptParserAgreesWithBash checks that every setting the parser reports as known matches what bash passes to etcd.
+func TestScriptParserAgreesWithBash(t *testing.T) {
 	suite.Integration(t)
 	dir := t.TempDir()
 	const standIn = "#!/bin/sh\nenv\necho ARGUMENTS\nfor a; do printf '%s\\n' \"$a\"; done\n"
@@ -92,14 +92,14 @@ func linesAsWords(text string) (all []host.Word) {
 	return all
 }
 
-func TestTheProcessCountsBehindUnknownSyntax(t *testing.T) {
+func TestUnparsedScriptFallsBackToProcessFlags(t *testing.T) {
 	read, _ := etcdInScript(host.Word{Text: `A=--name=a; A+=" --force-new-cluster"; etcd $A`}, newEnvironment())
 	c := &candidate{process: &process{}}
 	c.Definition, c.Settings = "etcd.service", read.settings
 	c.Process = &host.Process{Settings: host.NewSettings(linesAsWords("--name=a\n--force-new-cluster"), nil)}
 
-	c.followProcess()
-	c.findForced(read.settings, remembered{})
+	c.fillFromProcess()
+	c.detectForceNewCluster(read.settings, systemdForceFlags{})
 	if c.Forced == nil || !c.Settings.On(host.ForceNewCluster) {
 		t.Errorf("the flag of the process is lost: %+v", c.Settings)
 	}

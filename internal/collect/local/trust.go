@@ -13,24 +13,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// firstPerson is the lowest UID or GID that distributions assign to regular, non-system accounts (UID_MIN in
+// minRegularUID is the lowest UID or GID that distributions assign to regular, non-system accounts (UID_MIN in
 // login.defs(5)).
-const firstPerson = 1000
+const minRegularUID = 1000
 
-// influence lists who, other than root and the current user, controls the contents of a path.
-type influence struct {
-	// doubt explains how an untrusted user could replace the file. It is "" if only system users and the
+// pathControl lists who, other than root and the current user, controls the contents of a path.
+type pathControl struct {
+	// untrustedReason explains how an untrusted user could replace the file. It is "" if only system users and the
 	// member's own user can.
-	doubt string
-	// linkers own the symlinks along the path, and authors can write the file itself. The owner of a parent
+	untrustedReason string
+	// symlinkOwners own the symlinks along the path, and authors can write the file itself. The owner of a parent
 	// directory is in neither list: a file that this user puts there belongs to the user, and a file owned by
 	// root still has root's contents.
-	linkers, authors []host.User
+	symlinkOwners, authors []host.User
 }
 
-// influenceOn resolves a path one component at a time, as the kernel does, and returns who controls it. own
+// controlOf resolves a path one component at a time, as the kernel does, and returns who controls it. own
 // is the member's user.
-func (a accounts) influenceOn(path string, own host.User) (in influence) {
+func (a accounts) controlOf(path string, own host.User) (in pathControl) {
 	const maxLinks = 40 // Linux's symlink limit
 	at, rest, links, public := "/", strings.Split(path, "/"), 0, false
 	for len(rest) > 0 && links < maxLinks {
@@ -38,13 +38,13 @@ func (a accounts) influenceOn(path string, own host.User) (in influence) {
 		info, err := os.Lstat(at)
 		if err != nil {
 			if !errors.Is(err, fs.ErrPermission) { // With a permission error, the file was not read either.
-				in.doubt = cmp.Or(in.doubt, at+" no longer exists") // so its author is unknown
+				in.untrustedReason = cmp.Or(in.untrustedReason, at+" no longer exists") // so its author is unknown
 			}
 			return in
 		}
 
 		writers, doubt := a.writersOf(at, info, own, public)
-		in.doubt, in.authors = cmp.Or(in.doubt, doubt), writers
+		in.untrustedReason, in.authors = cmp.Or(in.untrustedReason, doubt), writers
 		public = public || (info.IsDir() && info.Mode()&0o002 != 0)
 		if info.Mode()&fs.ModeSymlink == 0 {
 			continue
@@ -56,7 +56,7 @@ func (a accounts) influenceOn(path string, own host.User) (in influence) {
 		} else {
 			at = filepath.Dir(at)
 		}
-		in.linkers, rest = append(in.linkers, writers...), append(strings.Split(target, "/"), rest...)
+		in.symlinkOwners, rest = append(in.symlinkOwners, writers...), append(strings.Split(target, "/"), rest...)
 	}
 	return in
 }
@@ -65,7 +65,7 @@ func (a accounts) influenceOn(path string, own host.User) (in influence) {
 // symlink. doubt is set if one of them is untrusted. Under a world-writable directory such as /tmp, system
 // users are untrusted too, because no installer puts their files there.
 func (a accounts) writersOf(path string, info fs.FileInfo, own host.User, public bool) (writers []host.User, doubt string) {
-	stranger := func(u host.User) bool { return u.ID != own.ID && (u.ID >= firstPerson || public) }
+	stranger := func(u host.User) bool { return u.ID != own.ID && (u.ID >= minRegularUID || public) }
 	other := func(u host.User) bool { return u.ID != 0 && u.ID != os.Geteuid() }
 
 	uid, gid, _ := ownerOf(info)
@@ -86,16 +86,16 @@ func (a accounts) writersOf(path string, info fs.FileInfo, own host.User, public
 			return !other(u) || (u.Group != gid && !slices.Contains(u.Groups, gid))
 		})
 		writers = append(writers, members...)
-		if gid != own.Group && (gid >= firstPerson || slices.ContainsFunc(members, stranger)) {
+		if gid != own.Group && (gid >= minRegularUID || slices.ContainsFunc(members, stranger)) {
 			doubt = fmt.Sprintf("the group %d can write %s", gid, path)
 		}
 	}
 	return writers, doubt
 }
 
-// admits reports whether the files can be trusted to define a member, and adds the users who can write them
+// trustsDefinition reports whether the files can be trusted to define a member, and adds the users who can write them
 // to c.authors. If an untrusted user can write one, it adds a note and returns false.
-func (m *machine) admits(c *candidate, files ...string) bool {
+func (m *machine) trustsDefinition(c *candidate, files ...string) bool {
 	for _, file := range files {
 		if why := m.addAuthors(c, file); why != "" {
 			m.note("%s is not trusted because %s.", file, why)
@@ -108,12 +108,12 @@ func (m *machine) admits(c *candidate, files ...string) bool {
 // addAuthors adds the users who can write file to c.authors. It returns the reason why the file is untrusted,
 // or "" if it is trusted.
 func (m *machine) addAuthors(c *candidate, file string) (doubt string) {
-	in := m.accounts.influenceOn(file, c.userOrRoot())
-	if in.doubt != "" {
-		return in.doubt
+	in := m.accounts.controlOf(file, c.userOrRoot())
+	if in.untrustedReason != "" {
+		return in.untrustedReason
 	}
 
-	for _, author := range slices.Concat(in.linkers, in.authors) {
+	for _, author := range slices.Concat(in.symlinkOwners, in.authors) {
 		if !slices.ContainsFunc(c.authors, func(known host.User) bool { return known.ID == author.ID }) {
 			c.authors = append(slices.Clip(c.authors), author)
 		}
@@ -129,7 +129,7 @@ func (m *machine) addAuthors(c *candidate, file string) (doubt string) {
 func (m *machine) trusts(files ...string) bool {
 	for _, file := range files {
 		var c candidate
-		if !m.admits(&c, file) {
+		if !m.trustsDefinition(&c, file) {
 			return false
 		}
 		if c.Author != "" {
@@ -140,12 +140,12 @@ func (m *machine) trusts(files ...string) bool {
 	return true
 }
 
-// overreaches reports whether a unit names an environment file that one of the unit's authors is not allowed
+// namesForbiddenEnvFile reports whether a unit names an environment file that one of the unit's authors is not allowed
 // to read. If so, it adds a note.
-func (m *machine) overreaches(u *unit) bool {
+func (m *machine) namesForbiddenEnvFile(u *unit) bool {
 	for _, named := range u.service["EnvironmentFile"] {
 		for _, file := range glob(strings.TrimPrefix(named.Text, "-")) {
-			if why := m.withheldFrom(named, file); why != "" {
+			if why := m.unitDenialReason(named, file); why != "" {
 				m.note("%s is not trusted because it refers to %s: %s.", u.files[0], file, why)
 				return true
 			}
@@ -154,15 +154,15 @@ func (m *machine) overreaches(u *unit) bool {
 	return false
 }
 
-// withheldFrom returns why root must not read a file that is named on a line of a unit, or "" if root may read it.
-func (m *machine) withheldFrom(line host.Word, file string) (why string) {
-	in := m.accounts.influenceOn(line.Origin.File, host.User{})
-	return m.withheld(slices.Concat(in.linkers, in.authors), need{file, toRead})
+// unitDenialReason returns why root must not read a file that is named on a line of a unit, or "" if root may read it.
+func (m *machine) unitDenialReason(line host.Word, file string) (why string) {
+	in := m.accounts.controlOf(line.Origin.File, host.User{})
+	return m.denialReason(slices.Concat(in.symlinkOwners, in.authors), requiredAccess{file, toRead})
 }
 
-// withheld returns why root must not access these paths, or "" if it may. Access is denied if a user who
+// denialReason returns why root must not access these paths, or "" if it may. Access is denied if a user who
 // controls a path lacks the needed permission, because that user would gain it through this process.
-func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
+func (m *machine) denialReason(authors []host.User, needed ...requiredAccess) (why string) {
 	if os.Geteuid() != 0 {
 		return ""
 	}
@@ -174,11 +174,11 @@ func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
 		}
 
 		owner, _, _ := ownerOf(info)
-		for _, user := range slices.Concat(authors, m.accounts.influenceOn(n.path, host.User{}).linkers) {
+		for _, user := range slices.Concat(authors, m.accounts.controlOf(n.path, host.User{}).symlinkOwners) {
 			if user.ID == owner { // A pod reaches such a file through a mount, regardless of its parent directories.
 				continue
 			}
-			if refused, err := m.refusal(user, "/", []need{n}); refused != nil || err != nil {
+			if refused, err := m.firstDeniedAccess(user, "/", []requiredAccess{n}); refused != nil || err != nil {
 				return fmt.Sprintf("the user %s controls this path but does not have permission to access it", user.Name)
 			}
 		}
@@ -186,8 +186,8 @@ func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
 	return ""
 }
 
-// mayLend reports whether we may access a path with these permissions on the member's behalf. That is always
+// mayAccessFor reports whether we may access a path with these permissions on the member's behalf. That is always
 // safe for a sandboxed member, which is inspected as its own user.
-func (m *machine) mayLend(c *candidate, path string, permissions uint32) bool {
-	return c.confined() || m.withheld(c.authors, need{path, permissions}) == ""
+func (m *machine) mayAccessFor(c *candidate, path string, permissions uint32) bool {
+	return c.isSandboxed() || m.denialReason(c.authors, requiredAccess{path, permissions}) == ""
 }

@@ -20,15 +20,15 @@ var unitPath = []string{
 	"/run/systemd/generator", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system",
 }
 
-// ofInterest matches the name or the command of a unit that may run a member.
-var ofInterest = regexp.MustCompile(`(?m)(^|[/=\s"'])(etcd|k3s|rke2|k0s)([^a-z]|$)`)
+// mayRunEtcdPattern matches the name or the command of a unit that may run a member.
+var mayRunEtcdPattern = regexp.MustCompile(`(?m)(^|[/=\s"'])(etcd|k3s|rke2|k0s)([^a-z]|$)`)
 
 // unit is a systemd service unit, merged with its drop-ins.
 type unit struct {
-	name    string   // without .service
-	files   []string // the unit file, then its drop-ins
-	enabled bool
-	unread  bool // one of its files could not be read
+	name          string   // without .service
+	files         []string // the unit file, then its drop-ins
+	enabled       bool
+	hasUnreadFile bool // one of its files could not be read
 	// service maps each key in [Service] to its assignments. An empty assignment resets the list.
 	service map[string][]host.Word
 	scripts cluster.Opt[bool] // cached result of runsScripts
@@ -45,14 +45,14 @@ func (u *unit) last(key string) host.Word {
 func (u *unit) words(keys ...string) (all []host.Word) {
 	for _, key := range keys {
 		for _, assignment := range u.service[key] {
-			all = append(all, words(assignment)...)
+			all = append(all, splitWords(assignment)...)
 		}
 	}
 	return all
 }
 
-// on reports whether the boolean setting key is true.
-func (u *unit) on(key string) bool {
+// isTrue reports whether the boolean setting key is true.
+func (u *unit) isTrue(key string) bool {
 	return slices.Contains([]string{"1", "yes", "y", "true", "t", "on"}, strings.ToLower(u.last(key).Text))
 }
 
@@ -83,7 +83,7 @@ func (m *machine) readUnits() (units []*unit) {
 			continue
 		}
 
-		if text, _ := readFile(files[name]); ofInterest.MatchString(name) || ofInterest.Match(text) {
+		if text, _ := readFile(files[name]); mayRunEtcdPattern.MatchString(name) || mayRunEtcdPattern.Match(text) {
 			units = append(units, m.readUnit(name, files[name], enabled[name]))
 		}
 	}
@@ -116,7 +116,7 @@ func (m *machine) readUnit(name, file string, enabled bool) *unit {
 	}
 	for _, file := range u.files {
 		text, ok := m.readDefinition(file)
-		u.unread = u.unread || !ok
+		u.hasUnreadFile = u.hasUnreadFile || !ok
 		u.parse(file, text)
 	}
 	return u
@@ -160,7 +160,7 @@ func (u *unit) parse(file, text string) {
 		case assigns && strings.TrimSpace(value) == "":
 			delete(u.service, key)
 		case assigns:
-			u.service[key] = append(u.service[key], u.specified(host.Word{Text: strings.TrimRight(strings.TrimLeft(value, " \t"), " \t\n"), Origin: origin}))
+			u.service[key] = append(u.service[key], u.expandSpecifiers(host.Word{Text: strings.TrimRight(strings.TrimLeft(value, " \t"), " \t\n"), Origin: origin}))
 		}
 	}
 }
@@ -175,8 +175,8 @@ func isComment(line string) bool { return strings.HasPrefix(line, "#") || string
 
 var specifier = regexp.MustCompile(`%[%a-zA-Z]`)
 
-// specified expands specifiers such as %i; see systemd.unit(5). Unsupported specifiers become unresolved.
-func (u *unit) specified(w host.Word) host.Word {
+// expandSpecifiers expands specifiers such as %i; see systemd.unit(5). Unsupported specifiers become unresolved.
+func (u *unit) expandSpecifiers(w host.Word) host.Word {
 	if !strings.Contains(w.Text, "%") {
 		return w
 	}

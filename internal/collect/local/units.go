@@ -28,7 +28,7 @@ func (m *machine) findInUnit(u *unit) {
 		return
 	}
 	s := m.serviceOf(u)
-	if l, ok := etcdIn(s.command, s.known); ok {
+	if l, ok := etcdIn(s.command, s.env); ok {
 		m.addUnit(u, s, l)
 	}
 }
@@ -36,52 +36,52 @@ func (m *machine) findInUnit(u *unit) {
 // memberUnit matches the names of units that run a member, as opposed to units such as backup jobs.
 var memberUnit = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
 
-// findBehindScripts adds the members of units that start etcd through a wrapper script. The script is not
+// findScriptWrappedUnits adds the members of units that start etcd through a wrapper script. The script is not
 // read and may start a container, so a unit without its own etcd process is added only if no other etcd on
 // this host could be its member.
-func (m *machine) findBehindScripts(running []*process) {
+func (m *machine) findScriptWrappedUnits(running []*process) {
 	for _, u := range m.units {
-		i := slices.IndexFunc(running, func(p *process) bool { return !p.taken && p.unit() == u.name && p.shares("mnt") })
+		i := slices.IndexFunc(running, func(p *process) bool { return !p.matched && p.unit() == u.name && p.sharesNamespace("mnt") })
 		found := slices.ContainsFunc(m.found, func(c *candidate) bool { return c.Site.Unit == u.name })
-		accountedFor := slices.ContainsFunc(running, func(p *process) bool { return !p.taken }) ||
+		accountedFor := slices.ContainsFunc(running, func(p *process) bool { return !p.matched }) ||
 			slices.ContainsFunc(m.found, func(c *candidate) bool { return !u.enabled || c.AtUsualPort() || c.Settings.Partial })
 		if found || i < 0 && (accountedFor || !memberUnit.MatchString(u.name)) {
 			continue
 		}
 
 		s := m.serviceOf(u)
-		if c := m.addUnit(u, s, launch{settings: s.known.settings(nil)}); c != nil && i >= 0 && c.likeness(running[i]) == inItsUnit {
-			c.run(running[i], running[i].settings())
+		if c := m.addUnit(u, s, etcdInvocation{settings: s.env.settings(nil)}); c != nil && i >= 0 && c.matchLevel(running[i]) == matchUnit {
+			c.attachProcess(running[i], running[i].settings())
 			c.User = cluster.Known(running[i].user)
 		}
 	}
 }
 
 // addUnit adds and returns the member that a unit defines. It returns nil if the unit is not trusted.
-func (m *machine) addUnit(u *unit, s service, l launch) *candidate {
+func (m *machine) addUnit(u *unit, s service, l etcdInvocation) *candidate {
 	c := &candidate{program: l.program, dir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
 	c.Definition, c.Wanted, c.Settings, c.Flaws = u.files[0], u.enabled, l.settings, s.flaws
 	c.Site = platform.Site{Name: m.platformOfUnit(u, s), Unit: u.name}
 	m.findUser(c, u)
-	if !m.admits(c, s.files...) {
+	if !m.trustsDefinition(c, s.files...) {
 		return nil
 	}
 
 	if strings.ContainsAny(s.prefixes, "+!") { // With these prefixes, the program must drop privileges itself.
 		c.User = cluster.Known(host.User{Name: "root"})
 	}
-	c.readSurroundings(u)
-	c.limitToWhatIsKnown(u, l)
+	c.readExecEnvironment(u)
+	c.markScriptUncertainty(u, l)
 
 	c.Log.Unit = u.name
 	for _, key := range []string{"StandardOutput", "StandardError"} { // StandardError defaults to StandardOutput.
 		how, file, _ := strings.Cut(u.last(key).Text, ":")
-		if (how == "file" || how == "append" || how == "truncate") && m.withheldFrom(u.last(key), file) == "" {
+		if (how == "file" || how == "append" || how == "truncate") && m.unitDenialReason(u.last(key), file) == "" {
 			c.Log.Files = []string{file}
 		}
 	}
 	if cert := s.environment.value("ETCDCTL_CERT"); cert != "" {
-		c.clientPairs = []pair{{cert: cert, key: s.environment.value("ETCDCTL_KEY")}}
+		c.clientPairs = []keyPair{{cert: cert, key: s.environment.value("ETCDCTL_KEY")}}
 	}
 
 	c.checkUnit(u)
@@ -89,14 +89,14 @@ func (m *machine) addUnit(u *unit, s service, l launch) *candidate {
 	return c
 }
 
-// limitToWhatIsKnown marks settings and paths as uncertain if a script runs between systemd and etcd.
-func (c *candidate) limitToWhatIsKnown(u *unit, l launch) {
+// markScriptUncertainty marks settings and paths as uncertain if a script runs between systemd and etcd.
+func (c *candidate) markScriptUncertainty(u *unit, l etcdInvocation) {
 	wrapped := l.program == "" || isScript(c.programPath())
 	if wrapped { // The wrapper may start a container, which sees different files.
-		c.Generated, c.apart = true, true
+		c.Generated, c.viewMayDiffer = true, true
 	}
 	if wrapped || l.scripted {
-		c.Prepared, c.provided = true, []string{"/"}
+		c.Prepared, c.preparedDirs = true, []string{"/"}
 	}
 	if wrapped || l.scripted || c.dir == "~" || strings.Contains(c.dir, unresolved) {
 		c.dir = unresolved
@@ -120,7 +120,7 @@ func (m *machine) findUser(c *candidate, u *unit) {
 
 	user, found := m.accounts.user(named.Text)
 	switch {
-	case u.on("DynamicUser") || strings.Contains(named.Text, unresolved):
+	case u.isTrue("DynamicUser") || strings.Contains(named.Text, unresolved):
 		return
 	case !found && m.accounts.complete:
 		c.Flaws = append(c.Flaws, host.Flaw{
@@ -136,12 +136,12 @@ func (m *machine) findUser(c *candidate, u *unit) {
 	for _, name := range u.words("SupplementaryGroups", "Group") {
 		group, ok := m.accounts.groups[name.Text]
 		if !ok {
-			group = number(name.Text)
+			group = parseNumber(name.Text)
 		}
 
 		switch {
 		case group < 0: // The group's permissions are unknown.
-			c.apart = true
+			c.viewMayDiffer = true
 		case name.Origin == u.last("Group").Origin:
 			user.Group = group
 		default:
@@ -168,15 +168,15 @@ func (c *candidate) checkUnit(u *unit) {
 		})
 	}
 
-	certain := func(path string) bool { return filepath.IsAbs(path) && !c.mayProvide(c.at(path), true) }
-	if info, err := os.Stat(c.at(c.program)); certain(c.program) && errors.Is(err, fs.ErrNotExist) {
+	certain := func(path string) bool { return filepath.IsAbs(path) && !c.mayBeAvailable(c.resolvePath(path), true) }
+	if info, err := os.Stat(c.resolvePath(c.program)); certain(c.program) && errors.Is(err, fs.ErrNotExist) {
 		fatal(command, "its program "+c.program+" is missing", "Install etcd there, or correct the path in "+command.Origin.String()+".")
 	} else if err == nil && certain(c.program) && (info.Mode()&0o111 == 0 || info.IsDir()) {
 		fatal(command, "its program "+c.program+" is not executable", "Make that file executable.")
 	}
 
 	if dir := u.last("WorkingDirectory"); certain(dir.Text) {
-		if _, err := os.Stat(c.at(dir.Text)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(c.resolvePath(dir.Text)); errors.Is(err, fs.ErrNotExist) {
 			fatal(dir, "its working directory "+dir.Text+" cannot be entered: "+textfile.Reason(err).Error(), "Create that directory for the user that runs etcd.")
 		}
 	}

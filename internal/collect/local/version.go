@@ -30,11 +30,11 @@ func (c *candidate) findVersion() {
 // programPath returns the path of the binary that the next start will run, or "" if it cannot be located.
 func (c *candidate) programPath() string {
 	if strings.Contains(c.program, "/") {
-		return c.at(c.program)
+		return c.resolvePath(c.program)
 	}
 
 	for _, dir := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"} { // systemd's search path
-		if path := c.at(filepath.Join(dir, c.program)); c.program != "" && exists(path) {
+		if path := c.resolvePath(filepath.Join(dir, c.program)); c.program != "" && exists(path) {
 			return path
 		}
 	}

@@ -40,9 +40,9 @@ func (b *wordBuilder) drop() {
 	b.begun = false
 }
 
-// words splits a value at unquoted whitespace, as systemd does. Only escaped quotes and backslashes are
+// splitWords splits a value at unquoted whitespace, as systemd does. Only escaped quotes and backslashes are
 // decoded; other escapes become unresolved.
-func words(value host.Word) []host.Word {
+func splitWords(value host.Word) []host.Word {
 	b, text := wordBuilder{at: value.Origin}, value.Text
 	var quote byte
 	for i := 0; i < len(text); i++ {
@@ -74,8 +74,8 @@ func words(value host.Word) []host.Word {
 	return b.words
 }
 
-// launch describes how a command starts etcd.
-type launch struct {
+// etcdInvocation describes how a command starts etcd.
+type etcdInvocation struct {
 	program  string
 	settings host.Settings
 	// scripted is true if other shell commands run first. They may create files or change the working directory.
@@ -83,38 +83,38 @@ type launch struct {
 }
 
 // etcdIn returns how a command runs etcd, directly or through a shell. ok is false if it does not.
-func etcdIn(command []host.Word, env *environment) (_ launch, ok bool) {
+func etcdIn(command []host.Word, env *environment) (_ etcdInvocation, ok bool) {
 	if len(command) == 0 || !slices.Contains([]string{"sh", "bash", "dash", "ash"}, path.Base(command[0].Text)) {
 		return etcdInCommand(command, env)
 	}
 
 	_, readsFile := env.index["BASH_ENV"]
-	env.presumeUnless(!readsFile)
+	env.markUncertainUnless(!readsFile)
 
 	for i, option := range command[1:max(len(command)-1, 1)] {
-		env.presumeUnless(plainOption.MatchString(option.Text))
+		env.markUncertainUnless(harmlessShellOption.MatchString(option.Text))
 		if scriptOption.MatchString(option.Text) {
 			return etcdInScript(command[i+2], env)
 		}
 	}
-	return launch{}, false
+	return etcdInvocation{}, false
 }
 
-// launchers are programs that only run the command in their arguments.
-var launchers = []string{"exec", "env", "nice", "ionice", "taskset", "chrt", "numactl", "nohup", "stdbuf"}
+// wrapperCommands are programs that only run the command in their arguments.
+var wrapperCommands = []string{"exec", "env", "nice", "ionice", "taskset", "chrt", "numactl", "nohup", "stdbuf"}
 
 // etcdInCommand is like etcdIn, for a command that does not involve a shell.
-func etcdInCommand(command []host.Word, env *environment) (_ launch, ok bool) {
+func etcdInCommand(command []host.Word, env *environment) (_ etcdInvocation, ok bool) {
 	at := slices.IndexFunc(command, func(w host.Word) bool { return !isAssignment(w) && etcdProgram.MatchString(path.Base(w.Text)) })
 	if at < 0 {
-		return launch{}, false
+		return etcdInvocation{}, false
 	}
 	before, args := command[:at], command[at+1:]
 
 	first := slices.IndexFunc(before, func(w host.Word) bool { return !isAssignment(w) })
 	subcommand := len(args) > 0 && (args[0].Text == "grpc-proxy" || args[0].Text == "gateway")
-	if subcommand || (first >= 0 && !slices.Contains(launchers, path.Base(before[first].Text))) {
-		return launch{}, false
+	if subcommand || (first >= 0 && !slices.Contains(wrapperCommands, path.Base(before[first].Text))) {
+		return etcdInvocation{}, false
 	}
 
 	for i, w := range before {
@@ -125,7 +125,7 @@ func etcdInCommand(command []host.Word, env *environment) (_ launch, ok bool) {
 			env.presumed = true // Options of env and exec can unset variables or change the directory.
 		}
 	}
-	return launch{program: command[at].Text, settings: env.settings(args)}, true
+	return etcdInvocation{program: command[at].Text, settings: env.settings(args)}, true
 }
 
 func isAssignment(w host.Word) bool {
