@@ -6,22 +6,25 @@ import (
 	"strings"
 )
 
-// blockHead makes a shell read its script from descriptor 3, so that a command which asks still has the terminal.
-// A subshell would not do: it has the operator's aliases, and ignores -e if its caller tests the result.
+// blockHead makes a shell read its script from file descriptor 3, so that interactive commands can still read
+// the terminal. A subshell is unsuitable because it inherits the operator's aliases and ignores -e if the
+// caller tests its exit status.
 const blockHead = " -eu /dev/fd/3 3<<"
 
-// escaped matches what [ShellQuote] makes of a control character. dash does not understand that kind of quotation.
+// escaped matches the escape sequences that [ShellQuote] produces for control characters. They need $'...'
+// quoting, which dash does not support.
 var escaped = regexp.MustCompile(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
 
 // defineFail is the first line of every block.
 const defineFail = `fail() { printf '%s\n' "$*" >&2; exit 1; }`
 
-// Block returns one command that runs these lines in a shell of their own, until one fails. That shell ignores
-// a failure of "! x", and of x in "x && y". The block must be printed without indentation.
+// Block returns a here-document command that runs lines in a separate shell and stops at the first failure.
+// As usual with -e, the shell ignores a failure of "! x", and of x in "x && y". The block must be printed
+// without indentation.
 func Block(lines ...string) string {
 	body := strings.Join(lines, "\n")
 
-	// A quoted name may contain any line.
+	// Choose a delimiter that is not in the body, where a quoted name could contain any text.
 	end := "STEP"
 	for strings.Contains(body, end) {
 		end += "_"
@@ -34,7 +37,7 @@ func Block(lines ...string) string {
 	return shell + blockHead + "'" + end + "'\n" + defineFail + "\n" + body + "\n" + end
 }
 
-// IsBlock reports whether a command is a result of [Block] or [Following].
+// IsBlock reports whether command was produced by [Block] or [Following].
 func IsBlock(command string) bool {
 	command = strings.TrimPrefix(command, passStatus)
 	return strings.HasPrefix(command, "sh"+blockHead) || strings.HasPrefix(command, "bash"+blockHead)
@@ -42,11 +45,13 @@ func IsBlock(command string) bool {
 
 const passStatus = "LAST_STATUS=$? "
 
-// skipAfterFailure has a message, because the command that failed may be one that the operator has typed in between.
+// skipAfterFailure exits a block if the previous command failed. It prints an explanation, because that
+// command may be an unrelated one that the operator typed between two blocks.
 const skipAfterFailure = `[ "$LAST_STATUS" = 0 ] || fail 'Skipped, because the last command failed. To run this step anyway, first enter: true'`
 
-// Following makes a block pass on a failure of the command before it instead of running. It still runs by itself,
-// because a new shell begins with the status 0. Anything but a result of [Block] stays as it is.
+// Following changes a block so that it fails without running if the previous command failed. The block still
+// runs on its own, because a new shell starts with exit status 0. Commands not produced by [Block] are
+// returned unchanged.
 func Following(command string) string {
 	if !IsBlock(command) || strings.HasPrefix(command, passStatus) {
 		return command
@@ -54,15 +59,15 @@ func Following(command string) string {
 	return passStatus + strings.Replace(command, defineFail, defineFail+"\n"+skipAfterFailure, 1)
 }
 
-// Require returns the line that ends a block with a message unless the condition holds.
+// Require returns a script line that aborts the block with message unless the shell condition is true.
 func Require(condition, message string) string { return condition + " || fail " + ShellQuote(message) }
 
-// If returns the lines that run commands under a condition.
+// If returns the lines of a shell if statement.
 func If(condition string, commands ...string) []string {
 	return slices.Concat([]string{"if " + condition + "; then"}, Indented(commands...), []string{"fi"})
 }
 
-// IfElse is [If] with an alternative.
+// IfElse is like [If], with an else branch.
 func IfElse(condition string, then, otherwise []string) []string {
 	return slices.Concat([]string{"if " + condition + "; then"}, Indented(then...), []string{"else"}, Indented(otherwise...), []string{"fi"})
 }
@@ -72,7 +77,7 @@ func Function(name string, commands ...string) string {
 	return name + "() {\n" + strings.Join(Indented(commands...), "\n") + "\n}"
 }
 
-// Indented indents the first line of each command. Further lines may be part of a quoted name.
+// Indented indents only the first line of each command, because later lines may be inside a quoted string.
 func Indented(commands ...string) []string {
 	lines := make([]string, len(commands))
 	for i, command := range commands {

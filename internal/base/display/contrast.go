@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Contrast formats two numbers that a verdict tells apart. If their usual format hides the
-// difference, they get as many decimals as it takes, followed by unit.
+// Contrast formats two numbers so that their difference is visible. If the usual format renders them
+// identically, it prints both with as many decimals as needed, followed by unit.
 func Contrast(a, b float64, usual func(float64) string, unit string) (textA, textB string) {
 	const maxDecimals = 20
 

@@ -1,4 +1,3 @@
-// Package display prints for people: durations, sizes and counts, tables, text with commands, and
-// whole reports as text or Markdown. Every command and page uses it, so a figure looks the same
-// wherever it appears.
+// Package display formats human-readable output: durations, sizes, counts, tables, steps with shell commands,
+// and whole reports as text or Markdown. All commands and pages use it, so values are formatted consistently.
 package display

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// Markdown returns the report in GitHub's Markdown, in which untrusted text stays text.
+// Markdown renders the report as GitHub Flavored Markdown, with untrusted text escaped.
 func (r Report) Markdown() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", escape(textfile.Visible(r.Title)))
@@ -64,7 +64,8 @@ func markdownTable(rows [][]string) string {
 	return b.String()
 }
 
-// fenced returns commands as a code block in a list item. No line of them can end the block.
+// fenced formats commands as a code block inside a list item. The fence is longer than any run of backticks
+// in the commands, so they cannot close the block.
 func fenced(commands string) string {
 	fence := "```"
 	for strings.Contains(commands, fence) {
@@ -74,21 +75,21 @@ func fenced(commands string) string {
 }
 
 var (
-	// escapes covers what has a meaning within a line, including the beginnings of automatic
-	// links and of formulas. Other punctuation stays, because the source is also read as it is.
+	// escapes escapes inline Markdown syntax, including the prefixes of autolinks and formulas. Other
+	// punctuation is left alone, because the Markdown is also read unrendered.
 	escapes = strings.NewReplacer(
-		`\u`, `\u`, `\x`, `\x`, // as textfile.Visible writes them; a backslash before a letter has no meaning
+		`\u`, `\u`, `\x`, `\x`, // keep textfile.Visible's escapes; a backslash before a letter is literal
 		`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "~", `\~`, "[", `\[`, "]", `\]`, "|", `\|`, "#", `\#`, "$", `\$`, "@", `\@`,
 		"://", `\://`, "www.", `www\.`, "&", "&amp;", "<", "&lt;", ">", "&gt;", "\n", "&#10;", "\t", "&#9;",
 	)
 	// reference matches the links to etcd and Kubernetes that reports give as their sources.
 	reference = regexp.MustCompile(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
-	// listMarker matches a beginning whose last character would start a list or a rule.
+	// listMarker matches a line prefix that Markdown would treat as the start of a list or a horizontal rule.
 	listMarker = regexp.MustCompile(`^([-+]|\d+[.)]( |$))`)
 )
 
-// escape returns Markdown that is rendered as text itself, because reports contain untrusted
-// names from etcd. Only references become links.
+// escape escapes text so that Markdown renders it literally, because reports contain untrusted names from
+// etcd. Only etcd and Kubernetes reference URLs become links.
 func escape(text string) string {
 	words := strings.Split(text, " ")
 	for i, word := range words {
@@ -99,7 +100,7 @@ func escape(text string) string {
 	}
 	text = strings.Join(words, " ")
 
-	// Spaces at the ends would be dropped, or would begin a code block.
+	// Leading and trailing spaces would be dropped or would start a code block.
 	if rest, ok := strings.CutPrefix(text, " "); ok {
 		text = "&#32;" + rest
 	}
@@ -109,7 +110,7 @@ func escape(text string) string {
 	return text
 }
 
-// listItem is escape for the text of a list item, at whose beginning more has a meaning.
+// listItem escapes the text of a list item, including any leading list marker.
 func listItem(text string) string {
 	text = escape(text)
 	marker := strings.TrimSuffix(listMarker.FindString(text), " ")

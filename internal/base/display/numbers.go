@@ -24,8 +24,8 @@ func Seconds(s float64) string {
 	return "< 0.1 ms"
 }
 
-// PreciseSeconds formats a result of a benchmark, with three significant digits. What would be
-// rounded to 1000 gets the next unit, or it would have an exponent.
+// PreciseSeconds formats a benchmark duration with three significant digits. A value that would round to 1000
+// uses the next larger unit, to avoid exponent notation.
 func PreciseSeconds(s float64) string {
 	switch {
 	case s < 1e-6:
@@ -40,7 +40,7 @@ func PreciseSeconds(s float64) string {
 	return fmt.Sprintf("%.0f s", s)
 }
 
-// Duration formats an age or a period as people say it, rounded down.
+// Duration formats an age or a period in whole seconds, minutes, hours or days, rounded down.
 func Duration(d time.Duration) string {
 	switch {
 	case d >= 48*time.Hour:
@@ -72,7 +72,7 @@ func Bytes(n float64) string {
 	return fmt.Sprintf("%.0f KiB", n/(1<<10))
 }
 
-// Percent rounds a fraction to whole percent. Below 1 it never returns 100.
+// Percent converts a fraction to a rounded percentage. A fraction below 1 is never rounded up to 100.
 func Percent(fraction float64) int {
 	p := int(math.Round(100 * fraction))
 	if fraction < 1 {

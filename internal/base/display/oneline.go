@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// runArguments makes a shell run its arguments as the lines of a script. The standard input stays free for questions.
+// runArguments makes a shell run its arguments as the lines of a script, which leaves stdin available for prompts.
 const runArguments = ` -euc 'eval "$(printf "%s\n" "$@")"' step`
 
-// OneLine returns a command as one line for any POSIX shell, which a script can chain to others with &&.
+// OneLine rewrites command as a single line that works in any POSIX shell and can be chained with &&.
 func OneLine(command string) string {
 	lines := strings.Split(command, "\n")
 	needsBash := strings.Contains(command, "$'") && escaped.MatchString(command)
@@ -21,7 +21,7 @@ func OneLine(command string) string {
 	case IsBlock(command):
 		shell, _, _ := strings.Cut(command, blockHead)
 		return runLines(shell, lines[1:len(lines)-1])
-	case strings.Contains(command, runArguments): // The command was read from JSON.
+	case strings.Contains(command, runArguments): // Already converted, as when it was read back from JSON.
 		return command
 	case needsBash:
 		return runLines("bash", lines)
@@ -41,7 +41,7 @@ func runLines(shell string, lines []string) string {
 	return strings.Join(words, " ")
 }
 
-// OneLineEach returns the result of [OneLine] for each command.
+// OneLineEach applies [OneLine] to each command.
 func OneLineEach(commands []string) []string {
 	lines := slices.Clone(commands)
 	for i, command := range commands {
@@ -57,7 +57,7 @@ func (s Step) MarshalJSON() ([]byte, error) {
 
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false) // The caller's encoder decides that.
+	encoder.SetEscapeHTML(false) // Leave HTML escaping to the caller's encoder.
 	err := encoder.Encode(withoutMethods(s))
 	return text.Bytes(), err
 }

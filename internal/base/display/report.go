@@ -9,23 +9,23 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// Report is a document for people. Its texts may be untrusted, apart from the titles of sections,
-// the words of items and the addresses of runbooks.
+// Report is a human-readable document. All of its text may be untrusted, except for section titles, item
+// labels (Item.Word) and runbook URLs.
 type Report struct {
 	Title    string
-	Sections []Section // those without content are left out
+	Sections []Section // empty sections are omitted
 }
 
 // Section is a part of a report: a table, then a list.
 type Section struct {
 	Title string
-	Table [][]string // begins with the header
+	Table [][]string // the first row is the header
 	Items []Item
 }
 
 // Item is an entry of a list.
 type Item struct {
-	Word     string // stands before the text, as a severity does; may be empty
+	Word     string // optional label before the text, such as a severity
 	Text     string
 	Details  []string // lines below the text
 	Commands []string
@@ -41,7 +41,7 @@ func Steps(steps []Step) []Item {
 	return items
 }
 
-// Text returns the report for a terminal. With colours, states and severities stand out.
+// Text renders the report for a terminal. If colours is true, states and severities are highlighted.
 func (r Report) Text(colours bool) string {
 	paint := func(line string) string { return line }
 	if colours {
@@ -64,7 +64,7 @@ func (r Report) Text(colours bool) string {
 	return b.String()
 }
 
-// wordWidth is the room for the word before the text of an item.
+// wordWidth is the width of the column for an item's label (Item.Word).
 const wordWidth = 10
 
 func (it Item) writeText(b *strings.Builder, paint func(string) string) {
@@ -86,7 +86,7 @@ func (it Item) writeText(b *strings.Builder, paint func(string) string) {
 	}
 }
 
-// visible returns copies of the sections that have content, in which no text can control a terminal.
+// visible returns copies of the non-empty sections, with terminal control characters escaped.
 func (r Report) visible() []Section {
 	var all []Section
 	for _, s := range r.Sections {
@@ -115,7 +115,7 @@ func visible(texts []string) []string {
 }
 
 var (
-	// colourCodes are the parameters of ANSI's Select Graphic Rendition, by state or severity.
+	// colourCodes maps each state or severity to its ANSI SGR colour code.
 	colourCodes = map[string]string{
 		"healthy": "32", "degraded": "33", "warning": "33", "unhealthy": "1;31", "critical": "1;31", "unknown": "35",
 	}

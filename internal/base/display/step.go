@@ -5,25 +5,27 @@ import (
 	"strings"
 )
 
-// Step is something to do. Its text ends with a colon if shell commands follow. A command that begins
-// with # describes in words what has no command.
+// Step is an instruction for the operator. Its text ends with a colon if shell commands follow. A command
+// that begins with # is a written instruction for something that has no command.
 type Step struct {
 	Text     string   `json:"text"`
 	Commands []string `json:"commands"`
-	// Released has the commands that our releases printed, if they may be wrong here. Scripts still expect them.
+	// Released holds the commands that earlier releases printed, if those may be wrong for this platform.
+	// They are kept for scripts that still expect them.
 	Released []string `json:"-"`
-	// Outline names the machine and what changes there, for the outline of a plan. It must not repeat
-	// the wording of Text, by which scripts find a step.
+	// Outline is the step's line in a plan summary: which machine is affected and what changes there. It must
+	// not repeat the wording of Text, because scripts search for that wording to find a step.
 	Outline string `json:"-"`
 }
 
-// Do returns a step with that text and these commands.
+// Do returns a step with the given text and commands.
 func Do(text string, commands ...string) Step { return Step{Text: text, Commands: commands} }
 
-// InWords reports whether a command is only a description of what to do.
+// InWords reports whether command is a written instruction (a shell comment) rather than something to run.
 func InWords(command string) bool { return strings.HasPrefix(command, "#") }
 
-// String returns the step as one paragraph. A step with a block keeps its lines, and ends with a line break.
+// String formats the step as one paragraph. If the step contains a block, each command goes on its own line
+// and the result ends with a newline.
 func (s Step) String() string {
 	if slices.ContainsFunc(s.Commands, IsBlock) {
 		return s.Text + "\n" + strings.Join(s.Commands, "\n") + "\n"
@@ -39,7 +41,7 @@ func (s Step) String() string {
 		}
 
 		text, between = text+between+command, ", then "
-		if inWords && strings.HasSuffix(words, ":") { // It introduces the next command.
+		if inWords && strings.HasSuffix(words, ":") { // The instruction introduces the next command.
 			between = ", "
 		}
 	}
@@ -50,7 +52,8 @@ func (s Step) String() string {
 	return text + "."
 }
 
-// AsReleased returns the step for the lists in JSON that our releases had.
+// AsReleased returns the step with its Released commands, if it has any, for JSON fields that must stay
+// compatible with earlier releases.
 func (s Step) AsReleased() Step {
 	if s.Released != nil {
 		s.Commands = s.Released

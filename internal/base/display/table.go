@@ -5,8 +5,7 @@ import (
 	"text/tabwriter"
 )
 
-// Aligned aligns the columns of each table in a text. Tabs separate the cells, and a line without
-// any ends a table.
+// Aligned aligns the tab-separated columns in text. A line without tabs ends a table.
 func Aligned(text string) string {
 	var padded, trimmed strings.Builder
 	table := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
@@ -19,7 +18,7 @@ func Aligned(text string) string {
 	return trimmed.String()
 }
 
-// oneLine keeps the text of a cell from ending its cell or its row.
+// oneLine replaces the characters that would end a cell or row with spaces.
 var oneLine = strings.NewReplacer("\t", " ", "\n", " ", "\v", " ", "\f", " ")
 
 // Table returns one line for each row, with aligned columns.

@@ -2,8 +2,8 @@ package kubernetes
 
 import "github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 
-// Binding names an object that another one is deleted after, although it has no owner reference to it.
-// It is zero if there is none, or if the value is encrypted.
+// Binding identifies an object whose deletion causes a dependent object to be deleted, even though there is
+// no owner reference between them. It is zero if there is no such object or the value is encrypted.
 type Binding struct {
 	Namespace, Name string
 	UID             string // may be empty
@@ -28,8 +28,8 @@ func ClaimOf(volume []byte) Binding {
 	}
 }
 
-// AccountOf returns the ServiceAccount whose token is in a Secret. Its namespace is that of the Secret,
-// and is left empty.
+// AccountOf returns the ServiceAccount that a token Secret belongs to. Namespace is left empty, because it is
+// always the Secret's namespace.
 func AccountOf(secret []byte) Binding {
 	return Binding{
 		Name: annotation(secret, "kubernetes.io/service-account.name"),

@@ -13,12 +13,12 @@ type Name struct {
 	Name      string
 }
 
-// String returns such as "deployments.apps shop/web".
+// String formats the name as, for example, "deployments.apps shop/web".
 func (n Name) String() string {
 	return n.Resource.String() + " " + strings.TrimPrefix(n.Namespace+"/"+n.Name, "/")
 }
 
-// ControlPlane has the prefixes of the API servers of one cluster, each with a slash at its end.
+// ControlPlane lists the key prefixes used by one Kubernetes cluster's API servers. Each prefix ends with a slash.
 type ControlPlane []string
 
 // Contains reports whether a key has one of the prefixes.
@@ -26,10 +26,12 @@ func (c ControlPlane) Contains(key string) bool {
 	return slices.ContainsFunc(c, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// systemNamespace ends a key of every control plane, since the API server refuses to delete it.
+// systemNamespace is the key suffix of the kube-system namespace. Every control plane has this key, because
+// the API server refuses to delete that namespace.
 const systemNamespace = "/namespaces/kube-system"
 
-// MarksControlPlane reports whether [ControlPlanes] needs a key.
+// MarksControlPlane reports whether key is a kube-system namespace key, which [ControlPlanes] uses to detect
+// a control plane.
 func MarksControlPlane(key []byte) bool { return bytes.HasSuffix(key, []byte(systemNamespace)) }
 
 // ControlPlanes finds control planes by their keys alone, since all values may be encrypted.
@@ -40,7 +42,7 @@ func ControlPlanes(keys []string) []ControlPlane {
 			prefixes = append(prefixes, prefix+"/")
 		}
 	}
-	slices.Sort(prefixes) // an enclosing one comes first
+	slices.Sort(prefixes) // a parent prefix sorts before its children
 
 	var found []ControlPlane
 	for _, prefix := range slices.Compact(prefixes) {
@@ -62,7 +64,7 @@ func ControlPlanes(keys []string) []ControlPlane {
 	return found
 }
 
-// builtInNames has the resources of builtIn.
+// builtInNames is the set of all built-in resources.
 var builtInNames = func() map[Resource]bool {
 	found := map[Resource]bool{}
 	for _, r := range builtIn {
@@ -71,15 +73,16 @@ var builtInNames = func() map[Resource]bool {
 	return found
 }()
 
-// Name returns the object that a key belongs to. The group is empty for a resource that has none
-// in its keys and is not known as built in. ok is false for a key that has another form.
+// Name parses key into the name of the object stored under it. The group is empty if the key contains no
+// group and the resource is not a known built-in one. ok is false if key is not an object key.
 func (c ControlPlane) Name(key string) (n Name, ok bool) {
 	at := slices.IndexFunc(c, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	if at < 0 {
 		return Name{}, false
 	}
 
-	// A group has a dot, and a resource has none. Aggregated API servers often repeat their group.
+	// Group names contain a dot and resource names do not. Aggregated API servers often repeat their group in
+	// the key.
 	parts := strings.Split(key[len(c[at]):], "/")
 	for len(parts) > 2 && strings.Contains(parts[0], ".") {
 		n.Resource.Group, parts = parts[0], parts[1:]

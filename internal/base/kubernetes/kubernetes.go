@@ -1,7 +1,7 @@
-// Package kubernetes recognises what the API servers of Kubernetes store in etcd.
+// Package kubernetes recognises and parses the data that Kubernetes API servers store in etcd.
 //
-// The prefix of their keys proves nothing: it can be set with --etcd-prefix, OpenShift has other
-// ones, and other programs use /registry too. So the values decide.
+// Detection relies on values because the key prefix is unreliable: it can be changed with
+// --etcd-prefix, OpenShift uses different prefixes, and other programs use /registry too.
 package kubernetes
 
 import (
@@ -9,34 +9,33 @@ import (
 	"slices"
 )
 
-// FixedKeys are the keys with a known name, by which Kubernetes is recognised in a running
-// cluster without reading values. API servers write the first one whenever they compact etcd,
-// whatever their prefix is. The second is an object of every cluster that has the usual prefix.
+// FixedKeys are well-known keys that identify Kubernetes in a running cluster without reading any values. API
+// servers write the first key whenever they compact etcd, regardless of their prefix. The second key exists
+// in every cluster that uses the default prefix.
 var FixedKeys = []string{"compact_rev_key", "/registry/namespaces/kube-system"}
 
 // calicoPrefix is where Calico, if it uses etcd directly, stores JSON that looks like custom
 // resources.
 var calicoPrefix = []byte("/calico/resources/")
 
-// Wrote reports whether Kubernetes wrote a revision of a key, whose value is o. A database
-// belongs to Kubernetes if it wrote any revision in it, also one that is no longer the latest.
+// Wrote reports whether Kubernetes wrote the revision of key whose parsed value is o. A database counts as a
+// Kubernetes database if this is true for any of its revisions, including superseded ones.
 func Wrote(key []byte, o Object) bool {
 	switch {
 	case o.Encrypted, slices.ContainsFunc(FixedKeys, func(fixed string) bool { return fixed == string(key) }):
 		return true
-	case !o.isJSON: // only Kubernetes uses its envelope of protobuf
+	case !o.isJSON: // only Kubernetes uses this protobuf envelope
 		return len(o.Kind) > 0
 	}
 
-	// Other programs store manifests too, but not in a directory that is named after their kind.
-	// Its last letter may change in the plural, as in policies.
+	// Other programs store manifests too, but not in a directory named after the kind. Ignore the kind's last
+	// letter, which may change in the plural (policy, policies).
 	resource, ok := o.Resource(key)
 	return ok && !bytes.HasPrefix(key, calicoPrefix) && bytes.HasPrefix(resource, bytes.ToLower(o.Kind[:len(o.Kind)-1]))
 }
 
-// Resource returns the resource in a key of the form .../RESOURCE/NAMESPACE/NAME, or
-// .../RESOURCE/NAME if the object has no namespace. ok is false if the key is not that of this
-// object.
+// Resource extracts the resource from a key of the form .../RESOURCE/NAMESPACE/NAME, or .../RESOURCE/NAME for
+// a cluster-scoped object. ok is false if the key does not match the object's namespace and name.
 func (o Object) Resource(key []byte) (resource []byte, ok bool) {
 	if len(o.Kind) == 0 || len(o.Name) == 0 {
 		return nil, false

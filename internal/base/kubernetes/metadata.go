@@ -9,7 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
-// Metadata is what decides how an object is deleted. It shares no memory with the value.
+// Metadata holds the metadata fields that determine how an object is deleted. It shares no memory with the
+// value it was parsed from.
 type Metadata struct {
 	UID string
 	// Terminating is true if the object has a deletionTimestamp.
@@ -23,7 +24,8 @@ type Owner struct {
 	Controller      bool
 }
 
-// ParseMetadata returns the zero value if the value is encrypted, or not an object.
+// ParseMetadata extracts the Metadata from a stored object. It returns the zero Metadata if the value is
+// encrypted or is not an object.
 func ParseMetadata(value []byte) Metadata {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
@@ -71,9 +73,9 @@ func jsonMetadata(text []byte) Metadata {
 	return m
 }
 
-// Allocations returns what the API server has allocated for the Service in a value, and gives to
-// no other while it exists: "address 10.0.0.7" and "node port 30080". The API server allocates a
-// node port for all protocols at once.
+// Allocations returns the cluster IPs and node ports that the API server has reserved exclusively for a
+// stored Service, as in "address 10.0.0.7" and "node port 30080". A node port is reserved for all protocols
+// at once.
 func Allocations(service []byte) []string {
 	var found []string
 	address := func(text []byte) {
@@ -120,9 +122,9 @@ func appendNew(list []string, text string) []string {
 	return append(list, text)
 }
 
-// EncryptionKey names the key that a value is encrypted with, as PROVIDER:VERSION:NAME, or returns
-// "" if it is not encrypted. KMS v2 adds the ID of the key in the KMS, which changes when that is
-// rotated. KMS v1 stores no such ID.
+// EncryptionKey identifies the key that value is encrypted with, as PROVIDER:VERSION:NAME, or returns "" if
+// value is not encrypted. For KMS v2 it appends the KMS key ID, which changes when the key is rotated. KMS v1
+// stores no such ID.
 func EncryptionKey(value []byte) string {
 	rest, encrypted := bytes.CutPrefix(value, encryptedMark)
 	if !encrypted {
@@ -140,7 +142,7 @@ func EncryptionKey(value []byte) string {
 	return name
 }
 
-// protobufMessage returns the object in the envelope of protobuf.
+// protobufMessage unwraps the object from Kubernetes' protobuf envelope. ok is false if value is not protobuf.
 func protobufMessage(value []byte) (message []byte, ok bool) {
 	envelope, ok := bytes.CutPrefix(value, protobufMark)
 	if !ok {
@@ -149,7 +151,7 @@ func protobufMessage(value []byte) (message []byte, ok bool) {
 	return wire.Find(envelope, 2).Bytes, true
 }
 
-// elements returns the elements of a JSON array as they are written. It ends at the first mistake.
+// elements iterates over the raw elements of a JSON array. It stops at the first syntax error.
 func elements(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		rest, ok := bytes.CutPrefix(text, []byte("["))

@@ -9,31 +9,30 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
-// Object is what we read of a value that Kubernetes has written. Its slices are those of the
-// value.
+// Object holds the type and metadata of a stored Kubernetes object. Its byte slices point into the parsed value.
 type Object struct {
 	APIVersion, Kind []byte
 	Namespace, Name  []byte
-	// Managed is the size of its managed fields, in bytes.
+	// Managed is the size of metadata.managedFields, in bytes.
 	Managed int64
-	// Encrypted is true if Kubernetes has encrypted the value, and nothing else is known.
+	// Encrypted is true if Kubernetes encrypted the value, in which case no other field is set.
 	Encrypted bool
-	// Created is when the API server has stored it first, and Last when an event happened
-	// last, in seconds since 1970.
+	// Created is the object's creation time, and Last is the most recent occurrence of an Event. Both are in
+	// Unix seconds.
 	Created, Last int64
 
 	isJSON bool
 }
 
-// How the values of Kubernetes begin. Custom resources are JSON.
+// Prefixes of the values that Kubernetes stores. Custom resources are stored as JSON.
 var (
 	protobufMark  = []byte("k8s\x00")
 	encryptedMark = []byte("k8s:enc:")
 	jsonMarks     = [][]byte{[]byte(`{"apiVersion":"`), []byte(`{"kind":"`)}
 )
 
-// Parse returns an object without kind if the value is not one of Kubernetes. It reads
-// only the type and the metadata.
+// Parse reads the type and metadata of a stored value. The result has an empty Kind if the value is not a
+// Kubernetes object.
 func Parse(value []byte) Object {
 	switch {
 	case bytes.HasPrefix(value, protobufMark):
@@ -51,20 +50,20 @@ func parseProtobuf(envelope []byte) Object {
 	var message []byte
 	for f := range wire.Fields(envelope) {
 		switch f.Number {
-		case 1: // the type
+		case 1: // TypeMeta
 			o.APIVersion, o.Kind = wire.Find(f.Bytes, 1).Bytes, wire.Find(f.Bytes, 2).Bytes
 		case 2:
 			message = f.Bytes
 		}
 	}
 
-	for f := range wire.Fields(wire.Find(message, 1).Bytes) { // all have their metadata there
+	for f := range wire.Fields(wire.Find(message, 1).Bytes) { // field 1 is ObjectMeta in every kind
 		switch f.Number {
 		case 1:
 			o.Name = f.Bytes
 		case 3:
 			o.Namespace = f.Bytes
-		case 8: // creation
+		case 8: // creationTimestamp
 			o.Created = int64(wire.Find(f.Bytes, 1).Integer)
 		case 17:
 			o.Managed += int64(protowire.SizeTag(f.Number) + protowire.SizeBytes(len(f.Bytes)))
@@ -77,19 +76,18 @@ func parseProtobuf(envelope []byte) Object {
 	o.Last = o.Created
 	for f := range wire.Fields(message) {
 		switch f.Number {
-		case 7, 10: // the last time, and that of the newer API
+		case 7, 10: // lastTimestamp, and eventTime in the newer API
 			o.Last = max(o.Last, int64(wire.Find(f.Bytes, 1).Integer))
-		case 11: // a series, with its last time
+		case 11: // series.lastObservedTime
 			o.Last = max(o.Last, int64(wire.Find(wire.Find(f.Bytes, 2).Bytes, 1).Integer))
 		}
 	}
 	return o
 }
 
-// parseJSON finds the type and the metadata with a scanner of its own, which neither validates nor
-// copies. That saves 40 % of the CPU time of a census in which every fourth object is a custom
-// resource: 4.4 s for 200,000 objects, against 7.4 s with a json.Decoder that also stops after the
-// metadata.
+// parseJSON extracts the type and metadata with a custom scanner that neither validates nor copies. This
+// saves 40 % of the CPU time of a census in which a quarter of the objects are custom resources: 4.4 s for
+// 200,000 objects, compared with 7.4 s for a json.Decoder that also stops after the metadata.
 func parseJSON(text []byte) Object {
 	o := Object{isJSON: true}
 	for key, value := range members(text) {
@@ -111,18 +109,18 @@ func parseJSON(text []byte) Object {
 			}
 
 			if len(o.APIVersion) > 0 && len(o.Kind) > 0 {
-				return o // the rest may be long
+				return o // skip the rest, which may be large
 			}
 		}
 	}
 	return o
 }
 
-// unquoted returns the text of a JSON string. Names in Kubernetes need no escapes.
+// unquoted strips the quotes from a JSON string. It does not unescape, because Kubernetes names never need escaping.
 func unquoted(value []byte) []byte { return bytes.Trim(value, `"`) }
 
-// members returns the members of a JSON object as they are written, the keys without quotes.
-// It ends at the first mistake.
+// members iterates over the fields of a JSON object, yielding unquoted keys and raw values. It stops at the
+// first syntax error.
 func members(text []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
 		rest, ok := bytes.CutPrefix(skipSpace(text), []byte("{"))
@@ -151,8 +149,7 @@ func members(text []byte) iter.Seq2[[]byte, []byte] {
 
 func skipSpace(text []byte) []byte { return bytes.TrimLeft(text, " \t\r\n") }
 
-// valueLength returns the length of the JSON value that the text begins with, or 0 if it does not
-// end.
+// valueLength returns the length of the JSON value at the start of text, or 0 if the value is unterminated.
 func valueLength(text []byte) int {
 	depth := 0
 	for i := 0; i < len(text); i++ {
@@ -175,7 +172,7 @@ func valueLength(text []byte) int {
 
 		case '}', ']':
 			if depth == 0 {
-				return i // of the object around a number, true, false or null
+				return i // the enclosing bracket ends a number, true, false or null
 			}
 			depth--
 			if depth == 0 {

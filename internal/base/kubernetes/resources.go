@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// Resource is a resource of the Kubernetes API. The name alone does not identify one: any group
-// can have its own events or secrets.
+// Resource identifies a Kubernetes API resource. The name alone is ambiguous, because any API group can
+// define its own events or secrets.
 type Resource struct {
-	Name  string // the plural
+	Name  string // the plural name, such as pods
 	Group string // empty for the core group
 }
 
-// The resources of the core group that a census has advice for.
+// Core resources for which a census gives specific advice.
 var (
 	Events  = Resource{Name: "events"}
 	Secrets = Resource{Name: "secrets"}
 )
 
-// String returns the resource as kubectl calls it: pods, deployments.apps.
+// String returns the resource name as kubectl writes it, such as pods or deployments.apps.
 func (r Resource) String() string {
 	if r.Group == "" {
 		return r.Name
@@ -26,9 +26,9 @@ func (r Resource) String() string {
 	return r.Name + "." + r.Group
 }
 
-// withoutGroup lists, by group, the resources whose keys do not contain their group. DIRECTORY=NAME
-// is one that has another name in keys. masterleases, peerserverleases and ranges are internal to
-// the API server, which does not serve them.
+// withoutGroup lists, by API group, the resources whose keys do not contain the group. An entry
+// DIRECTORY=NAME marks a resource whose key directory differs from its name. masterleases, peerserverleases
+// and ranges are internal to the API server and are not served.
 var withoutGroup = map[string]string{
 	"": "configmaps controllers=replicationcontrollers events limitranges masterleases minions=nodes namespaces peerserverleases " +
 		"persistentvolumeclaims persistentvolumes pods podtemplates ranges resourcequotas secrets serviceaccounts " +
@@ -52,14 +52,14 @@ var withoutGroup = map[string]string{
 	"storage.k8s.io":               "csidrivers csinodes csistoragecapacities storageclasses volumeattachments volumeattributesclasses",
 	"storagemigration.k8s.io":      "storageversionmigrations",
 
-	// These are the resources of OpenShift that it encrypts, or that have another name in keys.
+	// OpenShift resources are listed only if they are encrypted or use a different name in keys.
 	"oauth.openshift.io": "oauth/accesstokens=oauthaccesstokens oauth/authorizetokens=oauthauthorizetokens " +
 		"oauth/clientauthorizations=oauthclientauthorizations oauth/clients=oauthclients",
 	"route.openshift.io": "routes",
 	"user.openshift.io":  "useridentities=identities",
 }
 
-// builtIn has the same resources by their directory.
+// builtIn maps each key directory to the built-in resource stored in it.
 var builtIn = func() map[string]Resource {
 	found := map[string]Resource{}
 	for group, list := range withoutGroup {
@@ -71,10 +71,10 @@ var builtIn = func() map[string]Resource {
 	return found
 }()
 
-// BuiltIn returns the built-in resource that is stored in a directory directly below the prefix
-// of an API server, such as minions or services/specs. objectGroup is the group of an object in
-// it, or empty if none can be read. ok is false if there is no such resource, or if the object
-// shows that an aggregated API server uses the directory for a resource of its own.
+// BuiltIn returns the built-in resource stored in a directory directly under an API server's prefix, such as
+// minions or services/specs. objectGroup is the API group of an object in that directory, or "" if no object
+// is readable. ok is false if there is no such resource, or if objectGroup shows that an aggregated API
+// server uses the directory for its own resource.
 func BuiltIn(directory, objectGroup string) (r Resource, ok bool) {
 	r, ok = builtIn[directory]
 	switch objectGroup {

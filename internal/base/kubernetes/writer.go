@@ -10,17 +10,18 @@ import (
 )
 
 const (
-	// maxManager is the longest name of a field manager that the API server accepts, in bytes.
+	// maxManager is the maximum length of a field manager name that the API server accepts, in bytes.
 	maxManager = 128
-	// maxWriters is how many managers Writer names. With more, it would only be guessing.
+	// maxWriters is the maximum number of tied managers that Writer returns. With more candidates, the result
+	// would be a guess.
 	maxWriters = 3
 )
 
-// Writer returns the field manager that has probably written a value: that with the latest time in
-// metadata.managedFields. Times have whole seconds, so the result can be "a or b". It is empty if
-// the value names none.
+// Writer returns the field manager that probably wrote value: the manager with the latest timestamp in
+// metadata.managedFields. Timestamps have a resolution of one second, so a tie is returned as "a or b".
+// The result is empty if value names no manager or too many are tied.
 //
-// A request that only removes fields leaves no time, and then the result is an earlier writer.
+// A request that only removes fields records no timestamp, in which case an earlier writer is returned.
 func Writer(value []byte) string {
 	var names []string
 	var latest int64
@@ -41,8 +42,8 @@ func Writer(value []byte) string {
 	return strings.Join(names, " or ")
 }
 
-// managers returns the name of each entry of managedFields with its time, in seconds since 1970.
-// That is not positive if the entry has none.
+// managers iterates over managedFields, yielding each manager's name and timestamp in Unix seconds. The
+// timestamp is zero or negative if the entry has none.
 func managers(value []byte) iter.Seq2[[]byte, int64] {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
@@ -66,7 +67,7 @@ func managers(value []byte) iter.Seq2[[]byte, int64] {
 func jsonManagers(text []byte) iter.Seq2[[]byte, int64] {
 	return func(yield func([]byte, int64) bool) {
 		for entry := range elements(member(member(text, "metadata"), "managedFields")) {
-			at, _ := time.Parse(time.RFC3339, string(unquoted(member(entry, "time")))) // otherwise it is in the year 1
+			at, _ := time.Parse(time.RFC3339, string(unquoted(member(entry, "time")))) // on error, the zero time gives a negative timestamp
 			if !yield(unquoted(member(entry, "manager")), at.Unix()) {
 				return
 			}
@@ -74,7 +75,7 @@ func jsonManagers(text []byte) iter.Seq2[[]byte, int64] {
 	}
 }
 
-// member returns a member of a JSON object as it is written, or nil.
+// member returns the raw value of the named field in a JSON object, or nil if it is missing.
 func member(text []byte, name string) []byte {
 	for key, value := range members(text) {
 		if string(key) == name {

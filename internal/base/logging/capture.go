@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Capture sends to logger what libraries write with the packages log and log/slog, such as
-// net/http about unexpected responses. Otherwise, it would go to standard error in a format of
-// its own. release ends this.
+// Capture redirects the default log and log/slog output to logger until release is called. Otherwise library
+// messages, such as net/http's warnings about unexpected responses, would go to standard error in a different
+// format.
 func Capture(logger *slog.Logger) (release func()) {
 	before, writer, flags := slog.Default(), log.Writer(), log.Flags()
 	slog.SetDefault(logger)

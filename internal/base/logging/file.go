@@ -45,8 +45,8 @@ func (f File) Open() (io.WriteCloser, error) {
 	return rotated, nil
 }
 
-// lateRotation lets a full file grow until it can be rotated. Windows does not rename a file that
-// somebody is reading, and lumberjack would drop every line meanwhile.
+// lateRotation keeps appending to a full log file until it can be rotated. Windows cannot rename a file while
+// another process is reading it, and lumberjack would drop every line in the meantime.
 type lateRotation struct{ *lumberjack.Logger }
 
 func (l lateRotation) Write(line []byte) (int, error) {

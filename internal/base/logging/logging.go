@@ -1,17 +1,17 @@
-// Package logging is the log of the process.
+// Package logging sets up the process's logger.
 //
 // Callers use log/slog. Lines are written by go-kit/log, through slog-gokit. [SilentZap] silences
-// those of etcd's libraries that need a zap logger. There is one level, one format and one place
-// where values are made safe:
+// the etcd libraries that need a zap logger. All lines share one level and one format, and their
+// values are sanitised in one place:
 //
 //   - In JSON, numbers and booleans keep their types.
 //   - If a value cannot be encoded, only that value is lost, not the line.
-//   - An attribute named level, msg, time or caller cannot be mistaken for the line's own. Anything
-//     that looks like a credential is masked (see [masked]). This is a second line of defence:
-//     secrets have a type that hides them.
+//   - An attribute named level, msg, time or caller cannot be mistaken for the built-in field.
+//   - Anything that looks like a credential is masked (see [maskByKey]). This is a second line of
+//     defence, since secrets already have a type that hides them.
 //
-// Keys are snake_case from one short list (cluster, member, endpoint, op,
-// duration_seconds, err); messages are constant and lower-case.
+// Keys are snake_case and come from a short list (cluster, member, endpoint, op,
+// duration_seconds, err). Messages are constant and lower-case.
 package logging
 
 import (
@@ -36,16 +36,15 @@ var Levels = []string{"debug", "info", "warn", "error"}
 
 // Options configures the log.
 type Options struct {
-	Writer io.Writer // nil: standard error. Writes are serialised, one per line
-	Level  string    // one of Levels; "": info
-	Format string    // one of Formats; "": logfmt
+	Writer io.Writer // defaults to standard error; receives one write per line, serialised
+	Level  string    // one of Levels; defaults to info
+	Format string    // one of Formats; defaults to logfmt
 	// Var is initialised with Level. Use it with SetLevel to change the level later. It may be nil.
 	Var *slog.LevelVar
 }
 
-// New returns a logger, and a function flush that the caller must call once at the end.
-// Lines are not buffered; flush returns an error if some could not be written, which cannot
-// be logged.
+// New returns a logger and a flush function that the caller must call once at exit. Lines are not buffered:
+// flush only returns an error if some lines could not be written, since that failure cannot itself be logged.
 func New(o Options) (logger *slog.Logger, flush func() error, err error) {
 	level := cmp.Or(o.Var, &slog.LevelVar{})
 	if err := SetLevel(level, o.Level); err != nil {

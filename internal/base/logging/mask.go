@@ -8,15 +8,15 @@ import (
 
 const mask = "<redacted>"
 
-// secretKeys are suffixes of the names of attributes whose text is never printed. Numbers and
-// booleans are printed: token_renewed=true is not a secret.
+// secretKeys lists the attribute name suffixes whose values are masked. Numbers and booleans are exempt:
+// token_renewed=true is not a secret.
 var secretKeys = []string{
 	"password", "passwd", "passphrase", "secret", "token", "authorization",
 	"api_key", "apikey", "private_key", "routing_key", "credentials", "cookie",
 }
 
-// masked returns value, or the mask if its key indicates a credential. The key may be in a group
-// ("auth.password") and in any spelling.
+// masked returns the mask if key indicates a credential, and value otherwise. The key may have a group prefix
+// ("auth.password"), and may use any case and hyphens in place of underscores.
 func masked(key string, value any) any {
 	switch value.(type) {
 	case nil, bool, int64, uint64, float64:
@@ -31,10 +31,10 @@ func masked(key string, value any) any {
 	return value
 }
 
-// credentials are patterns of secrets within other text. For example, the error of a failed request
-// quotes its URL, and that of a database driver its connection string.
+// credentials lists patterns for secrets embedded in other text. For example, an HTTP error quotes the URL,
+// and a database driver's error quotes the connection string.
 var credentials = []struct {
-	hint  string // text without this cannot match; a cheap check before the regular expression
+	hint  string // required substring, checked before the slower regular expression
 	shape *regexp.Regexp
 	with  string
 }{
@@ -60,7 +60,8 @@ var credentials = []struct {
 	},
 }
 
-// Masked masks these credentials in text that is printed without being logged.
+// Masked masks URL passwords, tokens and similar credentials in text. It is exported for output that does not
+// go through the logger.
 func Masked(text string) string {
 	for _, c := range credentials {
 		if strings.Contains(text, c.hint) {
@@ -70,15 +71,16 @@ func Masked(text string) string {
 	return text
 }
 
-// otherSecrets matches how other programs write a secret. The first group of each pattern is what
-// stands before it. In our own messages, what follows a name and a colon is no secret.
+// otherSecrets returns patterns for secrets in other programs' output. Each pattern's first group captures
+// the text before the secret. The patterns are not applied to our own messages, where the text after "name:"
+// is not a secret.
 var otherSecrets = sync.OnceValue(func() []*regexp.Regexp {
 	const (
 		name = `(?:password|passwd|passphrase|token|secret(?:[-_]?access)?(?:[-_]?key)?)`
 		// A flag and its value may be two items of a list, as Python and Ansible print a command.
 		gap  = `(?:=| +|\\?['"], *)`
 		user = `(?:(?:--user|\B-u)` + gap + `|ETCDCTL_USER=)`
-		// Without quotes, only a space is sure to end a password.
+		// An unquoted password may contain anything except white space.
 		value = `(?:\\?"[^"]*"|'[^']*'|\S+)`
 	)
 
@@ -96,7 +98,7 @@ var otherSecrets = sync.OnceValue(func() []*regexp.Regexp {
 	return all
 })
 
-// MaskedQuote is Masked for a line that another program has written.
+// MaskedQuote is a stricter version of Masked for lines written by other programs.
 func MaskedQuote(text string) string {
 	text = maskedFields(Masked(text))
 	for _, secret := range otherSecrets() {
@@ -111,7 +113,7 @@ var jsonSecret = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)("[^"\\]*(?:` + strings.Join(secretKeys, "|") + `)"\s*:\s*)"(?:[^"\\]|\\.)*"`)
 })
 
-// maskedFields masks the strings of secret fields in JSON.
+// maskedFields masks the string values of secret fields in JSON text.
 func maskedFields(text string) string {
 	return jsonSecret().ReplaceAllString(text, `${1}"`+mask+`"`)
 }

@@ -42,8 +42,8 @@ func (s *sink) plain(v any) any {
 	return s.rendered(v)
 }
 
-// rendered does the same for types with methods or fields. It prefers the text and JSON
-// methods, because types that hide a secret have them. It never uses fmt, which prints
+// rendered converts a value of any other type to a printable one. It prefers the text and JSON marshalling
+// methods, because types that hide a secret implement them. It never formats v with fmt, which prints
 // unexported fields without calling their methods.
 func (s *sink) rendered(v any) (out any) {
 	rv := reflect.ValueOf(v)
@@ -103,7 +103,7 @@ func (s *sink) encoded(v any) any {
 		return sanitize(str)
 	}
 	text = sanitize(maskedFields(text))
-	if s.json && json.Valid([]byte(text)) { // not when sanitize has cut it
+	if s.json && json.Valid([]byte(text)) { // invalid if sanitize truncated it
 		return json.RawMessage(text)
 	}
 	return text
@@ -136,8 +136,8 @@ func sanitize(text string) string {
 	}, text))
 }
 
-// unprintable reports DEL, the C1 controls (U+009B starts an escape sequence),
-// the bidirectional controls and what was not UTF-8.
+// unprintable reports whether r is DEL, a C1 control (U+009B starts an escape sequence), a bidirectional
+// control, or the result of invalid UTF-8.
 func unprintable(r rune) bool {
 	return r == utf8.RuneError || r >= 0x7f && r <= 0x9f || unicode.Is(unicode.Bidi_Control, r)
 }

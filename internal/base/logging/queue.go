@@ -12,19 +12,20 @@ import (
 )
 
 const (
-	// stallTime is how long one line may take before the reader of the log counts as stalled.
+	// stallTime is how long a write may block before the log's reader is considered stalled.
 	stallTime = 3 * time.Second
-	// stalledBacklog is how many bytes are kept for a reader that has stalled.
+	// stalledBacklog is the maximum number of queued bytes while the reader is stalled.
 	stalledBacklog = 256 << 10
-	// maxBacklog is the same for one that is still reading, so that a burst loses nothing.
+	// maxBacklog is the maximum number of queued bytes while the reader is making progress. It is large so
+	// that a burst loses no lines.
 	maxBacklog = 16 << 20
 )
 
-// errStalled is the cause of lines that were dropped because nobody read the log.
+// errStalled is the error recorded when lines are dropped because the log is not being read.
 var errStalled = errors.New("the log output is blocked because nothing is reading it")
 
-// Queue writes lines in the background and in order, so that those who log do not wait for the
-// reader of the log. Each call of Write is one line. It is safe for concurrent use.
+// Queue writes lines in order in the background, so that logging never blocks on the log's reader. Each Write
+// call is one line. It is safe for concurrent use.
 type Queue struct {
 	// OnGap, if set before the first line, is called when the reader has caught up after lines
 	// were dropped. It may log.
@@ -33,20 +34,20 @@ type Queue struct {
 	to io.Writer
 
 	mu       sync.Mutex    // guards the fields below
-	lines    [][]byte      // the first one is being written
-	backlog  int           // their size, in bytes
-	finished uint64        // lines that have left the queue
-	movedAt  time.Time     // since when the first line is being written
+	lines    [][]byte      // queued lines; lines[0] is being written
+	backlog  int           // total size of lines, in bytes
+	finished uint64        // number of lines that have left the queue
+	movedAt  time.Time     // when the write of lines[0] began
 	moved    chan struct{} // closed and replaced when a line leaves the queue
-	gap      uint64        // dropped lines that OnGap has not been told about
+	gap      uint64        // dropped lines not yet reported to OnGap
 	lost     uint64        // lines that were dropped or could not be written
-	cause    error         // of the first loss
+	cause    error         // why the first line was lost
 }
 
 // NewQueue returns a Queue for a writer. Call Flush after the last line.
 func NewQueue(to io.Writer) *Queue { return &Queue{to: to, moved: make(chan struct{})} }
 
-// Write queues a line, or drops it if there is no room. It neither waits nor fails.
+// Write queues a line, or drops it if the queue is full. It never blocks or fails.
 func (q *Queue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -61,8 +62,8 @@ func (q *Queue) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Lossless returns a writer for lines that must not be dropped. It returns when the line is
-// written. Only after ctx has ended does it give up on a reader that has stalled.
+// Lossless returns a writer for lines that must not be dropped. Its Write method blocks until the line has
+// been written, and gives up on a stalled reader only after ctx is done.
 func (q *Queue) Lossless(ctx context.Context) io.Writer { return losslessWriter{q: q, ctx: ctx} }
 
 type losslessWriter struct {
@@ -93,8 +94,8 @@ func (q *Queue) Lost() uint64 {
 	return q.lost
 }
 
-// Flush waits for all lines, as long as the reader makes progress. Its error counts the lines that
-// were lost, including those that it gives up on.
+// Flush waits until all lines are written or the reader stalls. If any lines were lost or are still queued,
+// it returns an error with their count.
 func (q *Queue) Flush() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -112,7 +113,7 @@ func (q *Queue) Flush() error {
 	return nil
 }
 
-// drain writes lines until there are none.
+// drain writes queued lines until the queue is empty.
 func (q *Queue) drain(line []byte) {
 	for more := true; more; {
 		_, err := q.to.Write(line)
@@ -125,7 +126,8 @@ func (q *Queue) drain(line []byte) {
 	}
 }
 
-// noteProgress records the outcome of a write. If that was the last one, it returns the gap before it.
+// noteProgress records the outcome of a write. If that write was for the last queued line, it returns and
+// resets the count of dropped lines not yet reported.
 func (q *Queue) noteProgress(err error) (gap uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -160,7 +162,7 @@ func (q *Queue) pop() (next []byte, more bool) {
 	return q.lines[0], true
 }
 
-// push adds a copy of a line. The caller holds mu, as for all methods below.
+// push queues a copy of line. The caller must hold mu for this method and all methods below.
 func (q *Queue) push(line []byte) {
 	q.lines = append(q.lines, bytes.Clone(line))
 	q.backlog += len(line)

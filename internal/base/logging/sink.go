@@ -18,15 +18,15 @@ const lineTime = "2006-01-02T15:04:05.000Z07:00"
 // go-kit encoder. Without it, the JSON encoder would print every slog.Value as a string.
 type sink struct {
 	next log.Logger
-	json bool // next encodes JSON: structured values stay structured
+	json bool // true if next encodes JSON, which keeps structured values
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	lost  int        // lines that could not be written
-	first error      // the error of the first one
+	first error      // the first write error
 }
 
-// Log implements go-kit's Logger. The pairs up to msg are the line's own; everything after
-// that comes from callers.
+// Log implements go-kit's Logger. The key-value pairs up to and including msg are built-in fields. The rest
+// are the caller's attributes.
 func (s *sink) Log(kv ...any) error {
 	own := true
 	for i := 0; i+1 < len(kv); i += 2 {
@@ -50,7 +50,7 @@ func (s *sink) Log(kv ...any) error {
 	return err
 }
 
-// flush reports the lines that were lost.
+// flush returns an error if any lines could not be written.
 func (s *sink) flush() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,8 +60,8 @@ func (s *sink) flush() error {
 	return fmt.Errorf("%d log lines could not be written; the first error was: %w", s.lost, s.first)
 }
 
-// ownValue makes a value of the line's own pairs printable. Our messages are constant, but
-// those from net/http may contain anything.
+// ownValue makes the value of a built-in field printable. Our messages are constant, but messages from
+// net/http may contain anything.
 func ownValue(v any) any {
 	switch x := v.(type) {
 	case time.Time:
@@ -72,10 +72,9 @@ func ownValue(v any) any {
 	return v // the level
 }
 
-// attrKey makes the key of an attribute safe. The names of the line's own pairs get a
-// prefix, because duplicate keys would be dropped in JSON and ambiguous in logfmt.
-// Characters that logfmt does not allow are replaced, and so is an empty key, with which
-// logfmt would lose the whole line.
+// attrKey sanitises an attribute key. A key that collides with a built-in field gets a prefix, because
+// duplicate keys would be dropped in JSON and ambiguous in logfmt. Characters that logfmt does not allow are
+// replaced. So is an empty key, which would make logfmt drop the whole line.
 func attrKey(key string) string {
 	switch key {
 	case slog.LevelKey, slog.MessageKey, slog.TimeKey, "caller":

@@ -8,14 +8,15 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// SilentZap returns a logger for those of etcd's libraries that need one. It writes nothing,
-// because they return what matters as errors. Where they would end the process, it panics.
+// SilentZap returns a zap logger for the etcd libraries that require one. It discards all output, because
+// those libraries return important failures as errors. A fatal log call panics instead of exiting the
+// process.
 func SilentZap() *zap.Logger {
 	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(zapcore.WriteThenPanic))
 }
 
-// RegisterZapOutput returns the output path by which a zap configuration can write to w. A process can
-// register only one.
+// RegisterZapOutput registers w as a zap sink and returns the output path to use in a zap configuration. It
+// can be called only once per process.
 func RegisterZapOutput(w io.Writer) (path string, err error) {
 	const scheme = "registered"
 	return scheme + ":", zap.RegisterSink(scheme, func(*url.URL) (zap.Sink, error) { return writerSink{w}, nil })

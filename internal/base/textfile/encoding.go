@@ -13,7 +13,8 @@ import (
 
 var errUTF32 = errors.New("the file is in UTF-32: save it as UTF-8")
 
-// unpackers has the commands that unpack a file, by its first bytes, which no text begins with.
+// unpackers maps the magic bytes of each compression format to the command that decompresses it. No text file
+// begins with these bytes.
 var unpackers = map[string]string{
 	"\x1f\x8b\x08":     "gzip -dc",
 	"\x28\xb5\x2f\xfd": "zstd -dc",
@@ -21,9 +22,9 @@ var unpackers = map[string]string{
 	"PK\x03\x04":       "unzip -p",
 }
 
-// NewReader returns the text in r as UTF-8, without a byte-order mark. It decodes
-// UTF-16, which Windows PowerShell writes, also without a mark. Other encodings
-// cannot be recognized: the text is then not valid UTF-8.
+// NewReader returns a reader that converts r to UTF-8 and strips any byte-order mark. It decodes UTF-16,
+// which Windows PowerShell writes, with or without a byte-order mark. Encodings that it cannot detect pass
+// through as invalid UTF-8.
 func NewReader(r io.Reader) io.Reader {
 	in := bufio.NewReader(r)
 	head, _ := in.Peek(4) // Read returns the error
@@ -47,7 +48,7 @@ func NewReader(r io.Reader) io.Reader {
 	case b[0] == 0xfe && b[1] == 0xff, len(head) == 4 && b[0] == 0 && b[1] != 0 && b[2] == 0 && b[3] != 0:
 		return utf16(unicode.BigEndian)
 	case b[0] == 0xef && b[1] == 0xbb && b[2] == 0xbf:
-		_, _ = in.Discard(3) // it is in the buffer
+		_, _ = in.Discard(3) // cannot fail: the bytes are buffered
 	}
 	return in
 }

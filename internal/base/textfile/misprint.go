@@ -8,8 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// InvalidUTF8 finds the first byte that is not valid UTF-8. Line and column start at
-// 1; line is 0 if there is none.
+// InvalidUTF8 returns the 1-based position of the first byte that is not valid UTF-8, or 0, 0 if the text is valid.
 func InvalidUTF8(text []byte) (line, column int) {
 	line, column = 1, 1
 	for len(text) > 0 {
@@ -27,9 +26,8 @@ func InvalidUTF8(text []byte) (line, column int) {
 	return 0, 0
 }
 
-// Unprintable finds the first character that parsers of YAML reject without naming its place: a
-// control character, or a byte that is not valid UTF-8. Line and column start at 1; the message is
-// "" if there is none.
+// Unprintable finds the first control character or invalid UTF-8 byte, which YAML parsers reject without
+// giving a position. Line and column start at 1. The message is "" if there is no such character.
 func Unprintable(text []byte) (line, column int, message string) {
 	if line, column = InvalidUTF8(text); line > 0 {
 		return line, column, "invalid UTF-8: save the file as UTF-8"
@@ -49,26 +47,27 @@ func Unprintable(text []byte) (line, column int, message string) {
 	return 0, 0, ""
 }
 
-// Quoted reports whether a value is in quotes that were meant for a shell: docker's
-// --env-file, among others, passes them on as a part of the value.
+// Quoted reports whether value is enclosed in quotes that were meant for a shell. Some tools, such as docker
+// --env-file, pass the quotes on as part of the value.
 func Quoted(value string) bool {
 	n := len(value)
 	return n > 1 && (value[0] == '"' || value[0] == '\'') && strings.IndexByte(value[1:], value[0]) == n-2
 }
 
-// Word processors replace quotes and hyphens by these characters.
+// Word processors substitute these characters for ASCII quotes and hyphens.
 const (
 	curly  = "“”„‟‘’‚‛"
 	dashes = "‐‑‒–—―−"
 )
 
-// invisible reports whether r looks like a space, or like nothing, but is not a space
-// for a parser.
+// invisible reports whether r is a non-ASCII space or an invisible formatting character, which parsers do not
+// treat as white space.
 func invisible(r rune) bool {
 	return r > unicode.MaxASCII && (unicode.IsSpace(r) || unicode.Is(unicode.Cf, r))
 }
 
-// describe names a character and its remedy; "" if it is nothing special.
+// describe explains what is wrong with a lookalike or invisible character and how to fix it. It returns ""
+// for any other character.
 func describe(r rune) string {
 	switch {
 	case strings.ContainsRune(curly, r):
@@ -83,10 +82,10 @@ func describe(r rune) string {
 	return ""
 }
 
-// Misprint finds in a word the character that probably makes it mean something else
-// than its author believes: quotes that are none, a dash instead of a hyphen before
-// an item of a list, spaces that are none. Inside a text, all of them are allowed.
-// The offset is in characters; the message is "" if there is none.
+// Misprint finds a lookalike character that probably changes the meaning of word by accident: curly quotes
+// around it, a long dash in place of a list item's hyphen, or a non-ASCII space or invisible character at
+// either end or after a colon. These characters are allowed elsewhere in the word. The offset is in runes.
+// The message is "" if nothing is found.
 func Misprint(word string) (offset int, message string) {
 	chars := []rune(word)
 	if len(chars) == 0 {
@@ -113,10 +112,9 @@ func Misprint(word string) (offset int, message string) {
 	return 0, ""
 }
 
-// MisprintedCommand finds in lines of commands, quoted as for a shell, the first word that
-// begins with a curly quote or a long dash outside of quotes: it would be split at its
-// spaces, or a flag would be taken for a name. Line and column start at 1; the message is ""
-// if there is none.
+// MisprintedCommand scans shell-quoted command lines for the first unquoted word that begins with a curly
+// quote or a long dash. An argument in curly quotes would be split at its spaces, and a flag with a long dash
+// would be taken for a name. Line and column start at 1. The message is "" if there is no such word.
 func MisprintedCommand(text string) (line, column int, message string) {
 	line = 1
 	var quote, before rune = 0, ' '
@@ -146,8 +144,8 @@ func MisprintedCommand(text string) (line, column int, message string) {
 	return 0, 0, ""
 }
 
-// Explain names the character that probably made a parser fail at that line, which
-// starts at 1; "" if there is none. A parser often notices one line later.
+// Explain describes the character that probably caused a parse error at the given 1-based line, or returns ""
+// if it finds none. It also checks the previous line, because parsers often report an error one line late.
 func Explain(text []byte, line int) string {
 	lines := bytes.SplitN(text, []byte("\n"), line+1)
 	if line < 1 || line > len(lines) {

@@ -15,11 +15,10 @@ import (
 // begin starts a PEM block.
 const begin = "-----BEGIN "
 
-// PEM returns the blocks of a text. Unlike pem.Decode, it does not skip blocks that
-// cannot be read: a bundle would silently become smaller. It also finds a block
-// that follows the one before without a line end, or after a byte-order mark, as in
-// files that were joined. Text around the blocks is ignored, and so are blocks that
-// are commented out.
+// PEM returns the PEM blocks in text. Unlike pem.Decode, it fails on a malformed block instead of skipping
+// it, so that a bundle cannot silently lose a certificate. It also finds a block that directly follows the
+// previous block or a byte-order mark, as in concatenated files. Surrounding text and commented-out blocks
+// are ignored.
 func PEM(text []byte) ([]*pem.Block, error) {
 	var blocks []*pem.Block
 	line := 1
@@ -53,8 +52,8 @@ func PEM(text []byte) ([]*pem.Block, error) {
 	}
 }
 
-// Certificates returns the certificates in a PEM text, at least one. Blocks of
-// other types are skipped, but a certificate that cannot be read is an error.
+// Certificates parses the certificates in PEM text, skipping blocks of other types. It returns an error if a
+// certificate is malformed or if there are none.
 func Certificates(text []byte) ([]*x509.Certificate, error) {
 	blocks, err := PEM(text)
 	if err != nil {
@@ -77,8 +76,8 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 	return certs, nil
 }
 
-// otherForm says how to convert certificates and keys in another form than PEM to it. It returns ""
-// for anything else.
+// otherForm returns an error suffix that explains how to convert a non-PEM certificate or key to PEM. It
+// returns "" if the format is not recognised.
 func otherForm(text []byte) string {
 	switch {
 	case bytes.HasPrefix(text, []byte("LS0tLS1")): // "-----"
@@ -87,7 +86,7 @@ func otherForm(text []byte) string {
 		return ": the file is a Java keystore; export the certificates and the key as PEM"
 	}
 
-	// The binary forms are sequences in ASN.1, and differ in their first element.
+	// The binary formats are all ASN.1 sequences, and differ in their first element.
 	const sequence, integer, identifier = "\x30", "\x02\x01", "\x06"
 	switch first := contentOf(string(text)); {
 	case strings.HasPrefix(first, integer+"\x03"):
@@ -96,14 +95,15 @@ func otherForm(text []byte) string {
 		return ": the file is a key in DER format; convert it with openssl pkey -inform der -in OLD -out NEW"
 	case strings.HasPrefix(first, identifier):
 		return ": the file is in PKCS #7 format (.p7b); convert it with openssl pkcs7 -print_certs -inform der -in OLD -out NEW"
-	case strings.HasPrefix(first, sequence) && text[1] >= 0x80: // otherwise, it is a text that begins with zeros
+	case strings.HasPrefix(first, sequence) && text[1] >= 0x80: // a short length would be text starting with "0"
 		return ": the file is a certificate in DER format; convert it with openssl x509 -inform der -in OLD -out NEW"
 	}
 	return ""
 }
 
-// contentOf returns what follows the header of a sequence in ASN.1; "" if der is no sequence. Package
-// asn1 would reject it if Text has changed a byte, or if its length is open, as in some PKCS #12.
+// contentOf returns the bytes after the header of an ASN.1 sequence, or "" if der is not a sequence. It
+// avoids package asn1, which would reject input that Text has altered, and the indefinite lengths in some
+// PKCS #12 files.
 func contentOf(der string) string {
 	if len(der) < 2 || der[0] != 0x30 {
 		return ""
@@ -118,9 +118,9 @@ func contentOf(der string) string {
 // MaxPEM is the maximum size of a file with certificates or keys, in bytes.
 const MaxPEM = 1 << 20
 
-// readPEMFile reads a file that is read again for each handshake. It refuses pipes, except those
-// that the process has inherited, as from --cacert=<(...): they are empty the second time, but do
-// not wait for a new writer.
+// readPEMFile reads a file that is reloaded for each TLS handshake. It rejects pipes, except for inherited
+// ones such as --cacert=<(...). An inherited pipe is empty on the second read, but does not block waiting for
+// a new writer.
 func readPEMFile(name string) ([]byte, error) {
 	inherited := name == "/dev/stdin" || strings.HasPrefix(name, "/dev/fd/") || strings.HasPrefix(name, "/proc/self/fd/")
 	if inherited {
@@ -142,7 +142,7 @@ func ReadCertificates(name string) ([]*x509.Certificate, error) {
 	return certs, nil
 }
 
-// ReadPool returns the certificates in a file as authorities, see Certificates.
+// ReadPool returns the certificates in a file as a CA pool; see [Certificates].
 func ReadPool(name string) (*x509.CertPool, error) {
 	certs, err := ReadCertificates(name)
 	if err != nil {
@@ -155,8 +155,8 @@ func ReadPool(name string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// ReadPEM returns the blocks of a PEM file, at least one, without the text around them.
-// Certificates must be readable, see Certificates.
+// ReadPEM returns the blocks of a PEM file without the surrounding text. It returns an error if there are no
+// blocks or a certificate is malformed; see [Certificates].
 func ReadPEM(name string) ([]byte, error) {
 	text, err := readPEMFile(name)
 	if err != nil {
@@ -188,7 +188,7 @@ func blocksOf(text []byte) ([]byte, error) {
 	return plain.Bytes(), nil
 }
 
-// KeyPair returns the certificate, with those that follow it, and its private key.
+// KeyPair parses a PEM certificate chain and its private key.
 func KeyPair(cert, key []byte) (tls.Certificate, error) {
 	cert, err := blocksOf(cert)
 	if err != nil {
@@ -200,14 +200,14 @@ func KeyPair(cert, key []byte) (tls.Certificate, error) {
 	return pair(cert, key)
 }
 
-// pair is tls.X509KeyPair for the results of blocksOf, with errors that say what to do.
+// pair calls tls.X509KeyPair on the output of blocksOf, and replaces its errors with messages that explain the fix.
 func pair(cert, key []byte) (tls.Certificate, error) {
 	c, err := tls.X509KeyPair(cert, key)
 	if err == nil {
 		return c, nil
 	}
 
-	blocks, _ := PEM(key) // blocksOf has written them
+	blocks, _ := PEM(key) // cannot fail: blocksOf encoded the key
 	_, noCert := Certificates(cert)
 	noKey := !bytes.Contains(key, []byte("PRIVATE KEY-----"))
 	switch {
@@ -228,7 +228,8 @@ func pair(cert, key []byte) (tls.Certificate, error) {
 	return c, fmt.Errorf("the private key is damaged or of an unsupported type: expected RSA, Ed25519, or ECDSA on a named NIST curve (%w)", err)
 }
 
-// otherBlocks says what a file contains instead of what was expected; "" if it has no blocks.
+// otherBlocks returns an error suffix that describes the unexpected PEM blocks in a file, or "" if there are
+// no blocks.
 func otherBlocks(blocks []*pem.Block) string {
 	switch {
 	case len(blocks) == 0:

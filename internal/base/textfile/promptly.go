@@ -8,26 +8,26 @@ import (
 )
 
 const (
-	// accessTimeout is how long the access to a small file may take.
+	// accessTimeout is the timeout for accessing a small file.
 	accessTimeout = 5 * time.Second
-	// maxStuck is how many accesses to one file may have stayed behind before further ones fail
-	// at once, because each holds a thread. With only one, a file that replaces the blocked one
-	// could not be read.
+	// maxStuck is the maximum number of timed-out accesses to one file that may still be blocked. Each holds
+	// an OS thread, so further accesses fail immediately. A limit of one would prevent reading a new file
+	// that has replaced the blocked one.
 	maxStuck = 8
 )
 
-// ErrBlocked is the reason of an error of Promptly.
+// ErrBlocked is the error that [WithTimeout] wraps when a file access times out.
 var ErrBlocked = errors.New("reading the file timed out after " + accessTimeout.String() + ": check that its file system is responding")
 
-// stuck counts, by file, the accesses that have stayed behind and not ended yet.
+// stuck counts, per file name, the accesses that have timed out and are still blocked.
 var stuck = counts{of: map[string]int{}}
 
 type counts struct {
-	mu sync.Mutex // guards of
+	mu sync.Mutex // guards byName
 	of map[string]int
 }
 
-// add returns the new count.
+// add adds n to the count for name and returns the new count.
 func (c *counts) add(name string, n int) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,9 +38,9 @@ func (c *counts) add(name string, n int) int {
 	return c.of[name]
 }
 
-// Promptly returns the result of an access to the named file, or a *fs.PathError with ErrBlocked
-// if it blocks, as on a network disk whose server is down. Nothing can end such an access: it
-// stays behind, so it must only read.
+// Promptly runs access on the named file and returns its result. If access blocks, as on a network file
+// system whose server is down, it returns a *fs.PathError that wraps ErrBlocked. A blocked access cannot be
+// cancelled and keeps running in the background, so it must be read-only.
 func Promptly[T any](name string, access func() (T, error)) (T, error) {
 	var none, value T
 	if stuck.add(name, 0) >= maxStuck {

@@ -10,19 +10,19 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Records reads a text of any length that consists of records, each of limited size. The
-// text is decoded as by NewReader, and must then be valid UTF-8.
+// Records is a reader for an unbounded stream of size-limited records. The input is decoded as by NewReader
+// and must then be valid UTF-8.
 type Records struct {
 	in          io.Reader
 	limit, left int
 }
 
-// NewRecords returns the records in r, of at most limit bytes each.
+// NewRecords returns a reader for the records in r, each of which may be at most limit bytes long.
 func NewRecords(r io.Reader, limit int) *Records {
 	return &Records{in: transform.NewReader(NewReader(r), encoding.UTF8Validator), limit: limit, left: limit}
 }
 
-// Next allows to read another record. Its caller may read ahead within the limit.
+// Next resets the size limit for the next record. The caller may read ahead within that limit.
 func (r *Records) Next() { r.left = r.limit }
 
 // Read implements io.Reader. It returns an error in the middle of a record that is too
@@ -39,8 +39,8 @@ func (r *Records) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Until returns r as a stream that ends with the cause of ctx's end, even while r waits for
-// a pipe. The caller must close it, but not r while r waits.
+// Until returns a reader for r that fails with context.Cause(ctx) once ctx is done, even while r is blocked
+// on a pipe. The caller must close the returned reader, but must not close r while it is blocked.
 func Until(ctx context.Context, r io.Reader) io.ReadCloser {
 	out, in := io.Pipe()
 	stop := context.AfterFunc(ctx, func() { in.CloseWithError(context.Cause(ctx)) })

@@ -1,6 +1,5 @@
-// Package textfile reads files that people wrote, as editors, shells and
-// spreadsheets save them: with or without a byte-order mark, in UTF-8 or UTF-16,
-// with the line ends of any system.
+// Package textfile reads user-written files as editors, shells and spreadsheets save them: in UTF-8 or
+// UTF-16, with or without a byte-order mark, and with any system's line endings.
 package textfile
 
 import (
@@ -17,22 +16,21 @@ import (
 // MaxSecret is the maximum size of a file with a password or token, in bytes.
 const MaxSecret = 4 << 10
 
-// Read returns the text of a file of at most limit bytes, in UTF-8 and without a
-// byte-order mark. The file may be a pipe; Await limits how long that takes. All
-// errors are of type *fs.PathError.
+// Read reads a file of at most limit bytes and returns it as UTF-8 without a byte-order mark. The file may be
+// a pipe; use [Await] to bound the wait. All errors are of type *fs.PathError.
 func Read(name string, limit int64) ([]byte, error) {
 	return read(name, limit, false)
 }
 
-// ReadRegular is Read for files that are read again later. It refuses pipes and
-// devices: a pipe is empty the second time, and could block us at any time. It
-// gives up on a file system that does not respond, see Promptly.
+// ReadRegular is like Read, but for files that are read repeatedly. It rejects pipes and devices, because a
+// pipe is empty on the second read and could block at any time. It times out if the file system is not
+// responding; see [WithTimeout].
 func ReadRegular(name string, limit int64) ([]byte, error) {
 	return Promptly(name, func() ([]byte, error) { return read(name, limit, true) })
 }
 
-// Secret returns the password or token in a file, without the line end that
-// follows it. Everything else belongs to the secret, spaces included.
+// Secret returns the password or token in a file, without trailing newlines. All other characters, including
+// spaces, are part of the secret.
 func Secret(name string) (string, error) {
 	text, err := ReadRegular(name, MaxSecret)
 	return strings.TrimRight(string(text), "\r\n"), err
@@ -41,7 +39,7 @@ func Secret(name string) (string, error) {
 func read(name string, limit int64, regular bool) ([]byte, error) {
 	fail := func(err error) ([]byte, error) { return nil, &fs.PathError{Op: "read", Path: name, Err: err} }
 
-	info, err := os.Stat(name) // before Open, which waits until a pipe has a writer
+	info, err := os.Stat(name) // stat first, because Open blocks until a pipe has a writer
 	switch {
 	case err != nil:
 		return nil, err
@@ -81,17 +79,17 @@ func size(n int64) string {
 	return fmt.Sprintf("%d KiB", n>>10)
 }
 
-// Text returns the text in data as Read does. It does not check that the text is
-// valid UTF-8: secrets, and comments beside certificates, need not be.
+// Text decodes data in the same way as Read. It does not check for valid UTF-8, because secrets and the
+// comments next to certificates may contain other bytes.
 func Text(data []byte) ([]byte, error) {
 	text, err := io.ReadAll(NewReader(bytes.NewReader(data)))
 	if err != nil {
 		return nil, err
 	}
-	if !bytes.ContainsRune(text, '\n') { // the line ends of old Macs
+	if !bytes.ContainsRune(text, '\n') { // classic Mac OS line endings
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
-	// Text around certificates does no harm.
+	// Allow a code fence in PEM files, where text outside the blocks is ignored.
 	if first := bytes.TrimLeft(text, " \r\n"); bytes.HasPrefix(first, []byte("```")) && !bytes.Contains(text, []byte(begin)) {
 		line := 1 + bytes.Count(text[:len(text)-len(first)], []byte("\n"))
 		return nil, fmt.Errorf("line %d, column 1: the text begins with a Markdown code fence (```): remove the opening and closing fences", line)
@@ -99,8 +97,7 @@ func Text(data []byte) ([]byte, error) {
 	return text, nil
 }
 
-// Reason returns the reason of an error of this package without the name of the
-// file, for callers that add the name themselves.
+// Reason strips the file name from an error returned by this package, for callers that add the name themselves.
 func Reason(err error) error {
 	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		return path.Err
@@ -108,9 +105,8 @@ func Reason(err error) error {
 	return err
 }
 
-// Await returns what do returns, or the cause of ctx's end if that comes first. Do
-// may wait for a pipe to which nobody writes, and nothing can end that: it stays
-// behind, so it must only read.
+// Await returns the result of do, or the context's cause if ctx is done first. If do is blocked on a pipe
+// without a writer, it cannot be cancelled and keeps running in the background, so it must be read-only.
 func Await[T any](ctx context.Context, do func() (T, error)) (T, error) {
 	type result struct {
 		value T

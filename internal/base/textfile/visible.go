@@ -9,10 +9,9 @@ import (
 	"unicode/utf8"
 )
 
-// Visible returns text for people to read: characters that control a terminal or change the
-// direction of a line are written out, as in JSON: \u202e. Otherwise, a name with one of them
-// could hide or reorder the text around it. Spaces, tabs and line breaks stay, and so do names
-// in scripts that are read from right to left.
+// Visible makes text safe to display by escaping terminal control and bidirectional control characters as in
+// JSON, for example \u202e. Otherwise a name containing one could hide or reorder the text around it. Spaces,
+// tabs, newlines and right-to-left scripts are left unchanged.
 func Visible(text string) string {
 	if !strings.ContainsFunc(text, hidden) {
 		return text
@@ -31,18 +30,18 @@ func Visible(text string) string {
 	return b.String()
 }
 
-// hidden reports characters that Visible may have to write out: U+FFFD also stands for what is
-// not UTF-8.
+// hidden reports whether Visible may have to escape r. It includes U+FFFD, because invalid UTF-8 decodes to
+// that rune.
 func hidden(r rune) bool {
 	return unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029' || r == utf8.RuneError
 }
 
-// VisibleWriter passes on text as Visible returns it. It is safe for concurrent use.
+// VisibleWriter escapes its input with [Visible] and writes it to To. It is safe for concurrent use.
 type VisibleWriter struct {
 	To io.Writer
 
 	mu   sync.Mutex // guards rest, and the order of writes
-	rest []byte     // the beginning of a character
+	rest []byte     // incomplete UTF-8 sequence from the previous write
 }
 
 // Write implements io.Writer.

@@ -1,6 +1,5 @@
-// Package app connects the parts: the clusters, the exporter, the benchmarks and the HTTP
-// server. It is the only package that imports all others. It does not handle flags or
-// signals, and never calls os.Exit.
+// Package app wires together the clusters, the exporter, the benchmarks and the HTTP server. It is the only
+// package that imports all the others. It does not handle flags or signals, and never calls os.Exit.
 package app
 
 import (
@@ -28,39 +27,39 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
 )
 
-// Options are all settings of an App.
+// Options configures an App.
 type Options struct {
 	Configuration
 	Web    httpserver.Options
 	Alerts Alerts
-	Events int // kept in memory; 0: 2000
-	// Storage is where history is stored permanently. The zero value stores none.
+	Events int // number of events kept in memory; 0 means 2000
+	// Storage configures persistent history. The zero value disables it.
 	Storage config.Storage
 	API     config.API
 	// Identity configures authentication, in addition to Web.ConfigFile.
 	Identity config.Identity
 	AuditLog bool // log who changed what
-	// Alertmanagers are the URLs of one Alertmanager, or of the members of its cluster.
+	// Alertmanagers lists the URL of a single Alertmanager, or the URLs of all instances in an Alertmanager cluster.
 	Alertmanagers []string
 	NoExport      bool     // serve no metrics
 	Dashboards    bool     // serve the Grafana dashboards
-	Prefix        string   // of all routes, as in /etcd; "" for none
-	ExternalURL   *url.URL // at which clients reach etcd-monitor; nil to use that of the request
+	Prefix        string   // path prefix for all routes, such as /etcd; may be empty
+	ExternalURL   *url.URL // public URL of etcd-monitor; nil to derive it from each request
 	Logger        *slog.Logger
 
-	AuditLogger  *slog.Logger  // for AuditLog; nil to use Logger
-	LostLogLines func() uint64 // counts what Logger has lost; may be nil
+	AuditLogger  *slog.Logger  // receives the audit log; defaults to Logger
+	LostLogLines func() uint64 // returns the number of lines that Logger has lost; may be nil
 
 	// Load reads the configuration for a reload; nil if there is no file.
 	Load     func() (Configuration, error)
-	LogLevel *slog.LevelVar // of Logger; a reload may change it
-	// Path is the file that is checked every PollInterval, and reloaded if it has changed;
-	// 0 for never.
+	LogLevel *slog.LevelVar // Logger's level, which a reload may change
+	// Path is the configuration file. It is checked every PollInterval and reloaded if it has changed. A
+	// PollInterval of 0 disables polling.
 	Path         string
 	PollInterval time.Duration
 
-	// Collectors enables and disables collectors by name; others have their default. The
-	// probes collector is enabled if Watch.Probe is.
+	// Collectors enables or disables collectors by name. Unlisted collectors keep their default. The probes
+	// collector follows Watch.Probe.
 	Collectors map[string]bool
 
 	// Throttled is passed on to the fleet; see fleet.Options. It may be nil.
@@ -71,11 +70,11 @@ type Options struct {
 	LocalTimeout, LinearizableTimeout time.Duration
 }
 
-// Alerts has the settings for alerts from Alertmanager.
+// Alerts configures the webhook that receives alerts from Alertmanager.
 type Alerts struct {
-	TokenFile string // has the token that Alertmanager must send; "" for none
-	Log       bool   // log the start and end of alerts
-	Keep      int    // changes kept in memory; 0: 1000
+	TokenFile string // file with the token that Alertmanager must send; may be empty
+	Log       bool   // log when alerts fire and resolve
+	Keep      int    // number of alert state changes kept in memory; 0 means 1000
 }
 
 // App monitors the clusters and serves the results.
@@ -95,16 +94,16 @@ type App struct {
 	storage       storage
 	startTime     time.Time
 	server        *httpserver.Server
-	scrapeTimeout atomic.Int64 // maximum duration of a scrape, a time.Duration; 0 for maxScrape
+	scrapeTimeout atomic.Int64 // a time.Duration; 0 means maxScrape
 	access        atomic.Pointer[config.Access]
 
-	activeConfig atomic.Pointer[config.File] // the active configuration
+	activeConfig atomic.Pointer[config.File]
 
-	reloadMu        sync.Mutex // one at a time; guards what follows
+	reloadMu        sync.Mutex // serialises reloads and guards lastReloadError
 	lastReloadError string     // error of the last reload, "" if it succeeded
 }
 
-// New prepares everything and binds the listeners. Unreachable clusters are not an error.
+// New builds an App and binds its listeners. Unreachable clusters are not an error.
 func New(o Options) (*App, error) {
 	naming := o.naming()
 	stored, err := openStorage(o.Storage, naming, o.Logger)
@@ -127,8 +126,8 @@ func New(o Options) (*App, error) {
 	return a, nil
 }
 
-// Check returns the errors of New, except those of the moment: a port that is busy, or a
-// file that cannot be opened. It creates no file, port or connection.
+// Check validates o and returns the errors that New would, except for transient ones such as a busy port or a
+// file that cannot be opened. It creates no files, listeners or connections.
 func Check(o Options) error {
 	if err := checkStorage(o.Storage); err != nil {
 		return err
@@ -141,7 +140,7 @@ func Check(o Options) error {
 	return httpserver.Check(a.opts.Web, o.Logger)
 }
 
-// assemble connects the parts, except for the server.
+// assemble creates and wires together all components except the HTTP server.
 func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	probes := collector.NewProbes()
 	exporter, err := collector.New(collector.Options{Collectors: o.Collectors, Probes: probes, Logger: o.Logger, Site: naming.Site})
@@ -238,7 +237,7 @@ func (a *App) Run(ctx context.Context) error {
 	var background sync.WaitGroup
 	defer background.Wait() // benchmarks must clean up
 	defer a.operations.Stop()
-	defer cancel() // the server may end by itself if a listener fails
+	defer cancel() // the server also returns if a listener fails
 
 	background.Go(func() { a.benchmarks.Keep(ctx) })
 	background.Go(func() { a.remedies.Run(ctx) })
@@ -247,7 +246,7 @@ func (a *App) Run(ctx context.Context) error {
 	return a.server.Run(ctx) // returns when the last request has ended
 }
 
-// apply applies the settings, either all or none.
+// apply activates the settings. If it returns an error, nothing has changed.
 func (a *App) apply(s Settings) error {
 	if err := s.Benchmark.Validate(); err != nil {
 		return err
@@ -269,7 +268,7 @@ func (a *App) apply(s Settings) error {
 	return nil
 }
 
-// defaultCluster returns the cluster for requests that name none.
+// defaultCluster returns the cluster to use for requests that do not specify one.
 func (a *App) defaultCluster() string {
 	if f := a.activeConfig.Load(); f != nil {
 		return f.DefaultCluster()
@@ -280,8 +279,8 @@ func (a *App) defaultCluster() string {
 	return ""
 }
 
-// ctl returns the start of a command line of ctl for a cluster. It names the configuration file if
-// there is one, because that may have a login for operations.
+// ctl returns the "etcd-monitor ctl" command prefix for the named cluster. It passes the configuration file
+// if there is one, because that file may contain credentials for operations.
 func (a *App) ctl(name string) string {
 	if a.opts.Path != "" {
 		return "etcd-monitor ctl --config.file=" + display.ShellQuote(a.opts.Path) + " --cluster=" + display.ShellQuote(name)

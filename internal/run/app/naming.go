@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// naming returns the Naming for the life of the process. Once there is a fleet, assemble lets it take the
-// labels of clusters from there, so that those follow a reload.
+// naming returns the label naming scheme, which is fixed for the life of the process. assemble later makes it
+// read cluster labels from the fleet, so that label values follow reloads.
 func (c Configuration) naming() *config.Naming {
 	if c.File == nil {
 		return &config.Naming{}
@@ -15,8 +15,9 @@ func (c Configuration) naming() *config.Naming {
 	return c.File.Naming()
 }
 
-// checkLabels rejects a label that would be on a series twice. A valid file can have one if it also changes
-// prometheus.cluster_label, which a reload does not apply.
+// checkLabels rejects a configured label that has the same name as the active cluster label. A valid file can
+// contain one if it also changes prometheus.cluster_label, because that change takes effect only after a
+// restart.
 func (a *App) checkLabels(clusters []config.Cluster) error {
 	label := a.naming.Label()
 	for _, c := range clusters {

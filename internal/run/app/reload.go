@@ -23,15 +23,15 @@ type Configuration struct {
 	Warnings []config.Warning
 }
 
-// ErrNothingToLoad is the error of a reload without a configuration file.
+// ErrNothingToLoad is returned by Reload if there is no configuration file.
 var ErrNothingToLoad = errors.New("there is no configuration file to load")
 
-// Reload reads the configuration and applies it, either all or nothing: clusters,
-// intervals, thresholds, log level. Unchanged clusters keep their connections, history and
-// counters. Changes that require a restart are logged.
+// Reload reads the configuration and applies its clusters, intervals, thresholds and log level. If it fails,
+// nothing changes. Unchanged clusters keep their connections, history and counters. Changes that require a
+// restart are logged.
 func (a *App) Reload() error { return a.reloadFile(false) }
 
-// reloadFile is Reload. A retry does not log the same error again.
+// reloadFile implements Reload. If retry is true, an error identical to the previous one is not logged again.
 func (a *App) reloadFile(retry bool) error {
 	a.reloadMu.Lock()
 	defer a.reloadMu.Unlock()
@@ -106,7 +106,7 @@ func (a *App) poll(ctx context.Context) {
 	}
 	for background.Sleep(ctx, a.opts.PollInterval) {
 		if a.fileChanged() {
-			_ = a.reloadFile(true) // it logs the result
+			_ = a.reloadFile(true) // reloadFile logs any error
 		}
 	}
 }

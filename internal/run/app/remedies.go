@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 )
 
-// policyMetrics returns the state of the policies that may act, propose something, or have failed.
+// policyMetrics returns the state of each remediation policy that is allowed to act, has a proposal, or has failed.
 func (a *App) policyMetrics() []collector.Remedy {
 	var list []collector.Remedy
 	a.remedies.Each(func(r *remedy.Report, counts map[remedy.Result]int) {
@@ -34,7 +34,8 @@ func (a *App) policyMetrics() []collector.Remedy {
 	return list
 }
 
-// lockMetrics returns whether a lock was left behind, for the clusters of which that is known.
+// lockMetrics reports, per cluster, whether an operation left a lock behind. Clusters whose lock state is
+// unknown are omitted.
 func (a *App) lockMetrics() map[string]bool {
 	locks := map[string]bool{}
 	a.remedies.Each(func(r *remedy.Report, _ map[remedy.Result]int) {

@@ -13,22 +13,22 @@ import (
 
 // Settings are the settings that can change while the App runs. Intervals must be positive.
 type Settings struct {
-	Clusters []config.Cluster // with unique names
+	Clusters []config.Cluster // names must be unique
 	Watch    fleet.Schedule
 	History  config.History
-	// Access has the permissions. The zero value allows no user to read.
+	// Access defines the permissions. The zero value denies read access to all users.
 	Access config.Access
-	// Benchmark has the settings of benchmarks, and their schedule if it has an interval.
+	// Benchmark configures benchmarks. They run on a schedule if its Interval is set.
 	Benchmark jobs.Plan
-	// Remedies has the remediation policies.
+	// Remedies configures the remediation policies.
 	Remedies remedy.Settings
-	// CollectorTimeout is the maximum duration of a scrape, whatever its header says; 0 for
+	// CollectorTimeout is the maximum duration of a scrape, regardless of the scrape timeout header. 0 means
 	// the default.
 	CollectorTimeout time.Duration
 }
 
-// SettingsOf returns the settings of a configuration, with these collectors enabled or
-// disabled.
+// SettingsOf derives the Settings from a configuration file. collectors maps each collector name to whether
+// it is enabled.
 func SettingsOf(c *config.File, collectors map[string]bool) Settings {
 	host, err := os.Hostname()
 	if err != nil || host == "" {

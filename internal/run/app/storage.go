@@ -17,12 +17,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
 
-// storage is the permanent storage of history. Its zero value stores nothing.
+// storage holds the backends for persistent history. The zero value stores nothing.
 type storage struct {
 	history *sql.History  // nil if etcd-monitor stores nothing itself
-	archive store.Archive // nil for none
-	points  store.Keeper  // nil if there is no storage, or Prometheus has the points
-	records store.Keeper  // nil if there is no storage of our own
+	archive store.Archive // nil if there is no stored history to read
+	points  store.Keeper  // nil if storage is off or the samples are in Prometheus
+	records store.Keeper  // nil if there is no database
 }
 
 // openStorage opens the configured storage. A file that is not writable is an error.
@@ -44,12 +44,12 @@ func openStorage(c config.Storage, naming *config.Naming, log *slog.Logger) (sto
 		s.discard()
 		return storage{}, fmt.Errorf("storage.prometheus: %w", err)
 	}
-	// Points that Prometheus has are not stored twice.
+	// Do not store samples that Prometheus already has.
 	s.points, s.archive = nil, splitArchive{reader, s.history}
 	return s, nil
 }
 
-// checkStorage returns the errors of openStorage that are in the configuration.
+// checkStorage validates the storage configuration without opening anything.
 func checkStorage(c config.Storage) error {
 	if err := sql.Check(c); err != nil {
 		return fmt.Errorf("storage: %w", err)
@@ -69,7 +69,7 @@ func (s storage) discard() {
 	}
 }
 
-// splitArchive is an archive with points in Prometheus, and records in a database if there is one.
+// splitArchive reads samples from Prometheus, and records from the database if there is one.
 type splitArchive struct {
 	*promstore.Reader
 
@@ -84,8 +84,8 @@ func (b splitArchive) Records(ctx context.Context, f store.RecordFilter) ([]stor
 	return b.history.Records(ctx, f)
 }
 
-// startHistoryWriter writes history in the background. The function that it returns stops that,
-// and waits until everything is written.
+// startHistoryWriter starts writing history in the background. The returned function stops the writer and
+// waits until everything is written.
 func (a *App) startHistoryWriter() (stop func()) {
 	if a.storage.history == nil {
 		return func() {}
@@ -100,18 +100,17 @@ func (a *App) startHistoryWriter() (stop func()) {
 }
 
 const (
-	refillLimit         = 1000 // maximum number of records of each kind that are loaded at the start
+	refillLimit         = 1000 // maximum number of records of each kind to load at startup
 	refillRetryInterval = 5 * time.Second
 )
 
-// refill loads the records of earlier processes into memory, as soon as the database
-// responds.
+// refill loads the records stored by earlier runs into memory, retrying until the database responds.
 func (a *App) refill(ctx context.Context) {
 	if a.storage.history == nil {
 		return
 	}
 
-	// Backups are not among them, because they are listed from their location.
+	// Backup records are not loaded, because backups are listed directly from their storage location.
 	for _, r := range []struct {
 		kind   store.Kind
 		limit  int
