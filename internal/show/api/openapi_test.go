@@ -158,8 +158,8 @@ func explained(value any, path string) error {
 	return nil
 }
 
-// TestDocument tests that openapi.yaml is valid, and has exactly the served routes.
-func TestDocument(t *testing.T) {
+// TestDocumentedRoutesMatchServedRoutes tests that openapi.yaml is valid, and has exactly the served routes.
+func TestDocumentedRoutesMatchServedRoutes(t *testing.T) {
 	t.Parallel()
 	doc := document()
 	if err := doc.Validate(t.Context()); err != nil {

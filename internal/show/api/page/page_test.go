@@ -188,7 +188,7 @@ func TestUnknownValuesDoNotCountAsOutage(t *testing.T) {
 	}
 }
 
-func TestHistoryColumns(t *testing.T) {
+func TestHistoryHasOneColumnPerMember(t *testing.T) {
 	t.Parallel()
 	view := viewOf(1, member(1, "a", nil), member(2, "b", nil))
 	point := func(seconds int, members ...store.MemberPoint) store.Point {
