@@ -14,8 +14,8 @@ import (
 // --ultra need more.
 const maxWindow = 8 << 20
 
-// unreadable lists formats that are detected only so that the error can explain how to convert them.
-var unreadable = []struct {
+// unsupportedFormats lists formats that are detected only so that the error can explain how to convert them.
+var unsupportedFormats = []struct {
 	offset        int
 	magic, advice string
 }{
@@ -54,7 +54,7 @@ func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
 		err = errors.New("this file needs too much memory to decompress: pipe the output of zstd -dc --long=31 into this command")
 	}
-	for _, format := range unreadable {
+	for _, format := range unsupportedFormats {
 		if bytes.HasPrefix(head[min(format.offset, len(head)):], []byte(format.magic)) {
 			err = errors.New(format.advice)
 		}
@@ -83,13 +83,13 @@ func peek(r io.Reader) (all io.Reader, head []byte, err error) {
 	case n == 0 && !errors.Is(err, io.EOF):
 		return nil, nil, err
 	default:
-		r = failed{err}
+		r = errorReader{err}
 	}
 	return io.MultiReader(bytes.NewReader(head), r), head, nil
 }
 
-// failed is a reader that always returns err.
-type failed struct{ err error }
+// errorReader is a reader that always returns err.
+type errorReader struct{ err error }
 
 // Read implements io.Reader.
-func (f failed) Read([]byte) (int, error) { return 0, f.err }
+func (f errorReader) Read([]byte) (int, error) { return 0, f.err }

@@ -30,7 +30,7 @@ type Entry struct {
 	Time    time.Time // falls back to the previous entry's time, then to zero
 	NoZone  bool      // the timestamp had no time zone and was interpreted as UTC
 	Level   Level
-	Bare    bool // the line has no level, so Level is Info unless the message shows it
+	NoLevel bool // the line has no level, so Level is Info unless the message shows it
 	CutOff  bool // the end of the line is missing
 	Message []byte
 
@@ -47,8 +47,8 @@ type field struct {
 // Raw returns a field's value exactly as it appears in the line, or nil if the field is missing.
 func (e *Entry) Raw(name string) []byte { return e.field(name).value }
 
-// Lacks reports whether the line was truncated before the end of the named field, so that its value is unknown.
-func (e *Entry) Lacks(name string) bool { return e.CutOff && !e.field(name).isJSON }
+// IsFieldCutOff reports whether the line was truncated before the end of the named field, so that its value is unknown.
+func (e *Entry) IsFieldCutOff(name string) bool { return e.CutOff && !e.field(name).isJSON }
 
 // Names returns the names of the fields, in the order of the line.
 func (e *Entry) Names() iter.Seq[string] {
@@ -132,8 +132,8 @@ func ParseDuration(text []byte) time.Duration {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// levelOf parses a zap or capnslog level name.
-func levelOf(word []byte) (level Level, ok bool) {
+// parseLevel parses a zap or capnslog level name.
+func parseLevel(word []byte) (level Level, ok bool) {
 	switch string(word) {
 	case "info", "debug", "INFO", "DEBUG", "I", "D", "N", "T":
 		return Info, true

@@ -14,78 +14,78 @@ var (
 	startInCSV  = []byte(`"{""level"":`)
 )
 
-// physicalLine parses one input line. It can contain many entries if it comes from a log export or if the
+// parseInputLine parses one input line. It can contain many entries if it comes from a log export or if the
 // line breaks were lost.
-func (r *reader) physicalLine(line []byte) {
+func (r *reader) parseInputLine(line []byte) {
 	if bytes.Count(line, startInJSON) > 1 {
-		r.extract(line)
+		r.extractEntries(line)
 		return
 	}
 
 	for part := range bytes.SplitSeq(line, []byte("\r")) {
-		endOfFirst := endOfFirstText
+		endOfFirst := endOfFirstTextEntry
 		if bytes.Contains(part, entryStart) {
 			endOfFirst = endOfFirstEntry
 		}
 
 		for len(part) > 0 {
 			end := endOfFirst(part)
-			r.part(part[:end])
+			r.parseSegment(part[:end])
 			part = part[end:]
 		}
 	}
 }
 
-func (r *reader) part(text []byte) {
-	if o := r.line(text); o != notUnderstood || (!r.extract(text) && !r.extractFields(text)) {
-		r.settle(o, text)
+func (r *reader) parseSegment(text []byte) {
+	if o := r.parseLine(text); o != notUnderstood || (!r.extractEntries(text) && !r.extractFields(text)) {
+		r.classifyAndCount(o, text)
 	}
 }
 
-// exported parses a log line that was extracted from an export without its labels.
-func (r *reader) exported(text []byte) {
+// parseExportedLine parses a log line that was extracted from an export without its labels.
+func (r *reader) parseExportedLine(text []byte) {
 	r.counts.Exported++
-	r.settle(r.line(text), text)
+	r.classifyAndCount(r.parseLine(text), text)
 }
 
-// settle counts a line. A line that etcd did not write is first passed to the handleOther callback, because
+// classifyAndCount counts a line. A line that etcd did not write is first passed to the handleOther callback, because
 // it may still be about etcd.
-func (r *reader) settle(o origin, text []byte) {
+func (r *reader) classifyAndCount(o lineKind, text []byte) {
 	message := r.wrapper.message
 	if message == nil {
 		message = text
 	}
-	if (o == notUnderstood || o == fromOther) && r.other(text, message) {
+	if (o == notUnderstood || o == fromOther) && r.handleOther(text, message) {
 		o = fromOther
 	}
 
-	if o == notUnderstood && signOfTrouble.Match(text) {
+	if o == notUnderstood && warningPattern.Match(text) {
 		r.counts.Missed++
 	}
 	r.count(o)
 }
 
-// severalLines parses a multi-line field of an export, such as a whole log or an entry with its stack trace.
-func (r *reader) severalLines(text []byte, depth int) origin {
+// parseMultiline parses a multi-line field of an export, such as a whole log or an entry with its stack trace.
+func (r *reader) parseMultiline(text []byte, depth int) lineKind {
 	common := r.wrapper
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimRight(line, "\r\n")
-		r.wrapper, r.entry.Bare, r.entry.CutOff = common, false, false
-		r.settle(r.unwrap(line, depth), line)
+		r.wrapper, r.entry.NoLevel, r.entry.CutOff = common, false, false
+		r.classifyAndCount(r.unwrap(line, depth), line)
 	}
-	return nothing
+	return noEntry
 }
 
-// signOfTrouble matches warning and error levels and the wording of etcd's warnings, regardless of how an
+// warningPattern matches warning and error levels and the wording of etcd's warnings, regardless of how an
 // export has quoted them.
-var signOfTrouble = regexp.MustCompile(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
+var warningPattern = regexp.MustCompile(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
 	`level.{1,16}(warn|error|fatal|panic)|(warn|error|fatal|panic)(\s|\\+t)+\w+/\w+\.go:\d`)
 
-// endOfFirstText is like endOfFirstEntry, for the text format of etcd 3.4. It skips quoted text, because a
+// endOfFirstTextEntry is like endOfFirstEntry, for the text format of etcd 3.4. It skips quoted text, because a
 // logged key can look like an entry.
-func endOfFirstText(text []byte) int {
+func endOfFirstTextEntry(text []byte) int {
 	begun := false
-	for i, quoted := range starts(text) {
+	for i, quoted := range entryOffsets(text) {
 		if quoted || !isTextEntry(text[i:]) {
 			continue
 		}
@@ -116,12 +116,12 @@ func endOfFirstEntry(text []byte) int {
 	return next
 }
 
-// extract parses the zap entries that are embedded as JSON strings or CSV fields in a line of an export. It
+// extractEntries parses the zap entries that are embedded as JSON strings or CSV fields in a line of an export. It
 // reports whether it found any.
-func (r *reader) extract(line []byte) (found bool) {
+func (r *reader) extractEntries(line []byte) (found bool) {
 	if _, field, ok := bytes.Cut(line, startInCSV); ok {
-		entry, _ := cutField(field)
-		r.exported(append(bytes.Clone(entryStart), entry...))
+		entry, _ := cutCSVField(field)
+		r.parseExportedLine(append(bytes.Clone(entryStart), entry...))
 		return true
 	}
 
@@ -133,7 +133,7 @@ func (r *reader) extract(line []byte) (found bool) {
 		end := start + endOfString(line[start:])
 
 		text, _ := jsontext.AppendUnquote(nil, line[start:end]) // A truncated entry is counted as cut off later.
-		r.exported(text)
+		r.parseExportedLine(text)
 		line, found = line[end:], true
 	}
 }
@@ -141,19 +141,19 @@ func (r *reader) extract(line []byte) (found bool) {
 // extractFields is like extract, for entries that can be recognised only after unquoting.
 func (r *reader) extractFields(line []byte) (found bool) {
 	for field := range quotedFields(line) {
-		if holdsEntry(field) {
-			r.exported(field)
+		if containsEntry(field) {
+			r.parseExportedLine(field)
 			found = true
 		}
 	}
 	return found
 }
 
-func holdsEntry(field []byte) bool {
-	for range starts(field) {
+func containsEntry(field []byte) bool {
+	for range entryOffsets(field) {
 		return true
 	}
-	return bytes.Contains(field, entryStart) || bytes.Contains(field, slowRequest)
+	return bytes.Contains(field, entryStart) || bytes.Contains(field, slowRequestMarker)
 }
 
 var podLabel = regexp.MustCompile(`\b(?:pod|pod_name)"?[=:] ?"([^"]+)"`)
@@ -166,9 +166,9 @@ func podIn(labels []byte) []byte {
 	return nil
 }
 
-// nameSource sets the entry's source to the pod, host or file named in a prefix that a tool such as stern or
+// setSourceFromPrefix sets the entry's source to the pod, host or file named in a prefix that a tool such as stern or
 // grep has added. It takes the last word that is not a number, a time or the program name.
-func (r *reader) nameSource(prefix []byte) {
+func (r *reader) setSourceFromPrefix(prefix []byte) {
 	if r.wrapper.source != nil {
 		return
 	}

@@ -3,30 +3,30 @@ package etcdlog
 import "bytes"
 
 const (
-	maxPrefix = 2048 // longest unrecognised prefix, in bytes
-	maxTries  = 4    // possible entry starts to try in each line
-	maxStamp  = 64   // longest timestamp plus level, in bytes
+	maxPrefix      = 2048 // longest unrecognised prefix, in bytes
+	maxEntryStarts = 4    // possible entry starts to try in each line
+	maxStamp       = 64   // longest timestamp plus level, in bytes
 
-	plainTime = "0000-00-00 00:00:00"
-	raftStamp = "raft0000/00/00 00:00:00 "
+	plainTimeShape = "0000-00-00 00:00:00"
+	raftStampShape = "raft0000/00/00 00:00:00 "
 )
 
-// afterPrefix searches for an entry after a prefix in an unknown format, and parses it. found is false if
+// parseAfterPrefix searches for an entry after a prefix in an unknown format, and parses it. found is false if
 // there is none.
-func (r *reader) afterPrefix(line []byte, depth int) (_ origin, found bool) {
+func (r *reader) parseAfterPrefix(line []byte, depth int) (_ lineKind, found bool) {
 	before := r.wrapper
-	if before.searched {
+	if before.prefixStripped {
 		return notUnderstood, false
 	}
 
-	for i, tries := 1, 0; i < min(len(line), maxPrefix) && tries < maxTries; i++ {
+	for i, tries := 1, 0; i < min(len(line), maxPrefix) && tries < maxEntryStarts; i++ {
 		if c := line[i]; c != '{' && c != '2' || !beginsEntry(line[i:]) {
 			continue
 		}
 
 		tries++
-		r.wrapper.searched = true
-		r.nameSource(line[:i])
+		r.wrapper.prefixStripped = true
+		r.setSourceFromPrefix(line[:i])
 		if o := r.unwrap(line[i:], depth+1); o != notUnderstood && o != fromOther {
 			return o, true
 		}
@@ -40,7 +40,7 @@ func beginsEntry(text []byte) bool {
 	if isISOTime(text) {
 		_, rest := cutWord(text[:min(len(text), maxStamp)])
 		word, _ := cutWord(rest)
-		_, ok := levelOf(word)
+		_, ok := parseLevel(word)
 		return ok
 	}
 	return bytes.HasPrefix(text, []byte(`{"`)) || isTextEntry(text)
@@ -48,6 +48,6 @@ func beginsEntry(text []byte) bool {
 
 // isTextEntry reports whether text begins like a line of etcd 3.4.
 func isTextEntry(text []byte) bool {
-	const stamp = plainTime + ".000000 "
-	return hasShape(text, raftStamp) || (hasShape(text, stamp) && hasShape(text[min(len(stamp)+1, len(text)):], " | "))
+	const stamp = plainTimeShape + ".000000 "
+	return hasShape(text, raftStampShape) || (hasShape(text, stamp) && hasShape(text[min(len(stamp)+1, len(text)):], " | "))
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// starts yields each offset at which an entry begins with a timestamp or escaped JSON, and whether that
+// entryOffsets yields each offset at which an entry begins with a timestamp or escaped JSON, and whether that
 // offset is inside quotes.
-func starts(line []byte) iter.Seq2[int, bool] {
+func entryOffsets(line []byte) iter.Seq2[int, bool] {
 	return func(yield func(int, bool) bool) {
 		quoted := false
 		for i := 0; i < len(line); i++ {
@@ -18,7 +18,7 @@ func starts(line []byte) iter.Seq2[int, bool] {
 				i++
 			case c == '"':
 				quoted = !quoted
-			case (c == '2' && beginsEntry(line[i:])) || (c == 'r' && hasShape(line[i:], raftStamp)),
+			case (c == '2' && beginsEntry(line[i:])) || (c == 'r' && hasShape(line[i:], raftStampShape)),
 				c == '{' && hasAnyPrefix(line[i:], `{""level"":`, `{\"level\":`):
 				if !yield(i, quoted) {
 					return
@@ -31,7 +31,7 @@ func starts(line []byte) iter.Seq2[int, bool] {
 // beginsInQuotes reports whether the first entry in a line is inside a quoted field of an export, where the
 // entry's own quotes are escaped.
 func beginsInQuotes(line []byte) bool {
-	for _, quoted := range starts(line) {
+	for _, quoted := range entryOffsets(line) {
 		return quoted
 	}
 	return false
@@ -54,7 +54,7 @@ func quotedFields(line []byte) iter.Seq[[]byte] {
 				}
 			}
 			if inCSV {
-				field, line = cutField(line[1:])
+				field, line = cutCSVField(line[1:])
 			}
 
 			if !yield(field) {
@@ -86,9 +86,9 @@ func unquoted(text []byte) []byte {
 	return decoded
 }
 
-// cutField parses a quoted CSV field and returns it with the rest of the line. text starts just after the
+// cutCSVField parses a quoted CSV field and returns it with the rest of the line. text starts just after the
 // opening quote.
-func cutField(text []byte) (field, rest []byte) {
+func cutCSVField(text []byte) (field, rest []byte) {
 	for {
 		before, after, _ := bytes.Cut(text, []byte(`"`))
 		field = append(field, before...)

@@ -41,35 +41,35 @@ type DamagedError struct{ error }
 // Unwrap returns the underlying read error.
 func (e DamagedError) Unwrap() error { return e.error }
 
-// origin classifies a line by the program that wrote it, or by why it was not parsed.
-type origin int
+// lineKind classifies a line by the program that wrote it, or by why it was not parsed.
+type lineKind int
 
 const (
-	notUnderstood origin = iota
+	notUnderstood lineKind = iota
 	fromEtcd
 	fromOther
-	nothing // an empty line, or a fragment that continues on the next line
+	noEntry // an empty line, or a fragment that continues on the next line
 	tooLong
 )
 
 // reader holds the parser state that carries over between lines, and reusable buffers.
 type reader struct {
-	now    time.Time
-	visit  func(*Entry)
-	other  func(line, message []byte) bool
-	counts Counts
-	number int64 // current line number, starting at 1
+	now         time.Time
+	visit       func(*Entry)
+	handleOther func(line, message []byte) bool
+	counts      Counts
+	lineNumber  int64 // current line number, starting at 1
 
-	entry   Entry
-	wrapper wrapper
-	last    time.Time
-	inTrace bool // a stack trace or the usage text may follow
+	entry    Entry
+	wrapper  wrapper
+	lastTime time.Time
+	inTrace  bool // a stack trace or the usage text may follow
 
 	knownTime  time.Time // time of the last line with both a zoned and a syslog timestamp
 	knownStamp []byte
 
-	parts     []byte // the fragments so far of a line that a container runtime has split
-	partsLost bool   // the split line exceeds MaxLine
+	parts        []byte // the fragments so far of a line that a container runtime has split
+	partsTooLong bool   // the split line exceeds MaxLine
 
 	decoder jsontext.Decoder
 	buffer  bytes.Buffer
@@ -91,12 +91,12 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 	defer release()
 
 	in := bufio.NewReaderSize(textfile.NewReader(text), MaxLine)
-	state := reader{now: now, visit: visit, other: other}
-	for state.number = 1; err == nil; state.number++ {
+	state := reader{now: now, visit: visit, handleOther: other}
+	for state.lineNumber = 1; err == nil; state.lineNumber++ {
 		var line []byte
 		line, err = in.ReadSlice('\n')
 		if !errors.Is(err, bufio.ErrBufferFull) {
-			state.physicalLine(line)
+			state.parseInputLine(line)
 			continue
 		}
 
@@ -105,7 +105,7 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 		}
 		state.count(tooLong)
 	}
-	state.number-- // Attribute any leftover fragment to the last line.
+	state.lineNumber-- // Attribute any leftover fragment to the last line.
 	state.count(state.joinParts(nil))
 
 	switch {
@@ -117,7 +117,7 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 	return state.counts, DamagedError{err}
 }
 
-func (r *reader) count(o origin) {
+func (r *reader) count(o lineKind) {
 	switch o {
 	case fromEtcd:
 		r.counts.Etcd++
@@ -128,24 +128,24 @@ func (r *reader) count(o origin) {
 	case notUnderstood:
 		r.counts.NotUnderstood++
 		if r.counts.FirstNotUnderstood == 0 {
-			r.counts.FirstNotUnderstood = r.number
+			r.counts.FirstNotUnderstood = r.lineNumber
 		}
-	case nothing:
+	case noEntry:
 	}
 }
 
-var colours = regexp.MustCompile("\x1b\\[[0-9;]*[mK]")
+var ansiEscapes = regexp.MustCompile("\x1b\\[[0-9;]*[mK]")
 
-// line resets the per-line state and parses one log line.
-func (r *reader) line(line []byte) origin {
+// parseLine resets the per-line state and parses one log line.
+func (r *reader) parseLine(line []byte) lineKind {
 	line = bytes.TrimRight(line, "\r\n")
 	r.wrapper = wrapper{}
-	r.entry.unescaped, r.entry.Bare, r.entry.CutOff = r.entry.unescaped[:0], false, false
+	r.entry.unescaped, r.entry.NoLevel, r.entry.CutOff = r.entry.unescaped[:0], false, false
 	return r.unwrap(line, 0)
 }
 
 // emit sets the entry's time and source, updates the counts and passes the entry to r.visit.
-func (r *reader) emit(at time.Time, zoned bool) origin {
+func (r *reader) emit(at time.Time, zoned bool) lineKind {
 	if zoned && !at.IsZero() && r.wrapper.syslogTime != nil {
 		r.knownTime, r.knownStamp = at, append(r.knownStamp[:0], r.wrapper.syslogTime...)
 	}
@@ -153,7 +153,7 @@ func (r *reader) emit(at time.Time, zoned bool) origin {
 		at, zoned = r.wrapperTime()
 	}
 	if at.IsZero() {
-		at, zoned = r.last, true
+		at, zoned = r.lastTime, true
 	} else {
 		r.entry.NoZone = !zoned
 	}
@@ -169,7 +169,7 @@ func (r *reader) emit(at time.Time, zoned bool) origin {
 	}
 
 	r.entry.Time, r.entry.Source = at, r.wrapper.source
-	r.last, r.inTrace = at, r.entry.Level == Fatal
+	r.lastTime, r.inTrace = at, r.entry.Level == Fatal
 	r.visit(&r.entry)
 	return fromEtcd
 }
@@ -186,5 +186,5 @@ func (r *reader) wrapperTime() (at time.Time, zoned bool) {
 	if known.IsZero() {
 		return at, false
 	}
-	return plausible(at.Add(r.knownTime.Sub(known).Round(15 * time.Minute))), true
+	return validUTC(at.Add(r.knownTime.Sub(known).Round(15 * time.Minute))), true
 }

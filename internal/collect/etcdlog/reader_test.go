@@ -33,7 +33,7 @@ func read(r io.Reader) (string, Counts, error) {
 	return strings.Join(all, "\n"), counts, err
 }
 
-func TestWrappers(t *testing.T) {
+func TestReadStripsCollectorWrappers(t *testing.T) {
 	console := "2026-03-04T11:12:13.000Z\twarn\twal/wal.go:1\tslow fdatasync\t{\"took\": \"1.5s\"}"
 	for _, line := range []string{zapLine, textLine, console, strings.ReplaceAll(console, "\t", "    ")} {
 		var numbers []int
@@ -72,7 +72,7 @@ func TestWrappers(t *testing.T) {
 	}
 }
 
-func TestJournalOfEtcd34(t *testing.T) {
+func TestReadParsesEtcd34JournalLines(t *testing.T) {
 	for _, log := range []string{
 		"Mar 04 11:12:13 h etcd[812]: " + bareLine,
 		`{"__REALTIME_TIMESTAMP":"1772622733000000","_HOSTNAME":"h","MESSAGE":"` + bareLine + `"}`,
@@ -83,14 +83,14 @@ func TestJournalOfEtcd34(t *testing.T) {
 	}
 }
 
-func TestZoneAndYearOfSyslog(t *testing.T) {
+func TestSyslogZoneAndYearComeFromEarlierLine(t *testing.T) {
 	log := "Mar 04 19:12:13 h etcd[1]: " + strings.Replace(zapLine, "2026", "2021", 1) + "\nMar 04 19:12:20 h etcd[1]: panic: x"
 	if got, _, err := read(strings.NewReader(log)); !strings.Contains(got, "h 2021-03-04 11:12:20 panic") || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
 
-func TestCounts(t *testing.T) {
+func TestReadCountsLinesByKind(t *testing.T) {
 	others := `time="2026-03-04T11:12:13Z" level=info msg="Starting k3s"
 I0304 11:12:13.000000 1 server.go:1] started
 Mar 04 11:12:13 h systemd[1]: Started etcd.
@@ -110,7 +110,7 @@ func (r repeated) Read(p []byte) (int, error) {
 	return copy(p, bytes.Repeat([]byte{byte(r)}, len(p))), nil
 }
 
-func TestCompression(t *testing.T) {
+func TestReadHandlesCompressedInput(t *testing.T) {
 	var zipped bytes.Buffer
 	z := gzip.NewWriter(&zipped)
 	fmt.Fprintln(z, zapLine)
@@ -138,7 +138,7 @@ func TestCompression(t *testing.T) {
 }
 
 // A read error that occurs only once must not be lost during format detection.
-func TestEarlyError(t *testing.T) {
+func TestReadKeepsErrorDuringFormatDetection(t *testing.T) {
 	_, _, err := read(io.MultiReader(strings.NewReader(zapLine+"\n"), &failsOnce{}))
 	if !errors.Is(err, io.ErrNoProgress) {
 		t.Errorf("got %v", err)

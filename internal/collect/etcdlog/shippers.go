@@ -7,9 +7,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// shipped holds the log line and its source, as found in a log shipper's JSON object. Layouts differ between
+// shipperRecord holds the log line and its source, as found in a log shipper's JSON object. Layouts differ between
 // shippers, so the few common field names are searched for at any depth.
-type shipped struct {
+type shipperRecord struct {
 	line   []byte
 	source []byte
 	rank   int  // the sourceRanks value of the label that source came from
@@ -30,12 +30,12 @@ var sourceRanks = map[string]int{
 // maxName limits how many bytes of a parent object's name are examined for each of its fields.
 const maxName = 64
 
-var lineNames = map[string]bool{"message": true, "line": true, "textpayload": true, "body": true, "log": true, "raw": true, "shortmessage": true}
+var messageFieldNames = map[string]bool{"message": true, "line": true, "textpayload": true, "body": true, "log": true, "raw": true, "shortmessage": true}
 
 // search scans a JSON object, which may be truncated, for the log line and its source. parent is the name of
 // the field that contains the object, or "".
-func (s *shipped) search(object []byte, parent string) {
-	d := jsontext.NewDecoder(bytes.NewBuffer(object), lenient...)
+func (s *shipperRecord) search(object []byte, parent string) {
+	d := jsontext.NewDecoder(bytes.NewBuffer(object), lenientJSON...)
 	for path := []string{parent}; len(path) > 0; {
 		token, err := d.ReadToken()
 		switch {
@@ -57,22 +57,22 @@ func (s *shipped) search(object []byte, parent string) {
 		if err != nil {
 			return
 		}
-		s.take(path[len(path)-1], name, value, len(path) > 1)
+		s.addField(path[len(path)-1], name, value, len(path) > 1)
 	}
 }
 
-func (s *shipped) take(parent, name string, value []byte, nested bool) {
+func (s *shipperRecord) addField(parent, name string, value []byte, nested bool) {
 	if value[0] != '"' || len(value) == len(`""`) {
 		return
 	}
 
 	// A field name can itself be a path, such as k8s.pod.name.
 	parts := strings.Split(parent[max(0, len(parent)-maxName):]+"."+name, ".")
-	last := letters(parts[len(parts)-1])
-	rank := max(sourceRanks[last], sourceRanks[letters(parts[len(parts)-2])+last], sourceRanks[strings.TrimPrefix(last, "kubernetes")])
+	last := normaliseName(parts[len(parts)-1])
+	rank := max(sourceRanks[last], sourceRanks[normaliseName(parts[len(parts)-2])+last], sourceRanks[strings.TrimPrefix(last, "kubernetes")])
 
 	switch {
-	case lineNames[last] && (s.line == nil || s.nested && !nested):
+	case messageFieldNames[last] && (s.line == nil || s.nested && !nested):
 		s.line, _ = jsontext.AppendUnquote(nil, value) // The only possible error is invalid UTF-8, which is replaced.
 		s.nested = nested
 	case rank > s.rank:
@@ -81,8 +81,8 @@ func (s *shipped) take(parent, name string, value []byte, nested bool) {
 	}
 }
 
-// letters converts a name to lower case and removes everything except the letters a to z.
-func letters(name string) string {
+// normaliseName converts a name to lower case and removes everything except the letters a to z.
+func normaliseName(name string) string {
 	return strings.Map(func(c rune) rune {
 		if c < 'a' || c > 'z' {
 			return -1
@@ -91,9 +91,9 @@ func letters(name string) string {
 	}, strings.ToLower(name))
 }
 
-// nameSourceInFields sets the entry's source from labels that a log shipper has merged into etcd's own JSON fields.
-func (r *reader) nameSourceInFields() {
-	var found shipped
+// setSourceFromFields sets the entry's source from labels that a log shipper has merged into etcd's own JSON fields.
+func (r *reader) setSourceFromFields() {
+	var found shipperRecord
 	for _, f := range r.entry.fields {
 		switch name := f.name; {
 		case !f.isJSON:
@@ -102,7 +102,7 @@ func (r *reader) nameSourceInFields() {
 		case string(name) == "host" && (bytes.Contains(r.entry.Message, []byte("host")) || bytes.Contains(r.entry.Message, []byte("Host"))):
 			// etcd itself uses this field for the addresses that it resolves.
 		case hasAnyPrefix(name, "host", "pod", "node", "k8s.", "kubernetes", "_HOSTNAME"):
-			found.take("", string(name), f.value, false)
+			found.addField("", string(name), f.value, false)
 		}
 	}
 

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// textLine parses a line that is not in a zap format: either etcd 3.4's text format, or a message about etcd
+// parseTextLine parses a line that is not in a zap format: either etcd 3.4's text format, or a message about etcd
 // from the Go runtime, systemd or the kernel.
-func (r *reader) textLine(line []byte, depth int) origin {
+func (r *reader) parseTextLine(line []byte, depth int) lineKind {
 	e := &r.entry
 	e.fields, e.Level = e.fields[:0], Info
 
@@ -19,10 +19,10 @@ func (r *reader) textLine(line []byte, depth int) origin {
 	}
 	if at, level, message, ok := cutCapnslog(line); ok {
 		if head := bytes.Index(line, []byte(" | ")); head > 1 {
-			r.nameSource(line[:head])
+			r.setSourceFromPrefix(line[:head])
 		}
 		e.Level = level
-		if known := r.translate(message); !known && bytes.Contains(message, slowRequest) {
+		if known := r.translate(message); !known && bytes.Contains(message, slowRequestMarker) {
 			return notUnderstood // An export has changed its quotes.
 		}
 		return r.emit(at, false)
@@ -34,34 +34,34 @@ func (r *reader) textLine(line []byte, depth int) origin {
 
 	// An unknown collector may have put anything before a line.
 	if start := bytes.Index(line, entryStart); start > 0 && depth < maxWrappers {
-		r.nameSource(line[:start])
+		r.setSourceFromPrefix(line[:start])
 		return r.unwrap(line[start:], maxWrappers)
 	}
 	if start := bytes.Index(line, []byte(" raft2")); start > 0 {
 		if at, message, ok := cutRaft(line[start+1:]); ok {
-			r.nameSource(line[:start])
+			r.setSourceFromPrefix(line[:start])
 			e.Message = message
 			return r.emit(at, false)
 		}
 	}
 	if isKlogOrLogrus(line) {
 		stamp, _, _ := bytes.Cut(bytes.TrimPrefix(line, []byte(`time="`)), []byte(`"`))
-		return r.otherLine(line, stamp)
+		return r.parseOtherProgramLine(line, stamp)
 	}
 
-	if hasShape(line, plainTime) {
-		r.wrapper.plainTime = line[:len(plainTime)]
+	if hasShape(line, plainTimeShape) {
+		r.wrapper.plainTime = line[:len(plainTimeShape)]
 	}
-	if o, found := r.afterPrefix(line, depth); found {
+	if o, found := r.parseAfterPrefix(line, depth); found {
 		return o
 	}
 	e.fields, e.Level = e.fields[:0], Info
-	return r.bareLine(line)
+	return r.parseBareLine(line)
 }
 
-// otherLine handles a line from another program, and emits it only if it mentions an etcd alarm. The member
+// parseOtherProgramLine handles a line from another program, and emits it only if it mentions an etcd alarm. The member
 // itself logs an alarm only when it is raised, which may be long before the log begins.
-func (r *reader) otherLine(line, stamp []byte) origin {
+func (r *reader) parseOtherProgramLine(line, stamp []byte) lineKind {
 	for _, alarm := range []string{"alarm:NOSPACE", "mvcc: database space exceeded", "alarm:CORRUPT"} {
 		if start := bytes.Index(line, []byte(alarm)); start >= 0 {
 			e := &r.entry
@@ -72,20 +72,20 @@ func (r *reader) otherLine(line, stamp []byte) origin {
 	return fromOther
 }
 
-// bareLine parses a message that has no timestamp or level, such as those that etcd 3.4 sends to the journal.
-func (r *reader) bareLine(line []byte) origin {
+// parseBareLine parses a message that has no timestamp or level, such as those that etcd 3.4 sends to the journal.
+func (r *reader) parseBareLine(line []byte) lineKind {
 	e, program := &r.entry, r.wrapper.program
-	e.Bare = true
+	e.NoLevel = true
 	ofEtcd := bytes.Contains(program, []byte("etcd"))
 
 	switch {
 	case string(program) == "systemd", string(program) == "kernel", bytes.Contains(line, []byte("Killed process ")):
-		if !endOfEtcd.Match(line) {
+		if !etcdExitLine.Match(line) {
 			return fromOther
 		}
 		e.Level, e.Message = Fatal, line
 	case r.translate(line):
-	case ofEtcd && bytes.Contains(line, slowRequest):
+	case ofEtcd && bytes.Contains(line, slowRequestMarker):
 		return notUnderstood
 	case hasAnyPrefix(line, "panic: ", "fatal error: ", "unexpected fault address", "SIGQUIT: quit", "SIGABRT: abort",
 		"flag provided but not defined", "flag needs an argument", "bad flag syntax", "invalid value ", "invalid boolean "):
@@ -93,7 +93,7 @@ func (r *reader) bareLine(line []byte) origin {
 			return fromOther
 		}
 		e.Level = Fatal
-	case r.inTrace && partOfTrace.Match(line):
+	case r.inTrace && traceOrUsageLine.Match(line):
 		return fromEtcd
 	case ofEtcd, grpcLine.Match(line), bytes.HasPrefix(line, []byte("[WARNING] Deprecated")):
 	case len(program) > 0:
@@ -105,13 +105,13 @@ func (r *reader) bareLine(line []byte) origin {
 }
 
 var (
-	endOfEtcd   = regexp.MustCompile(`Killed process \d+ \(etcd\)|^etcd(\d*|-member|-server|@\S+)(\.service)?: ([Mm]ain process exited, code=\w+, status=(1|2|6|9|11|2\d\d)/|Failed with result 'oom-kill')`)
-	grpcLine    = regexp.MustCompile(`^([A-Z]+: )?\d{4}/\d\d/\d\d \S+ ([A-Z]+: )?(grpc|\[core\])`)
-	partOfTrace = regexp.MustCompile(`^(goroutine \d|created by |PC=0x|\w{2,6} +0x[\da-f]+$|\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
+	etcdExitLine     = regexp.MustCompile(`Killed process \d+ \(etcd\)|^etcd(\d*|-member|-server|@\S+)(\.service)?: ([Mm]ain process exited, code=\w+, status=(1|2|6|9|11|2\d\d)/|Failed with result 'oom-kill')`)
+	grpcLine         = regexp.MustCompile(`^([A-Z]+: )?\d{4}/\d\d/\d\d \S+ ([A-Z]+: )?(grpc|\[core\])`)
+	traceOrUsageLine = regexp.MustCompile(`^(goroutine \d|created by |PC=0x|\w{2,6} +0x[\da-f]+$|\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
 )
 
-// slowRequest is a part of etcd 3.4's slow request warning that contains no quotes, and so survives escaping.
-var slowRequest = []byte(" took too long (")
+// slowRequestMarker is a part of etcd 3.4's slow request warning that contains no quotes, and so survives escaping.
+var slowRequestMarker = []byte(" took too long (")
 
 // cutCapnslog reads "2026-12-26 12:23:20.443082 W | package: message".
 func cutCapnslog(line []byte) (at time.Time, level Level, message []byte, ok bool) {
@@ -119,7 +119,7 @@ func cutCapnslog(line []byte) (at time.Time, level Level, message []byte, ok boo
 	if !found || len(head) == 0 {
 		return at, level, nil, false
 	}
-	level, ok = levelOf(head[len(head)-1:])
+	level, ok = parseLevel(head[len(head)-1:])
 
 	// Check only the end of head, because an unknown prefix may precede the timestamp.
 	const shape = "0000-00-00 00:00:00.000000 "
@@ -132,16 +132,16 @@ func cutCapnslog(line []byte) (at time.Time, level Level, message []byte, ok boo
 	if name, rest := cutWord(message); bytes.HasSuffix(name, []byte(":")) {
 		message = rest
 	}
-	return plausible(at), level, message, true
+	return validUTC(at), level, message, true
 }
 
 // cutRaft reads "raft2026/12/26 12:23:20 INFO: message".
 func cutRaft(line []byte) (at time.Time, message []byte, ok bool) {
-	if !hasShape(line, raftStamp) {
+	if !hasShape(line, raftStampShape) {
 		return at, nil, false
 	}
-	at, _ = time.Parse("raft2006/01/02 15:04:05 ", string(line[:len(raftStamp)])) // It is zero after an error.
-	return plausible(at), bytes.TrimPrefix(line[len(raftStamp):], []byte("INFO: ")), true
+	at, _ = time.Parse("raft2006/01/02 15:04:05 ", string(line[:len(raftStampShape)])) // It is zero after an error.
+	return validUTC(at), bytes.TrimPrefix(line[len(raftStampShape):], []byte("INFO: ")), true
 }
 
 func isKlogOrLogrus(line []byte) bool {

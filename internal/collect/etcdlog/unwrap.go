@@ -16,23 +16,23 @@ type wrapper struct {
 	microseconds    []byte // since 1970
 	plainTime       []byte // without a zone
 
-	message    []byte // the text after the host and program prefix
-	unlabelled bool   // a shipper added labels, which may identify the member in an unrecognised way
-	searched   bool   // an unknown prefix has been removed
+	message        []byte // the text after the host and program prefix
+	unlabelled     bool   // a shipper added labels, which may identify the member in an unrecognised way
+	prefixStripped bool   // an unknown prefix has been removed
 }
 
 func (w *wrapper) zoned() bool { return w.isoTime != nil || w.microseconds != nil }
 
 func (w *wrapper) time(now time.Time) (at time.Time, zoned bool) {
 	if n, err := strconv.ParseInt(string(w.microseconds), 10, 64); err == nil {
-		return plausible(time.UnixMicro(n)), true
+		return validUTC(time.UnixMicro(n)), true
 	}
 	if w.isoTime != nil {
 		return parseTime(w.isoTime), true
 	}
 
 	if at, err := time.Parse(time.DateTime, string(w.plainTime)); err == nil && w.syslogTime == nil {
-		return plausible(at), false
+		return validUTC(at), false
 	}
 
 	at, err := time.Parse(time.Stamp, string(w.syslogTime))
@@ -53,9 +53,9 @@ var lokiLabels = regexp.MustCompile(`^\{(\w+=|\} )`)
 const maxWrappers = 6
 
 // unwrap recursively strips the collectors' wrappers from a line and parses the remainder.
-func (r *reader) unwrap(raw []byte, depth int) origin {
+func (r *reader) unwrap(raw []byte, depth int) lineKind {
 	if bytes.IndexByte(raw, 0x1b) >= 0 {
-		raw = colours.ReplaceAll(raw, nil)
+		raw = ansiEscapes.ReplaceAll(raw, nil)
 	}
 	line := raw
 	for len(line) > 0 && (line[0] <= ' ' || line[0] == '>') { // A crash leaves zeros in a file, and mail quotes with >.
@@ -68,18 +68,18 @@ func (r *reader) unwrap(raw []byte, depth int) origin {
 
 	switch {
 	case len(line) == 0:
-		return nothing
+		return noEntry
 	case depth > maxWrappers:
 		return notUnderstood
 	case bytes.IndexByte(bytes.TrimRight(line, "\n"), '\n') >= 0:
-		return r.severalLines(line, depth)
+		return r.parseMultiline(line, depth)
 	case line[0] == '{' && !lokiLabels.Match(line[:min(len(line), 64)]):
-		return r.jsonLine(line, depth)
+		return r.parseJSONLine(line, depth)
 	}
 
 	word, rest := cutWord(line)
 	if isISOTime(word) {
-		return r.afterTime(word, rest, depth)
+		return r.parseAfterTime(word, rest, depth)
 	}
 	if rest, ok := r.cutSource(word, rest); ok {
 		return r.unwrap(rest, depth+1)
@@ -87,23 +87,23 @@ func (r *reader) unwrap(raw []byte, depth int) origin {
 	if rest, ok := r.cutSyslog(line); ok {
 		return r.unwrap(rest, depth+1)
 	}
-	return r.textLine(line, depth)
+	return r.parseTextLine(line, depth)
 }
 
-// afterTime parses the rest of a line that starts with an RFC 3339 timestamp. Such lines come from zap's
+// parseAfterTime parses the rest of a line that starts with an RFC 3339 timestamp. Such lines come from zap's
 // console format, the CRI, journalctl -o short-iso, rsyslog and kubectl logs --timestamps.
-func (r *reader) afterTime(at, rest []byte, depth int) origin {
+func (r *reader) parseAfterTime(at, rest []byte, depth int) lineKind {
 	if bytes.HasPrefix(rest, []byte("fatal error: ")) { // Go's runtime prints this; it is neither a level nor a host.
 		r.wrapper.isoTime = at
 		return r.unwrap(rest, depth+1)
 	}
 
 	word, after := cutWord(rest)
-	if level, ok := levelOf(word); ok && len(word) > 1 {
-		if !beginsEntry(after) && r.consoleLine(parseTime(at), level, after) == fromEtcd {
+	if level, ok := parseLevel(word); ok && len(word) > 1 {
+		if !beginsEntry(after) && r.parseConsoleLine(parseTime(at), level, after) == fromEtcd {
 			return fromEtcd
 		}
-		return r.afterLevel(at, after, depth)
+		return r.parseAfterLevel(at, after, depth)
 	}
 	r.wrapper.isoTime = at
 
@@ -111,8 +111,8 @@ func (r *reader) afterTime(at, rest []byte, depth int) origin {
 		tag, text, _ := bytes.Cut(after, []byte(" "))
 		switch {
 		case string(tag) == "P":
-			return r.keepPart(text)
-		case len(r.parts) > 0 || r.partsLost:
+			return r.bufferPart(text)
+		case len(r.parts) > 0 || r.partsTooLong:
 			return r.joinParts(text)
 		}
 		return r.unwrap(text, depth+1)
@@ -124,14 +124,14 @@ func (r *reader) afterTime(at, rest []byte, depth int) origin {
 	return r.unwrap(rest, depth+1)
 }
 
-// afterLevel parses the text after a timestamp and level that etcd did not write. A collector may have added them.
-func (r *reader) afterLevel(at, rest []byte, depth int) origin {
+// parseAfterLevel parses the text after a timestamp and level that etcd did not write. A collector may have added them.
+func (r *reader) parseAfterLevel(at, rest []byte, depth int) lineKind {
 	if !beginsEntry(rest) && bytes.Contains(rest, []byte(".go:")) { // This is the console format of another program.
 		return fromOther
 	}
 
 	r.wrapper.isoTime = at
-	if o := r.unwrap(rest, depth+1); o != notUnderstood && o != nothing {
+	if o := r.unwrap(rest, depth+1); o != notUnderstood && o != noEntry {
 		return o
 	}
 	return fromOther
@@ -200,11 +200,11 @@ func (r *reader) cutHostAndProgram(line []byte) (text []byte, ok bool) {
 	return text, true
 }
 
-// collected parses the log line inside a JSON object from Docker, journalctl -o json or a log shipper.
-func (r *reader) collected(object []byte, depth int) origin {
+// parseCollectorObject parses the log line inside a JSON object from Docker, journalctl -o json or a log shipper.
+func (r *reader) parseCollectorObject(object []byte, depth int) lineKind {
 	e := &r.entry
 	const fieldsOfDocker = 3 // log, stream and time
-	var found shipped
+	var found shipperRecord
 	if e.Raw("MESSAGE") == nil && (e.Raw("log") == nil || e.Raw("stream") == nil || len(e.fields) > fieldsOfDocker) {
 		found.search(object, "")
 		r.wrapper.unlabelled = len(e.fields) > 1 || found.nested
@@ -216,9 +216,9 @@ func (r *reader) collected(object []byte, depth int) origin {
 	if text := e.Text("log"); text != nil && e.Raw("log")[0] == '"' {
 		r.wrapper.isoTime = e.Text("time")
 		switch {
-		case len(text) >= dockerPart && text[len(text)-1] != '\n':
-			return r.keepPart(text)
-		case len(r.parts) > 0 || r.partsLost:
+		case len(text) >= dockerSplitSize && text[len(text)-1] != '\n':
+			return r.bufferPart(text)
+		case len(r.parts) > 0 || r.partsTooLong:
 			return r.joinParts(text)
 		}
 		return r.unwrap(bytes.TrimRight(text, "\r\n"), depth+1)
@@ -252,23 +252,23 @@ func fromByteArray(array []byte) []byte {
 	return text
 }
 
-// dockerPart is the size in bytes at which Docker splits long lines.
-const dockerPart = 16 << 10
+// dockerSplitSize is the size in bytes at which Docker splits long lines.
+const dockerSplitSize = 16 << 10
 
-// keepPart buffers a fragment of a line that the container runtime has split.
-func (r *reader) keepPart(part []byte) origin {
-	r.partsLost = r.partsLost || len(r.parts)+len(part) > MaxLine
-	if !r.partsLost {
+// bufferPart buffers a fragment of a line that the container runtime has split.
+func (r *reader) bufferPart(part []byte) lineKind {
+	r.partsTooLong = r.partsTooLong || len(r.parts)+len(part) > MaxLine
+	if !r.partsTooLong {
 		r.parts = append(r.parts, part...)
 	}
-	return nothing
+	return noEntry
 }
 
 // joinParts appends the last fragment of a split line and parses the complete line.
-func (r *reader) joinParts(last []byte) origin {
-	r.keepPart(last)
-	line, lost := r.parts, r.partsLost
-	r.parts, r.partsLost = nil, false
+func (r *reader) joinParts(last []byte) lineKind {
+	r.bufferPart(last)
+	line, lost := r.parts, r.partsTooLong
+	r.parts, r.partsTooLong = nil, false
 	if lost {
 		return tooLong
 	}
@@ -318,7 +318,7 @@ func parseTime(text []byte) time.Time {
 		if err != nil || !(seconds > 0 && seconds < 1e10) {
 			return at
 		}
-		return plausible(time.UnixMicro(int64(seconds * 1e6)))
+		return validUTC(time.UnixMicro(int64(seconds * 1e6)))
 	}
 
 	if sign := text[len(text)-5]; sign == '+' || sign == '-' {
@@ -326,12 +326,12 @@ func parseTime(text []byte) time.Time {
 	} else if err := at.UnmarshalText(text); err != nil {
 		return time.Time{}
 	}
-	return plausible(at)
+	return validUTC(at)
 }
 
-// plausible converts a time to UTC. It returns the zero time for a value so extreme that subtracting times
+// validUTC converts a time to UTC. It returns the zero time for a value so extreme that subtracting times
 // could overflow.
-func plausible(at time.Time) time.Time {
+func validUTC(at time.Time) time.Time {
 	if seconds := at.Unix(); seconds < 0 || seconds > 1<<32 {
 		return time.Time{}
 	}

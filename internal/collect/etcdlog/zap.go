@@ -10,8 +10,8 @@ import (
 // maxFields limits how many fields of an entry are parsed. etcd's longest line has about sixty.
 const maxFields = 128
 
-// lenient makes the JSON decoder accept everything that zap can write, including duplicate field names.
-var lenient = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
+// lenientJSON makes the JSON decoder accept everything that zap can write, including duplicate field names.
+var lenientJSON = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
 
 // readObject parses a JSON object into the entry's fields. If the object is truncated, it keeps the fields
 // before the cut and returns false.
@@ -19,7 +19,7 @@ func (r *reader) readObject(object []byte) (complete bool) {
 	r.entry.fields = r.entry.fields[:0]
 	r.buffer = *bytes.NewBuffer(object) // The decoder reads from a bytes.Buffer without a copy.
 	d := &r.decoder
-	d.Reset(&r.buffer, lenient...)
+	d.Reset(&r.buffer, lenientJSON...)
 	if _, err := d.ReadToken(); err != nil {
 		return false
 	}
@@ -40,7 +40,7 @@ func (r *reader) readObject(object []byte) (complete bool) {
 		}
 		value := next()
 		if value == nil {
-			r.keepCutText(name[1:len(name)-1], object[d.InputOffset():])
+			r.keepTruncatedText(name[1:len(name)-1], object[d.InputOffset():])
 			return false
 		}
 		if isDigit(value[len(value)-1]) && int(d.InputOffset()) == len(object) {
@@ -55,9 +55,9 @@ func (r *reader) readObject(object []byte) (complete bool) {
 	return true
 }
 
-// keepCutText keeps the start of a truncated msg or error field. Other truncated fields are dropped, because
+// keepTruncatedText keeps the start of a truncated msg or error field. Other truncated fields are dropped, because
 // a partial number would be wrong.
-func (r *reader) keepCutText(name, rest []byte) {
+func (r *reader) keepTruncatedText(name, rest []byte) {
 	rest = bytes.TrimLeft(rest, ": ")
 	if (string(name) == "msg" || string(name) == "error") && len(rest) > 1 && rest[0] == '"' {
 		text, _ := jsontext.AppendUnquote(nil, rest) // It fails at the cut, and returns what precedes it.
@@ -65,28 +65,28 @@ func (r *reader) keepCutText(name, rest []byte) {
 	}
 }
 
-// jsonLine parses a JSON line written by zap or by a log collector.
-func (r *reader) jsonLine(line []byte, depth int) origin {
+// parseJSONLine parses a JSON line written by zap or by a log collector.
+func (r *reader) parseJSONLine(line []byte, depth int) lineKind {
 	complete := r.readObject(line)
 	e := &r.entry
 	e.Message = e.Text("msg")
 	if e.Message == nil {
-		return r.withoutMessage(line, depth)
+		return r.parseNonZapObject(line, depth)
 	}
 
 	level := e.Text("level")
 	if level == nil {
 		level = e.Text("talos-level")
 	}
-	e.Level, _ = levelOf(level)
+	e.Level, _ = parseLevel(level)
 	ofServer := e.Level == Fatal && bytes.Contains(e.Raw("stacktrace"), []byte("go.etcd.io/etcd/server/"))
 	ofServer = ofServer || e.Raw("local-member-id") != nil // An export may have left out the caller.
-	if !ofServer && !r.isOfEtcd(e.Text("logger"), e.Text("caller"), e.Message) {
-		return r.otherLine(line, e.Text("ts"))
+	if !ofServer && !r.isFromEtcdServer(e.Text("logger"), e.Text("caller"), e.Message) {
+		return r.parseOtherProgramLine(line, e.Text("ts"))
 	}
 
 	e.CutOff = !complete
-	r.nameSourceInFields()
+	r.setSourceFromFields()
 	at := e.Text("ts")
 	if at == nil {
 		at = e.Text("talos-time")
@@ -94,26 +94,26 @@ func (r *reader) jsonLine(line []byte, depth int) origin {
 	return r.emit(parseTime(at), true)
 }
 
-// withoutMessage parses a JSON object without zap's msg field. Such an object either wraps a log line or
+// parseNonZapObject parses a JSON object without zap's msg field. Such an object either wraps a log line or
 // holds the labels for the text that follows it.
-func (r *reader) withoutMessage(line []byte, depth int) origin {
+func (r *reader) parseNonZapObject(line []byte, depth int) lineKind {
 	end := min(int(r.decoder.InputOffset())+1, len(line))
-	o := r.collected(line, depth)
+	o := r.parseCollectorObject(line, depth)
 	if o != notUnderstood || !bytes.HasSuffix(line[:end], []byte("}")) {
 		return o
 	}
 
-	r.nameSource(line[:end])
-	if o = r.unwrap(line[end:], depth+1); o == nothing {
+	r.setSourceFromPrefix(line[:end])
+	if o = r.unwrap(line[end:], depth+1); o == noEntry {
 		return notUnderstood
 	}
 	return o
 }
 
-// consoleLine parses the text after the level in zap's console format: an optional logger name, the caller,
+// parseConsoleLine parses the text after the level in zap's console format: an optional logger name, the caller,
 // the message and the fields as JSON. It accepts spaces as separators, because pasting a log turns tabs into
 // spaces.
-func (r *reader) consoleLine(at time.Time, level Level, rest []byte) origin {
+func (r *reader) parseConsoleLine(at time.Time, level Level, rest []byte) lineKind {
 	var logger []byte
 	caller, rest := cutWord(rest)
 	if !bytes.Contains(caller, []byte(".go:")) {
@@ -130,7 +130,7 @@ func (r *reader) consoleLine(at time.Time, level Level, rest []byte) origin {
 	}
 	e.Level, e.Message = level, bytes.TrimSpace(rest)
 
-	if !r.isOfEtcd(logger, caller, e.Message) {
+	if !r.isFromEtcdServer(logger, caller, e.Message) {
 		return fromOther
 	}
 	e.CutOff = !complete
@@ -139,10 +139,10 @@ func (r *reader) consoleLine(at time.Time, level Level, rest []byte) origin {
 	return fromEtcd
 }
 
-// isOfEtcd reports whether the etcd server wrote an entry, as opposed to the etcd client or another zap user,
+// isFromEtcdServer reports whether the etcd server wrote an entry, as opposed to the etcd client or another zap user,
 // such as the components that k3s runs in the same process. It checks only the caller's directory, because
 // file names and line numbers change.
-func (r *reader) isOfEtcd(logger, caller, message []byte) bool {
+func (r *reader) isFromEtcdServer(logger, caller, message []byte) bool {
 	if len(logger) > 0 {
 		if bytes.Contains(logger, []byte("client")) {
 			return false

@@ -37,7 +37,7 @@ func (w *recentErrors) add(e *etcdlog.Entry, text []byte) {
 	}
 
 	text = bytes.Clone(text[:min(len(text), 4*maxTextBytes)])
-	*w = append(*w, recentError{at: e.Time, level: e.Level, bare: e.Bare, complete: !e.Lacks("error"), text: text, messageLen: min(len(e.Message), len(text))})
+	*w = append(*w, recentError{at: e.Time, level: e.Level, bare: e.NoLevel, complete: !e.IsFieldCutOff("error"), text: text, messageLen: min(len(e.Message), len(text))})
 }
 
 // repeatedBy reports whether e is the Go runtime's copy of a panic that etcd has just logged. The copy omits

@@ -109,7 +109,7 @@ type problems map[problemKey]*problem
 
 // endsProcess reports whether etcd exits after a line, although it does not log it as fatal.
 func endsProcess(e *etcdlog.Entry) bool {
-	if e.Level == etcdlog.Info && !e.Bare && !hasPrefix(e.Message, "error verifying flags") {
+	if e.Level == etcdlog.Info && !e.NoLevel && !hasPrefix(e.Message, "error verifying flags") {
 		return false
 	}
 	return string(e.Message) == "failed to start" || hasPrefix(e.Message,
@@ -122,7 +122,7 @@ func endsProcess(e *etcdlog.Entry) bool {
 func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 	// A line without a level may be an error. etcd 3.4 writes its lines to the journal that way.
 	level := e.Level
-	if e.Bare {
+	if e.NoLevel {
 		level = max(level, etcdlog.Error)
 	}
 	if level == etcdlog.Info && hasPrefix(e.Message,
@@ -140,7 +140,7 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 		return
 	}
 
-	t := matchProblemType(text, level, e.Lacks("error"))
+	t := matchProblemType(text, level, e.IsFieldCutOff("error"))
 	followsFromShutdown := a.causedByShutdown(t, m, e)
 
 	switch {
@@ -217,7 +217,7 @@ func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []by
 	key := problemKey{typ: t, member: m, peers: ofPeers && a.Process != nil}
 	p := a.problems[key]
 	if p == nil || (a.Process != nil && a.isRecent(e.Time) && !a.isRecent(p.last.at)) {
-		p = &problem{problemKey: key, quote: quote(e, text), truncated: e.Lacks("error")}
+		p = &problem{problemKey: key, quote: quote(e, text), truncated: e.IsFieldCutOff("error")}
 		a.problems[key] = p
 	}
 	if a.Process != nil {
@@ -233,7 +233,7 @@ func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []by
 		p.peerLines++
 	}
 	p.fatal = p.fatal || e.Level == etcdlog.Fatal
-	p.survived = m.serving && !e.Bare && !t.exits
+	p.survived = m.serving && !e.NoLevel && !t.exits
 	p.from = earliest(p.from, e.Time)
 	if now := (logPosition{e.Time, a.entryCount}); now.after(p.last) {
 		p.last = now

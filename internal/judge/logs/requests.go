@@ -83,7 +83,7 @@ func (r *request) readApply(e *etcdlog.Entry) {
 	content, response := e.Text("request"), e.Text("response")
 	r.lines, r.took, r.key = applyLine, e.Duration("took"), firstKey(content)
 	r.keys = numberAfter(response, "range_response_count:")
-	r.sizeLost = e.Lacks("response") || r.took == 0
+	r.sizeLost = e.IsFieldCutOff("response") || r.took == 0
 	r.failed = len(e.Text("error")) > 0 || bytes.HasPrefix(response, []byte("error:"))
 
 	// A request that went through raft has a header.
@@ -105,7 +105,7 @@ func (r *request) readStats(e *etcdlog.Entry) {
 	content, method := e.Text("request content"), e.Text("response type")
 	r.lines, r.took, r.key = statsLine, e.Duration("time spent"), firstKey(content)
 	r.caller, r.keys = e.Text("remote"), e.Number("response count")
-	r.sizeLost = e.Lacks("request content") || r.took == 0
+	r.sizeLost = e.IsFieldCutOff("request content") || r.took == 0
 
 	switch string(method[bytes.LastIndexByte(method, '/')+1:]) {
 	case "Range":
@@ -150,7 +150,7 @@ func (r *request) readTrace(e *etcdlog.Entry, name []byte) {
 	}
 
 	r.lines, r.took, r.revision = traceLine, e.Duration("duration"), numberAfter(detail, "response_revision:")
-	r.steps, r.stepsLost = readSteps(e.Raw("steps")), e.Lacks("steps")
+	r.steps, r.stepsLost = readSteps(e.Raw("steps")), e.IsFieldCutOff("steps")
 }
 
 func writeOperation(content []byte) operation {

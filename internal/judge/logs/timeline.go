@@ -78,7 +78,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	case "finished scheduled compaction":
 		s := note(compacted, nil, e.Duration("took"))
 		s.compactions.add(e.Duration("took"))
-		if e.Lacks("took") {
+		if e.IsFieldCutOff("took") {
 			s.truncated++
 		}
 	case "sending database snapshot", "sending database snapshot to client":
