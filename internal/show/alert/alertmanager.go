@@ -24,8 +24,8 @@ const (
 	maxResponse = 16 << 20
 	// originFilter selects the alerts of the bundled rules, as Alertmanager may have thousands of others.
 	originFilter = `origin=~"exporter|native|apiserver"`
-	// helperAlertFilter excludes EtcdFaultKnown and its counterpart. These helper alerts only duplicate other
-	// alerts in order to inhibit follow-on alerts.
+	// helperAlertFilter excludes EtcdFaultKnown and EtcdServerFaultKnown. These helper alerts only duplicate
+	// other alerts in order to inhibit follow-on alerts.
 	helperAlertFilter = `fault_severity=""`
 )
 

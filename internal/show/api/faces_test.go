@@ -17,8 +17,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-// TestAllOutputsShowTheSameFinding gives the evidence for each entry of the catalogue to every face. The operator has
-// its own test, and so have logs.
+// TestAllOutputsShowTheSameFinding feeds the example for each check in the catalogue to every output: the
+// page, the metrics, the API, diagnose, top and operation plans. The operator and the log analysis have their
+// own tests.
 func TestAllOutputsShowTheSameFinding(t *testing.T) {
 	t.Parallel()
 	for _, e := range checktest.Examples {
