@@ -23,9 +23,9 @@ type Throttling struct {
 	skip int                      // the number of calls before the next search for files
 }
 
-// searchEvery is the number of calls between two searches for the files. The search is repeated because a
+// callsPerSearch is the number of calls between two searches for the files. The search is repeated because a
 // process can be moved, and because its group may get the CPU controller only together with a limit.
-const searchEvery = 30
+const callsPerSearch = 30
 
 // NewThrottling returns a reader for the file system at root, which is normally os.DirFS("/").
 func NewThrottling(root fs.FS) *Throttling { return &Throttling{root: root} }
@@ -46,7 +46,7 @@ func (t *Throttling) SinceLastCall() (throttled time.Duration, known bool) {
 	}
 
 	if t.skip == 0 {
-		t.last, t.skip = t.findCounters(), searchEvery
+		t.last, t.skip = t.findCounters(), callsPerSearch
 	}
 	t.skip--
 	return throttled, known
@@ -56,7 +56,7 @@ func (t *Throttling) SinceLastCall() (throttled time.Duration, known bool) {
 // current values.
 func (t *Throttling) findCounters() map[string]time.Duration {
 	counters := map[string]time.Duration{}
-	for _, dir := range directories(t.text("proc/self/cgroup"), t.text("proc/self/mountinfo")) {
+	for _, dir := range groupDirectories(t.readFile("proc/self/cgroup"), t.readFile("proc/self/mountinfo")) {
 		// This file also covers the ancestors that a container cannot see. Older kernels do not have it.
 		local := path.Join(dir, "cpu.stat.local")
 		if total, readable := t.read(local); readable {
@@ -72,10 +72,10 @@ func (t *Throttling) findCounters() map[string]time.Duration {
 	return counters
 }
 
-func (t *Throttling) read(file string) (time.Duration, bool) { return parseThrottled(t.text(file)) }
+func (t *Throttling) read(file string) (time.Duration, bool) { return parseThrottled(t.readFile(file)) }
 
-// text returns the content of a file, or "" if it is unreadable.
-func (t *Throttling) text(file string) string {
+// readFile returns the content of a file, or "" if it is unreadable.
+func (t *Throttling) readFile(file string) string {
 	content, err := fs.ReadFile(t.root, strings.TrimPrefix(file, "/"))
 	if err != nil {
 		return ""
@@ -83,15 +83,15 @@ func (t *Throttling) text(file string) string {
 	return string(content)
 }
 
-// units maps the name of the throttling counter in cgroup v1 and v2 to its unit.
-var units = map[string]time.Duration{"throttled_time": time.Nanosecond, "throttled_usec": time.Microsecond}
+// counterUnits maps the name of the throttling counter in cgroup v1 and v2 to its unit.
+var counterUnits = map[string]time.Duration{"throttled_time": time.Nanosecond, "throttled_usec": time.Microsecond}
 
 // parseThrottled returns the throttled time from the contents of cpu.stat or cpu.stat.local. It returns false
 // if the counter is missing, as it is in a group without the CPU controller.
 func parseThrottled(stat string) (time.Duration, bool) {
 	for line := range strings.Lines(stat) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		unit, isCounter := units[key]
+		unit, isCounter := counterUnits[key]
 		if !isCounter {
 			continue
 		}
@@ -108,9 +108,9 @@ func parseThrottled(stat string) (time.Duration, bool) {
 // unescape undoes the escaping of paths in mountinfo. The names of systemd's units often contain backslashes.
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
 
-// directories returns the directory of the process's group, followed by those of its visible ancestors.
+// groupDirectories returns the directory of the process's group, followed by those of its visible ancestors.
 // The arguments are the contents of /proc/self/cgroup and /proc/self/mountinfo.
-func directories(groups, mounts string) (dirs []string) {
+func groupDirectories(groups, mounts string) (dirs []string) {
 	group, fsType := cpuGroup(groups)
 	insideNamespace := path.IsAbs(group) && path.Clean(group) == group // Otherwise, the path begins with "/..".
 	if !insideNamespace {

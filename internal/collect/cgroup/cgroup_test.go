@@ -47,7 +47,7 @@ func (h *host) wantNext(t *testing.T, reader *Throttling, wantKnown bool) {
 	}
 }
 
-func TestLayouts(t *testing.T) {
+func TestThrottlingIsReadFromEachCgroupLayout(t *testing.T) {
 	for _, c := range []struct {
 		name, groups, mounts string
 		files                files
@@ -93,15 +93,15 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
-func TestChangesWhileRunning(t *testing.T) {
+func TestThrottlingFollowsCgroupChanges(t *testing.T) {
 	h := &host{groups: "0::/a\n", mounts: mountV2}
 	reader := NewThrottling(h)
 	h.wantNext(t, reader, false)
 
 	// The group gets the controller. Later searches leave no gap.
 	h.files = files{"cg/a/cpu.stat": statV2}
-	for i := range 3 * searchEvery {
-		h.wantNext(t, reader, i >= searchEvery)
+	for i := range 3 * callsPerSearch {
+		h.wantNext(t, reader, i >= callsPerSearch)
 	}
 
 	// The process moves to a group that was throttled before.
@@ -129,7 +129,7 @@ func FuzzDirectories(f *testing.F) {
 	f.Add("0::/a/b\n", mountV2)
 	f.Add("1:cpu:/a\n0::/..\n", mountV1+mountV2)
 	f.Fuzz(func(t *testing.T, groups, mounts string) {
-		dirs := directories(groups, mounts)
+		dirs := groupDirectories(groups, mounts)
 		for i := 1; i < len(dirs); i++ {
 			if path.Dir(dirs[i-1]) != path.Clean(dirs[i]+"/") {
 				t.Errorf("%q is not a chain of parents", dirs)

@@ -15,11 +15,11 @@ import (
 const (
 	// fileInterval is how often a file is checked for changes.
 	fileInterval = 2 * time.Second
-	// dnsInterval is the time between DNS lookups, and dnsRetry the time after a failed
+	// dnsInterval is the time between DNS lookups, and dnsRetryInterval the time after a failed
 	// one. Go does not give us the TTL of the records.
-	dnsInterval = 30 * time.Second
-	dnsRetry    = 5 * time.Second
-	dnsTimeout  = 5 * time.Second
+	dnsInterval      = 30 * time.Second
+	dnsRetryInterval = 5 * time.Second
+	dnsTimeout       = 5 * time.Second
 	// maxEndpoints limits how many endpoints are accepted from a DNS response.
 	maxEndpoints = 200
 )
@@ -35,9 +35,9 @@ type Source struct {
 	cluster  config.Cluster
 	resolver *net.Resolver
 
-	info os.FileInfo // the target file's metadata at the last read; nil if it was never read
-	read time.Time
-	last Result
+	info   os.FileInfo // the target file's metadata at the last read; nil if it was never read
+	readAt time.Time
+	last   Result
 }
 
 // Result is the result of a lookup: endpoints or an error.
@@ -98,7 +98,7 @@ func (s *Source) interval(r Result) time.Duration {
 	case s.Kind() == File:
 		return fileInterval
 	case r.Err != nil:
-		return dnsRetry
+		return dnsRetryInterval
 	}
 	return dnsInterval
 }
@@ -106,10 +106,10 @@ func (s *Source) interval(r Result) time.Duration {
 // resolve does a single lookup.
 func (s *Source) resolve(ctx context.Context) Result {
 	if s.Kind() == File {
-		return s.targets()
+		return s.resolveFile()
 	}
 	ctx, cancel := context.WithTimeout(ctx, dnsTimeout)
 	defer cancel()
-	endpoints, err := s.records(ctx)
+	endpoints, err := s.resolveDNS(ctx)
 	return Result{endpoints, err}
 }

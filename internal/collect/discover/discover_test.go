@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestConfiguredEndpointsAreNotLookedFor(t *testing.T) {
+func TestNewReturnsNilForStaticEndpoints(t *testing.T) {
 	if New(config.Cluster{Endpoints: []string{"http://a:1"}}) != nil {
 		t.Error("configured endpoints have a source")
 	}
@@ -65,9 +65,9 @@ func write(t *testing.T, file, text string, at time.Time) {
 	}
 }
 
-// TestFile checks that changes are noticed even if the timestamp is the same, and that an invalid file yields
+// TestFileSourceDetectsChangesAndErrors checks that changes are noticed even if the timestamp is the same, and that an invalid file yields
 // no endpoints.
-func TestFile(t *testing.T) {
+func TestFileSourceDetectsChangesAndErrors(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "targets.yml")
 	s := New(config.Cluster{TargetsFile: file, TLS: config.TLS{Enabled: true}})
 	if s.Kind() != File || s.String() != file {
@@ -114,14 +114,14 @@ func TestFile(t *testing.T) {
 	}
 	write(t, file, "- targets: [g:1]\n", old)
 	s.resolve(t.Context())
-	read := s.read
-	if s.resolve(t.Context()); s.read != read {
+	read := s.readAt
+	if s.resolve(t.Context()); s.readAt != read {
 		t.Error("a file that did not change is read again")
 	}
 }
 
-// TestWatch: lookups are repeated at the right interval until ctx ends.
-func TestWatch(t *testing.T) {
+// TestWatchRepeatsLookupsUntilCancelled: lookups are repeated at the right interval until ctx ends.
+func TestWatchRepeatsLookupsUntilCancelled(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "targets.yml")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
@@ -152,7 +152,7 @@ func TestWatch(t *testing.T) {
 	})
 }
 
-func TestInterval(t *testing.T) {
+func TestIntervalDependsOnSourceAndResult(t *testing.T) {
 	dns, file := New(config.Cluster{DNSSRV: "x"}), New(config.Cluster{TargetsFile: "x"})
 	for _, tt := range []struct {
 		s    *Source
@@ -162,7 +162,7 @@ func TestInterval(t *testing.T) {
 		{file, Result{}, fileInterval},
 		{file, Result{Err: os.ErrNotExist}, fileInterval},
 		{dns, Result{}, dnsInterval},
-		{dns, Result{Err: os.ErrNotExist}, dnsRetry},
+		{dns, Result{Err: os.ErrNotExist}, dnsRetryInterval},
 	} {
 		if got := tt.s.interval(tt.r); got != tt.want {
 			t.Errorf("%s, %v: %s, want %s", tt.s.Kind(), tt.r.Err, got, tt.want)
@@ -227,7 +227,7 @@ func respond(question []byte, all records) []byte {
 	return answer
 }
 
-func TestDNS(t *testing.T) {
+func TestDNSSourceResolvesSRVRecords(t *testing.T) {
 	const secure, plain = "_etcd-client-ssl._tcp.example.com.", "_etcd-client._tcp.example.com."
 	many := make([]string, maxEndpoints+1)
 	for i := range many {
@@ -271,7 +271,7 @@ func TestDNS(t *testing.T) {
 	}
 }
 
-func TestSilentNameServer(t *testing.T) {
+func TestDNSLookupTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		s := New(config.Cluster{DNSSRV: "example.com."})

@@ -18,21 +18,21 @@ const (
 	plainService  = "etcd-client"
 )
 
-func name(service, domain string) string { return "_" + service + "._tcp." + domain }
+func srvRecordName(service, domain string) string { return "_" + service + "._tcp." + domain }
 
-// service returns an SRV service name with the cluster's configured suffix appended, if there is one.
-func (s *Source) service(general string) string {
+// serviceName returns an SRV service name with the cluster's configured suffix appended, if there is one.
+func (s *Source) serviceName(general string) string {
 	if s.cluster.DNSSRVName == "" {
 		return general
 	}
 	return general + "-" + s.cluster.DNSSRVName
 }
 
-// records looks up the cluster's endpoints in the SRV records for TLS. It falls back to the plain HTTP
+// resolveDNS looks up the cluster's endpoints in the SRV records for TLS. It falls back to the plain HTTP
 // records only if there are no TLS records and TLS is not configured, so that neither a missing record nor
 // one that an attacker adds leads to unencrypted connections.
-func (s *Source) records(ctx context.Context) ([]string, error) {
-	secure, plain := s.service(secureService), s.service(plainService)
+func (s *Source) resolveDNS(ctx context.Context) ([]string, error) {
+	secure, plain := s.serviceName(secureService), s.serviceName(plainService)
 	endpoints, err := s.lookup(ctx, secure, "https")
 	if err == nil && len(endpoints) == 0 && !s.cluster.TLS.Enabled {
 		endpoints, err = s.lookup(ctx, plain, "http")
@@ -41,9 +41,9 @@ func (s *Source) records(ctx context.Context) ([]string, error) {
 	case err != nil:
 		return nil, err
 	case len(endpoints) == 0 && s.cluster.TLS.Enabled:
-		return nil, fmt.Errorf("no SRV records found for %s (this record name is required when TLS is configured)", name(secure, s.cluster.DNSSRV))
+		return nil, fmt.Errorf("no SRV records found for %s (this record name is required when TLS is configured)", srvRecordName(secure, s.cluster.DNSSRV))
 	case len(endpoints) == 0:
-		return nil, fmt.Errorf("no SRV records found for %s or %s", name(secure, s.cluster.DNSSRV), name(plain, s.cluster.DNSSRV))
+		return nil, fmt.Errorf("no SRV records found for %s or %s", srvRecordName(secure, s.cluster.DNSSRV), srvRecordName(plain, s.cluster.DNSSRV))
 	case len(endpoints) > maxEndpoints:
 		return nil, fmt.Errorf("too many SRV records: found %d, but the maximum is %d", len(endpoints), maxEndpoints)
 	}
@@ -57,7 +57,7 @@ func (s *Source) lookup(ctx context.Context, service, scheme string) ([]string, 
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("SRV records %s: %w", name(service, s.cluster.DNSSRV), err)
+		return nil, fmt.Errorf("SRV records %s: %w", srvRecordName(service, s.cluster.DNSSRV), err)
 	}
 
 	var list []string
@@ -74,7 +74,7 @@ func (s *Source) lookup(ctx context.Context, service, scheme string) ([]string, 
 
 	endpoints, err := config.ParseEndpoints(list, false)
 	if err != nil {
-		return nil, fmt.Errorf("SRV records %s: %w", name(service, s.cluster.DNSSRV), err)
+		return nil, fmt.Errorf("SRV records %s: %w", srvRecordName(service, s.cluster.DNSSRV), err)
 	}
 	slices.Sort(endpoints) // the order is random, and must not look like a change
 	return endpoints, nil

@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// targets returns the endpoints from the target file. It rereads the file only if it may have changed.
-func (s *Source) targets() Result {
+// resolveFile returns the endpoints from the target file. It rereads the file only if it may have changed.
+func (s *Source) resolveFile() Result {
 	name := s.cluster.TargetsFile
 	info, err := textfile.Promptly(name, func() (os.FileInfo, error) { return os.Stat(name) })
 	if err == nil && s.unchanged(info) {
 		return s.last
 	}
-	s.info, s.read = info, time.Now()
+	s.info, s.readAt = info, time.Now()
 	endpoints, err := config.ReadTargets(name, s.cluster.TLS.Enabled)
 	s.last = Result{endpoints, err}
 	return s.last
@@ -26,7 +26,7 @@ func (s *Source) targets() Result {
 // modified just before that read does not qualify, because a second write could have the same timestamp.
 func (s *Source) unchanged(info os.FileInfo) bool {
 	return s.info != nil && os.SameFile(s.info, info) && s.info.Size() == info.Size() &&
-		s.info.ModTime().Equal(info.ModTime()) && s.read.Sub(info.ModTime()) > fileInterval
+		s.info.ModTime().Equal(info.ModTime()) && s.readAt.Sub(info.ModTime()) > fileInterval
 }
 
 // String returns the target file's path or the SRV record names.
@@ -34,5 +34,5 @@ func (s *Source) String() string {
 	if s.Kind() == File {
 		return s.cluster.TargetsFile
 	}
-	return fmt.Sprintf("%s, %s", name(s.service(secureService), s.cluster.DNSSRV), name(s.service(plainService), s.cluster.DNSSRV))
+	return fmt.Sprintf("%s, %s", srvRecordName(s.serviceName(secureService), s.cluster.DNSSRV), srvRecordName(s.serviceName(plainService), s.cluster.DNSSRV))
 }
