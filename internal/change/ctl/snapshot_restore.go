@@ -157,7 +157,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		Bump: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	if datadir.Contains(s.file) {
-		restore.CopyTo, err = datadir.Outside()
+		restore.CopyTo, err = datadir.DirOutsideMember()
 	}
 
 	// Every attempt to start etcd modifies the database in its data directory. Skip the checksum for a single

@@ -105,7 +105,7 @@ func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {
 	if disk.Full(err) {
 		return nil, fmt.Errorf("%s: not enough space in %s to unpack or copy it: set TMPDIR to another directory", name, os.TempDir())
 	}
-	if datadir.Unreadable(err) {
+	if datadir.IsSystemError(err) {
 		return nil, err
 	}
 	if err != nil {

@@ -21,9 +21,9 @@ var (
 	errEmpty  = errors.New("the file is empty")
 )
 
-// Unreadable reports whether err comes from a system call. Such an error indicates a problem on this machine,
+// IsSystemError reports whether err comes from a system call. Such an error indicates a problem on this machine,
 // not damage to the file's contents.
-func Unreadable(err error) bool {
+func IsSystemError(err error) bool {
 	_, is := errors.AsType[syscall.Errno](err)
 	return is
 }
@@ -64,9 +64,9 @@ func view(file string, read func(tx *bbolt.Tx) error) (err error) {
 	})
 }
 
-// each calls visit for every key-value pair in a bucket, and stops at the first error. A missing bucket is
+// forEachInBucket calls visit for every key-value pair in a bucket, and stops at the first error. A missing bucket is
 // treated as empty.
-func each(tx *bbolt.Tx, bucket string, visit func(key, value []byte) error) error {
+func forEachInBucket(tx *bbolt.Tx, bucket string, visit func(key, value []byte) error) error {
 	b := tx.Bucket([]byte(bucket))
 	if b == nil {
 		return nil

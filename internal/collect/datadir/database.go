@@ -58,34 +58,34 @@ func ReadDatabase(file, work string) (Database, error) {
 func (d *Database) read(tx *bbolt.Tx) error {
 	return tx.ForEach(func(name []byte, _ *bbolt.Bucket) error {
 		bucket := string(name)
-		return each(tx, bucket, func(key, value []byte) error { return d.note(bucket, key, value) })
+		return forEachInBucket(tx, bucket, func(key, value []byte) error { return d.recordKeyValue(bucket, key, value) })
 	})
 }
 
 // alarmTypes are the values of etcdserverpb.AlarmType.
 var alarmTypes = map[uint64]string{1: cluster.NoSpace, 2: cluster.Corrupt}
 
-func (d *Database) note(bucket string, key, value []byte) error {
+func (d *Database) recordKeyValue(bucket string, key, value []byte) error {
 	switch bucket {
 	case "key":
-		return d.noteChange(key, value)
+		return d.recordChange(key, value)
 	case "members":
-		return d.noteMember(key, value)
+		return d.recordMember(key, value)
 	case "meta":
-		d.noteMeta(string(key), value)
+		d.recordMeta(string(key), value)
 	case "cluster":
 		if string(key) == "clusterVersion" {
 			d.Version = string(value)
 		}
 	case "alarm":
-		if alarm, _ := numbers(key); alarmTypes[alarm[2]] != "" {
+		if alarm, _ := decodeFields(key); alarmTypes[alarm[2]] != "" {
 			d.Alarms = append(d.Alarms, cluster.Alarm{Member: cluster.ID(alarm[1]), Type: alarmTypes[alarm[2]]})
 		}
 	}
 	return nil
 }
 
-func (d *Database) noteChange(place, change []byte) error {
+func (d *Database) recordChange(place, change []byte) error {
 	if len(place) < revisionSize {
 		return fmt.Errorf("key %x is not a valid revision", place)
 	}
@@ -100,14 +100,14 @@ func (d *Database) noteChange(place, change []byte) error {
 	return nil
 }
 
-func (d *Database) noteMember(_, value []byte) error {
+func (d *Database) recordMember(_, value []byte) error {
 	var m cluster.ListedMember // The field names match etcd's JSON.
 	err := json.Unmarshal(value, &m)
 	d.Members = append(d.Members, m)
 	return err
 }
 
-func (d *Database) noteMeta(key string, value []byte) {
+func (d *Database) recordMeta(key string, value []byte) {
 	if len(value) < 8 {
 		return
 	}
@@ -125,7 +125,7 @@ func (d *Database) noteMeta(key string, value []byte) {
 // Members returns the member list in a database, without reading the rest.
 func Members(file string) ([]cluster.ListedMember, error) {
 	var d Database
-	if err := view(file, func(tx *bbolt.Tx) error { return each(tx, "members", d.noteMember) }); err != nil {
+	if err := view(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "members", d.recordMember) }); err != nil {
 		return nil, fmt.Errorf("read the members in %s: %w", file, err)
 	}
 	return d.Members, nil
@@ -137,7 +137,7 @@ var errFound = errors.New("found")
 // StoresKubernetes reports whether Kubernetes has written to the database in a file.
 func StoresKubernetes(file string) (bool, error) {
 	err := view(file, func(tx *bbolt.Tx) error {
-		return each(tx, "key", func(_, change []byte) error {
+		return forEachInBucket(tx, "key", func(_, change []byte) error {
 			key, value := wire.Find(change, keyField).Bytes, wire.Find(change, valueField).Bytes
 			if kubernetes.Wrote(key, kubernetes.Parse(value)) {
 				return errFound

@@ -49,7 +49,7 @@ func saved(t *testing.T, c *etcdtest.Cluster) Directory {
 	return d
 }
 
-func TestFilesSayWhatEtcdSays(t *testing.T) {
+func TestReadReflectsRequestsSentToEtcd(t *testing.T) {
 	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
 		ctx, client, m := t.Context(), c.Client(t), c.Member(0)
@@ -87,7 +87,7 @@ func TestFilesSayWhatEtcdSays(t *testing.T) {
 	})
 }
 
-func TestDifference(t *testing.T) {
+func TestDivergentRevision(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ours, twin := etcdtest.New(t, etcdtest.Options{Members: 1}), etcdtest.New(t, etcdtest.Options{Members: 1})

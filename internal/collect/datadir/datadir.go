@@ -58,7 +58,7 @@ func read(dir, walDir, work string) (d Directory, err error) {
 	switch {
 	case databaseErr == nil:
 		d.Database, w.applied = &database, database.Applied
-	case Unreadable(databaseErr) && !errors.Is(databaseErr, fs.ErrNotExist):
+	case IsSystemError(databaseErr) && !errors.Is(databaseErr, fs.ErrNotExist):
 		return d, fmt.Errorf("read the database: %w", databaseErr)
 	}
 
@@ -80,7 +80,7 @@ func read(dir, walDir, work string) (d Directory, err error) {
 	if d.Start, err = w.newestSnapshot(filepath.Join(d.Path, "snap"), database.Version); err != nil {
 		return d, err
 	}
-	misfit, err := d.misfit(d.dropBlank(databaseErr))
+	misfit, err := d.describeInconsistency(d.dropBlankDatabase(databaseErr))
 	d.Damage = cmp.Or(d.Log.Damage, misfit)
 	if err == nil && d.Log.Commit == 0 && d.Damage == "" {
 		err = errNoLog
@@ -91,10 +91,10 @@ func read(dir, walDir, work string) (d Directory, err error) {
 // DatabaseFile returns the path at which etcd keeps the database.
 func (d *Directory) DatabaseFile() string { return filepath.Join(d.Path, "snap", "db") }
 
-// Outside returns a directory that is not inside a "member" directory: "." if the working directory
+// DirOutsideMember returns a directory that is not inside a "member" directory: "." if the working directory
 // qualifies, and otherwise the enclosing data directory.
-func Outside() (string, error) {
-	current, err := absolute(".", "")
+func DirOutsideMember() (string, error) {
+	current, err := resolveAbsolute(".", "")
 	if above, _, below := strings.Cut(current+"/", "/member/"); below {
 		return above + "/", err
 	}
@@ -104,7 +104,7 @@ func Outside() (string, error) {
 // Contains reports whether file may be inside a data directory's "member" subdirectory, before or after
 // resolving symlinks.
 func Contains(file string) bool {
-	resolved, err := absolute(file, "")
+	resolved, err := resolveAbsolute(file, "")
 	return err != nil || strings.Contains(filepath.ToSlash("/"+file+resolved), "/member/")
 }
 
@@ -129,18 +129,18 @@ func memberDirectory(dir string) (string, error) {
 	case !info.IsDir():
 		return "", onlyDatabase("")
 	case has("member/wal"), has("member/snap"):
-		return absolute(dir, "member")
+		return resolveAbsolute(dir, "member")
 	case has("wal"), has("snap/db"):
-		return absolute(dir, "")
+		return resolveAbsolute(dir, "")
 	case has("db"):
 		return "", onlyDatabase("db")
 	}
 	return "", errNoLog
 }
 
-// absolute returns the absolute path of dir, joined with below. It resolves symlinks before cleaning the
+// resolveAbsolute returns the absolute path of dir, joined with below. It resolves symlinks before cleaning the
 // path, because ".." after a symlink refers to the parent of its target.
-func absolute(dir, below string) (string, error) {
+func resolveAbsolute(dir, below string) (string, error) {
 	if !filepath.IsAbs(dir) {
 		current, err := os.Getwd()
 		if err != nil {
@@ -160,13 +160,13 @@ func (d *Directory) needsDatabase() bool {
 	return d.Log.First > 0 || slices.ContainsFunc(d.wal.snapshots, func(s raftSnapshot) bool { return s.index > 0 && s.index <= d.Log.Commit })
 }
 
-// dropBlank treats the database as missing if it is the empty one that etcd creates during a failed start. It
+// dropBlankDatabase treats the database as missing if it is the empty one that etcd creates during a failed start. It
 // returns the updated database error.
-func (d *Directory) dropBlank(databaseErr error) error {
+func (d *Directory) dropBlankDatabase(databaseErr error) error {
 	if db := d.Database; db == nil || db.Applied > 0 || db.Revision > 1 || !d.needsDatabase() {
 		return databaseErr
 	}
-	if _, err := os.Stat(d.receivedDatabase()); err == nil {
+	if _, err := os.Stat(d.snapshotDatabasePath()); err == nil {
 		return nil
 	}
 
@@ -174,13 +174,13 @@ func (d *Directory) dropBlank(databaseErr error) error {
 	return errEmpty
 }
 
-func (d *Directory) receivedDatabase() string {
+func (d *Directory) snapshotDatabasePath() string {
 	return filepath.Join(d.Path, "snap", fmt.Sprintf("%016x.snap.db", d.Start))
 }
 
-// misfit describes how the database or the raft snapshots are inconsistent with the log. It returns "" if
+// describeInconsistency describes how the database or the raft snapshots are inconsistent with the log. It returns "" if
 // they are consistent.
-func (d *Directory) misfit(databaseErr error) (string, error) {
+func (d *Directory) describeInconsistency(databaseErr error) (string, error) {
 	switch {
 	case errors.Is(databaseErr, fs.ErrNotExist), errors.Is(databaseErr, errEmpty):
 		if d.needsDatabase() { // Otherwise, etcd rebuilds it from the log.
@@ -189,7 +189,7 @@ func (d *Directory) misfit(databaseErr error) (string, error) {
 	case databaseErr != nil:
 		return fmt.Sprintf("member/snap/db is damaged (%q)", databaseErr.Error()), nil
 	default:
-		if gap, err := d.gap(); gap != "" || err != nil {
+		if gap, err := d.describeGap(); gap != "" || err != nil {
 			return gap, err
 		}
 	}
@@ -201,9 +201,9 @@ func (d *Directory) misfit(databaseErr error) (string, error) {
 	return "", nil
 }
 
-// gap describes the problem if the database's applied index is outside the part of the log that etcd replays.
+// describeGap describes the problem if the database's applied index is outside the part of the log that etcd replays.
 // Otherwise it returns "".
-func (d *Directory) gap() (string, error) {
+func (d *Directory) describeGap() (string, error) {
 	applied := d.Database.Applied
 	if end := max(d.Log.Last, d.Start); applied > end {
 		return fmt.Sprintf("the write-ahead log ends at raft entry %d and member/snap/db at entry %d, so etcd would skip new writes",
@@ -214,7 +214,7 @@ func (d *Directory) gap() (string, error) {
 	}
 
 	// etcd would replace the database with one that it has received from the leader.
-	_, err := os.Stat(d.receivedDatabase())
+	_, err := os.Stat(d.snapshotDatabasePath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Sprintf("member/snap/db ends at raft entry %d, before the snapshot at entry %d", applied, d.Start), nil
 	}

@@ -70,7 +70,7 @@ func dataDirWith(t *testing.T, applied uint64, files map[string][]byte) string {
 	return dir
 }
 
-func TestDamagedDataDir(t *testing.T) {
+func TestReadDetectsDamagedDataDir(t *testing.T) {
 	whole := logOf(snapshotAtFive, []byte{recordEntry, 8, 0, 16, 2, 24, 9}, committedNine)
 	torn := slices.Concat(whole, []byte{12}, make([]byte, 64))
 
@@ -105,7 +105,7 @@ func TestDamagedDataDir(t *testing.T) {
 }
 
 // etcd skips the entries up to the last one in its database, even if they are new.
-func TestLogBehindDatabase(t *testing.T) {
+func TestLogBehindDatabaseIsReportedAsDamage(t *testing.T) {
 	entry := func(index byte) []byte { return []byte{recordEntry, 8, 0, 16, 2, 24, index} }
 	for name, c := range map[string]struct {
 		log     []byte
@@ -129,7 +129,7 @@ func TestLogBehindDatabase(t *testing.T) {
 }
 
 // A real member's files are reported as intact until its log is replaced with an older copy.
-func TestOlderLogOfEtcd(t *testing.T) {
+func TestReadDetectsOutdatedLogOfRealMember(t *testing.T) {
 	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
 		m := c.Member(0)
@@ -155,7 +155,7 @@ func TestOlderLogOfEtcd(t *testing.T) {
 }
 
 // An I/O error must not be reported as damage. The test uses a symlink loop, which fails even for root.
-func TestUnreadableIsNotDamaged(t *testing.T) {
+func TestIOErrorIsNotReportedAsDamage(t *testing.T) {
 	for _, name := range []string{"snap/db", snapAtFive, "snap/0000000000000005.snap.db", "wal", newer} {
 		dir := dataDirWith(t, 4, map[string][]byte{newer: logOf(snapshotAtFive, committedNine), snapAtFive: snap})
 		dir, err := filepath.EvalSymlinks(dir) // Errors have the real path.
@@ -170,7 +170,7 @@ func TestUnreadableIsNotDamaged(t *testing.T) {
 	}
 }
 
-func TestDataDirIsNoPattern(t *testing.T) {
+func TestReadAllowsGlobCharactersInPath(t *testing.T) {
 	dir := dataDirWith(t, 0, map[string][]byte{oldest: logOf(committedNine)})
 	etcdtest.OK(t, os.Rename(dir, dir+"[1]"))
 	if l, err := Read(dir+"[1]", t.TempDir()); err != nil || l.Log.Commit != 9 {

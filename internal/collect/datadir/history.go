@@ -14,9 +14,9 @@ import (
 func Difference(a, b *Database) (revision int64, err error) {
 	err = view(a.File, func(ofA *bbolt.Tx) error {
 		return view(b.File, func(ofB *bbolt.Tx) error {
-			revision, err = firstNotIn(ofA, ofB, b)
+			revision, err = firstMismatch(ofA, ofB, b)
 			if revision == 0 && err == nil {
-				revision, err = firstNotIn(ofB, ofA, a)
+				revision, err = firstMismatch(ofB, ofA, a)
 			}
 			return err
 		})
@@ -24,15 +24,15 @@ func Difference(a, b *Database) (revision int64, err error) {
 	return revision, err
 }
 
-// firstNotIn returns the first revision in ours that should also be in theirs but is missing or different
+// firstMismatch returns the first revision in ours that should also be in theirs but is missing or different
 // there, or 0 if there is none.
-func firstNotIn(ours, theirs *bbolt.Tx, other *Database) (revision int64, err error) {
+func firstMismatch(ours, theirs *bbolt.Tx, other *Database) (revision int64, err error) {
 	changes := theirs.Bucket([]byte("key"))
 	if changes == nil {
 		return 0, nil
 	}
 
-	err = each(ours, "key", func(place, change []byte) error {
+	err = forEachInBucket(ours, "key", func(place, change []byte) error {
 		at, found := revisionOf(place), changes.Get(place)
 		compacted := found == nil && at <= other.Compacted
 		if at > other.Revision || compacted || bytes.Equal(found, change) {

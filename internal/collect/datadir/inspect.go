@@ -33,7 +33,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 	database, removed, databaseErr := readUnlocked(ctx, d.DatabaseFile(), depth)
 	absent := errors.Is(databaseErr, fs.ErrNotExist) || errors.Is(databaseErr, errEmpty)
 	switch {
-	case ctx.Err() != nil, Unreadable(databaseErr) && !absent:
+	case ctx.Err() != nil, IsSystemError(databaseErr) && !absent:
 		return stored, errors.Join(databaseErr, ctx.Err())
 	case databaseErr == nil:
 		d.Database, stored.Version, stored.Members = &database, database.Version, database.Members
@@ -47,7 +47,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 	}
 	w := wal{applied: ^uint64(0)} // Do not collect any writes.
 	if depth == Identity {
-		err = w.readBeginning(names[0])
+		err = w.readIDs(names[0])
 	} else {
 		err = w.readFiles(names)
 	}
@@ -68,7 +68,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 	// A database that is ahead of its log does not prevent etcd from starting.
 	damaged := stored.LogDamage+stored.DatabaseDamage != ""
 	if !damaged && (d.Database == nil || database.Applied <= max(w.Last, d.Start)) {
-		stored.Gap, err = d.misfit(d.dropBlank(databaseErr))
+		stored.Gap, err = d.describeInconsistency(d.dropBlankDatabase(databaseErr))
 	}
 	if err == nil && (damaged || stored.Gap != "") {
 		_, stored.Replay, err = d.Repaired() // This never truncates the log, because no writes were collected to justify that.
@@ -108,20 +108,20 @@ func readPages(ctx context.Context, file io.ReaderAt, size int64, depth Depth) (
 		if bucket == "members_removed" {
 			removed = append(removed, cluster.SafeLabel(string(key)))
 		}
-		return d.note(bucket, key, value)
+		return d.recordKeyValue(bucket, key, value)
 	})
 	return d, removed, err
 }
 
-// readBeginning reads just enough of a log file to get the member and cluster IDs, which follow its first record.
-func (w *wal) readBeginning(name string) error {
+// readIDs reads just enough of a log file to get the member and cluster IDs, which follow its first record.
+func (w *wal) readIDs(name string) error {
 	f, err := os.Open(name)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }()
 
-	if err := w.read(bufio.NewReader(io.LimitReader(f, sectorSize))); Unreadable(err) {
+	if err := w.read(bufio.NewReader(io.LimitReader(f, sectorSize))); IsSystemError(err) {
 		return err
 	}
 	return nil // A record truncated by the read limit is not damage.

@@ -23,15 +23,15 @@ const (
 
 	// maxTreeDepth stops the traversal if pages form a cycle. No real tree is nearly this deep.
 	maxTreeDepth = 32
-	// maxPageRun limits the size in bytes of a page with its overflow pages. It is more than etcd's largest
+	// maxPageSpanBytes limits the size in bytes of a page with its overflow pages. It is more than etcd's largest
 	// possible request needs.
-	maxPageRun = 256 << 20
+	maxPageSpanBytes = 256 << 20
 )
 
-var native = binary.NativeEndian
+var nativeEndian = binary.NativeEndian
 
-// pages reads a database one page at a time, without locking it.
-type pages struct {
+// pageReader reads a database one page at a time, without locking it.
+type pageReader struct {
 	file      io.ReaderAt
 	pageSize  uint64
 	root, end uint64 // IDs of the root bucket's page and of the first unallocated page
@@ -40,25 +40,25 @@ type pages struct {
 }
 
 // openPages opens a database using the newest valid meta page, as bbolt does.
-func openPages(file io.ReaderAt, size int64) (*pages, error) {
+func openPages(file io.ReaderAt, size int64) (*pageReader, error) {
 	if size == 0 {
 		return nil, errEmpty
 	}
 
-	var newest *pages
+	var newest *pageReader
 	var newestTransaction uint64
 	for offset := int64(0); offset <= 1<<20; offset = max(1024, 2*offset) {
 		meta := make([]byte, metaLength)
-		if _, err := file.ReadAt(meta, offset+pageHeader); Unreadable(err) {
+		if _, err := file.ReadAt(meta, offset+pageHeader); IsSystemError(err) {
 			return nil, err
 		}
 
 		sum := fnv.New64a()
 		_, _ = sum.Write(meta[:56]) // A hash never fails.
-		pageSize, transaction := uint64(native.Uint32(meta[8:])), native.Uint64(meta[48:])
-		valid := native.Uint32(meta) == boltMagic && native.Uint32(meta[4:]) == boltVersion && native.Uint64(meta[56:]) == sum.Sum64()
+		pageSize, transaction := uint64(nativeEndian.Uint32(meta[8:])), nativeEndian.Uint64(meta[48:])
+		valid := nativeEndian.Uint32(meta) == boltMagic && nativeEndian.Uint32(meta[4:]) == boltVersion && nativeEndian.Uint64(meta[56:]) == sum.Sum64()
 		if valid && pageSize >= 512 && (offset == 0 || uint64(offset) == pageSize) && (newest == nil || transaction > newestTransaction) {
-			newest, newestTransaction = &pages{file: file, pageSize: pageSize, root: native.Uint64(meta[16:]), end: native.Uint64(meta[40:])}, transaction
+			newest, newestTransaction = &pageReader{file: file, pageSize: pageSize, root: nativeEndian.Uint64(meta[16:]), end: nativeEndian.Uint64(meta[40:])}, transaction
 		}
 	}
 
@@ -72,7 +72,7 @@ func openPages(file io.ReaderAt, size int64) (*pages, error) {
 }
 
 // each calls visit for every key-value pair in the wanted buckets. The slices are valid only during the call.
-func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
+func (p *pageReader) each(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
 	p.visited = 0
 	return p.walk(ctx, p.root, 0, func(name, header []byte) error {
 		bucket := string(name)
@@ -92,14 +92,14 @@ func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit
 			return visit(bucket, key, value)
 		}
 
-		if root := native.Uint64(header); root != 0 {
+		if root := nativeEndian.Uint64(header); root != 0 {
 			return p.walk(ctx, root, maxTreeDepth, inOrder)
 		}
-		return p.elements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket is stored inline.
+		return p.visitElements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket is stored inline.
 	})
 }
 
-func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
+func (p *pageReader) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
 	if p.visited++; id < 2 || id >= p.end || p.visited > p.end || depth%maxTreeDepth == maxTreeDepth-1 {
 		return fmt.Errorf("invalid reference to page %d", id)
 	}
@@ -111,8 +111,8 @@ func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, 
 	if err != nil {
 		return err
 	}
-	overflow := uint64(native.Uint32(page[12:]))
-	if native.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageRun {
+	overflow := uint64(nativeEndian.Uint32(page[12:]))
+	if nativeEndian.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageSpanBytes {
 		return fmt.Errorf("page %d is corrupt", id)
 	}
 
@@ -121,10 +121,10 @@ func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, 
 			return err
 		}
 	}
-	return p.elements(ctx, page, depth, visit)
+	return p.visitElements(ctx, page, depth, visit)
 }
 
-func (p *pages) read(id, count uint64, depth int) ([]byte, error) {
+func (p *pageReader) read(id, count uint64, depth int) ([]byte, error) {
 	length := count * p.pageSize
 	if uint64(len(p.buffers[depth])) < length {
 		p.buffers[depth] = make([]byte, length)
@@ -137,11 +137,11 @@ func (p *pages) read(id, count uint64, depth int) ([]byte, error) {
 
 var errPageLayout = errors.New("a database page is corrupt")
 
-func (p *pages) elements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
+func (p *pageReader) visitElements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
 	if len(page) < pageHeader {
 		return errPageLayout
 	}
-	kind, count := native.Uint16(page[8:]), int(native.Uint16(page[10:]))
+	kind, count := nativeEndian.Uint16(page[8:]), int(nativeEndian.Uint16(page[10:]))
 	if kind != branchPage && kind != leafPage || pageHeader+count*pageElement > len(page) {
 		return errPageLayout
 	}
@@ -149,15 +149,15 @@ func (p *pages) elements(ctx context.Context, page []byte, depth int, visit func
 	for i := range count {
 		element := page[pageHeader+i*pageElement:] // Offsets are relative to the element.
 		if kind == branchPage {
-			if err := p.walk(ctx, native.Uint64(element[8:]), depth+1, visit); err != nil {
+			if err := p.walk(ctx, nativeEndian.Uint64(element[8:]), depth+1, visit); err != nil {
 				return err
 			}
 			continue
 		}
 
-		key := uint64(native.Uint32(element[4:]))
-		value := key + uint64(native.Uint32(element[8:]))
-		end := value + uint64(native.Uint32(element[12:]))
+		key := uint64(nativeEndian.Uint32(element[4:]))
+		value := key + uint64(nativeEndian.Uint32(element[8:]))
+		end := value + uint64(nativeEndian.Uint32(element[12:]))
 		if end > uint64(len(element)) {
 			return errPageLayout
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPagesSayWhatBoltSays reads a database with branches and with values of many pages.
-func TestPagesSayWhatBoltSays(t *testing.T) {
+// TestPageReaderAgreesWithBbolt reads a database with branches and with values of many pages.
+func TestPageReaderAgreesWithBbolt(t *testing.T) {
 	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
 		etcdtest.OK(t, c.Put(t.Context(), 500, 300))

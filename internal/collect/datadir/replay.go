@@ -26,17 +26,17 @@ func (d *Directory) Repaired() (*Directory, *host.Replay, error) {
 	}
 
 	// etcd reads every log file, even those before its snapshot, so try skipping the damaged ones.
-	for rest := w; rest.Damage != "" && rest.file+1 < len(rest.names); {
-		names := rest.names[rest.file+1:]
+	for rest := w; rest.Damage != "" && rest.fileIndex+1 < len(rest.names); {
+		names := rest.names[rest.fileIndex+1:]
 		rest = &wal{applied: w.applied}
 		if err := rest.readFiles(names); err != nil {
 			return nil, nil, err
 		}
-		if after, replay, err := d.replay(rest, d.Database); replay != nil || err != nil {
+		if after, replay, err := d.planReplay(rest, d.Database); replay != nil || err != nil {
 			return after, replay, err
 		}
 	}
-	return d.replay(w, d.Database)
+	return d.planReplay(w, d.Database)
 }
 
 // RepairedWith is like [Directory.Repaired], with a backup in place of the database.
@@ -56,7 +56,7 @@ func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, er
 		return nil, nil, err
 	}
 
-	after, replay, err := d.replay(w, backup)
+	after, replay, err := d.planReplay(w, backup)
 	if replay == nil {
 		return nil, nil, err
 	}
@@ -69,9 +69,9 @@ func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, er
 	return after, replay, err
 }
 
-// replay plans how etcd can replay log w onto database, which is nil if there is none. The results are nil if
+// planReplay plans how etcd can replay log w onto database, which is nil if there is none. The results are nil if
 // that is impossible.
-func (d *Directory) replay(w *wal, database *Database) (*Directory, *host.Replay, error) {
+func (d *Directory) planReplay(w *wal, database *Database) (*Directory, *host.Replay, error) {
 	var db Database
 	if database != nil {
 		db = *database
@@ -80,18 +80,18 @@ func (d *Directory) replay(w *wal, database *Database) (*Directory, *host.Replay
 		return nil, nil, nil
 	}
 
-	r := &host.Replay{To: w.Last, DropsDatabase: database == nil, LastLog: filepath.Base(w.names[w.file]), End: w.end, Cuts: w.Damage != ""}
-	if found, err := w.rewind(r, filepath.Join(d.Path, "snap"), &db); !found {
+	r := &host.Replay{To: w.Last, DropsDatabase: database == nil, LastLog: filepath.Base(w.names[w.fileIndex]), End: w.end, Cuts: w.Damage != ""}
+	if found, err := w.chooseStartSnapshot(r, filepath.Join(d.Path, "snap"), &db); !found {
 		return nil, nil, err
 	}
 	for _, name := range d.wal.names {
-		if !slices.Contains(w.names[:w.file+1], name) {
+		if !slices.Contains(w.names[:w.fileIndex+1], name) {
 			r.Logs = append(r.Logs, filepath.Base(name))
 		}
 	}
 
 	var err error
-	if r.SHA256, err = hashOf(w.names[w.file], r.Hashed()); err != nil {
+	if r.SHA256, err = hashOf(w.names[w.fileIndex], r.Hashed()); err != nil {
 		return nil, nil, err
 	}
 	return &Directory{Path: d.Path, Log: w.Log, Database: database, Start: r.From}, r, nil
@@ -107,7 +107,7 @@ func (w *wal) continues(db *Database) bool {
 	case db.Applied > 0 && cluster.FindMember(db.Members, w.Member).ID == 0:
 		// The database does not list the member that wrote the log.
 		return false
-	case w.First == 0 && w.floor == 0 && db.Revision > int64(db.Applied)+1:
+	case w.First == 0 && w.replayFloor == 0 && db.Revision > int64(db.Applied)+1:
 		// The database has more revisions than its applied entries can account for. It was restored
 		// from a backup, whereas this log starts from an empty database.
 		return false
@@ -117,13 +117,13 @@ func (w *wal) continues(db *Database) bool {
 	return w.Damage == "" || slices.ContainsFunc(w.Writes, func(write Write) bool { return write.Member == 0 })
 }
 
-// rewind finds the newest snapshot at or before the database's applied index, and records in r how to make
+// chooseStartSnapshot finds the newest snapshot at or before the database's applied index, and records in r how to make
 // etcd start from it. Up to 3.6, etcd uses the newest snapshot that has a .snap file. From 3.7, it uses the
 // last snapshot record in the log (recoverSnapshot in etcdserver/bootstrap.go).
-func (w *wal) rewind(r *host.Replay, dir string, db *Database) (found bool, err error) {
+func (w *wal) chooseStartSnapshot(r *host.Replay, dir string, db *Database) (found bool, err error) {
 	passed := false
 	for _, s := range slices.Backward(w.snapshots) {
-		if s.index > w.Commit || s.index < max(w.First, w.floor) {
+		if s.index > w.Commit || s.index < max(w.First, w.replayFloor) {
 			continue
 		}
 		intact, err := s.intactIn(dir)
@@ -161,10 +161,10 @@ func (w *wal) nextRecord(kind byte, data []byte) []byte {
 	return slices.Concat(binary.LittleEndian.AppendUint64(nil, length), record, make([]byte, padding))
 }
 
-// noteEntry updates the replay state for a raft entry. The entry overwrites any entries at or after its index.
-func (w *wal) noteEntry(kind, term, index uint64, request []byte) {
+// trackEntry updates the replay state for a raft entry. The entry overwrites any entries at or after its index.
+func (w *wal) trackEntry(kind, term, index uint64, request []byte) {
 	if index > w.Last+1 {
-		w.floor = max(w.floor, index-1)
+		w.replayFloor = max(w.replayFloor, index-1)
 	}
 	w.Last = index
 
@@ -175,20 +175,20 @@ func (w *wal) noteEntry(kind, term, index uint64, request []byte) {
 		w.terms = append(w.terms, raftTerm{term: term, first: index})
 	}
 
-	if kind == entryConfChange && w.floor == 0 {
-		w.noteMember(request)
+	if kind == entryConfChange && w.replayFloor == 0 {
+		w.applyConfChange(request)
 	}
 	if w.visit != nil {
 		w.visit(request)
 	}
 }
 
-// noteSnapshot records a snapshot, and raises replayFloor if the snapshot's data is not in the log. That is
+// trackSnapshot records a snapshot, and raises replayFloor if the snapshot's data is not in the log. That is
 // the case for a snapshot received from the leader, and for one created by a restore, which has term 1.
-func (w *wal) noteSnapshot(s raftSnapshot) {
+func (w *wal) trackSnapshot(s raftSnapshot) {
 	w.snapshots = append(w.snapshots, s)
 	if s.index > w.Last || s.term == 1 || s.term != w.termAt(s.index) {
-		w.floor = max(w.floor, s.index)
+		w.replayFloor = max(w.replayFloor, s.index)
 	}
 }
 
@@ -204,8 +204,8 @@ func (w *wal) termAt(index uint64) uint64 {
 	return 0
 }
 
-func (w *wal) noteMember(request []byte) {
-	change, details := numbers(request)
+func (w *wal) applyConfChange(request []byte) {
+	change, details := decodeFields(request)
 	var m cluster.ListedMember
 	_ = json.Unmarshal(details, &m) // A removal has no details.
 	m.ID = cluster.ID(change[3])

@@ -27,7 +27,7 @@ const (
 	recordState    = 3 // term and commit index
 	recordChecksum = 4 // the checksum at the end of the previous file
 	recordSnapshot = 5 // index and term of a snapshot
-	maxRecord      = 64 << 20
+	maxRecordSize  = 64 << 20
 	lengthBits     = 56 // the upper bits give the padding
 	sectorSize     = 512
 )
@@ -36,9 +36,9 @@ var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 	errChecksum = errors.New("crc mismatch")
-	// errTorn indicates a torn write, which a crash can leave at the end of the log. etcd repairs it only in
+	// errTornWrite indicates a torn write, which a crash can leave at the end of the log. etcd repairs it only in
 	// that position.
-	errTorn = errors.New("incomplete record")
+	errTornWrite = errors.New("incomplete record")
 )
 
 // Log summarises a member's write-ahead log, up to the first damaged record.
@@ -61,15 +61,15 @@ type Log struct {
 type wal struct {
 	Log
 
-	applied   uint64 // the database's applied index
-	checksum  uint32
-	snapshots []raftSnapshot
-	terms     []raftTerm
-	floor     uint64 // Entries up to this one cannot be replayed.
+	applied     uint64 // the database's applied index
+	checksum    uint32
+	snapshots   []raftSnapshot
+	terms       []raftTerm
+	replayFloor uint64 // Entries up to this one cannot be replayed.
 
-	names []string
-	file  int   // index in names of the file that was read last
-	end   int64 // offset after the last intact record in that file
+	names     []string
+	fileIndex int   // index in names of the file that was read last
+	end       int64 // offset after the last intact record in that file
 
 	visit func(request []byte) // called for each entry; may be nil
 }
@@ -87,7 +87,7 @@ func (s raftSnapshot) intactIn(dir string) (bool, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
-	fields, data := numbers(text)
+	fields, data := decodeFields(text)
 	return len(data) > 0 && uint32(fields[1]) == crc32.Checksum(data, castagnoli), nil
 }
 
@@ -122,14 +122,14 @@ func (w *wal) readFiles(names []string) error {
 		if err != nil {
 			return err
 		}
-		w.file, w.end = i, 0
+		w.fileIndex, w.end = i, 0
 		err = w.read(bufio.NewReader(f))
 		_ = f.Close()
 
 		if _, unreadable := errors.AsType[*os.PathError](err); unreadable {
 			return err
 		}
-		if err != nil && (i < len(names)-1 || !errors.Is(err, errTorn)) {
+		if err != nil && (i < len(names)-1 || !errors.Is(err, errTornWrite)) {
 			w.Damage = fmt.Sprintf("member/wal/%s is damaged after raft entry %d (%v)", filepath.Base(name), w.Last, err)
 			return nil
 		}
@@ -155,7 +155,7 @@ func (w *wal) read(r io.Reader) error {
 		if n>>63 == 1 {
 			padding = n >> lengthBits & 7
 		}
-		if size > maxRecord {
+		if size > maxRecordSize {
 			return fmt.Errorf("record too large: %d bytes", size)
 		}
 
@@ -165,7 +165,7 @@ func (w *wal) read(r io.Reader) error {
 		}
 		if err := w.apply(record[:size]); err != nil {
 			if hasEmptySector(record, offset) {
-				return errTorn
+				return errTornWrite
 			}
 			return err
 		}
@@ -176,7 +176,7 @@ func (w *wal) read(r io.Reader) error {
 
 func tornAtEOF(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errTorn
+		return errTornWrite
 	}
 	return err
 }
@@ -196,7 +196,7 @@ func hasEmptySector(record []byte, offset uint64) bool {
 
 // apply checks and processes one record.
 func (w *wal) apply(record []byte) error {
-	fields, data := numbers(record)
+	fields, data := decodeFields(record)
 	kind, checksum := fields[1], uint32(fields[2])
 	if kind < recordMetadata || kind > recordSnapshot {
 		return errors.New("unknown record type")
@@ -210,11 +210,11 @@ func (w *wal) apply(record []byte) error {
 
 	switch kind {
 	case recordMetadata:
-		who, _ := numbers(data)
+		who, _ := decodeFields(data)
 		w.Member, w.Cluster = cluster.ID(who[1]), cluster.ID(who[2])
 	case recordEntry: // An entry overwrites any entries at or after its index.
-		entry, request := numbers(data)
-		w.noteEntry(entry[1], entry[2], entry[3], request)
+		entry, request := decodeFields(data)
+		w.trackEntry(entry[1], entry[2], entry[3], request)
 		for len(w.Writes) > 0 && w.Writes[len(w.Writes)-1].Index >= w.Last {
 			w.Writes = w.Writes[:len(w.Writes)-1]
 		}
@@ -222,11 +222,11 @@ func (w *wal) apply(record []byte) error {
 			w.Writes = appendWrite(w.Writes, w.Last, entry[1], request)
 		}
 	case recordState:
-		state, _ := numbers(data)
+		state, _ := decodeFields(data)
 		w.Term, w.Commit = state[1], state[3]
 	case recordSnapshot:
-		at, _ := numbers(data)
-		w.noteSnapshot(raftSnapshot{index: at[1], term: at[2], record: data})
+		at, _ := decodeFields(data)
+		w.trackSnapshot(raftSnapshot{index: at[1], term: at[2], record: data})
 	}
 	return nil
 }
@@ -252,9 +252,9 @@ func (w *wal) newestSnapshot(dir, version string) (uint64, error) {
 	return 0, nil
 }
 
-// numbers decodes a protobuf message. It returns the integer fields 1 to 3, indexed by field number, and the
+// decodeFields decodes a protobuf message. It returns the integer fields 1 to 3, indexed by field number, and the
 // last bytes field.
-func numbers(message []byte) (fields [4]uint64, data []byte) {
+func decodeFields(message []byte) (fields [4]uint64, data []byte) {
 	for f := range wire.Fields(message) {
 		switch {
 		case f.Bytes != nil:

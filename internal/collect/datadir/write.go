@@ -38,7 +38,7 @@ const (
 func appendWrite(writes []Write, index, entryType uint64, request []byte) []Write {
 	w := Write{Index: index}
 	if entryType == entryConfChange {
-		if change, _ := numbers(request); change[2] != updateMember {
+		if change, _ := decodeFields(request); change[2] != updateMember {
 			w.Member, w.Votes, w.Removed = cluster.ID(change[3]), change[2] == addVoter, change[2] == removeMember
 		}
 		return append(writes, w)
