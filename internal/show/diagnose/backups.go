@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// These are the values of Location.State.
+// These are the values of BackupLocation.State.
 const (
 	BackupsNotConfigured = "not_configured"
 	BackupsNotChecked    = "not_checked"

@@ -96,7 +96,7 @@ func clientSection(r Report) display.Section {
 	return s
 }
 
-// maxListedRequests is the maximum number of methods or client versions that Frequencies lists.
+// maxListedRequests is the maximum number of methods or client versions that FormatRates lists.
 const maxListedRequests = 4
 
 // FormatRates formats the highest request rates, in requests per second, as a comma-separated list.
