@@ -52,7 +52,7 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 		}
 
 		// A shell glob such as etcd-snapshot-* also matches the record files.
-		described, isRecord := backup.Described(file)
+		described, isRecord := backup.DescribedBackup(file)
 		backend, name, err := s.target.backendOf(ctx, described)
 		if err != nil {
 			errs = append(errs, err)

@@ -88,9 +88,9 @@ func isEmpty(t *testing.T, directory string) {
 func TestSoakObjectStoreFaults(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	l := newStoreLab(t)
-	limit, unit := objectstore.StallLimit, minio.DefaultRetryUnit
-	defer func() { objectstore.StallLimit, minio.DefaultRetryUnit = limit, unit }()
-	objectstore.StallLimit, minio.DefaultRetryUnit = time.Second, time.Millisecond
+	limit, unit := objectstore.StallTimeout, minio.DefaultRetryUnit
+	defer func() { objectstore.StallTimeout, minio.DefaultRetryUnit = limit, unit }()
+	objectstore.StallTimeout, minio.DefaultRetryUnit = time.Second, time.Millisecond
 
 	for name, run := range map[string]func(context.Context, *testing.T, string, *s3test.Memory) error{
 		"serve": l.find, "save": l.save, "check": l.check, "restore": l.restore,

@@ -7,8 +7,8 @@ import "time"
 // RecordSuffix is appended to the name of a backup to name its record.
 const RecordSuffix = ".json"
 
-// maxRecord is the maximum size of a record, in bytes.
-const maxRecord = 1 << 20
+// maxRecordSize is the maximum size of a record, in bytes.
+const maxRecordSize = 1 << 20
 
 // recordFormat is the version of the record format. Increase it if an earlier version of etcd-monitor would
 // misinterpret a record.

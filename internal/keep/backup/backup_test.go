@@ -34,7 +34,7 @@ func record(t *testing.T, name string, r Record) {
 	}
 }
 
-func TestScan(t *testing.T) {
+func TestScanCountsAndDatesBackups(t *testing.T) {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
 	put(t, at("east-1.db"), 100, day)
@@ -104,7 +104,7 @@ func TestRecord(t *testing.T) {
 
 // Files left behind by a dead process are removed by the next one. Those of a
 // running process are not.
-func TestParts(t *testing.T) {
+func TestNewPartRemovesOnlyStaleFiles(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "a.db")
 	stale, other := filepath.Join(dir, ".a.db.1.part"), filepath.Join(dir, ".b.db.1.part")
@@ -165,9 +165,9 @@ func list(t *testing.T, dir string) map[string]bool {
 	return names
 }
 
-// TestStore: whatever the last step was before a process died, the record that is read
+// TestStoreKeepsRecordConsistentAfterCrash: whatever the last step was before a process died, the record that is read
 // describes the file that is there.
-func TestStore(t *testing.T) {
+func TestStoreKeepsRecordConsistentAfterCrash(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
 	at, name := Of(file)
 	versions := map[string]Record{}
@@ -231,8 +231,8 @@ func (n noRecords) Put(ctx context.Context, name string, r io.Reader, size int64
 	return n.Directory.Put(ctx, name, r, size)
 }
 
-// TestStoreWithoutRecord: a backup is worth more than its record.
-func TestStoreWithoutRecord(t *testing.T) {
+// TestStoreSavesBackupIfRecordWriteFails: a backup is worth more than its record.
+func TestStoreSavesBackupIfRecordWriteFails(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
 	record(t, file, Record{Cluster: "old", Size: 1})
 	at, name := Of(file)

@@ -47,7 +47,7 @@ func reasons(notes []Note) string {
 }
 
 // Each file is a backup, the record of one, or left out with its reason.
-func TestLeftOut(t *testing.T) {
+func TestScanGivesReasonForEachExcludedFile(t *testing.T) {
 	dir, snapshot := t.TempDir(), database(t, true, "key", "lease")
 	xz := slices.Concat([]byte("\xfd7zXZ\x00"), noise(2000))
 	want := map[string]Reason{}
@@ -115,7 +115,7 @@ func (f failing) Open(ctx context.Context, name string) (Content, error) {
 	return f.Directory.Open(ctx, name)
 }
 
-func TestUnreadableIsNotEmpty(t *testing.T) {
+func TestScanCountsUnreadableBackupOrFails(t *testing.T) {
 	snapshot := database(t, true, "key", "lease")
 	for name, c := range map[string]struct {
 		file   string
@@ -149,7 +149,7 @@ func TestUnreadableIsNotEmpty(t *testing.T) {
 	}
 }
 
-func TestMissingMount(t *testing.T) {
+func TestScanReportsMissingMount(t *testing.T) {
 	dir := realPath(t.TempDir())
 	point := filepath.Join(dir, "etcd backups")
 	line := "nas:/etcd " + strings.ReplaceAll(point, " ", `\040`) + " nfs defaults 0 0\n"
@@ -161,9 +161,9 @@ func TestMissingMount(t *testing.T) {
 	if err := os.Mkdir(point, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	wanted, present := wantedMounts, presentMounts
-	t.Cleanup(func() { wantedMounts, presentMounts = wanted, present })
-	wantedMounts = filepath.Join(dir, "fstab")
+	wanted, present := fstabPath, procMountsPath
+	t.Cleanup(func() { fstabPath, procMountsPath = wanted, present })
+	fstabPath = filepath.Join(dir, "fstab")
 
 	for _, c := range []struct{ mounts, place, want string }{
 		{"unmounted", point, "nothing is mounted on " + point},
@@ -171,7 +171,7 @@ func TestMissingMount(t *testing.T) {
 		{"mounted", point + "/east", "no backup has been saved there yet"},
 		{"mounted", point, "<nil>"},
 	} {
-		presentMounts = filepath.Join(dir, c.mounts)
+		procMountsPath = filepath.Join(dir, c.mounts)
 		if _, err := new(Finder).Scan(t.Context(), At(c.place), Owner{}); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s, %s: %v, want %s", c.place, c.mounts, err, c.want)
 		}

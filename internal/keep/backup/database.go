@@ -24,15 +24,15 @@ const (
 	// HashSize is the size of the SHA-256 that etcd appends to a snapshot. The size of
 	// a database alone is a multiple of 512.
 	HashSize = 32
-	// maxUnused is the maximum number of bytes by which a database file can exceed its declared size. bbolt
+	// maxUnusedBytes is the maximum number of bytes by which a database file can exceed its declared size. bbolt
 	// grows the file by 16 MiB plus a page (DB.grow), and the first page may describe the state before the
 	// last commit.
-	maxUnused = 64 << 20
+	maxUnusedBytes = 64 << 20
 	// maxLayers limits the nesting of compression and archives. It is enough for a compressed database in a
 	// compressed archive.
 	maxLayers = 4
-	// maxWindow is the maximum zstd window size, in bytes. It is enough for zstd --ultra and --long.
-	maxWindow = 128 << 20
+	// maxZstdWindow is the maximum zstd window size, in bytes. It is enough for zstd --ultra and --long.
+	maxZstdWindow = 128 << 20
 )
 
 // ErrNoDatabase means that a file does not contain an etcd database.
@@ -60,11 +60,11 @@ type Database struct {
 	// for a plain database.
 	Packing []Layer
 
-	limits  *limits
-	closers []func()
-	next    func() string // returns the name of another database in the archive, or ""
-	copied  bool          // a copied database file in an archive was skipped
-	sealed  *SealedError  // set if an unreadable archive entry may be a database
+	limits      *limits
+	closers     []func()
+	nextBackup  func() string // returns the name of another database in the archive, or ""
+	skippedCopy bool          // a copied database file in an archive was skipped
+	sealed      *SealedError  // set if an unreadable archive entry may be a database
 }
 
 // Layer is one layer of compression or archiving around a database.
@@ -81,14 +81,14 @@ func (d *Database) Close() {
 	d.closers = nil
 }
 
-// CheckOnly returns an error if the archive contains another backup, because it is then unclear which backup
+// CheckUnique returns an error if the archive contains another backup, because it is then unclear which backup
 // is meant. The database cannot be read afterwards.
-func (d *Database) CheckOnly() error {
-	if d.next == nil {
+func (d *Database) CheckUnique() error {
+	if d.nextBackup == nil {
 		return nil
 	}
-	d.limits.unpacked.left = unpackedBase
-	other := d.next()
+	d.limits.unpacked.left = baseUnpackLimit
+	other := d.nextBackup()
 	if other == "" {
 		return nil
 	}
@@ -97,16 +97,16 @@ func (d *Database) CheckOnly() error {
 	return fmt.Errorf("the archive contains several backups, such as %q and %q: unpack it and specify one of them", d.Packing[i].Path, other)
 }
 
-// isFurtherBackup reports whether an archive entry contains a database. It ignores the temporary files of a
+// isAnotherBackup reports whether an archive entry contains a database. It ignores the temporary files of a
 // data directory.
-func (l *limits) isFurtherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
+func (l *limits) isAnotherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
 	if strings.HasSuffix(name, ".snap.db") || strings.Contains(name, "db.tmp") {
 		return false
 	}
 
 	d := &Database{Packing: []Layer{{}}, limits: l}
 	defer d.Close()
-	return d.inArchive(r, name, size, layers, copies)
+	return d.findInEntry(r, name, size, layers, copies)
 }
 
 // FindDatabase finds the database in a file of size bytes, which may be compressed or
@@ -114,7 +114,7 @@ func (l *limits) isFurtherBackup(r io.Reader, name string, size int64, layers in
 func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 	d := &Database{limits: newLimits()}
 	err := d.find(io.NewSectionReader(c, 0, size), maxLayers, false)
-	if errors.Is(err, ErrNoDatabase) && d.copied {
+	if errors.Is(err, ErrNoDatabase) && d.skippedCopy {
 		d.Close()
 		d = &Database{limits: newLimits()}
 		err = d.find(io.NewSectionReader(c, 0, size), maxLayers, true)
@@ -124,12 +124,12 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		err = d.sealed
 	}
 	if errors.Is(err, ErrNoDatabase) { // The search ignores errors in archive entries.
-		err = cmp.Or(d.limits.unpacked.err(), d.limits.gaveUp, err)
+		err = cmp.Or(d.limits.unpacked.err(), d.limits.searchErr, err)
 	}
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
-		err = fmt.Errorf("%w: the limit is %d MiB; unpack it first with zstd -d --long=31", err, maxWindow>>20)
+		err = fmt.Errorf("%w: the limit is %d MiB; unpack it first with zstd -d --long=31", err, maxZstdWindow>>20)
 	}
-	if err == nil && len(d.Packing) == 0 && !ofEtcd(c, d.Size) {
+	if err == nil && len(d.Packing) == 0 && !hasEtcdBuckets(c, d.Size) {
 		err = fmt.Errorf("%w: the database in it belongs to another program", ErrNoDatabase)
 	}
 	if err != nil {
@@ -137,9 +137,9 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		return nil, err
 	}
 
-	own := &allowance{left: d.Size + maxUnused, exceeded: errTooLong}
+	own := &byteBudget{left: d.Size + maxUnusedBytes, exceeded: errTooLong}
 	d.Reader = own.limit(d.Reader)
-	d.limits.unpacked.left += maxRatio * size
+	d.limits.unpacked.left += maxUnpackRatio * size
 	return d, nil
 }
 
@@ -157,7 +157,7 @@ func (d *Database) find(r io.Reader, layers int, copies bool) error {
 		return nil
 	}
 
-	form := formOf(head)
+	form := detectFormat(head)
 	if form == nil || layers == 0 {
 		return ErrNoDatabase
 	}
@@ -184,7 +184,7 @@ func (d *Database) find(r io.Reader, layers int, copies bool) error {
 		inner = bzip2.NewReader(b)
 	case "zstd":
 		var z *zstd.Decoder
-		z, err = zstd.NewReader(b, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
+		z, err = zstd.NewReader(b, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxZstdWindow))
 		if err == nil {
 			d.closers = append(d.closers, z.Close)
 		}
@@ -198,10 +198,10 @@ func (d *Database) find(r io.Reader, layers int, copies bool) error {
 }
 
 func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
-	search := &allowance{left: maxSearch, exceeded: errSearchLimit}
+	search := &byteBudget{left: maxSearchBytes, exceeded: errSearchLimit}
 	for t := tar.NewReader(search.limit(r)); ; {
 		h, err := t.Next()
-		d.limits.gaveUp = cmp.Or(d.limits.gaveUp, search.err())
+		d.limits.searchErr = cmp.Or(d.limits.searchErr, search.err())
 		if errors.Is(err, io.EOF) {
 			return ErrNoDatabase
 		}
@@ -209,14 +209,14 @@ func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
 			return err
 		}
 
-		found := d.inArchive(t, h.Name, h.Size, layers, copies)
+		found := d.findInEntry(t, h.Name, h.Size, layers, copies)
 		if found {
 			search.left = math.MaxInt64 // the database has its own limit
-			d.next = func() string {
-				search.left = maxSearch
+			d.nextBackup = func() string {
+				search.left = maxSearchBytes
 				// Damage after the database does not affect it and only ends the search.
 				for h, err := t.Next(); err == nil; h, err = t.Next() {
-					if d.limits.isFurtherBackup(t, h.Name, h.Size, layers, copies) {
+					if d.limits.isAnotherBackup(t, h.Name, h.Size, layers, copies) {
 						return h.Name
 					}
 				}
@@ -239,10 +239,10 @@ func (d *Database) findInZip(r *io.SectionReader, layers int, copies bool) error
 			continue
 		}
 
-		found := d.inArchive(c, f.Name, int64(f.UncompressedSize64), layers, copies)
+		found := d.findInEntry(c, f.Name, int64(f.UncompressedSize64), layers, copies)
 		if found {
 			d.closers = append(d.closers, func() { _ = c.Close() })
-			d.next = func() string { return d.limits.furtherInZip(z.File[i+1:], layers, copies) }
+			d.nextBackup = func() string { return d.limits.nextBackupInZip(z.File[i+1:], layers, copies) }
 			return nil
 		}
 		_ = c.Close()
@@ -261,15 +261,15 @@ func (d *Database) noteSealedZip(f *zip.File, encrypted bool) {
 	}
 }
 
-// furtherInZip returns the name of the first zip entry that contains a database, or "".
-func (l *limits) furtherInZip(files []*zip.File, layers int, copies bool) string {
+// nextBackupInZip returns the name of the first zip entry that contains a database, or "".
+func (l *limits) nextBackupInZip(files []*zip.File, layers int, copies bool) string {
 	for _, f := range files {
 		c, err := f.Open()
 		if err != nil {
 			continue
 		}
 
-		found := l.isFurtherBackup(c, f.Name, int64(f.UncompressedSize64), layers, copies)
+		found := l.isAnotherBackup(c, f.Name, int64(f.UncompressedSize64), layers, copies)
 		_ = c.Close()
 		if found {
 			return f.Name
@@ -278,19 +278,19 @@ func (l *limits) furtherInZip(files []*zip.File, layers int, copies bool) string
 	return ""
 }
 
-// inArchive looks for the database in an archive entry of size bytes and reports whether it was found.
-func (d *Database) inArchive(r io.Reader, name string, size int64, layers int, copies bool) (found bool) {
+// findInEntry looks for the database in an archive entry of size bytes and reports whether it was found.
+func (d *Database) findInEntry(r io.Reader, name string, size int64, layers int, copies bool) (found bool) {
 	inner := &Database{limits: d.limits}
 	err := inner.find(r, layers, copies) // damage to the archive itself shows up at the next entry
-	if err == nil && !copies && len(inner.Packing) == 0 && size%sector != HashSize {
-		d.copied, err = true, ErrNoDatabase
+	if err == nil && !copies && len(inner.Packing) == 0 && size%sectorSize != HashSize {
+		d.skippedCopy, err = true, ErrNoDatabase
 	}
 	if sealed, is := errors.AsType[*SealedError](err); is && notBackupReason(File{Name: name, Size: size}) == "" {
 		d.sealed = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " after extracting it"}
 	}
 
 	if err != nil {
-		d.copied = d.copied || inner.copied
+		d.skippedCopy = d.skippedCopy || inner.skippedCopy
 		inner.Close()
 		return false
 	}
@@ -304,7 +304,7 @@ func (d *Database) inArchive(r io.Reader, name string, size int64, layers int, c
 const (
 	boltMagic = 0xED0CDAED
 	// The size of a database is a multiple of sector.
-	sector = 512
+	sectorSize = 512
 )
 
 // databaseSize returns the size of the bbolt database that starts with head, or 0 if head is not the start of
@@ -322,10 +322,10 @@ func databaseSize(head []byte) int64 {
 	return int64(page * pages) // less than 2^60
 }
 
-// ofEtcd reports whether a plain database contains etcd's buckets. It looks for their names in the root page,
+// hasEtcdBuckets reports whether a plain database contains etcd's buckets. It looks for their names in the root page,
 // whose number is stored in the first page. If the root page is missing, the file is merely incomplete, so
 // the result is true.
-func ofEtcd(c io.ReaderAt, size int64) bool {
+func hasEtcdBuckets(c io.ReaderAt, size int64) bool {
 	head := make([]byte, 64)
 	if _, err := c.ReadAt(head, 0); err != nil {
 		return true

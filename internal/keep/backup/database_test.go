@@ -99,7 +99,7 @@ func zipped(files ...any) []byte {
 	return b.Bytes()
 }
 
-func TestDatabase(t *testing.T) {
+func TestFindDatabaseInEachFileFormat(t *testing.T) {
 	etcd := []string{"key", "lease", "members", "meta"}
 	snapshot, copied, foreign := database(t, true, etcd...), database(t, false, etcd...), database(t, false, "v1")
 	manifest := []byte("apiVersion: v1\n")
@@ -179,19 +179,19 @@ func TestDatabase(t *testing.T) {
 }
 
 // A small file that becomes a very large one must not fill the disk.
-func TestBomb(t *testing.T) {
-	text := gzipped(slices.Concat(database(t, false, "key", "lease"), make([]byte, maxUnused+1<<20)))
+func TestDatabaseReaderStopsDecompressionBomb(t *testing.T) {
+	text := gzipped(slices.Concat(database(t, false, "key", "lease"), make([]byte, maxUnusedBytes+1<<20)))
 	d, err := FindDatabase(bytes.NewReader(text), int64(len(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer d.Close()
-	if n, err := io.Copy(io.Discard, d); err == nil || n > d.Size+maxUnused {
+	if n, err := io.Copy(io.Discard, d); err == nil || n > d.Size+maxUnusedBytes {
 		t.Errorf("%d bytes, %v", n, err)
 	}
 }
 
-func TestUnclearArchives(t *testing.T) {
+func TestAmbiguousOrSealedArchivesAreRejected(t *testing.T) {
 	snapshot, copied := database(t, true, "key", "lease"), database(t, false, "key", "lease")
 	encrypted := zipped("a.db", snapshot)
 	encrypted[bytes.LastIndex(encrypted, []byte("PK\x01\x02"))+8] |= 1
@@ -207,7 +207,7 @@ func TestUnclearArchives(t *testing.T) {
 	} {
 		d, err := FindDatabase(bytes.NewReader(text), int64(len(text)))
 		if err == nil {
-			err = d.CheckOnly()
+			err = d.CheckUnique()
 			d.Close()
 		}
 		if !strings.Contains(fmt.Sprint(err), want) {
@@ -217,7 +217,7 @@ func TestUnclearArchives(t *testing.T) {
 }
 
 // The limits are those of the whole file, however it is nested and whatever its database claims.
-func TestNestedBombs(t *testing.T) {
+func TestUnpackLimitsCoverNestedArchives(t *testing.T) {
 	suite.Rules(t) // It unpacks gigabytes.
 	zeros := zstandard(make([]byte, 1<<20))
 	padded := func(head []byte, mib int) []byte { return append(zstandard(head), bytes.Repeat(zeros, mib)...) }

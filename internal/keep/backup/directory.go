@@ -83,7 +83,7 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 	entries, err := os.ReadDir(d.root) // Glob would ignore an error
 	if len(entries) == 0 {
 		if point := missingMount(d.root); point != "" {
-			return nil, nil, fmt.Errorf("nothing is mounted on %s, although it is listed in %s", point, wantedMounts)
+			return nil, nil, fmt.Errorf("nothing is mounted on %s, although it is listed in %s", point, fstabPath)
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
@@ -95,7 +95,7 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 
 	l := listing{ctx: ctx, root: d.root}
 	if d.pattern == "" {
-		l.directory(d.root, maxDepth, false)
+		l.addDirectory(d.root, maxDepth, false)
 		return l.files()
 	}
 
@@ -119,7 +119,7 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 		directories, _ := Directory{d.root, above}.matches() // a prefix of a valid pattern is valid too
 		for _, path := range directories {
 			if _, err := os.ReadDir(path); errors.Is(err, fs.ErrPermission) {
-				l.unreadable(path, err)
+				l.noteUnreadable(path, err)
 			}
 		}
 	}
@@ -194,12 +194,12 @@ func (d Directory) Remove(_ context.Context, name string) error {
 type listing struct {
 	ctx   context.Context
 	root  string
-	found []found
+	found []listedFile
 
 	skipped []Note
 }
 
-type found struct {
+type listedFile struct {
 	File
 
 	info   fs.FileInfo
@@ -215,17 +215,17 @@ func (l *listing) skip(path string, reason Reason, text string) {
 	l.skipped = append(l.skipped, Note{File: l.name(path), Reason: reason, Text: text})
 }
 
-// unreadable records a path that could not be read. It ignores lost+found, which exists at the top of most
+// noteUnreadable records a path that could not be read. It ignores lost+found, which exists at the top of most
 // volumes and is readable only by root.
-func (l *listing) unreadable(path string, err error) {
+func (l *listing) noteUnreadable(path string, err error) {
 	if filepath.Base(path) != "lost+found" && !errors.Is(err, fs.ErrNotExist) { // a missing file was removed during the listing
 		l.skip(path, Unreadable, err.Error())
 		l.skipped[len(l.skipped)-1].cause = unreadNote("", err).Reason
 	}
 }
 
-// directory adds the entries of a directory to the listing, descending at most depth more levels.
-func (l *listing) directory(path string, depth int, linked bool) {
+// addDirectory adds the entries of a directory to the listing, descending at most depth more levels.
+func (l *listing) addDirectory(path string, depth int, linked bool) {
 	if depth < 0 {
 		l.skip(path, NotSearched, fmt.Sprintf("it is more than %d directories deep", maxDepth))
 		return
@@ -233,7 +233,7 @@ func (l *listing) directory(path string, depth int, linked bool) {
 
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		l.unreadable(path, err)
+		l.noteUnreadable(path, err)
 	}
 	for _, e := range entries {
 		if len(l.found)+len(l.skipped) > maxFiles || l.ctx.Err() != nil {
@@ -246,7 +246,7 @@ func (l *listing) directory(path string, depth int, linked bool) {
 func (l *listing) add(path string, depth int, linked, named bool) {
 	base := filepath.Base(path)
 	if strings.HasPrefix(base, ".") {
-		if _, isRecord := Described(base); !isRecord && base != outsideDirectory {
+		if _, isRecord := DescribedBackup(base); !isRecord && base != outsideDirectory {
 			l.skip(path, NotSearched, "it is hidden")
 		}
 		return
@@ -263,14 +263,14 @@ func (l *listing) add(path string, depth int, linked, named bool) {
 
 	switch {
 	case err != nil:
-		l.unreadable(path, err)
+		l.noteUnreadable(path, err)
 	case info.IsDir() && base == memberDirectory:
 		l.skip(path, NotSearched, "it is the data directory of a member")
 	case info.IsDir():
-		l.directory(path, depth, linked)
+		l.addDirectory(path, depth, linked)
 	case info.Mode().IsRegular():
 		file := File{Name: l.name(path), Size: info.Size(), Time: info.ModTime().UTC(), Named: named}
-		l.found = append(l.found, found{File: file, info: info, linked: linked})
+		l.found = append(l.found, listedFile{File: file, info: info, linked: linked})
 	default:
 		l.skip(path, NoBackup, "it is not a regular file")
 	}
@@ -286,7 +286,7 @@ func (l *listing) files() ([]File, []Note, error) {
 		size int64
 		time time.Time
 	}
-	alike := map[sizeAndTime][]found{}
+	alike := map[sizeAndTime][]listedFile{}
 	var files []File
 	for _, linked := range []bool{false, true} { // prefer a file to the links that point to it
 		for _, f := range l.found {
@@ -295,7 +295,7 @@ func (l *listing) files() ([]File, []Note, error) {
 			}
 
 			key := sizeAndTime{f.Size, f.Time}
-			i := slices.IndexFunc(alike[key], func(other found) bool { return os.SameFile(other.info, f.info) })
+			i := slices.IndexFunc(alike[key], func(other listedFile) bool { return os.SameFile(other.info, f.info) })
 			switch {
 			case i < 0:
 				alike[key], files = append(alike[key], f), append(files, f.File)

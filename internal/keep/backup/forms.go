@@ -2,12 +2,12 @@ package backup
 
 import "bytes"
 
-// form is a compression, archive or encryption format that is recognised by its magic bytes.
-type form struct {
-	name   string
-	at     int // position of the magic bytes
-	magic  string
-	remedy string // command that unpacks the format; empty if we can unpack it
+// fileFormat is a compression, archive or encryption format that is recognised by its magic bytes.
+type fileFormat struct {
+	name        string
+	magicOffset int // position of the magic bytes
+	magic       string
+	remedy      string // command that unpacks the format; empty if we can unpack it
 }
 
 const (
@@ -15,12 +15,12 @@ const (
 	tarMagic   = "ustar"
 )
 
-var forms = []form{
+var fileFormats = []fileFormat{
 	{name: "gzip", magic: "\x1f\x8b"},
 	{name: "zstd", magic: "\x28\xb5\x2f\xfd"},
 	{name: "bzip2", magic: "BZh"},
 	{name: "zip", magic: "PK\x03\x04"},
-	{name: "tar", at: tarMagicAt, magic: tarMagic},
+	{name: "tar", magicOffset: tarMagicAt, magic: tarMagic},
 	{name: "compressed with xz", magic: "\xfd7zXZ\x00", remedy: "xz -dk"},
 	{name: "compressed with lz4", magic: "\x04\x22\x4d\x18", remedy: "lz4 -d"},
 	{name: "compressed with 7-Zip", magic: "7z\xbc\xaf\x27\x1c", remedy: "7z x"},
@@ -31,14 +31,14 @@ var forms = []form{
 	gpg,
 }
 
-var gpg = form{name: "encrypted with gpg", magic: "-----BEGIN PGP MESSAGE-----", remedy: "gpg -d"}
+var gpg = fileFormat{name: "encrypted with gpg", magic: "-----BEGIN PGP MESSAGE-----", remedy: "gpg -d"}
 
-// formOf returns the format of the file that starts with head, or nil if the file is not packed or the format
+// detectFormat returns the format of the file that starts with head, or nil if the file is not packed or the format
 // is unknown.
-func formOf(head []byte) *form {
-	for i := range forms {
-		f := &forms[i]
-		if len(head) >= f.at && bytes.HasPrefix(head[f.at:], []byte(f.magic)) {
+func detectFormat(head []byte) *fileFormat {
+	for i := range fileFormats {
+		f := &fileFormats[i]
+		if len(head) >= f.magicOffset && bytes.HasPrefix(head[f.magicOffset:], []byte(f.magic)) {
 			return f
 		}
 	}

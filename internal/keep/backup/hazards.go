@@ -35,7 +35,7 @@ func Hazards(ctx context.Context, backend Backend, files []File) []Hazard {
 
 	records := map[*tool][]string{}
 	for _, f := range files {
-		name, isRecord := Described(f.Name)
+		name, isRecord := DescribedBackup(f.Name)
 		if !isRecord || f.Name != beside(backend, name).name {
 			continue
 		}
@@ -67,7 +67,7 @@ func onePerDirectory(backend Backend, records []string, files []File) []string {
 
 	chosen := map[string]string{}
 	for _, record := range records {
-		if name, _ := Described(record); listed[name] {
+		if name, _ := DescribedBackup(record); listed[name] {
 			chosen[path.Dir(record)] = backend.Path(name)
 		} else if chosen[path.Dir(record)] == "" {
 			chosen[path.Dir(record)] = backend.Path(record)
@@ -82,12 +82,12 @@ func mayBeOurs(ctx context.Context, l location) bool {
 	if _, invalid := errors.AsType[contentError](err); invalid || errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
-	return err != nil || r.ours()
+	return err != nil || r.isOurs()
 }
 
-// ours reports whether r is an etcd-monitor record rather than unrelated JSON. Every version has written the
+// isOurs reports whether r is an etcd-monitor record rather than unrelated JSON. Every version has written the
 // fields that it checks.
-func (r Record) ours() bool { return r.SHA256 != "" && !r.TakenAt.IsZero() }
+func (r Record) isOurs() bool { return r.SHA256 != "" && !r.TakenAt.IsZero() }
 
 // HazardsNear returns the hazards in the directory of a backup.
 func HazardsNear(ctx context.Context, backend Backend, name string) ([]Hazard, error) {
@@ -95,7 +95,7 @@ func HazardsNear(ctx context.Context, backend Backend, name string) ([]Hazard, e
 		return nil, nil
 	}
 
-	files, err := neighbours(ctx, backend, name)
+	files, err := siblingFiles(ctx, backend, name)
 	if errors.Is(err, fs.ErrPermission) { // access keys may be allowed to read, but not to list
 		files = nil
 		if _, err = readAt(ctx, beside(backend, name)); err == nil {
@@ -108,8 +108,8 @@ func HazardsNear(ctx context.Context, backend Backend, name string) ([]Hazard, e
 	return Hazards(ctx, backend, files), nil
 }
 
-// neighbours returns the files in the same directory as a backup. For files on disk, only Name is set.
-func neighbours(ctx context.Context, backend Backend, name string) ([]File, error) {
+// siblingFiles returns the files in the same directory as a backup. For files on disk, only Name is set.
+func siblingFiles(ctx context.Context, backend Backend, name string) ([]File, error) {
 	if _, local := backend.(onDisk); !local {
 		files, err := backend.List(ctx)
 		return slices.DeleteFunc(files, func(f File) bool { return path.Dir(f.Name) != path.Dir(name) }), err
@@ -128,7 +128,7 @@ func neighbours(ctx context.Context, backend Backend, name string) ([]File, erro
 func (h Hazard) Move(ctx context.Context, backend Backend) (moved int, err error) {
 	var errs []error
 	for _, record := range h.Records {
-		name, _ := Described(record)
+		name, _ := DescribedBackup(record)
 		if err := move(ctx, backend, name, safeLocation(backend, name, h.tool)); err != nil {
 			errs = append(errs, fmt.Errorf("cannot move %s (remove it manually): %w", backend.Path(record), err))
 			continue
@@ -144,7 +144,7 @@ func move(ctx context.Context, backend Backend, name string, to location) error 
 	if err != nil {
 		return err
 	}
-	if !r.ours() {
+	if !r.isOurs() {
 		return errors.New("the file is not an etcd-monitor backup record")
 	}
 
@@ -155,7 +155,7 @@ func move(ctx context.Context, backend Backend, name string, to location) error 
 			return err
 		}
 	}
-	return keepingTime(backend, name, func() error { return backend.Remove(ctx, from.name) })
+	return preserveDirTime(backend, name, func() error { return backend.Remove(ctx, from.name) })
 }
 
 // RemoveOrphans removes the hidden and outside records (see [location]) of deleted backups, for the directory
@@ -165,7 +165,7 @@ func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
 	if _, local := backend.(onDisk); !local { // an object store would require a listing and permission to delete
 		return nil
 	}
-	files, err := neighbours(ctx, backend, name)
+	files, err := siblingFiles(ctx, backend, name)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
 		for _, name := range append(originalNames(f.Name), f.Name) {
 			present[name] = true
 		}
-		if described, isRecord := Described(f.Name); isRecord && f.Name == hidden(backend, described).name {
+		if described, isRecord := DescribedBackup(f.Name); isRecord && f.Name == hidden(backend, described).name {
 			candidates = append(candidates, location{backend, f.Name})
 		}
 	}
@@ -192,12 +192,12 @@ func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
 
 	var errs []error
 	for _, l := range candidates {
-		described, _ := Described(path.Base(l.name))
+		described, _ := DescribedBackup(path.Base(l.name))
 		if present[path.Join(path.Dir(name), described)] {
 			continue
 		}
-		if r, err := readAt(ctx, l); err == nil && r.ours() {
-			errs = append(errs, keepingTime(l.backend, l.name, func() error { return l.backend.Remove(ctx, l.name) }))
+		if r, err := readAt(ctx, l); err == nil && r.isOurs() {
+			errs = append(errs, preserveDirTime(l.backend, l.name, func() error { return l.backend.Remove(ctx, l.name) }))
 		}
 	}
 	return errors.Join(errs...)

@@ -16,34 +16,34 @@ import (
 
 // A verdict is the decision on whether a file is a backup. A note that does not apply is zero.
 type verdict struct {
-	leftOut Note // why the file does not count as a backup
-	unread  Note // why its content is unknown
+	excluded Note // why the file does not count as a backup
+	unread   Note // why its content is unknown
 }
 
-func (v verdict) backup() bool { return v.leftOut.Reason == "" }
+func (v verdict) backup() bool { return v.excluded.Reason == "" }
 
-func leftOut(f File, reason Reason, text string) verdict {
-	return verdict{leftOut: Note{File: f.Name, Reason: reason, Text: text}}
+func exclude(f File, reason Reason, text string) verdict {
+	return verdict{excluded: Note{File: f.Name, Reason: reason, Text: text}}
 }
 
-// judgeByName classifies a file by its name and size alone. obvious is false if the file must be opened to decide.
-func judgeByName(f File) (v verdict, obvious bool) {
+// classifyByName classifies a file by its name and size alone. obvious is false if the file must be opened to decide.
+func classifyByName(f File) (v verdict, obvious bool) {
 	switch {
 	case strings.HasSuffix(f.Name, RecordSuffix):
-		return leftOut(f, NoBackup, "it is named like a backup record, but has no matching backup"), true
+		return exclude(f, NoBackup, "it is named like a backup record, but has no matching backup"), true
 	case strings.Contains("/"+f.Name, "/."):
-		return leftOut(f, NotSearched, "it is hidden"), true
+		return exclude(f, NotSearched, "it is hidden"), true
 	case f.Size == 0:
-		return leftOut(f, Incomplete, "it is empty"), true
+		return exclude(f, Incomplete, "it is empty"), true
 	}
 	return verdict{}, false
 }
 
-// judgeContent decides whether a file is a backup by reading its beginning and its end. An error means that
+// classifyContent decides whether a file is a backup by reading its beginning and its end. An error means that
 // reading failed, not that the file is invalid.
-func judgeContent(ctx context.Context, backend Backend, f File) (verdict, error) {
-	if temporary(f.Name) {
-		return leftOut(f, Incomplete, "it has a temporary name, which marks a file that is still being written"), nil
+func classifyContent(ctx context.Context, backend Backend, f File) (verdict, error) {
+	if hasTemporaryName(f.Name) {
+		return exclude(f, Incomplete, "it has a temporary name, which marks a file that is still being written"), nil
 	}
 	c, err := backend.Open(ctx, f.Name)
 	if err != nil {
@@ -54,56 +54,56 @@ func judgeContent(ctx context.Context, backend Backend, f File) (verdict, error)
 	r := &errorTrackingReader{ReaderAt: c}
 	d, err := FindDatabase(r, f.Size)
 	if err != nil {
-		return judgeWithoutDatabase(f, r, err), r.err
+		return classifyWithoutDatabase(f, r, err), r.err
 	}
 	defer d.Close()
 
-	if _, local := c.(*os.File); !d.complete(r, f.Size, local) {
-		return leftOut(f, Incomplete, "it is truncated: either it is still being written or the disk was full"), r.err
+	if _, local := c.(*os.File); !d.isComplete(r, f.Size, local) {
+		return exclude(f, Incomplete, "it is truncated: either it is still being written or the disk was full"), r.err
 	}
 	return verdict{}, r.err
 }
 
-// judgeWithoutDatabase classifies a file in which no database was found. A file that can only be read with a
+// classifyWithoutDatabase classifies a file in which no database was found. A file that can only be read with a
 // key or another program counts as a backup, unless there is evidence to the contrary.
-func judgeWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
+func classifyWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
 	form := "encrypted, or packed in a format that etcd-monitor does not recognise"
 	sealed, isSealed := errors.AsType[*SealedError](why)
 	switch {
 	case isSealed:
 		form = sealed.Form
 	case !errors.Is(why, ErrNoDatabase):
-		return leftOut(f, Incomplete, "it is damaged or truncated: "+why.Error())
-	case !sealedByName(f.Name) || recognisable(content):
-		return leftOut(f, NoBackup, why.Error())
+		return exclude(f, Incomplete, "it is damaged or truncated: "+why.Error())
+	case !hasSealedExtension(f.Name) || looksUnencrypted(content):
+		return exclude(f, NoBackup, why.Error())
 	}
 
 	if against := notBackupReason(f); against != "" {
-		return leftOut(f, NoBackup, "it is "+form+", and "+against)
+		return exclude(f, NoBackup, "it is "+form+", and "+against)
 	}
 	return verdict{unread: Note{File: f.Name, Reason: Sealed, Text: "it is " + form + ", and counts as a backup although its content is unknown"}}
 }
 
-// recognisable reports whether a file is evidently not encrypted: it starts with a known format or with plain
+// looksUnencrypted reports whether a file is evidently not encrypted: it starts with a known format or with plain
 // text, such as the error message of the command that should have written the backup.
-func recognisable(content io.ReaderAt) bool {
-	head := make([]byte, sector)
+func looksUnencrypted(content io.ReaderAt) bool {
+	head := make([]byte, sectorSize)
 	n, _ := content.ReadAt(head, 0) // a short file fills only part of head
 	head = head[:n]
 
 	text := !slices.ContainsFunc(head, func(c byte) bool { return c > '~' || c < '\t' })
-	return formOf(head) != nil || text && slices.Contains(head, ' ')
+	return detectFormat(head) != nil || text && slices.Contains(head, ' ')
 }
 
-// judgeUnread classifies an unreadable file by its name and size.
-func judgeUnread(f File, err error) verdict {
+// classifyUnreadable classifies an unreadable file by its name and size.
+func classifyUnreadable(f File, err error) verdict {
 	v := verdict{unread: unreadNote(f.Name, err)}
 	switch against := notBackupReason(f); {
-	case likeBackup(f) && v.unread.Reason != Failed:
+	case looksLikeBackup(f) && v.unread.Reason != Failed:
 	case against != "":
-		v.leftOut = Note{File: f.Name, Reason: NoBackup, Text: "it cannot be read, and " + against}
+		v.excluded = Note{File: f.Name, Reason: NoBackup, Text: "it cannot be read, and " + against}
 	default:
-		v.leftOut = Note{File: f.Name, Reason: Unreadable, Text: err.Error()}
+		v.excluded = Note{File: f.Name, Reason: Unreadable, Text: err.Error()}
 	}
 	return v
 }
@@ -123,9 +123,9 @@ func (n *errorTrackingReader) ReadAt(p []byte, at int64) (int, error) {
 	return count, err
 }
 
-// complete reports whether the file is complete. A file is truncated if it is still being written or the disk
+// isComplete reports whether the file is complete. A file is truncated if it is still being written or the disk
 // was full. Archives are only checked up to the start of the database.
-func (d *Database) complete(c io.ReaderAt, size int64, local bool) bool {
+func (d *Database) isComplete(c io.ReaderAt, size int64, local bool) bool {
 	if len(d.Packing) == 0 {
 		return size >= d.Size
 	}
@@ -147,7 +147,7 @@ func (d *Database) gzipComplete(c io.ReaderAt, size int64) bool {
 		return false
 	}
 	z, err := gzip.NewReader(io.NewSectionReader(c, 0, size))
-	return err == nil && (len(z.Extra) > 0 || binary.LittleEndian.Uint32(end)-uint32(d.Size) <= maxUnused)
+	return err == nil && (len(z.Extra) > 0 || binary.LittleEndian.Uint32(end)-uint32(d.Size) <= maxUnusedBytes)
 }
 
 // zstdComplete reports whether a zstd file is complete, by following the sizes in the block headers to the

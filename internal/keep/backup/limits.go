@@ -7,42 +7,42 @@ import (
 )
 
 const (
-	// maxSearch is how many bytes of an archive are searched for the start of the database. A data directory
+	// maxSearchBytes is how many bytes of an archive are searched for the start of the database. A data directory
 	// contains up to six log files of 64 MiB each.
-	maxSearch = 512 << 20
-	// All layers of a file together may unpack to unpackedBase bytes. The database may add maxRatio bytes for
+	maxSearchBytes = 512 << 20
+	// All layers of a file together may unpack to baseUnpackLimit bytes. The database may add maxUnpackRatio bytes for
 	// each byte of the file. The size that a database declares cannot serve as a limit, because it is part of
 	// the input.
-	unpackedBase = 2 << 30
-	maxRatio     = 10_000
+	baseUnpackLimit = 2 << 30
+	maxUnpackRatio  = 10_000
 )
 
 var (
 	errTooLong     = errors.New("the file is damaged: its content is longer than expected")
 	errSearchLimit = fmt.Errorf("%w in its first %d MiB (archives are not searched any further): unpack it first",
-		ErrNoDatabase, maxSearch>>20)
+		ErrNoDatabase, maxSearchBytes>>20)
 	errUnpackedLimit = fmt.Errorf("the unpacked data exceeds the size limit (%d GiB, "+
-		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", unpackedBase>>30, maxRatio)
+		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", baseUnpackLimit>>30, maxUnpackRatio)
 )
 
 // limits holds the unpacking limits for a whole file. Nested archives would multiply limits that applied to
 // each archive separately.
 type limits struct {
-	unpacked allowance
-	gaveUp   error // why the search of an archive was abandoned, or nil
+	unpacked  byteBudget
+	searchErr error // why the search of an archive was abandoned, or nil
 }
 
 func newLimits() *limits {
-	return &limits{unpacked: allowance{left: unpackedBase, exceeded: errUnpackedLimit}}
+	return &limits{unpacked: byteBudget{left: baseUnpackLimit, exceeded: errUnpackedLimit}}
 }
 
-// allowance is a budget of bytes that is shared by several readers.
-type allowance struct {
+// byteBudget is a budget of bytes that is shared by several readers.
+type byteBudget struct {
 	left     int64 // negative once it is exceeded
 	exceeded error
 }
 
-func (a *allowance) err() error {
+func (a *byteBudget) err() error {
 	if a.left < 0 {
 		return a.exceeded
 	}
@@ -51,10 +51,10 @@ func (a *allowance) err() error {
 
 // limit returns a reader that fails when the allowance is exceeded, unlike io.LimitedReader, which
 // pretends that the file ends.
-func (a *allowance) limit(r io.Reader) io.Reader { return limitedReader{from: r, allowance: a} }
+func (a *byteBudget) limit(r io.Reader) io.Reader { return limitedReader{from: r, byteBudget: a} }
 
 type limitedReader struct {
-	*allowance
+	*byteBudget
 
 	from io.Reader
 }

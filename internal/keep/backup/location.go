@@ -72,9 +72,9 @@ func ownLocation(ctx context.Context, backend Backend, name string) location {
 	return beside(backend, name)
 }
 
-// Described returns the name of the backup that a record file describes. isRecord is false if name is not the
+// DescribedBackup returns the name of the backup that a record file describes. isRecord is false if name is not the
 // name of a record.
-func Described(name string) (backup string, isRecord bool) {
+func DescribedBackup(name string) (backup string, isRecord bool) {
 	backup, isRecord = strings.CutSuffix(name, RecordSuffix)
 	if !isRecord {
 		return name, false

@@ -8,18 +8,18 @@ import (
 
 // These Linux files list the configured and the active mounts, with the mount point in the second column. On
 // other systems and in containers, the first file is missing or empty.
-var wantedMounts, presentMounts = "/etc/fstab", "/proc/self/mounts"
+var fstabPath, procMountsPath = "/etc/fstab", "/proc/self/mounts"
 
 // missingMount returns a mount point at or above directory that is configured but not mounted, or "" if there
 // is none. A missing mount makes the directory look empty.
 func missingMount(directory string) string {
-	present := mountPoints(presentMounts)
+	present := mountPoints(procMountsPath)
 	if len(present) == 0 {
 		return ""
 	}
 
 	directory = realPath(directory) + "/"
-	for _, point := range mountPoints(wantedMounts) {
+	for _, point := range mountPoints(fstabPath) {
 		point = realPath(point)
 		if strings.HasPrefix(directory, point+"/") && !slices.Contains(present, point) {
 			return point

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// unnamed is the name given to a cluster that is specified only with --endpoints.
-const unnamed = "default"
+// defaultClusterName is the name given to a cluster that is specified only with --endpoints.
+const defaultClusterName = "default"
 
 // Owner identifies the cluster whose backups are being searched for. Unknown fields are zero.
 type Owner struct {
@@ -32,7 +32,7 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 
 	var first *Record // the oldest record with the current cluster name
 	for i := range byTime {
-		if r := &byTime[i].Record; r.Cluster != "" && r.Cluster == o.Name && !differ(o.ID, r.ClusterID) && !o.ahead(*r) {
+		if r := &byTime[i].Record; r.Cluster != "" && r.Cluster == o.Name && !knownAndDifferent(o.ID, r.ClusterID) && !o.isAheadOfCluster(*r) {
 			first = r
 			break
 		}
@@ -62,18 +62,18 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 // foreignReason returns why a backup cannot belong to the cluster's current history, in which revisions never
 // decrease. It returns "" if the backup may belong to it.
 func (o Owner) foreignReason(r Record, first *Record, last Found) (Reason, string) {
-	if differ(o.ID, r.ClusterID) {
+	if knownAndDifferent(o.ID, r.ClusterID) {
 		return OtherCluster, fmt.Sprintf("its cluster ID is %s, not %s: it is from another cluster, or from before a restore",
 			r.ClusterID, o.ID)
 	}
-	if why := o.notRenamed(r, first); why != "" {
+	if why := o.notRenamedReason(r, first); why != "" {
 		return OtherName, fmt.Sprintf("its record has the cluster name %q, not %q, and %s", r.Cluster, o.Name, why)
 	}
 
 	const meaning = "either it is from another cluster with the same ID, or the cluster was restored in between"
 	switch {
 	case r.Revision == 0: // unknown
-	case o.ahead(r):
+	case o.isAheadOfCluster(r):
 		return OtherHistory, fmt.Sprintf("it ends at revision %d, which the cluster has not reached: %s", r.Revision, meaning)
 	case r.Revision < last.Record.Revision:
 		return OtherHistory, fmt.Sprintf("it ends at revision %d, but the older backup %s ends at %d: %s", r.Revision, last.Name, last.Record.Revision, meaning)
@@ -81,13 +81,13 @@ func (o Owner) foreignReason(r Record, first *Record, last Found) (Reason, strin
 	return "", ""
 }
 
-// notRenamed returns why a different cluster name in r cannot be explained by a rename, or "" if it can.
+// notRenamedReason returns why a different cluster name in r cannot be explained by a rename, or "" if it can.
 // Comparing IDs is not enough, because two clusters created with the same peer URLs and token have the same
 // ID. first is the oldest record with the current name, or nil.
-func (o Owner) notRenamed(r Record, first *Record) string {
+func (o Owner) notRenamedReason(r Record, first *Record) string {
 	sameID := r.ClusterID != "" && r.ClusterID == o.ID
 	switch {
-	case !differ(o.Name, r.Cluster), sameID && (o.Name == unnamed || r.Cluster == unnamed):
+	case !knownAndDifferent(o.Name, r.Cluster), sameID && (o.Name == defaultClusterName || r.Cluster == defaultClusterName):
 		return ""
 	case slices.Contains(o.Configured, r.Cluster):
 		return "the recorded name belongs to another configured cluster"
@@ -95,16 +95,16 @@ func (o Owner) notRenamed(r Record, first *Record) string {
 		return ""
 	case Compare(r, *first) >= 0:
 		return "it is not older than the first backup taken under the current name"
-	case differ(r.ClusterID, first.ClusterID) || first.Revision > 0 && r.Revision > first.Revision:
+	case knownAndDifferent(r.ClusterID, first.ClusterID) || first.Revision > 0 && r.Revision > first.Revision:
 		return "the backups taken under the current name have a different history"
 	}
 	return ""
 }
 
-// ahead reports whether a backup's revision is higher than the revision that the cluster had at a later time.
-func (o Owner) ahead(r Record) bool {
+// isAheadOfCluster reports whether a backup's revision is higher than the revision that the cluster had at a later time.
+func (o Owner) isAheadOfCluster(r Record) bool {
 	return o.Revision > 0 && r.Revision > o.Revision && r.TakenAt.Add(seenMargin).Before(o.Seen)
 }
 
-// differ reports whether a and b are both non-empty and different.
-func differ(a, b string) bool { return a != "" && b != "" && a != b }
+// knownAndDifferent reports whether a and b are both non-empty and different.
+func knownAndDifferent(a, b string) bool { return a != "" && b != "" && a != b }

@@ -57,9 +57,9 @@ func (d Directory) inheritRecords(ctx context.Context, findings []finding) {
 			}
 
 			if !f.unpacked && time.Since(began) < unpackingBudget {
-				f.content, f.unpacked = d.contentHash(ctx, f.file)
+				f.contentSHA256, f.unpacked = d.contentHash(ctx, f.file)
 			}
-			if f.content == r.SHA256 {
+			if f.contentSHA256 == r.SHA256 {
 				r.Size, r.SHA256, r.Tail, r.Replaces = f.file.Size, "", "", nil // these fields describe the original file
 				f.record, f.recordErr = r, nil
 				break

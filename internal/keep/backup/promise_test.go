@@ -32,8 +32,8 @@ func TestPromise(t *testing.T) {
 	}
 }
 
-// TestPromiseCounted: what a release counted as a backup, or as a tested one, still counts.
-func TestPromiseCounted(t *testing.T) {
+// TestPromiseCountedBackupsStillCount: what a release counted as a backup, or as a tested one, still counts.
+func TestPromiseCountedBackupsStillCount(t *testing.T) {
 	root := usualDirectories(t)
 	kinds, err := os.ReadDir(root)
 	if err != nil {

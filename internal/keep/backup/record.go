@@ -26,7 +26,7 @@ func ReadRecord(ctx context.Context, backend Backend, file File) (Record, error)
 	if r.Tail != "" {
 		tail, _ = readTail(ctx, backend, file) // if the file is unreadable, only sizes are compared
 	}
-	return r.describing(file, tail)
+	return r.matching(file, tail)
 }
 
 // RecordPath returns the path of a backup's record, for use in messages.
@@ -57,7 +57,7 @@ func describe(ctx context.Context, file string, size int64) (Record, error) {
 		return r, err
 	}
 	if !r.TakenAt.IsZero() {
-		return r.dated(File{Name: name}, time.Now()), nil
+		return r.withCorrectedTime(File{Name: name}, time.Now()), nil
 	}
 
 	info, err := os.Stat(file)
@@ -86,13 +86,13 @@ func readAt(ctx context.Context, l location) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	text, err := io.ReadAll(io.LimitReader(f, maxRecord+1))
+	text, err := io.ReadAll(io.LimitReader(f, maxRecordSize+1))
 	if err := errors.Join(err, f.Close()); err != nil {
 		return Record{}, fmt.Errorf("%s: %w", l, err)
 	}
 
 	var r Record
-	if len(text) > maxRecord {
+	if len(text) > maxRecordSize {
 		return r, contentError{fmt.Errorf("%s: not a backup record", l)}
 	}
 	if err := json.Unmarshal(text, &r); err != nil {
@@ -197,7 +197,7 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 		return put()
 	}
 
-	if err := keepingTime(l.backend, l.name, put); err != nil {
+	if err := preserveDirTime(l.backend, l.name, put); err != nil {
 		return err
 	}
 	taken := r.TakenAt
@@ -207,9 +207,9 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 	return os.Chtimes(l.String(), time.Time{}, taken)
 }
 
-// describing returns the record that matches the file's size and tail: either r or the record that r was
+// matching returns the record that matches the file's size and tail: either r or the record that r was
 // about to replace. An empty tail means unknown.
-func (r Record) describing(file File, tail string) (Record, error) {
+func (r Record) matching(file File, tail string) (Record, error) {
 	for c := &r; c != nil; c = c.Replaces {
 		if c.Size == file.Size && (c.Tail == "" || tail == "" || c.Tail == tail) {
 			found := *c

@@ -60,11 +60,11 @@ type cacheEntry struct {
 	file     File
 	seen     time.Time // when the file was first listed
 	read     time.Time // when it was last read
-	recorded bool      // only the tail was read, for comparison with the record
+	tailOnly bool      // only the tail was read, for comparison with the record
 	tail     string    // see [Record]; "" if it is unknown
 
-	unpacked bool   // the whole file was unpacked; see inheritRecords
-	content  string // SHA-256 of the database in it; "" if unknown
+	unpacked      bool   // the whole file was unpacked; see inheritRecords
+	contentSHA256 string // SHA-256 of the database in it; "" if unknown
 }
 
 // A finding is the result of one scan for a file.
@@ -121,7 +121,7 @@ func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) 
 		}
 	}
 	files = slices.DeleteFunc(slices.Clone(files), func(file File) bool {
-		name, isRecord := Described(file.Name)
+		name, isRecord := DescribedBackup(file.Name)
 		return isRecord && (listed[name] || originals[name] || file.Name != beside(backend, name).name)
 	})
 
@@ -135,7 +135,7 @@ func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) 
 		slots <- struct{}{}
 		all.Go(func() {
 			var err error
-			if findings[i], err = f.examine(ctx, backend, file, recordsOf(backend, file.Name, listed)); err != nil {
+			if findings[i], err = f.examine(ctx, backend, file, recordLocations(backend, file.Name, listed)); err != nil {
 				cancel(err)
 			}
 			<-slots
@@ -146,9 +146,9 @@ func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) 
 	return findings, context.Cause(ctx)
 }
 
-// recordsOf returns the possible locations of a backup's record. An object store charges for each request, so
+// recordLocations returns the possible locations of a backup's record. An object store charges for each request, so
 // only locations that appear in its listing are returned.
-func recordsOf(backend Backend, name string, listed map[string]bool) []location {
+func recordLocations(backend Backend, name string, listed map[string]bool) []location {
 	all := locations(backend, name)
 	if _, local := backend.(onDisk); local {
 		return all
@@ -159,7 +159,7 @@ func recordsOf(backend Backend, name string, listed map[string]bool) []location 
 // examine classifies a file and reads its record. It returns an error only if the backend has stopped
 // responding, because one unreadable file must not prevent the others from being counted.
 func (f *Finder) examine(ctx context.Context, backend Backend, file File, records []location) (finding, error) {
-	if v, obvious := judgeByName(file); obvious {
+	if v, obvious := classifyByName(file); obvious {
 		return finding{cacheEntry: cacheEntry{verdict: v, file: file, seen: time.Now()}}, nil
 	}
 
@@ -168,16 +168,16 @@ func (f *Finder) examine(ctx context.Context, backend Backend, file File, record
 		return finding{}, recordErr
 	}
 	if recordErr == nil {
-		j, err := f.compare(ctx, backend, file, r)
+		j, err := f.entryWithTail(ctx, backend, file, r)
 		if err != nil {
 			return finding{}, err
 		}
-		if r, err := r.describing(file, j.tail); err == nil && !r.TakenAt.IsZero() {
-			return finding{cacheEntry: j, record: r.dated(file, time.Now())}, nil
+		if r, err := r.matching(file, j.tail); err == nil && !r.TakenAt.IsZero() {
+			return finding{cacheEntry: j, record: r.withCorrectedTime(file, time.Now())}, nil
 		}
 	}
 
-	j, err := f.judge(ctx, backend, file)
+	j, err := f.classify(ctx, backend, file)
 	found := finding{cacheEntry: j, record: Record{TakenAt: TakenAt(File{Name: backend.Path(file.Name), Time: file.Time}, j.seen), Size: file.Size}}
 	if j.backup() && !errors.Is(recordErr, fs.ErrNotExist) {
 		found.recordErr = recordErr
@@ -199,22 +199,22 @@ func (f *Finder) cached(backend Backend, file File, recorded bool) (j cacheEntry
 	now := time.Now()
 	j, ok := f.cache[file.Name]
 	if !ok || j.file != file {
-		return cacheEntry{file: file, seen: now, read: now, recorded: recorded}, false
+		return cacheEntry{file: file, seen: now, read: now, tailOnly: recorded}, false
 	}
 
 	// Permissions and storage classes can change without affecting a file's size or time.
 	_, local := backend.(onDisk)
 	final := j.unread.Reason == "" || j.unread.Reason == Sealed
 	waiting := !local && j.unread.Reason != Failed && now.Sub(j.read) < retryAfter
-	if j.recorded == recorded && (final || waiting) {
+	if j.tailOnly == recorded && (final || waiting) {
 		return j, true
 	}
-	j.read, j.recorded = now, recorded
+	j.read, j.tailOnly = now, recorded
 	return j, false
 }
 
-// compare returns the cache entry for a file that has a record, reading the file's tail unless it is cached.
-func (f *Finder) compare(ctx context.Context, backend Backend, file File, r Record) (cacheEntry, error) {
+// entryWithTail returns the cache entry for a file that has a record, reading the file's tail unless it is cached.
+func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, r Record) (cacheEntry, error) {
 	j, valid := f.cached(backend, file, true)
 	if valid && (j.tail != "" || j.unread.Reason != "") {
 		return j, nil
@@ -235,9 +235,9 @@ func (f *Finder) compare(ctx context.Context, backend Backend, file File, r Reco
 	return j, nil
 }
 
-// judge returns the cached verdict for a file, or examines its content. It examines one file at a time,
+// classify returns the cached verdict for a file, or examines its content. It examines one file at a time,
 // because unpacking can need a lot of memory.
-func (f *Finder) judge(ctx context.Context, backend Backend, file File) (cacheEntry, error) {
+func (f *Finder) classify(ctx context.Context, backend Backend, file File) (cacheEntry, error) {
 	j, valid := f.cached(backend, file, false)
 	if valid {
 		return j, nil
@@ -245,14 +245,14 @@ func (f *Finder) judge(ctx context.Context, backend Backend, file File) (cacheEn
 
 	f.unpackMu.Lock()
 	defer f.unpackMu.Unlock()
-	v, err := judgeContent(ctx, backend, file)
+	v, err := classifyContent(ctx, backend, file)
 	switch {
 	case backendDown(ctx, err):
 		return cacheEntry{}, err
 	case errors.Is(err, fs.ErrNotExist):
 		return cacheEntry{}, nil // it was removed after it was listed
 	case err != nil:
-		v = judgeUnread(file, err)
+		v = classifyUnreadable(file, err)
 	}
 	j.verdict = v
 	return j, nil
@@ -298,7 +298,7 @@ func summarize(findings []finding, skipped []Note, of Owner) State {
 		case found.backup():
 			all = append(all, Found{found.file.Name, found.record})
 		default:
-			s.LeftOut = append(s.LeftOut, found.leftOut)
+			s.LeftOut = append(s.LeftOut, found.excluded)
 		}
 		if found.unread.Reason != "" {
 			s.Unread = append(s.Unread, found.unread)

@@ -16,7 +16,7 @@ import (
 
 // Two clusters share a directory. Which backups count depends on what is known of the
 // cluster, and of the backup.
-func TestOwner(t *testing.T) {
+func TestScanExcludesBackupsOfOtherClusters(t *testing.T) {
 	const one, other = "000000000000000a", "000000000000000b"
 	at := func(cluster, id string, day int, revision int64) Record {
 		return Record{Cluster: cluster, ClusterID: id, TakenAt: time.Date(2026, 5, day, 3, 0, 0, 0, time.UTC), Size: 1, Revision: revision}
@@ -57,7 +57,7 @@ func TestOwner(t *testing.T) {
 		}
 		for _, n := range got.LeftOut {
 			r := c.records[n.File[0]-'1']
-			if (n.Reason == OtherCluster) != differ(c.of.ID, r.ClusterID) || n.Reason == OtherName && !strings.Contains(n.Text, r.Cluster) {
+			if (n.Reason == OtherCluster) != knownAndDifferent(c.of.ID, r.ClusterID) || n.Reason == OtherName && !strings.Contains(n.Text, r.Cluster) {
 				t.Errorf("%s: wrong reason: %+v", name, n)
 			}
 		}
@@ -65,7 +65,7 @@ func TestOwner(t *testing.T) {
 }
 
 // The ways in which people arrange their backups.
-func TestPlaces(t *testing.T) {
+func TestDirectoryListMatchesPathsAndPatterns(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{
 		"2026-05-01/etcd.db", "2026-05-02/etcd.db", "2026/05/03/etcd.db", "a/b/c/d/deep.db", "east/a.db", "east/a.db.json", "east/b.gz",
@@ -139,7 +139,7 @@ func (u unreliable) Open(ctx context.Context, name string) (Content, error) {
 
 // While a backend does not answer, the state is unknown and not "no backups". The next look
 // continues where it stopped.
-func TestScanStopsAnswering(t *testing.T) {
+func TestScanFailsThenResumesAfterBackendOutage(t *testing.T) {
 	dir := t.TempDir()
 	for i := range 10 {
 		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), database(t, true, "key", "lease"), 0o600); err != nil {

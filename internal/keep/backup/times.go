@@ -21,27 +21,27 @@ var (
 
 const notADigit = `(?:\D|$)`
 
-// maxZone is the largest difference between a file's modification time and the time in its name that time
+// maxZoneOffset is the largest difference between a file's modification time and the time in its name that time
 // zones and slow copying can explain.
-const maxZone = 15 * time.Hour
+const maxZoneOffset = 15 * time.Hour
 
-// firstEtcd is earlier than any backup. A number in a name that gives an earlier time is not a timestamp.
-var firstEtcd = time.Date(2016, 1, 1, 0, 0, 0, 0, time.UTC)
+// earliestBackupTime is earlier than any backup. A number in a name that gives an earlier time is not a timestamp.
+var earliestBackupTime = time.Date(2016, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // TakenAt estimates when a backup without a record was taken. It uses the modification time unless the name
 // contains a different time, because copying resets modification times and some network file systems do not
 // keep them. The result is never later than seen, the time when the file was first seen.
 func TakenAt(f File, seen time.Time) time.Time {
-	named, exact := lastTime(path.Base(f.Name))
+	named, exact := lastTimeInName(path.Base(f.Name))
 	if directory := path.Base(path.Dir(f.Name)); named.IsZero() && kubesprayDirectory.MatchString(directory) {
-		named, exact = lastTime(directory)
+		named, exact = lastTimeInName(directory)
 	}
 
 	switch {
-	case named.Before(firstEtcd):
+	case named.Before(earliestBackupTime):
 	case exact && !named.After(seen):
 		return named
-	case !exact && f.Time.Sub(named).Abs() > maxZone && named.Before(seen.Add(maxZone)):
+	case !exact && f.Time.Sub(named).Abs() > maxZoneOffset && named.Before(seen.Add(maxZoneOffset)):
 		return earlier(named, seen)
 	}
 	return earlier(f.Time, seen)
@@ -54,10 +54,10 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// lastTime returns the last timestamp in a name. Tools append the backup time to the node or cluster name,
+// lastTimeInName returns the last timestamp in a name. Tools append the backup time to the node or cluster name,
 // which may contain a timestamp too. exact is true if the time zone is known. The result is zero if the name
 // contains no timestamp, or only a date, which is too coarse to replace the modification time.
-func lastTime(name string) (t time.Time, exact bool) {
+func lastTimeInName(name string) (t time.Time, exact bool) {
 	var last []string
 	for i := 0; i < len(name); i++ {
 		if !isDigit(name[i]) || i > 0 && isDigit(name[i-1]) {
@@ -92,16 +92,16 @@ func lastTime(name string) (t time.Time, exact bool) {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// dated returns r with TakenAt corrected if it describes another tool's backup. That time is only an
+// withCorrectedTime returns r with TakenAt corrected if it describes another tool's backup. That time is only an
 // estimate, and earlier versions took it from the first date in the file name, which may be part of the node
 // name.
-func (r Record) dated(f File, seen time.Time) Record {
+func (r Record) withCorrectedTime(f File, seen time.Time) Record {
 	if r.SavedByUs() {
 		return r
 	}
 
-	named, exact := lastTime(path.Base(f.Name))
-	if exact && named.After(firstEtcd) && !named.After(seen) {
+	named, exact := lastTimeInName(path.Base(f.Name))
+	if exact && named.After(earliestBackupTime) && !named.After(seen) {
 		r.TakenAt = named
 	}
 	return r

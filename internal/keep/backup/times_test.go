@@ -33,7 +33,7 @@ func TestTakenAt(t *testing.T) {
 }
 
 // The names that tools give, with all that the name of a node or cluster may hold.
-func TestTimesOfTools(t *testing.T) {
+func TestTakenAtParsesNamesOfBackupTools(t *testing.T) {
 	tools := map[string]struct {
 		name  func(node string, at time.Time) string
 		exact bool
@@ -79,7 +79,7 @@ func TestTimesOfTools(t *testing.T) {
 }
 
 // Earlier versions recorded the date of the node.
-func TestWrongTimeInRecord(t *testing.T) {
+func TestTimeInNameOverridesWrongRecordTime(t *testing.T) {
 	file := filepath.Join(t.TempDir(), fmt.Sprint("etcd-snapshot-birch-20240312-0930-", day.Unix()))
 	put(t, file, 1, day)
 	record(t, file, Record{TakenAt: time.Date(2024, 3, 12, 9, 30, 0, 0, time.UTC), Size: 1})
@@ -97,7 +97,7 @@ func FuzzTakenAt(f *testing.F) {
 	f.Add("etcd-snapshot-birch-20240312-0930-1777604400.zip")
 	f.Add("a/etcd-2026-05-01_03:00:00/b-2026-05-01T03:00:00+01:00")
 	f.Fuzz(func(t *testing.T, name string) {
-		if got := TakenAt(File{Name: name, Time: day}, day.Add(time.Hour)); got.Before(firstEtcd) || got.After(day.Add(time.Hour)) {
+		if got := TakenAt(File{Name: name, Time: day}, day.Add(time.Hour)); got.Before(earliestBackupTime) || got.After(day.Add(time.Hour)) {
 			t.Errorf("%q: %s", name, got)
 		}
 	})

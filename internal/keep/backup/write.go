@@ -64,7 +64,7 @@ const tempDirAttempts = 20
 // lockedTempDir makes one attempt for [TempDir].
 func lockedTempDir(directory, base, prefix string) (path string, done func(), err error) {
 	at := Directory{root: directory}
-	err = keepingTime(at, base, func() (err error) {
+	err = preserveDirTime(at, base, func() (err error) {
 		path, err = os.MkdirTemp(directory, prefix+"*"+partSuffix)
 		return err
 	})
@@ -73,7 +73,7 @@ func lockedTempDir(directory, base, prefix string) (path string, done func(), er
 	}
 
 	remove := func() error {
-		return keepingTime(at, base, func() error { return os.RemoveAll(path) })
+		return preserveDirTime(at, base, func() error { return os.RemoveAll(path) })
 	}
 	d, err := os.Open(path)
 	if err != nil {
@@ -146,9 +146,9 @@ func Remove(ctx context.Context, backend Backend, name string) error {
 	return record.backend.Remove(ctx, record.name)
 }
 
-// keepingTime calls change, which modifies the directory that contains the named file, and then restores the
+// preserveDirTime calls change, which modifies the directory that contains the named file, and then restores the
 // directory's modification time. Scripts that keep one directory per day prune by that time.
-func keepingTime(backend Backend, name string, change func() error) error {
+func preserveDirTime(backend Backend, name string, change func() error) error {
 	if _, local := backend.(onDisk); !local {
 		return change()
 	}

@@ -11,8 +11,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// TestTempDirsAtOnce: a directory that is not locked yet looks stale to the other callers.
-func TestTempDirsAtOnce(t *testing.T) {
+// TestConcurrentTempDirCallsAllSucceed: a directory that is not locked yet looks stale to the other callers.
+func TestConcurrentTempDirCallsAllSucceed(t *testing.T) {
 	parent := t.TempDir()
 	var callers sync.WaitGroup
 	for range 4 {
@@ -58,7 +58,7 @@ func TestTempDirLastsUntilDone(t *testing.T) {
 	}
 }
 
-func TestBackupIsChangedWhileItIsRead(t *testing.T) {
+func TestOpenBackupCanBeReplacedOrRemoved(t *testing.T) {
 	at := At(t.TempDir())
 	for name, change := range map[string]func() error{
 		"replace": func() error { return at.Put(t.Context(), "a.db", strings.NewReader("new"), 3) },
@@ -96,7 +96,7 @@ func TestFailedPutLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestDatabaseInUse(t *testing.T) {
+func TestInUseDetectsOpenDatabase(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "db")
 	db, err := bbolt.Open(file, 0o600, nil)
 	if err != nil {

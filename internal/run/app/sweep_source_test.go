@@ -26,8 +26,8 @@ const (
 // sweptElsewhere has the places whose requests are not in sweepRows, each with the package and the
 // test that makes them fail.
 var sweptElsewhere = []struct{ sites, dir, test string }{
-	{"internal/keep/backup/objectstore/access/sso.go", "internal/keep/backup/objectstore/access", "TestFailingPortal"},
-	{"internal/keep/backup/objectstore/access/", "internal/keep/backup/objectstore/access", "TestFailingTokenService"},
+	{"internal/keep/backup/objectstore/access/sso.go", "internal/keep/backup/objectstore/access", "TestSSOErrorsAreReportedWithoutSecrets"},
+	{"internal/keep/backup/objectstore/access/", "internal/keep/backup/objectstore/access", "TestSTSErrorsAreReportedWithoutSecrets"},
 	{"internal/keep/backup/objectstore/", "internal/change/ctl", "TestSoakObjectStoreFaults"},
 	// Benchmarks and operations run on request, and a failed request is their result.
 	{"benchmark/", "benchmark", "TestErrors"},

@@ -104,7 +104,7 @@ func read(file string, w io.Writer) (Contents, error) {
 		return c, err
 	}
 
-	if err := database.CheckOnly(); err != nil {
+	if err := database.CheckUnique(); err != nil {
 		return c, err
 	}
 

@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore/access"
 )
 
-// attempts is the maximum number of times that a request is sent if the store is busy or the connection breaks.
-const attempts = 3
+// maxAttempts is the maximum number of times that a request is sent if the store is busy or the connection breaks.
+const maxAttempts = 3
 
 // connect returns a client. It sends no request yet. The client follows no redirects, so
 // signed requests reach only the endpoint that was configured.
@@ -23,13 +23,13 @@ func connect(c config.ObjectStore) (*minio.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("object store: %w", err)
 	}
-	transport, err := transport(store.CAFile)
+	transport, err := newTransport(store.CAFile)
 	if err != nil {
 		return nil, err
 	}
 
 	client, err := minio.New(store.Endpoint.Host, &minio.Options{
-		Creds: credentials.New(store.Keys), Secure: store.Endpoint.Scheme == "https", Transport: stallTransport{transport}, MaxRetries: attempts,
+		Creds: credentials.New(store.Keys), Secure: store.Endpoint.Scheme == "https", Transport: stallTransport{transport}, MaxRetries: maxAttempts,
 		Region:       store.Region,
 		BucketLookup: map[string]minio.BucketLookupType{"true": minio.BucketLookupPath, "false": minio.BucketLookupDNS}[store.PathStyle],
 	})
@@ -39,8 +39,8 @@ func connect(c config.ObjectStore) (*minio.Client, error) {
 	return client, nil
 }
 
-// transport returns an HTTP transport that trusts the CAs in caFile, or the system's CAs if caFile is empty.
-func transport(caFile string) (*http.Transport, error) {
+// newTransport returns an HTTP transport that trusts the CAs in caFile, or the system's CAs if caFile is empty.
+func newTransport(caFile string) (*http.Transport, error) {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.DisableCompression = true // a compressed backup must arrive as it is stored
 	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}

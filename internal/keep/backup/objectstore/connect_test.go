@@ -32,7 +32,7 @@ func proxy(t *testing.T, to string, change func(http.Header)) http.Handler {
 }
 
 // The answers of a real server name the cause.
-func TestReasons(t *testing.T) {
+func TestListErrorsNameTheCause(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	anHourAgo := httptest.NewServer(proxy(t, server.URL, func(h http.Header) {
@@ -55,7 +55,7 @@ func TestReasons(t *testing.T) {
 }
 
 // Answers that the test server cannot give, as Amazon S3 documents them.
-func TestCodes(t *testing.T) {
+func TestS3ErrorCodesAreExplained(t *testing.T) {
 	for code, want := range map[string]string{
 		"ExpiredToken": "the session has expired", "InvalidToken": "session token", "AccessDenied": "do not allow this",
 		"SomethingNew": "what the store says (SomethingNew)",
@@ -74,7 +74,7 @@ func TestCodes(t *testing.T) {
 }
 
 // A redirect must not get signed requests or a backup.
-func TestRedirect(t *testing.T) {
+func TestRedirectsAreNotFollowed(t *testing.T) {
 	followed := false
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { followed = true }))
 	defer elsewhere.Close()
@@ -94,7 +94,7 @@ func TestRedirect(t *testing.T) {
 }
 
 // The store's certificate may come from an own CA.
-func TestCertificate(t *testing.T) {
+func TestCustomCAIsTrusted(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	secure := httptest.NewTLSServer(proxy(t, server.URL, func(http.Header) {}))
@@ -115,7 +115,7 @@ func TestCertificate(t *testing.T) {
 }
 
 // Keys that are renewed in the file are used by the next request.
-func TestCredentialsFile(t *testing.T) {
+func TestRotatedCredentialsFileIsReread(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	s3test.Environment(t, "")
@@ -131,7 +131,7 @@ func TestCredentialsFile(t *testing.T) {
 }
 
 // A profile alone leads to the store, with its CA and the keys of its role.
-func TestProfile(t *testing.T) {
+func TestProfileProvidesEndpointCAAndRole(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	store := proxy(t, server.URL, func(http.Header) {})

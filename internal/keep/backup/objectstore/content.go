@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	firstBlock = 64 << 10 // bytes; enough to read a record or identify a file
-	nextBlock  = 8 << 20  // bytes; large, so that a database needs few requests
+	firstBlockSize = 64 << 10 // bytes; enough to read a record or identify a file
+	nextBlockSize  = 8 << 20  // bytes; large, so that a database needs few requests
 
 	// maxStalls is the number of stalls after which reading a block fails, even if data arrives between them.
 	maxStalls = 2
@@ -37,11 +37,11 @@ func (b *Backend) Open(ctx context.Context, name string) (backup.Content, error)
 		c.block, c.size = []byte(text), int64(len(text))
 		return c, nil
 	}
-	if err := c.load(0, firstBlock); err != nil {
+	if err := c.load(0, firstBlockSize); err != nil {
 		return nil, err
 	}
-	if len(c.block) < firstBlock {
-		b.records.put(name, cachedRecord{c.tag, string(c.block)})
+	if len(c.block) < firstBlockSize {
+		b.records.put(name, cachedRecord{c.etag, string(c.block)})
 	}
 	return c, nil
 }
@@ -82,7 +82,7 @@ func (c *content) load(at int64, size int) error {
 			return nil
 		}
 
-		if !c.reaches(position) {
+		if !c.bodyContains(position) {
 			if err := c.request(position, missing); err != nil { // the client has already retried
 				return c.backend.explain("read", c.name, err)
 			}
@@ -104,7 +104,7 @@ func (c *content) load(at int64, size int) error {
 		if e, ok := errors.AsType[brokenError](err); ok && e.stalled {
 			stalls++
 		}
-		if failures == attempts || stalls == maxStalls {
+		if failures == maxAttempts || stalls == maxStalls {
 			return c.backend.explain("read", c.name, err)
 		}
 		if interrupted := pause(c.ctx, failures); interrupted != nil {
@@ -138,9 +138,9 @@ func (c *content) ReadAt(p []byte, at int64) (int, error) {
 		}
 
 		if end := c.start + int64(len(c.block)); position < c.start || position >= end {
-			size := firstBlock
+			size := firstBlockSize
 			if position == end { // sequential read, so use a large block
-				size = nextBlock
+				size = nextBlockSize
 			}
 			if err := c.load(position, size); err != nil {
 				return n, err

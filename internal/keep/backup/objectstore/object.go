@@ -27,11 +27,11 @@ type object struct {
 	name    string
 
 	// These fields come from the first response. A different ETag or size later means that the object has changed.
-	answered bool
-	tag      string
-	size     int64
-	modified time.Time
-	encoded  bool // it is stored with Content-Encoding: gzip
+	gotResponse bool
+	etag        string
+	size        int64
+	modified    time.Time
+	gzipEncoded bool // it is stored with Content-Encoding: gzip
 
 	body      io.ReadCloser // body of the last response; nil once consumed
 	from, end int64         // offsets in the object of the unread part of body
@@ -41,8 +41,8 @@ func (b *Backend) object(ctx context.Context, name string) object {
 	return object{ctx: ctx, backend: b, name: name, size: unknown}
 }
 
-// reaches reports whether the unread part of the last response contains the byte at position.
-func (o *object) reaches(position int64) bool {
+// bodyContains reports whether the unread part of the last response contains the byte at position.
+func (o *object) bodyContains(position int64) bool {
 	return o.body != nil && o.from <= position && (o.end == unknown || position < o.end)
 }
 
@@ -50,8 +50,8 @@ func (o *object) reaches(position int64) bool {
 func (o *object) request(position, count int64) error {
 	o.closeBody()
 	info, err := o.get(position, count)
-	if err == nil && !o.answered && info.Headers.Get("Content-Range") == "" && !strings.HasSuffix(o.name, backup.RecordSuffix) {
-		info, err = o.asStored(position, count)
+	if err == nil && !o.gotResponse && info.Headers.Get("Content-Range") == "" && !strings.HasSuffix(o.name, backup.RecordSuffix) {
+		info, err = o.retryAcceptingGzip(position, count)
 	}
 
 	switch response := minio.ToErrorResponse(err); {
@@ -66,24 +66,24 @@ func (o *object) request(position, count int64) error {
 		return err
 	}
 
-	if err := o.accept(info, position); err != nil {
+	if err := o.acceptResponse(info, position); err != nil {
 		o.closeBody()
 		return err
 	}
 	return nil
 }
 
-// asStored retries a request whose range was ignored, this time accepting gzip. Google Cloud Storage ignores
+// retryAcceptingGzip retries a request whose range was ignored, this time accepting gzip. Google Cloud Storage ignores
 // the range when it decompresses an object with Content-Encoding: gzip, which it does unless the client
 // accepts gzip (https://cloud.google.com/storage/docs/transcoding). We do not accept gzip by default, because
 // a proxy could then compress an object that is stored uncompressed.
-func (o *object) asStored(position, count int64) (minio.ObjectInfo, error) {
-	o.encoded = true
+func (o *object) retryAcceptingGzip(position, count int64) (minio.ObjectInfo, error) {
+	o.gzipEncoded = true
 	info, err := o.get(position, count)
 	if err != nil || info.ContentEncoding == "" || info.Size != unknown { // a compressing proxy cannot send the length
 		return info, err
 	}
-	o.encoded = false
+	o.gzipEncoded = false
 	return o.get(position, count)
 }
 
@@ -91,10 +91,10 @@ func (o *object) get(position, count int64) (minio.ObjectInfo, error) {
 	o.closeBody()
 	var options minio.GetObjectOptions
 	options.Set("Range", fmt.Sprintf("bytes=%d-%d", position, position+count-1))
-	if o.tag != "" && !strings.HasPrefix(o.tag, "W/") { // a weak ETag never matches
-		options.Set("If-Match", `"`+o.tag+`"`)
+	if o.etag != "" && !strings.HasPrefix(o.etag, "W/") { // a weak ETag never matches
+		options.Set("If-Match", `"`+o.etag+`"`)
 	}
-	if o.encoded {
+	if o.gzipEncoded {
 		options.Set("Accept-Encoding", "gzip")
 	}
 
@@ -103,9 +103,9 @@ func (o *object) get(position, count int64) (minio.ObjectInfo, error) {
 	return info, err
 }
 
-// accept records which range of the object a response contains. It returns an error if the range does not
+// acceptResponse records which range of the object a response contains. It returns an error if the range does not
 // include position or the object has changed.
-func (o *object) accept(info minio.ObjectInfo, position int64) error {
+func (o *object) acceptResponse(info minio.ObjectInfo, position int64) error {
 	size := info.Size
 	o.from, o.end = 0, size
 	if text := info.Headers.Get("Content-Range"); text != "" {
@@ -118,13 +118,13 @@ func (o *object) accept(info minio.ObjectInfo, position int64) error {
 		}
 	}
 
-	if !o.answered {
-		o.answered, o.tag, o.modified = true, info.ETag, info.LastModified.UTC()
+	if !o.gotResponse {
+		o.gotResponse, o.etag, o.modified = true, info.ETag, info.LastModified.UTC()
 	}
 	if o.size == unknown {
 		o.size = size
 	}
-	if info.ETag != o.tag || size != unknown && size != o.size {
+	if info.ETag != o.etag || size != unknown && size != o.size {
 		return errChanged
 	}
 	return nil
@@ -149,7 +149,7 @@ func (o *object) read(p []byte, position int64) (int, error) {
 	if err == nil && o.from == o.end {
 		o.closeBody()
 	}
-	return n, broken(err)
+	return n, mapEOF(err)
 }
 
 // closeBody discards the rest of the last response.

@@ -87,14 +87,14 @@ func (b *Backend) List(ctx context.Context) ([]backup.File, error) {
 		files = append(records, files...)
 		slices.SortFunc(files, func(a, b backup.File) int { return strings.Compare(a.Name, b.Name) })
 	}
-	b.records.listed(tags)
+	b.records.updateETags(tags)
 	return files, nil
 }
 
 // list returns the backend's objects whose names start with literal, and adds their ETags to tags.
 func (b *Backend) list(ctx context.Context, literal string, tags map[string]string) ([]backup.File, error) {
 	var files []backup.File
-	for o := range b.client.ListObjectsIter(observe(ctx, pages()), b.bucket, minio.ListObjectsOptions{Prefix: b.root + literal, Recursive: true}) {
+	for o := range b.client.ListObjectsIter(observe(ctx, newPageValidator()), b.bucket, minio.ListObjectsOptions{Prefix: b.root + literal, Recursive: true}) {
 		if o.Err != nil {
 			return nil, b.explain("list", literal, o.Err)
 		}
@@ -122,7 +122,7 @@ func (b *Backend) list(ctx context.Context, literal string, tags map[string]stri
 // match reports whether pattern matches name or one of its parent directories, as it would on disk. named is
 // true if the pattern selects the object itself by name.
 func match(pattern, name string) (included, named bool, err error) {
-	above, record := backup.Described(name)
+	above, record := backup.DescribedBackup(name)
 	if strings.HasSuffix(name, "/") { // an empty directory
 		return false, false, nil
 	}

@@ -53,7 +53,7 @@ func names(t *testing.T, p *Backend) []string {
 	return all
 }
 
-func TestPlace(t *testing.T) {
+func TestBackendListsReadsAndRemovesObjects(t *testing.T) {
 	suite.Integration(t)
 	s3test.Start(t, "etcd")
 	all := at(t, "s3://etcd", config.ObjectStore{})
@@ -112,7 +112,7 @@ func (k *killer) Read(p []byte) (int, error) {
 
 // A server that dies in the middle of an upload has no half backup afterwards, and the
 // backup from before is still the newest.
-func TestServerStopsDuringUpload(t *testing.T) {
+func TestInterruptedUploadKeepsOldBackup(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	p := at(t, "s3://etcd/east", config.ObjectStore{})
@@ -140,7 +140,7 @@ func TestServerStopsDuringUpload(t *testing.T) {
 }
 
 // A list of many objects comes in many responses.
-func TestManyObjects(t *testing.T) {
+func TestListReadsAllPages(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	const count = 10_000

@@ -12,9 +12,9 @@ import (
 // maxPages stops a listing that keeps returning new pages. A page contains up to 1000 objects.
 const maxPages = 10_000
 
-// pages returns an observer that validates the pages of one listing. Without it, the client would follow
+// newPageValidator returns an observer that validates the pages of one listing. Without it, the client would follow
 // continuation tokens forever, and would treat any document, such as a proxy's login page, as an empty list.
-func pages() observer {
+func newPageValidator() observer {
 	seen := map[string]bool{} // by continuation token
 	return func(request *http.Request, answer *http.Response, body []byte) error {
 		query := request.URL.Query()

@@ -13,14 +13,14 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// StallLimit is how long a request may go without progress in either direction. There is no timeout for a
+// StallTimeout is how long a request may go without progress in either direction. There is no timeout for a
 // whole transfer, because its duration depends on the database size and the network. Only tests change this
 // value.
-var StallLimit = 30 * time.Second
+var StallTimeout = 30 * time.Second
 
-// maxResponse is the maximum size of a response other than an object, in bytes. A page of a listing contains
+// maxResponseSize is the maximum size of a response other than an object, in bytes. A page of a listing contains
 // at most 1000 keys of 1024 bytes, and encoding can triple their size.
-const maxResponse = 16 << 20
+const maxResponseSize = 16 << 20
 
 // brokenError means that the store's response was missing or incomplete. It implements [net.Error]. It does
 // not wrap the cause, because a reader would mistake a wrapped io.EOF for the end of the object.
@@ -35,8 +35,8 @@ func (brokenError) Temporary() bool { return true }
 
 var errCutOff = brokenError{reason: "the connection broke before the object store's response was complete"}
 
-// broken converts an EOF error to errCutOff and returns other errors unchanged.
-func broken(err error) error {
+// mapEOF converts an EOF error to errCutOff and returns other errors unchanged.
+func mapEOF(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errCutOff
 	}
@@ -62,7 +62,7 @@ func (t stallTransport) RoundTrip(request *http.Request) (*http.Response, error)
 	repeat := request.Method == http.MethodGet && request.URL.Query().Has("location")
 	for attempt := 1; ; attempt++ {
 		answer, err := t.exchange(request)
-		if !repeat || attempt == attempts || err == nil && answer.StatusCode < http.StatusInternalServerError {
+		if !repeat || attempt == maxAttempts || err == nil && answer.StatusCode < http.StatusInternalServerError {
 			return answer, err
 		}
 		if err == nil {
@@ -82,13 +82,13 @@ func (t stallTransport) exchange(request *http.Request) (*http.Response, error) 
 		return answer, err
 	}
 
-	body, err := io.ReadAll(io.LimitReader(answer.Body, maxResponse+1))
+	body, err := io.ReadAll(io.LimitReader(answer.Body, maxResponseSize+1))
 	_ = answer.Body.Close() // ReadAll has already reported any error
 	if err != nil {
 		return nil, err
 	}
-	if len(body) > maxResponse {
-		return nil, brokenError{reason: fmt.Sprintf("the object store's response is larger than %d MiB", maxResponse>>20)}
+	if len(body) > maxResponseSize {
+		return nil, brokenError{reason: fmt.Sprintf("the object store's response is larger than %d MiB", maxResponseSize>>20)}
 	}
 
 	if see, ok := request.Context().Value(observerKey{}).(observer); ok {
@@ -102,7 +102,7 @@ func (t stallTransport) exchange(request *http.Request) (*http.Response, error) 
 
 // send sends a request with a deadline that is extended whenever either body makes progress.
 func (t stallTransport) send(request *http.Request) (*http.Response, error) {
-	limit := StallLimit
+	limit := StallTimeout
 	if request.Method == http.MethodPost { // some stores send nothing while completing a multipart upload
 		limit *= 2
 	}
@@ -119,7 +119,7 @@ func (t stallTransport) send(request *http.Request) (*http.Response, error) {
 	answer, err := t.next.RoundTrip(request)
 	if err != nil {
 		defer d.end()
-		return nil, d.reason(err)
+		return nil, d.failureCause(err)
 	}
 	d.timer.Stop()
 	answer.Body = responseBody{answer.Body, d}
@@ -136,12 +136,12 @@ type deadline struct {
 	sending sync.Mutex // guards the body of the request
 }
 
-// reason returns the error to report for a failed request: the stall if there was one, and otherwise err.
-func (d *deadline) reason(err error) error {
+// failureCause returns the error to report for a failed request: the stall if there was one, and otherwise err.
+func (d *deadline) failureCause(err error) error {
 	if stall, ok := errors.AsType[brokenError](context.Cause(d.ctx)); ok {
 		return stall
 	}
-	return broken(err)
+	return mapEOF(err)
 }
 
 // end cancels the request and blocks further reads of its body, which the client rewinds or refills for the
@@ -187,7 +187,7 @@ func (r responseBody) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	r.deadline.timer.Stop()
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = r.deadline.reason(err)
+		err = r.deadline.failureCause(err)
 	}
 	return n, err
 }

@@ -32,9 +32,9 @@ var explanations = map[string]string{
 	"TemporaryRedirect":            "the bucket is at another endpoint: correct the region or the endpoint",
 }
 
-// locked matches the error code or message with which a store reports that an object is locked, for example
+// objectLockedPattern matches the error code or message with which a store reports that an object is locked, for example
 // by a retention period. Stores do not share a common code for this.
-var locked = regexp.MustCompile(`(?i)object ?lock|\bWORM\b|retention|legal hold`)
+var objectLockedPattern = regexp.MustCompile(`(?i)object ?lock|\bWORM\b|retention|legal hold`)
 
 var isCode = regexp.MustCompile(`^[A-Za-z]`)
 
@@ -62,7 +62,7 @@ func (b *Backend) explain(action, name string, err error) error {
 	case r.Code == "InvalidObjectState":
 		return fmt.Errorf("%s: %w: restore the object (for example with aws s3api restore-object) and try again when the restore has finished",
 			at, backup.ErrArchived)
-	case action != "read" && action != "list" && locked.MatchString(r.Code+" "+r.Message):
+	case action != "read" && action != "list" && objectLockedPattern.MatchString(r.Code+" "+r.Message):
 		return fmt.Errorf("%s: the object is locked, so it was kept and no space was freed (%s: %s): %w", at, r.Code, r.Message, fs.ErrPermission)
 	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !isCode.MatchString(r.Code): // the client has put the HTTP status in Code
 		return fmt.Errorf("%s: %w", at, brokenError{reason: "the object store's response is incomplete or is not valid for S3 (" + r.Code + ")"})

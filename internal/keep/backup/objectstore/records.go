@@ -19,8 +19,8 @@ type recordCache struct {
 // A cachedRecord is the text of a record and its ETag at the time it was read.
 type cachedRecord struct{ tag, text string }
 
-// listed stores the ETags from a new listing and evicts the records that have changed or disappeared.
-func (r *recordCache) listed(tags map[string]string) {
+// updateETags stores the ETags from a new listing and evicts the records that have changed or disappeared.
+func (r *recordCache) updateETags(tags map[string]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.tags = tags

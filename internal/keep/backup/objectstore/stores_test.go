@@ -124,10 +124,10 @@ var quirks = map[string]func(w http.ResponseWriter, r *http.Request, store http.
 }
 
 // An object arrives as it is stored, and no byte more, however a store treats ranges.
-func TestQuirksOfReading(t *testing.T) {
+func TestReadToleratesRangeQuirksOfStores(t *testing.T) {
 	impatient(t)
 	for name, quirk := range quirks {
-		for _, size := range []int{0, 1, firstBlock, 300_000} {
+		for _, size := range []int{0, 1, firstBlockSize, 300_000} {
 			if size == 0 && strings.HasPrefix(name, "unpacked") { // no gzip file is empty
 				continue
 			}
@@ -155,7 +155,7 @@ func TestQuirksOfReading(t *testing.T) {
 }
 
 // Two versions of an object are never mixed, even if the store ignores If-Match.
-func TestObjectChanges(t *testing.T) {
+func TestReadFailsIfObjectIsReplaced(t *testing.T) {
 	for _, conditional := range []bool{true, false} {
 		store := s3test.NewMemory(map[string][]byte{"a.db": noise(200_000)})
 		p := served(t, func(w http.ResponseWriter, r *http.Request) {
@@ -171,7 +171,7 @@ func TestObjectChanges(t *testing.T) {
 	}
 }
 
-func TestWrongRange(t *testing.T) {
+func TestReadRejectsWrongRange(t *testing.T) {
 	store := s3test.NewMemory(map[string][]byte{"a.db": noise(200_000)})
 	for _, always := range []string{"bytes=0-999", "bytes=1000-1999"} {
 		p := served(t, func(w http.ResponseWriter, r *http.Request) {
@@ -188,7 +188,7 @@ func TestWrongRange(t *testing.T) {
 type slowly struct{ io.Reader }
 
 func (s slowly) Read(p []byte) (int, error) {
-	<-time.After(StallLimit - time.Nanosecond)
+	<-time.After(StallTimeout - time.Nanosecond)
 	return s.Reader.Read(p[:min(len(p), 1)])
 }
 
@@ -198,7 +198,7 @@ type roundTrip func(*http.Request) (*http.Response, error)
 func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
 // The deadline is on progress: either direction may take longer than it.
-func TestSlowTransfer(t *testing.T) {
+func TestSlowTransferDoesNotTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		content := noise(11)
 		var sent *http.Request
@@ -219,7 +219,7 @@ func TestSlowTransfer(t *testing.T) {
 	})
 }
 
-func TestListsThatDoNotEnd(t *testing.T) {
+func TestListRejectsEndlessOrInvalidListings(t *testing.T) {
 	impatient(t)
 	page := func(token, contents string) string {
 		return "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>" + token + "</NextContinuationToken>" + contents + "</ListBucketResult>"
@@ -231,7 +231,7 @@ func TestListsThatDoNotEnd(t *testing.T) {
 		{"returned the same continuation token twice", func(int64) string { return page("a", "") }},
 		{"returned the same continuation token twice", func(n int64) string { return page(strconv.FormatInt(n%3, 10), "<Contents><Key>.a</Key></Contents>") }},
 		{"is longer than 10000 pages", func(n int64) string { return page(strconv.FormatInt(n, 10), "") }},
-		{"is larger than 16 MiB", func(int64) string { return "<ListBucketResult>" + strings.Repeat(" ", maxResponse) }},
+		{"is larger than 16 MiB", func(int64) string { return "<ListBucketResult>" + strings.Repeat(" ", maxResponseSize) }},
 		{"not a list of objects", func(int64) string { return "<html><body>Log in</body></html>" }},
 	} {
 		var requests atomic.Int64
@@ -284,7 +284,7 @@ func TestCheckTarget(t *testing.T) {
 	}
 }
 
-func TestArchivedAndLocked(t *testing.T) {
+func TestArchivedAndLockedErrorsAreExplained(t *testing.T) {
 	p := served(t, func(w http.ResponseWriter, r *http.Request) {
 		code, message, _ := strings.Cut(s3test.Key(r), ":")
 		s3test.Fail(w, http.StatusForbidden, code, message)
@@ -327,7 +327,7 @@ func TestSweepUploadInParts(t *testing.T) {
 }
 
 // The parts are removed after an interrupt too, and the user learns if they stay.
-func TestAbort(t *testing.T) {
+func TestCancelledUploadRemovesOrReportsParts(t *testing.T) {
 	for _, allowed := range []bool{true, false} {
 		store := s3test.NewMemory(nil)
 		ctx, interrupt := context.WithCancel(t.Context())
@@ -357,7 +357,7 @@ func (zeros) Read(p []byte) (int, error) {
 }
 
 // An upload holds one part in memory, whatever its size.
-func TestMemoryOfUpload(t *testing.T) {
+func TestUploadHoldsOnePartInMemory(t *testing.T) {
 	const size = 8 * partSize
 	heap := func() int64 {
 		var m runtime.MemStats

@@ -37,7 +37,7 @@ func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64)
 	switch {
 	case err == nil:
 		return nil
-	case (vanished || minio.ToErrorResponse(err).Code == minio.NoSuchUpload) && b.has(ctx, name, r, size):
+	case (vanished || minio.ToErrorResponse(err).Code == minio.NoSuchUpload) && b.hasSameContent(ctx, name, r, size):
 		return nil // the upload was completed and only the response was lost
 	case unfinished:
 		return fmt.Errorf("%w; the uploaded parts could not be removed and will take up space until a lifecycle rule for incomplete uploads deletes them",
@@ -46,9 +46,9 @@ func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64)
 	return b.explain("write", name, err)
 }
 
-// has reports whether the stored object has the same size and tail as r. The tail identifies a snapshot,
+// hasSameContent reports whether the stored object has the same size and tail as r. The tail identifies a snapshot,
 // because it is the snapshot's hash.
-func (b *Backend) has(ctx context.Context, name string, r io.Reader, size int64) bool {
+func (b *Backend) hasSameContent(ctx context.Context, name string, r io.Reader, size int64) bool {
 	local, ok := r.(io.ReaderAt)
 	if !ok {
 		return false

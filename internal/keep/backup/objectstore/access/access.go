@@ -33,31 +33,31 @@ type Store struct {
 func Find(c config.ObjectStore) (Store, error) {
 	p, err := load(c)
 	if err != nil {
-		return Store{}, opaque(err)
+		return Store{}, flattenError(err)
 	}
 
 	store, err := p.store()
 	if err != nil {
-		return Store{}, opaque(err)
+		return Store{}, flattenError(err)
 	}
 	if _, err := p.source(); err != nil {
-		return Store{}, opaque(err)
+		return Store{}, flattenError(err)
 	}
 
 	store.Keys = &Keys{config: c, endpoint: store.Endpoint.String()}
 	return store, nil
 }
 
-// opaque returns an error that has the text of err but does not wrap it. Otherwise callers would mistake a
+// flattenError returns an error that has the text of err but does not wrap it. Otherwise callers would mistake a
 // missing credentials file for a missing backup, or a failed request for keys for a failed request to the
 // store.
-func opaque(err error) error { return errors.New(err.Error()) }
+func flattenError(err error) error { return errors.New(err.Error()) }
 
 // profiles is a snapshot of the AWS CLI's config and credentials files.
 type profiles struct {
-	own                 config.ObjectStore
+	storeConfig         config.ObjectStore
 	config, credentials *file
-	chosen              profile
+	selected            profile
 }
 
 // A profile combines the sections with the same name from the config and credentials files.
@@ -69,23 +69,23 @@ type profile struct {
 
 // load reads the config and credentials files and selects the profile to use.
 func load(c config.ObjectStore) (*profiles, error) {
-	p := &profiles{own: c}
+	p := &profiles{storeConfig: c}
 	var err error
-	if p.config, err = readFile(variable("AWS_CONFIG_FILE"), "config"); err != nil {
+	if p.config, err = readFile(envSetting("AWS_CONFIG_FILE"), "config"); err != nil {
 		return nil, err
 	}
-	named := cmp.Or(option("backup.s3.credentials_file", c.CredentialsFile), variable("AWS_SHARED_CREDENTIALS_FILE"))
+	named := cmp.Or(option("backup.s3.credentials_file", c.CredentialsFile), envSetting("AWS_SHARED_CREDENTIALS_FILE"))
 	if p.credentials, err = readFile(named, "credentials"); err != nil {
 		return nil, err
 	}
-	if c.CredentialsFile != "" && p.credentials.absent != nil {
-		return nil, p.credentials.absent
+	if c.CredentialsFile != "" && p.credentials.missingErr != nil {
+		return nil, p.credentials.missingErr
 	}
 
-	name := cmp.Or(option("backup.s3.profile", c.Profile), variable("AWS_PROFILE"), variable("AWS_DEFAULT_PROFILE"))
+	name := cmp.Or(option("backup.s3.profile", c.Profile), envSetting("AWS_PROFILE"), envSetting("AWS_DEFAULT_PROFILE"))
 	var found bool
-	p.chosen, found = p.profile(cmp.Or(name.value, "default"))
-	if !found && p.chosen.name != "default" {
+	p.selected, found = p.profile(cmp.Or(name.value, "default"))
+	if !found && p.selected.name != "default" {
 		return nil, name.errorf("refers to the profile %s, which is not in %s", config.Quote(name.value), p.paths())
 	}
 	return p, nil

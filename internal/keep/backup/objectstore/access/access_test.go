@@ -118,7 +118,7 @@ func TestPrecedenceOfKeys(t *testing.T) {
 	}
 }
 
-func TestFilesAsPeopleSaveThem(t *testing.T) {
+func TestFindToleratesFileFormattingVariants(t *testing.T) {
 	plain := "[default]\n" + pair("east") + "endpoint_url = https://east.example\n"
 	wide := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(strings.ReplaceAll(plain, "\n", "\r\n"))) {
@@ -151,7 +151,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-func TestEndpoint(t *testing.T) {
+func TestFindResolvesEndpointAndRegion(t *testing.T) {
 	const (
 		general  = "[default]\nendpoint_url = https://profile\n"
 		services = general + "services = own\n[services own]\nsts =\n  endpoint_url = https://sts\ns3 =\n  endpoint_url = https://services\n"
@@ -188,7 +188,7 @@ func TestEndpoint(t *testing.T) {
 }
 
 // What cannot be used is refused before any request, with its place and without its value.
-func TestRefusals(t *testing.T) {
+func TestFindRejectsInvalidSettings(t *testing.T) {
 	const (
 		head = "[default]\n"
 		role = head + "role_arn = arn:a\n"
@@ -258,7 +258,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestRenewedFiles(t *testing.T) {
+func TestKeysFollowChangesToCredentialsFile(t *testing.T) {
 	const head = "[default]\nendpoint_url = https://east\n"
 	store := setup{credentials: head + pair("old")}.find(t)
 	wantKeys(t, store, "old")
@@ -275,7 +275,7 @@ func TestRenewedFiles(t *testing.T) {
 	wantError(t, err, "has changed")
 }
 
-func TestTokenService(t *testing.T) {
+func TestSTSEndpointSelection(t *testing.T) {
 	for variables, want := range map[string]string{
 		"":                      "https://sts.amazonaws.com",
 		"AWS_REGION=eu-west-1":  "https://sts.eu-west-1.amazonaws.com",

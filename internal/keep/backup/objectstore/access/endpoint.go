@@ -14,9 +14,9 @@ import (
 const amazonS3 = "https://s3.amazonaws.com"
 
 var (
-	// separateCloud matches the regions of separate AWS partitions, which the global endpoints do not serve.
-	separateCloud = regexp.MustCompile(`^(cn-|us-gov-|us-iso|eu-iso|eusc-)`)
-	amazonHost    = regexp.MustCompile(`\.(amazonaws\.com(\.cn)?|api\.aws)$`)
+	// otherPartitionRegion matches the regions of separate AWS partitions, which the global endpoints do not serve.
+	otherPartitionRegion = regexp.MustCompile(`^(cn-|us-gov-|us-iso|eu-iso|eusc-)`)
+	amazonHost           = regexp.MustCompile(`\.(amazonaws\.com(\.cn)?|api\.aws)$`)
 )
 
 // store returns the connection settings, without Keys.
@@ -25,16 +25,16 @@ func (p *profiles) store() (Store, error) {
 	if err != nil {
 		return Store{}, err
 	}
-	store := Store{Endpoint: endpoint, PathStyle: p.own.PathStyle}
+	store := Store{Endpoint: endpoint, PathStyle: p.storeConfig.PathStyle}
 
 	// A profile's region is only the user's usual region, and the AWS CLI follows Amazon S3's redirect from
 	// there to the bucket's region. Our client only finds the bucket's region if it is given none.
 	region := p.region()
-	if region.at == "" || endpoint.String() != amazonS3 || separateCloud.MatchString(region.value) {
+	if region.at == "" || endpoint.String() != amazonS3 || otherPartitionRegion.MatchString(region.value) {
 		store.Region = region.value
 	}
 
-	if style := p.chosen.section["s3.addressing_style"]; style.given() && store.PathStyle == "" {
+	if style := p.selected.section["s3.addressing_style"]; style.isSet() && store.PathStyle == "" {
 		pathStyle, ok := map[string]string{"path": "true", "virtual": "false", "auto": ""}[style.value]
 		if !ok {
 			return Store{}, style.errorf("must be path, virtual or auto")
@@ -42,7 +42,7 @@ func (p *profiles) store() (Store, error) {
 		store.PathStyle = pathStyle
 	}
 
-	ca := cmp.Or(option("backup.s3.ca_file", p.own.CAFile), variable("AWS_CA_BUNDLE"), p.chosen.section["ca_bundle"])
+	ca := cmp.Or(option("backup.s3.ca_file", p.storeConfig.CAFile), envSetting("AWS_CA_BUNDLE"), p.selected.section["ca_bundle"])
 	store.CAFile = expandHome(ca.value)
 	if ca.at != "" && ca.value != "" {
 		if _, err := textfile.ReadPool(store.CAFile); err != nil {
@@ -54,23 +54,23 @@ func (p *profiles) store() (Store, error) {
 
 // region returns the region that is configured, if any.
 func (p *profiles) region() setting {
-	return cmp.Or(option("backup.s3.region", p.own.Region), variable("AWS_REGION"), variable("AWS_DEFAULT_REGION"), p.chosen.section["region"])
+	return cmp.Or(option("backup.s3.region", p.storeConfig.Region), envSetting("AWS_REGION"), envSetting("AWS_DEFAULT_REGION"), p.selected.section["region"])
 }
 
 // storeEndpoint returns the URL of the store.
 func (p *profiles) storeEndpoint() (*url.URL, error) {
-	s := option("backup.s3.endpoint", p.own.Endpoint)
-	if !s.given() {
+	s := option("backup.s3.endpoint", p.storeConfig.Endpoint)
+	if !s.isSet() {
 		var err error
 		if s, err = p.endpoint("s3"); err != nil {
 			return nil, err
 		}
 	}
-	if !s.given() {
+	if !s.isSet() {
 		return url.Parse(amazonS3)
 	}
 
-	if err := config.CheckStoreURL(s.value, p.own.AllowHTTP); err != nil {
+	if err := config.CheckStoreURL(s.value, p.storeConfig.AllowHTTP); err != nil {
 		return nil, s.errorf("%w", err)
 	}
 	return url.Parse(s.value)
@@ -78,16 +78,16 @@ func (p *profiles) storeEndpoint() (*url.URL, error) {
 
 // endpoint returns the configured endpoint of a service. An unset result means Amazon's default endpoint.
 func (p *profiles) endpoint(service string) (setting, error) {
-	settings := p.chosen.section
-	ignore, err := cmp.Or(variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), settings["ignore_configured_endpoint_urls"]).enabled()
+	settings := p.selected.section
+	ignore, err := cmp.Or(envSetting("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), settings["ignore_configured_endpoint_urls"]).enabled()
 	if err != nil {
 		return setting{}, err
 	}
 	if ignore {
-		return setting{}, p.refuseFIPS(service)
+		return setting{}, p.rejectFIPS(service)
 	}
 
-	if s := cmp.Or(variable(endpointVariable(service)), variable("AWS_ENDPOINT_URL")); s.given() {
+	if s := cmp.Or(envSetting(endpointVariable(service)), envSetting("AWS_ENDPOINT_URL")); s.isSet() {
 		return s, nil
 	}
 
@@ -97,15 +97,15 @@ func (p *profiles) endpoint(service string) (setting, error) {
 	}
 	// The nested form within a profile comes from a plugin that the manuals of several stores use.
 	nested := service + ".endpoint_url"
-	if s := cmp.Or(services[nested], settings[nested], settings[service+"api.endpoint_url"], settings["endpoint_url"]); s.given() {
+	if s := cmp.Or(services[nested], settings[nested], settings[service+"api.endpoint_url"], settings["endpoint_url"]); s.isSet() {
 		return s, nil
 	}
 
 	// Reject misspelt settings, because the user probably did not mean to use Amazon's endpoint.
-	if s := cmp.Or(settings["endpoint"], settings["endpoint-url"], settings["aws_endpoint_url"]); s.given() {
+	if s := cmp.Or(settings["endpoint"], settings["endpoint-url"], settings["aws_endpoint_url"]); s.isSet() {
 		return setting{}, s.errorf("is not a valid setting: use endpoint_url")
 	}
-	return setting{}, cmp.Or(p.config.absent, p.credentials.absent, p.refuseFIPS(service))
+	return setting{}, cmp.Or(p.config.missingErr, p.credentials.missingErr, p.rejectFIPS(service))
 }
 
 // endpointVariable returns the name of the environment variable that sets a service's endpoint.
@@ -113,8 +113,8 @@ func endpointVariable(service string) string { return "AWS_ENDPOINT_URL_" + stri
 
 // services returns the [services NAME] section that the profile refers to, or nil if it refers to none.
 func (p *profiles) services() (section, error) {
-	name := p.chosen.section["services"]
-	if !name.given() {
+	name := p.selected.section["services"]
+	if !name.isSet() {
 		return nil, nil
 	}
 
@@ -123,16 +123,16 @@ func (p *profiles) services() (section, error) {
 	switch {
 	case len(services) == 0:
 		return nil, name.errorf("refers to a [services NAME] section that is empty or missing in %s", p.config.path)
-	case services["endpoint_url"].given():
+	case services["endpoint_url"].isSet():
 		return nil, services["endpoint_url"].errorf("must be indented under a service line, such as \"s3 =\"")
 	}
 	return services, nil
 }
 
-// refuseFIPS returns an error if the user requires FIPS 140 endpoints, because the default endpoints are not
+// rejectFIPS returns an error if the user requires FIPS 140 endpoints, because the default endpoints are not
 // compliant.
-func (p *profiles) refuseFIPS(service string) error {
-	s := cmp.Or(variable("AWS_USE_FIPS_ENDPOINT"), p.chosen.section["use_fips_endpoint"])
+func (p *profiles) rejectFIPS(service string) error {
+	s := cmp.Or(envSetting("AWS_USE_FIPS_ENDPOINT"), p.selected.section["use_fips_endpoint"])
 	if demanded, err := s.enabled(); !demanded {
 		return err
 	}

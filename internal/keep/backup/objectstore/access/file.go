@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// maxFile is the maximum size of a config or credentials file, in bytes. Even tools that write a profile for
+// maxFileSize is the maximum size of a config or credentials file, in bytes. Even tools that write a profile for
 // every account and role in an organisation stay far below it.
-const maxFile = 4 << 20
+const maxFileSize = 4 << 20
 
 // A setting is a value and its origin. Errors name the origin and never the value, because a
 // secret key can be pasted anywhere.
@@ -23,8 +23,8 @@ type setting struct {
 	at          string // "file:line: ", or empty for a variable or a key of our configuration
 }
 
-// given reports whether the setting is present, even if its value is empty.
-func (s setting) given() bool { return s.name != "" }
+// isSet reports whether the setting is present, even if its value is empty.
+func (s setting) isSet() bool { return s.name != "" }
 
 // errorf returns an error that begins with the origin and the name of the setting.
 func (s setting) errorf(format string, args ...any) error {
@@ -50,25 +50,25 @@ func option(name, value string) setting {
 	return setting{name: name, value: value}
 }
 
-// variable returns an environment variable as a setting. It trims white space, because Kubernetes Secrets
+// envSetting returns an environment variable as a setting. It trims white space, because Kubernetes Secrets
 // often end with a newline.
-func variable(name string) setting { return option(name, strings.TrimSpace(os.Getenv(name))) }
+func envSetting(name string) setting { return option(name, strings.TrimSpace(os.Getenv(name))) }
 
 // A section maps lower-case names to settings. Nested settings have names such as "s3.endpoint_url".
 type section map[string]setting
 
 // A file is ~/.aws/config or ~/.aws/credentials.
 type file struct {
-	path     string
-	text     string
-	sections map[string]section // keyed by a name such as "east" or "profile east"
-	absent   error              // set if the user specified the file but it does not exist
+	path       string
+	text       string
+	sections   map[string]section // keyed by a name such as "east" or "profile east"
+	missingErr error              // set if the user specified the file but it does not exist
 }
 
 // readFile reads the file that the setting refers to or, if it is unset, ~/.aws/name.
 func readFile(named setting, name string) (*file, error) {
 	f := &file{path: expandHome("~/.aws/" + name)}
-	if named.given() {
+	if named.isSet() {
 		f.path = expandHome(named.value)
 	}
 	if f.path == os.DevNull { // the usual way to disable a file
@@ -76,14 +76,14 @@ func readFile(named setting, name string) (*file, error) {
 	}
 
 	// A service often has no home directory or no permission to access it.
-	if _, err := os.Stat(f.path); err != nil && !named.given() {
+	if _, err := os.Stat(f.path); err != nil && !named.isSet() {
 		return f, nil
 	}
 
-	text, err := textfile.ReadRegular(f.path, maxFile)
+	text, err := textfile.ReadRegular(f.path, maxFileSize)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		f.absent = named.errorf("refers to %s, which does not exist: create the file or remove the setting", f.path)
+		f.missingErr = named.errorf("refers to %s, which does not exist: create the file or remove the setting", f.path)
 		return f, nil
 	case err != nil:
 		return nil, err
@@ -193,7 +193,7 @@ func (p *parser) begin(title string) {
 
 // set adds a setting to the current section.
 func (p *parser) set(s setting) error {
-	if before := p.current[s.name]; before.given() && before.value != s.value {
+	if before := p.current[s.name]; before.isSet() && before.value != s.value {
 		return fmt.Errorf("this setting is already defined with a different value at %s: remove one of the two", strings.TrimSuffix(before.at, ": "))
 	}
 	p.current[s.name] = s

@@ -18,8 +18,8 @@ const (
 	// timeout limits the total time of the programs and requests needed to obtain one set of keys. The S3
 	// client does not pass on its caller's deadline.
 	timeout = 30 * time.Second
-	// maxAnswer is the maximum size of a response or program output that contains keys, in bytes.
-	maxAnswer = 1 << 20
+	// maxResponseSize is the maximum size of a response or program output that contains keys, in bytes.
+	maxResponseSize = 1 << 20
 )
 
 // Keys is the [credentials.Provider] for a store. It rereads the config and credentials files for each
@@ -28,10 +28,10 @@ type Keys struct {
 	config   config.ObjectStore
 	endpoint string
 
-	mu    sync.Mutex
-	files [2]string // contents of the files when the keys were obtained
-	keys  credentials.Value
-	renew time.Time // zero: the keys do not expire
+	mu      sync.Mutex
+	files   [2]string // contents of the files when the keys were obtained
+	keys    credentials.Value
+	renewAt time.Time // zero: the keys do not expire
 }
 
 // IsExpired always returns true, so that the client retrieves the keys for every request.
@@ -47,12 +47,12 @@ func (k *Keys) RetrieveWithCredContext(cc *credentials.CredContext) (credentials
 	ctx, cancel := context.WithTimeoutCause(cmp.Or(cc.Context, context.Background()), timeout, fmt.Errorf("no response within %s", timeout))
 	defer cancel()
 
-	client := webclient.New(cmp.Or(cmp.Or(cc.Client, http.DefaultClient).Transport, http.DefaultTransport), timeout, maxAnswer)
+	client := webclient.New(cmp.Or(cmp.Or(cc.Client, http.DefaultClient).Transport, http.DefaultTransport), timeout, maxResponseSize)
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 	keys, err := k.current(ctx, client)
 	if err != nil {
-		return credentials.Value{}, opaque(err)
+		return credentials.Value{}, flattenError(err)
 	}
 	keys.SignerType = credentials.SignatureV4
 	return keys, nil
@@ -69,7 +69,7 @@ func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Va
 	}
 	files := [2]string{p.config.text, p.credentials.text}
 	cached := k.keys.AccessKeyID != "" && files == k.files
-	if cached && (k.renew.IsZero() || now().Before(k.renew)) {
+	if cached && (k.renewAt.IsZero() || now().Before(k.renewAt)) {
 		return k.keys, nil
 	}
 
@@ -81,9 +81,9 @@ func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Va
 		keys = k.keys // keep using the old keys until they expire, so that an upload can continue
 	}
 
-	k.files, k.keys, k.renew = files, keys, time.Time{}
+	k.files, k.keys, k.renewAt = files, keys, time.Time{}
 	if !keys.Expiration.IsZero() {
-		k.renew = now().Add(keys.Expiration.Sub(now()) / 5 * 4)
+		k.renewAt = now().Add(keys.Expiration.Sub(now()) / 5 * 4)
 	}
 	return keys, nil
 }
@@ -96,7 +96,7 @@ func (k *Keys) obtain(ctx context.Context, client *http.Client, p *profiles) (cr
 		return credentials.Value{}, err
 	}
 	if endpoint.String() != k.endpoint {
-		return credentials.Value{}, fmt.Errorf("the endpoint of the profile %s has changed: the next attempt will use the new endpoint", config.Quote(p.chosen.name))
+		return credentials.Value{}, fmt.Errorf("the endpoint of the profile %s has changed: the next attempt will use the new endpoint", config.Quote(p.selected.name))
 	}
 
 	obtain, err := p.source()

@@ -109,7 +109,7 @@ const (
 	metadata = "/latest/api/token, /latest/meta-data/iam/security-credentials/, /latest/meta-data/iam/security-credentials/machine"
 )
 
-func TestTemporaryKeys(t *testing.T) {
+func TestEachSourceFetchesAndCachesKeys(t *testing.T) {
 	i := startIssuer(t)
 	person := "[person]\n" + pair("person")
 	inContainer := "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + i.url + "/container"
@@ -163,33 +163,33 @@ func TestTemporaryKeys(t *testing.T) {
 	}
 }
 
-func TestRenewal(t *testing.T) {
+func TestTemporaryKeysAreRenewedBeforeExpiry(t *testing.T) {
 	i := startIssuer(t)
 	store := setup{config: keeper + "web_identity_token_file = ~/.aws/token", variables: i.variables}.find(t)
 	write(t, "token", "old")
 	wantKeys(t, store, "keeper")
-	if left := time.Until(store.Keys.renew); left < 40*time.Minute || left > 50*time.Minute {
+	if left := time.Until(store.Keys.renewAt); left < 40*time.Minute || left > 50*time.Minute {
 		t.Errorf("keys for an hour are renewed after %s", left)
 	}
 
 	past := time.Now().Add(-time.Second)
 	write(t, "token", "new")
-	store.Keys.renew = past
+	store.Keys.renewAt = past
 	wantKeys(t, store, "keeper")
 	if got := i.seen(); got != "/ keeper night old, / keeper night new" {
 		t.Errorf("requests: %s", got)
 	}
 
 	i.answer(http.NotFound)
-	store.Keys.renew = past
+	store.Keys.renewAt = past
 	wantKeys(t, store, "keeper") // they are still valid
 
-	store.Keys.renew, store.Keys.keys.Expiration = past, past
+	store.Keys.renewAt, store.Keys.keys.Expiration = past, past
 	_, err := store.Keys.Retrieve()
 	wantError(t, err, "HTTP status 404")
 }
 
-func TestFailingTokenService(t *testing.T) {
+func TestSTSErrorsAreReportedWithoutSecrets(t *testing.T) {
 	i, elsewhere := startIssuer(t), startIssuer(t)
 	text := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, status) }
@@ -200,7 +200,7 @@ func TestFailingTokenService(t *testing.T) {
 		"AccessKeyId or SecretAccessKey is missing":       text(200, "<AssumeRoleResponse><AssumeRoleResult><Credentials/></AssumeRoleResult></AssumeRoleResponse>"),
 		"did not return a valid STS response":             text(200, "<AssumeRoleResponse/>"),
 		"valid STS response (HTTP status 200)":            text(200, "<a><AssumeRoleResult><Credentials><Expiration>"+secret+"</Expiration></Credentials></AssumeRoleResult></a>"),
-		"the response has more than":                      text(200, strings.Repeat(" ", maxAnswer+1)),
+		"the response has more than":                      text(200, strings.Repeat(" ", maxResponseSize+1)),
 		"HTTP status 200":                                 text(200, secret),
 		"HTTP status 307":                                 http.RedirectHandler(elsewhere.url, http.StatusTemporaryRedirect).ServeHTTP,
 	} {
@@ -223,7 +223,7 @@ func loggedIn(t *testing.T, region, variables string) Store {
 	return store
 }
 
-func TestPortal(t *testing.T) {
+func TestSSOPortalHostDependsOnRegion(t *testing.T) {
 	for region, want := range map[string]string{"eu-west-1": "eu-west-1.amazonaws.com", "cn-north-1": "cn-north-1.amazonaws.com.cn"} {
 		if got := addresses(loggedIn(t, region, "")); got != "https://portal.sso."+want+"/federation/credentials" {
 			t.Errorf("%s: %s", region, got)
@@ -231,7 +231,7 @@ func TestPortal(t *testing.T) {
 	}
 }
 
-func TestFailingPortal(t *testing.T) {
+func TestSSOErrorsAreReportedWithoutSecrets(t *testing.T) {
 	i := startIssuer(t)
 	for _, c := range []struct {
 		status     int
@@ -242,7 +242,7 @@ func TestFailingPortal(t *testing.T) {
 		{status: 200, body: secret, want: "did not return a valid IAM Identity Center response"},
 		{status: 200, body: "null", want: "did not return a valid IAM Identity Center response"},
 		{status: 200, body: `{"roleCredentials": {}}`, want: "is missing"},
-		{status: 200, body: strings.Repeat(" ", maxAnswer+1), want: "the response has more than"},
+		{status: 200, body: strings.Repeat(" ", maxResponseSize+1), want: "the response has more than"},
 	} {
 		i.answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.body, c.status) })
 		_, err := loggedIn(t, "a", i.variables).Keys.Retrieve()
@@ -251,7 +251,7 @@ func TestFailingPortal(t *testing.T) {
 	}
 }
 
-func TestSilentServices(t *testing.T) {
+func TestUnresponsiveSTSAndSSOTimeOut(t *testing.T) {
 	i := startIssuer(t)
 	i.answer(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	check := func(store Store) {
@@ -302,7 +302,7 @@ func TestMetadataServiceIsOptIn(t *testing.T) {
 	}
 }
 
-func TestMissingTokens(t *testing.T) {
+func TestMissingTokenFilesAreReported(t *testing.T) {
 	i := startIssuer(t)
 	for text, want := range map[string]string{
 		keeper + "web_identity_token_file = " + secret:                                                   "config:4: web_identity_token_file provided no access keys",
@@ -325,15 +325,15 @@ func program(t *testing.T, script string) Store {
 	return store
 }
 
-func TestProcess(t *testing.T) {
+func TestCredentialProcessRunsOnceUntilRenewal(t *testing.T) {
 	store := program(t, `echo >> runs; printf '{"Version": 1, "AccessKeyId": "%s", "SecretAccessKey": "%s", "Expiration": "2099-01-01T00:00:00+0000"}' "$1$(grep -c '' runs)" "$2"`)
 	wantKeys(t, store, "a #b1")
 	wantKeys(t, store, "a #b1")
-	store.Keys.renew = time.Now().Add(-time.Second)
+	store.Keys.renewAt = time.Now().Add(-time.Second)
 	wantKeys(t, store, "a #b2")
 }
 
-func TestFailingProcess(t *testing.T) {
+func TestCredentialProcessErrorsHideSecrets(t *testing.T) {
 	const keys = `echo '{"Version": 1, "AccessKeyId": "a", "SecretAccessKey": "` + secret + `"`
 	for script, want := range map[string]string{
 		`echo "$2"; echo "$2" >&2; exit 3`:                "exit status 3",

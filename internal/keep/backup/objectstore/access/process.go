@@ -18,10 +18,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// process returns a source that runs the credential_process command and reads the keys from its output. As in
+// processSource returns a source that runs the credential_process command and reads the keys from its output. As in
 // the AWS CLI, no shell is involved.
-func process(command setting) (source, error) {
-	if !command.given() {
+func processSource(command setting) (source, error) {
+	if !command.isSet() {
 		return nil, nil
 	}
 	words, closed := splitCommand(command.value, runtime.GOOS == "windows")
@@ -32,7 +32,7 @@ func process(command setting) (source, error) {
 		return nil, command.errorf("is empty")
 	}
 
-	return checked(command, func(ctx context.Context, _ *http.Client) (credentials.Value, error) {
+	return withValidation(command, func(ctx context.Context, _ *http.Client) (credentials.Value, error) {
 		output, err := run(ctx, words)
 		if err != nil {
 			return credentials.Value{}, err
@@ -94,7 +94,7 @@ func run(ctx context.Context, words []string) ([]byte, error) {
 	}
 	switch {
 	case output.exceeded:
-		return nil, fmt.Errorf("the program printed more than %d bytes", maxAnswer)
+		return nil, fmt.Errorf("the program printed more than %d bytes", maxResponseSize)
 	case err == nil || errors.Is(err, exec.ErrWaitDelay):
 		return output.data, nil
 	case ctx.Err() != nil:
@@ -103,14 +103,14 @@ func run(ctx context.Context, words []string) ([]byte, error) {
 	return nil, fmt.Errorf("the program failed (%w): run it manually to see why; its output is not shown because it may contain secrets", err)
 }
 
-// limitedOutput keeps at most maxAnswer bytes.
+// limitedOutput keeps at most maxResponseSize bytes.
 type limitedOutput struct {
 	data     []byte
 	exceeded bool
 }
 
 func (o *limitedOutput) Write(p []byte) (int, error) {
-	o.exceeded = len(o.data)+len(p) > maxAnswer
+	o.exceeded = len(o.data)+len(p) > maxResponseSize
 	if o.exceeded {
 		return 0, errors.New("too much output")
 	}

@@ -19,15 +19,15 @@ import (
 )
 
 const (
-	// maxToken is the maximum size of a file with a token, in bytes. STS accepts 20,000 characters.
-	maxToken = 64 << 10
+	// maxTokenSize is the maximum size of a file with a token, in bytes. STS accepts 20,000 characters.
+	maxTokenSize = 64 << 10
 	// defaultRegion is the signing region if none is configured.
 	defaultRegion = "us-east-1"
 )
 
 // role returns a source that assumes a profile's role, using the keys from its source_profile or credential_source.
 func (p *profiles) role(of profile, via []string) (source, error) {
-	if err := p.unsupported(of.section["mfa_serial"]); err != nil {
+	if err := p.rejectUnsupported(of.section["mfa_serial"]); err != nil {
 		return nil, err
 	}
 	sourceKeys, err := p.sourceOfRole(of, via)
@@ -44,30 +44,30 @@ func (p *profiles) role(of profile, via []string) (source, error) {
 		call.input.ExternalId = &id
 	}
 
-	return checked(arn, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
+	return withValidation(arn, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
 		keys, err := sourceKeys(ctx, client)
 		if err != nil {
 			return credentials.Value{}, err
 		}
-		return call.withKeys(ctx, newExchange(client), keys)
+		return call.withKeys(ctx, newRecordingClient(client), keys)
 	}), nil
 }
 
-// webIdentityInVariables returns the source for the web identity role that a platform such as EKS has set in
+// webIdentityFromEnv returns the source for the web identity role that a platform such as EKS has set in
 // the environment, or nil.
-func (p *profiles) webIdentityInVariables() (source, error) {
-	token := variable("AWS_WEB_IDENTITY_TOKEN_FILE")
-	if !token.given() {
+func (p *profiles) webIdentityFromEnv() (source, error) {
+	token := envSetting("AWS_WEB_IDENTITY_TOKEN_FILE")
+	if !token.isSet() {
 		return nil, nil
 	}
-	settings := p.chosen.section
-	return p.webIdentity(token, cmp.Or(variable("AWS_ROLE_ARN"), settings["role_arn"]),
-		cmp.Or(variable("AWS_ROLE_SESSION_NAME"), settings["role_session_name"]), setting{})
+	settings := p.selected.section
+	return p.webIdentity(token, cmp.Or(envSetting("AWS_ROLE_ARN"), settings["role_arn"]),
+		cmp.Or(envSetting("AWS_ROLE_SESSION_NAME"), settings["role_session_name"]), setting{})
 }
 
 // webIdentity returns a source that assumes a role with the web identity token in a file.
 func (p *profiles) webIdentity(file, arn, session, duration setting) (source, error) {
-	if !arn.given() {
+	if !arn.isSet() {
 		return nil, file.errorf("requires a role: set role_arn in the profile or AWS_ROLE_ARN in the environment")
 	}
 	call, err := p.newCall(arn, session, duration)
@@ -75,30 +75,30 @@ func (p *profiles) webIdentity(file, arn, session, duration setting) (source, er
 		return nil, err
 	}
 
-	return checked(file, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
-		token, err := textfile.ReadRegular(expandHome(file.value), maxToken)
+	return withValidation(file, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
+		token, err := textfile.ReadRegular(expandHome(file.value), maxTokenSize)
 		if err != nil {
 			return credentials.Value{}, textfile.Reason(err)
 		}
-		return call.withToken(ctx, newExchange(client), strings.TrimSpace(string(token)))
+		return call.withToken(ctx, newRecordingClient(client), strings.TrimSpace(string(token)))
 	}), nil
 }
 
 // A call is a request to the Security Token Service (STS). The SDK's providers (stscreds) are not used,
 // because they would shorten a session to 15 minutes and panic if a response lacks a field.
-type call struct {
+type stsCall struct {
 	service service
 	region  string // signing region
 	input   sts.AssumeRoleInput
 }
 
 // newCall prepares a request for the keys of a role.
-func (p *profiles) newCall(arn, session, duration setting) (*call, error) {
+func (p *profiles) newCall(arn, session, duration setting) (*stsCall, error) {
 	if arn.value == "" {
 		return nil, arn.errorf("is empty: put the value on the same line as the name")
 	}
 	input := sts.AssumeRoleInput{RoleArn: &arn.value, RoleSessionName: new(cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", now().Unix())))}
-	if duration.given() {
+	if duration.isSet() {
 		seconds, err := strconv.ParseInt(duration.value, 10, 32)
 		if err != nil || seconds <= 0 {
 			return nil, duration.errorf("must be a number of seconds, such as 3600")
@@ -107,7 +107,7 @@ func (p *profiles) newCall(arn, session, duration setting) (*call, error) {
 	}
 
 	s, err := p.tokenService(arn)
-	return &call{service: s, region: cmp.Or(p.region().value, defaultRegion), input: input}, err
+	return &stsCall{service: s, region: cmp.Or(p.region().value, defaultRegion), input: input}, err
 }
 
 // tokenService returns the STS endpoint at which to assume a role.
@@ -123,20 +123,20 @@ func (p *profiles) tokenService(arn setting) (service, error) {
 
 	// Do not send another store's keys or tokens to Amazon. A role from environment variables is an
 	// exception, because those are set by EKS.
-	if !configured.given() && !amazonHost.MatchString(store.Hostname()) && arn.at != "" {
+	if !configured.isSet() && !amazonHost.MatchString(store.Hostname()) && arn.at != "" {
 		return service{}, arn.errorf("requires an STS endpoint for %s: set AWS_ENDPOINT_URL_STS (often the same URL as the object store)", store.Host)
 	}
 	return p.service("sts", p.region())
 }
 
 // client returns an STS client that does not retry, because the store's client already does.
-func (c *call) client(x *exchange) *sts.Client {
+func (c *stsCall) client(x *recordingClient) *sts.Client {
 	options := sts.Options{BaseEndpoint: c.service.url, Region: c.service.region, HTTPClient: x, Retryer: aws.NopRetryer{}}
 	return sts.New(options, sts.WithSigV4SigningRegion(c.region))
 }
 
 // withKeys assumes the role, signing the request with the given keys.
-func (c *call) withKeys(ctx context.Context, x *exchange, keys credentials.Value) (credentials.Value, error) {
+func (c *stsCall) withKeys(ctx context.Context, x *recordingClient, keys credentials.Value) (credentials.Value, error) {
 	answer, err := c.client(x).AssumeRole(ctx, &c.input, func(o *sts.Options) {
 		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 			return aws.Credentials{AccessKeyID: keys.AccessKeyID, SecretAccessKey: keys.SecretAccessKey, SessionToken: keys.SessionToken}, nil
@@ -145,22 +145,22 @@ func (c *call) withKeys(ctx context.Context, x *exchange, keys credentials.Value
 	if err != nil || answer.Credentials == nil {
 		return credentials.Value{}, c.failure(x, keys, "")
 	}
-	return issued(answer.Credentials), nil
+	return keysFromSTS(answer.Credentials), nil
 }
 
 // withToken assumes the role with a web identity.
-func (c *call) withToken(ctx context.Context, x *exchange, token string) (credentials.Value, error) {
+func (c *stsCall) withToken(ctx context.Context, x *recordingClient, token string) (credentials.Value, error) {
 	answer, err := c.client(x).AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{
 		RoleArn: c.input.RoleArn, RoleSessionName: c.input.RoleSessionName, DurationSeconds: c.input.DurationSeconds, WebIdentityToken: &token,
 	})
 	if err != nil || answer.Credentials == nil {
 		return credentials.Value{}, c.failure(x, credentials.Value{}, token)
 	}
-	return issued(answer.Credentials), nil
+	return keysFromSTS(answer.Credentials), nil
 }
 
-// issued converts the credentials in an STS response to minio-go's type.
-func issued(c *types.Credentials) credentials.Value {
+// keysFromSTS converts the credentials in an STS response to minio-go's type.
+func keysFromSTS(c *types.Credentials) credentials.Value {
 	return credentials.Value{
 		AccessKeyID: aws.ToString(c.AccessKeyId), SecretAccessKey: aws.ToString(c.SecretAccessKey),
 		SessionToken: aws.ToString(c.SessionToken), Expiration: aws.ToTime(c.Expiration),
@@ -168,7 +168,7 @@ func issued(c *types.Credentials) credentials.Value {
 }
 
 // failure returns the error for a failed call, with the given keys and token masked.
-func (c *call) failure(x *exchange, keys credentials.Value, token string) error {
+func (c *stsCall) failure(x *recordingClient, keys credentials.Value, token string) error {
 	if x.err != nil {
 		return x.err
 	}
@@ -182,7 +182,7 @@ func (c *call) failure(x *exchange, keys credentials.Value, token string) error 
 
 // mask returns the first line of an STS error message, with the values from the request replaced by their
 // parameter names.
-func (c *call) mask(message string, keys credentials.Value, token string) string {
+func (c *stsCall) mask(message string, keys credentials.Value, token string) string {
 	var pairs []string
 	add := func(value, name string) {
 		if value != "" {

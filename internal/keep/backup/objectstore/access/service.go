@@ -28,9 +28,9 @@ func (p *profiles) service(name string, region setting) (service, error) {
 	switch {
 	case err != nil:
 		return service{}, err
-	case s.given() && config.CheckStoreURL(s.value, p.own.AllowHTTP) != nil:
+	case s.isSet() && config.CheckStoreURL(s.value, p.storeConfig.AllowHTTP) != nil:
 		return service{}, s.errorf("must be a URL like https://%s.example, without a path; http needs backup.s3.allow_http", name)
-	case s.given():
+	case s.isSet():
 		// The SDK rejects a region that cannot be part of a host, but other stores allow any name.
 		return service{url: new(strings.TrimRight(s.value, "/")), region: defaultRegion}, nil
 	case region.value != "" && !regionName.MatchString(region.value):
@@ -41,7 +41,7 @@ func (p *profiles) service(name string, region setting) (service, error) {
 
 // An exchange is the HTTP client for one SDK call. It records the response so that we can build our own error
 // messages, because the SDK's errors quote the parameters and the response.
-type exchange struct {
+type recordingClient struct {
 	client *http.Client
 
 	host   string
@@ -50,12 +50,12 @@ type exchange struct {
 	err    error // why there is no complete response
 }
 
-func newExchange(client *http.Client) *exchange {
-	return &exchange{client: client, err: errors.New("the request was not sent: check the region and the endpoint")}
+func newRecordingClient(client *http.Client) *recordingClient {
+	return &recordingClient{client: client, err: errors.New("the request was not sent: check the region and the endpoint")}
 }
 
 // Do sends a request, and reads the whole response.
-func (x *exchange) Do(request *http.Request) (*http.Response, error) {
+func (x *recordingClient) Do(request *http.Request) (*http.Response, error) {
 	x.host, x.err = request.URL.Host, nil
 	response, err := x.client.Do(request)
 	if err == nil {

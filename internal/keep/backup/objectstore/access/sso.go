@@ -26,12 +26,12 @@ var errLogin = errors.New("the SSO login is missing or has expired: run aws sso 
 func (p *profiles) singleSignOn(of profile) (source, error) {
 	role, account := of.section["sso_role_name"], of.section["sso_account_id"]
 	origin := cmp.Or(role, account)
-	if !origin.given() {
+	if !origin.isSet() {
 		return nil, nil
 	}
 
 	login, region := of.section["sso_start_url"], of.section["sso_region"]
-	if name := of.section["sso_session"]; name.given() {
+	if name := of.section["sso_session"]; name.isSet() {
 		title := "sso-session " + name.value
 		session := merge(p.config.section(title), p.credentials.section(title))
 		if len(session) == 0 {
@@ -49,12 +49,12 @@ func (p *profiles) singleSignOn(of profile) (source, error) {
 		return nil, err
 	}
 
-	return checked(origin, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
+	return withValidation(origin, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
 		token, err := loginToken(login.value)
 		if err != nil {
 			return credentials.Value{}, err
 		}
-		return askPortal(ctx, newExchange(client), portal, &sso.GetRoleCredentialsInput{AccessToken: &token, AccountId: &account.value, RoleName: &role.value})
+		return fetchSSOKeys(ctx, newRecordingClient(client), portal, &sso.GetRoleCredentialsInput{AccessToken: &token, AccountId: &account.value, RoleName: &role.value})
 	}), nil
 }
 
@@ -62,7 +62,7 @@ func (p *profiles) singleSignOn(of profile) (source, error) {
 // named after the hash of that name or URL.
 func loginToken(login string) (string, error) {
 	path := expandHome(fmt.Sprintf("~/.aws/sso/cache/%x.json", sha1.Sum([]byte(login))))
-	text, err := textfile.ReadRegular(path, maxToken)
+	text, err := textfile.ReadRegular(path, maxTokenSize)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
@@ -74,8 +74,8 @@ func loginToken(login string) (string, error) {
 	return stored.AccessToken, nil
 }
 
-// askPortal exchanges an SSO token for access keys at the IAM Identity Center portal.
-func askPortal(ctx context.Context, x *exchange, portal service, input *sso.GetRoleCredentialsInput) (credentials.Value, error) {
+// fetchSSOKeys exchanges an SSO token for access keys at the IAM Identity Center portal.
+func fetchSSOKeys(ctx context.Context, x *recordingClient, portal service, input *sso.GetRoleCredentialsInput) (credentials.Value, error) {
 	client := sso.New(sso.Options{BaseEndpoint: portal.url, Region: portal.region, HTTPClient: x, Retryer: aws.NopRetryer{}})
 	answer, err := client.GetRoleCredentials(ctx, input)
 	switch {
