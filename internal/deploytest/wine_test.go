@@ -61,7 +61,7 @@ func TestWineLocks(t *testing.T) {
 	suite.Alone(t)
 
 	// The tests that are left out need symbolic links or an fstab.
-	testInWine(t, "./internal/keep/backup", "-test.skip="+suite.Pattern("TestScanGivesReasonForEachExcludedFile", "TestPlaces", "TestScanReportsMissingMount"))
+	testInWine(t, "./internal/keep/backup", "-test.skip="+suite.Pattern("TestScanGivesReasonForEachExcludedFile", "TestKubernetesPrefixesAreInferredFromObjects", "TestScanReportsMissingMount"))
 	testInWine(t, "./internal/change/ops", "-test.run="+suite.Pattern("TestProcessRuns"))
 }
 

@@ -88,7 +88,7 @@ func takeSample(ctx context.Context, read func(context.Context, *pb.RangeRequest
 		if !page.GetMore() {
 			return nil
 		}
-		seen, before, enough := sample.Enough()
+		seen, before, enough := sample.SkippableRange()
 		if !enough {
 			continue
 		}

@@ -107,7 +107,7 @@ func (r Request) entry(key string, deleted, saved Version, inBackup bool) Entry 
 		return Entry{Key: key, Version: deleted, notInBackup: r.Backup != nil}
 	}
 	saved.Lease = deleted.Lease
-	return Entry{Key: key, Version: saved, outdated: !saved.Resembles(deleted.StoredValue)}
+	return Entry{Key: key, Version: saved, outdated: !saved.SameChecksum(deleted.StoredValue)}
 }
 
 // Prepared is an undelete operation, together with the details needed to decide whether another selection or

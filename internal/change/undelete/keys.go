@@ -224,7 +224,7 @@ func earlierRunSkippedKeys(keys Keys, gap Span) bool {
 		saved, existed := k.At(gap.First - 1)
 		switch now, exists := k.Latest(); {
 		case !existed || k.LastDeletion() != gap.First:
-		case exists && now.Resembles(saved.StoredValue):
+		case exists && now.SameChecksum(saved.StoredValue):
 			skipped, lastCreated = undated, max(lastCreated, now.Created)
 		case !exists && saved.Lease == 0:
 			undated++

@@ -25,7 +25,7 @@ func (c *Choice) addOverwriteAdvice(r Request, live, saved Keys) {
 	for _, k := range live {
 		now, exists := k.Latest()
 		before, existed := earlierVersion(r, k, saved)
-		if !exists || !existed || now.Resembles(before.StoredValue) {
+		if !exists || !existed || now.SameChecksum(before.StoredValue) {
 			continue
 		}
 
@@ -48,7 +48,7 @@ func (c *Choice) addOverwriteAdvice(r Request, live, saved Keys) {
 func oldValueAdvice(r Request, k Key, old Version) string {
 	end := r.Live.Revision // the last revision at which v was the current version
 	for _, v := range slices.Backward(k.Versions) {
-		if !v.Deleted && v.Resembles(old.StoredValue) && end >= r.Live.Compacted {
+		if !v.Deleted && v.SameChecksum(old.StoredValue) && end >= r.Live.Compacted {
 			return fmt.Sprintf("Until the next compaction, this prints the old value: %s get --rev=%d -- %s",
 				r.Ctl, end, display.ShellQuote(k.Name))
 		}

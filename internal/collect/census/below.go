@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// below returns the total size of the keys under prefix. If the census includes them only as part of a
+// sizeUnder returns the total size of the keys under prefix. If the census includes them only as part of a
 // shorter prefix, s is zero and unknown is an upper bound in bytes.
-func (c *Census) below(prefix string) (s Size, unknown int64) {
+func (c *Census) sizeUnder(prefix string) (s Size, unknown int64) {
 	if c.directories != nil && !c.Truncated {
 		at, _ := slices.BinarySearchFunc(c.directories, prefix, func(d directory, p string) int { return strings.Compare(d.path, p) })
 		for ; at < len(c.directories) && strings.HasPrefix(c.directories[at].path, prefix); at++ {

@@ -7,11 +7,11 @@ package census
 
 import "time"
 
-// format is the version of the census JSON format. Increase it if older versions of etcd-monitor would
+// censusFormat is the version of the census JSON format. Increase it if older versions of etcd-monitor would
 // misinterpret a new census.
 //
 // Format 1 has no control planes and misnames some resources.
-const format = 2
+const censusFormat = 2
 
 // Census is a breakdown of the contents of a database.
 type Census struct {
@@ -123,26 +123,26 @@ func Count(file string) (*Census, error) {
 	defer func() { _ = r.Close() }()
 
 	d := r.database
-	c := &counter{keys: newKeys(), leases: map[int64]lease{}, packer: packer{pageSize: d.pageSize}}
+	c := &counter{keyIndex: newKeys(), leases: map[int64]lease{}, packer: pageEstimator{pageSize: d.pageSize}}
 	for name, b := range r.buckets {
 		visit := func(uint32, []byte, []byte) error { return nil }
 		switch name {
 		case "key":
-			visit = c.write
+			visit = c.countRevision
 		case "lease":
-			visit = c.lease
+			visit = c.countLease
 		}
 		before := d.used
 		if err := d.each(b, visit); err != nil {
 			return nil, err
 		}
 		if name != "key" {
-			c.others += d.used - before
+			c.otherPages += d.used - before
 		}
 	}
 
 	result := c.census(d) // Call this first, because every page that is read afterwards is counted as used again.
-	least, err := r.leastRevision()
+	least, err := r.minRevision()
 	if err != nil {
 		return nil, err
 	}

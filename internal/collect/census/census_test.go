@@ -148,9 +148,9 @@ func counted(s Size) Size {
 	return s
 }
 
-// TestCount compares a census with a full read of a real cluster, before and after
+// TestCountMatchesFullReadOfCluster compares a census with a full read of a real cluster, before and after
 // compaction and defragmentation, with the oldest and the newest format.
-func TestCount(t *testing.T) {
+func TestCountMatchesFullReadOfCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Run("3.7", func(t *testing.T) { count(t, etcdtest.Options{Members: 1}) })
 	t.Run("3.4", func(t *testing.T) { count(t, etcdtest.Options{Members: 1, Binary: etcdtest.Binary(t, "3.4")}) })
@@ -191,7 +191,7 @@ func count(t *testing.T, o etcdtest.Options) {
 		t.Errorf("most rewritten: %+v", r)
 	}
 	var heavy []string
-	for _, g := range first.Heavy() {
+	for _, g := range first.LargePrefixes() {
 		heavy = append(heavy, g.Name)
 	}
 	if !reflect.DeepEqual(heavy, []string{"/apisix/routes/", "/apisix/upstreams/"}) {
@@ -223,8 +223,8 @@ func checkKubernetes(t *testing.T, k *Kubernetes) {
 	}
 }
 
-// TestOldRevisions checks that the text explains how to remove old revisions if they fill most of the file.
-func TestOldRevisions(t *testing.T) {
+// TestTextAdvisesCompactionForOldRevisions checks that the text explains how to remove old revisions if they fill most of the file.
+func TestTextAdvisesCompactionForOldRevisions(t *testing.T) {
 	for want, k := range map[string]*Kubernetes{"--auto-compaction-retention=1h": nil, "runbook EtcdCompactionStalled": {}} {
 		c := Census{Size: Size{OldBytes: 600}, Database: Database{Total: 1000}, Kubernetes: k}
 		var b strings.Builder

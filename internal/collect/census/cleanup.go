@@ -38,7 +38,7 @@ func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
 		if l, ok := c.leases[k.lease]; !ok {
 			plane.Events.Endless++
 			all.Events.Endless++
-		} else if k.last > 0 && int64(k.last)+2*l.ttl < c.created {
+		} else if k.lastOccurred > 0 && int64(k.lastOccurred)+2*l.ttl < c.newestCreation {
 			plane.Events.Overdue++
 			all.Events.Overdue++
 		}
@@ -93,18 +93,18 @@ func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 // plane is unambiguous, the commands therefore contain a placeholder and fail until the user fills in a
 // context.
 func (k *Kubernetes) advice() []string {
-	if len(k.ControlPlanes) == 1 && slices.Contains([]string{"/registry/", openShiftCore}, k.ControlPlanes[0].Name) {
+	if len(k.ControlPlanes) == 1 && slices.Contains([]string{"/registry/", openShiftCorePrefix}, k.ControlPlanes[0].Name) {
 		return k.ControlPlanes[0].advice("kubectl")
 	}
 
 	var notes []string
 	for _, p := range k.ControlPlanes {
 		for _, note := range p.advice("kubectl --context=CONTEXT") {
-			notes = append(notes, fmt.Sprintf("In control plane %s: %s", plain(p.Name), note))
+			notes = append(notes, fmt.Sprintf("In control plane %s: %s", quoteIfNeeded(p.Name), note))
 		}
 	}
-	if n := len(notes) - manyRows; n > 0 {
-		notes = append(notes[:manyRows], fmt.Sprintf("Use -w json to see %s about smaller control planes.", display.Count(n, "more finding")))
+	if n := len(notes) - longTableRows; n > 0 {
+		notes = append(notes[:longTableRows], fmt.Sprintf("Use -w json to see %s about smaller control planes.", display.Count(n, "more finding")))
 	}
 	if len(notes) > 0 {
 		notes = append(notes, "kubectl connects to one control plane at a time. "+
@@ -117,7 +117,7 @@ func (o *Objects) advice(kubectl string) (notes []string) {
 	if r := o.OldReleases; r.Secrets > 0 {
 		notes = append(notes, fmt.Sprintf("Old Helm releases use %s in %s. Use helm upgrade --history-max to keep fewer. "+
 			"Only helm rollback needs them. To delete them: %s delete secrets -A -l owner=helm,status=superseded",
-			size(r.Bytes), display.Count(r.Secrets, "Secret"), kubectl))
+			formatSize(r.Bytes), display.Count(r.Secrets, "Secret"), kubectl))
 	}
 	if n := o.Events.Endless; n > 0 {
 		notes = append(notes, fmt.Sprintf("Without a lease, %s will never expire. "+

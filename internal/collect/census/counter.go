@@ -12,13 +12,13 @@ import (
 
 // counter accumulates a census while the entries of a database are read.
 type counter struct {
-	*keys
+	*keyIndex
 
-	leases   map[int64]lease
-	revision int64
-	created  int64  // when the latest object was created, in seconds since 1970
-	packer   packer // estimates the pages needed for all revisions
-	others   int64  // pages used by buckets other than "key"
+	leases         map[int64]lease
+	revision       int64
+	newestCreation int64         // when the latest object was created, in seconds since 1970
+	packer         pageEstimator // estimates the pages needed for all revisions
+	otherPages     int64         // pages used by buckets other than "key"
 
 	hasKubernetes bool // Kubernetes wrote at least one revision
 }
@@ -28,8 +28,8 @@ type lease struct {
 	used bool
 }
 
-// write counts one entry of the "key" bucket. Entries can arrive in any order.
-func (c *counter) write(_ uint32, revision, entry []byte) error {
+// countRevision counts one entry of the "key" bucket. Entries can arrive in any order.
+func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 	w, err := parseWrite(revision, entry)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 		return nil
 	}
 
-	k := c.at(w.key)
+	k := c.getOrAdd(w.key)
 	k.revisions++
 	d := &c.directories[k.directory]
 	d.OldRevisions++ // corrected later for each key's latest revision
@@ -59,22 +59,22 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 	if w.deleted {
 		k.size = 0
 	}
-	k.framing = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
+	k.overhead = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
 	k.version = uint32(min(w.version, math.MaxUint32))
-	k.managed, k.encrypted, k.last = uint32(o.Managed), o.Encrypted, uint32(o.Last)
-	c.created = max(c.created, o.Created)
+	k.managed, k.encrypted, k.lastOccurred = uint32(o.Managed), o.Encrypted, uint32(o.Last)
+	c.newestCreation = max(c.newestCreation, o.Created)
 	return nil
 }
 
-// lease records an entry of the "lease" bucket, which is a protobuf message with the lease's ID and TTL.
-func (c *counter) lease(_ uint32, _, entry []byte) error {
+// countLease records an entry of the "lease" bucket, which is a protobuf message with the lease's ID and TTL.
+func (c *counter) countLease(_ uint32, _, entry []byte) error {
 	c.leases[int64(wire.Find(entry, 1).Integer)] = lease{ttl: int64(wire.Find(entry, 2).Integer)}
 	return nil
 }
 
 // census builds the Census from the accumulated counts.
 func (c *counter) census(d *database) *Census {
-	compacted := packer{pageSize: d.pageSize}
+	compacted := pageEstimator{pageSize: d.pageSize}
 	for i := range c.all {
 		k := &c.all[i]
 		if k.size == 0 {
@@ -92,14 +92,14 @@ func (c *counter) census(d *database) *Census {
 		}
 	}
 
-	r := &Census{Format: format, Revision: c.revision}
+	r := &Census{Format: censusFormat, Revision: c.revision}
 	for i := range c.directories {
 		r.add(c.directories[i].Size)
 		r.Truncated = r.Truncated || c.directories[i].merged
 	}
 	r.Database = Database{
 		Total: d.pages * d.pageSize, Free: (d.pages - d.used) * d.pageSize,
-		Defragmented: c.packer.size(c.others), Compacted: compacted.size(c.others),
+		Defragmented: c.packer.size(c.otherPages), Compacted: compacted.size(c.otherPages),
 	}
 	r.Database.Other = r.Database.Total - r.Database.Free - r.Stored()
 
@@ -111,8 +111,8 @@ func (c *counter) census(d *database) *Census {
 	}
 
 	r.Kubernetes = c.kubernetes()
-	r.Largest = c.top(func(k *key) (first, second uint32) { return k.size, 0 })
-	r.Rewritten = c.top(func(k *key) (first, second uint32) { return k.revisions - 1, k.version })
+	r.Largest = c.topKeysBy(func(k *key) (first, second uint32) { return k.size, 0 })
+	r.Rewritten = c.topKeysBy(func(k *key) (first, second uint32) { return k.revisions - 1, k.version })
 	if !r.Truncated {
 		r.Unprefixed = c.directories[c.byPath[""]].Stored()
 	}
@@ -127,17 +127,17 @@ func (c *counter) largestValue() (size int64) {
 	for i := range c.all {
 		k := &c.all[i]
 		name := int64(len(c.directories[k.directory].path)) + int64(len(k.name))
-		size = max(size, int64(k.size)-name-int64(k.framing))
+		size = max(size, int64(k.size)-name-int64(k.overhead))
 	}
 	return size
 }
 
-// topKeys is the length of each list of top keys.
-const topKeys = 20
+// maxTopKeys is the length of each list of top keys.
+const maxTopKeys = 20
 
-// top returns the highest-ranked keys in descending order. The second result of rank breaks ties, and keys
+// topKeysBy returns the highest-ranked keys in descending order. The second result of rank breaks ties, and keys
 // whose first result is 0 are omitted.
-func (c *counter) top(rank func(*key) (first, second uint32)) []Key {
+func (c *counter) topKeysBy(rank func(*key) (first, second uint32)) []Key {
 	compare := func(a, b *key) int {
 		a1, a2 := rank(a)
 		b1, b2 := rank(b)
@@ -148,12 +148,12 @@ func (c *counter) top(rank func(*key) (first, second uint32)) []Key {
 	var found []*key
 	for i := range c.all {
 		k := &c.all[i]
-		if first, _ := rank(k); first == 0 || len(found) == topKeys && compare(k, found[topKeys-1]) > 0 {
+		if first, _ := rank(k); first == 0 || len(found) == maxTopKeys && compare(k, found[maxTopKeys-1]) > 0 {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(found, k, compare)
 		found = slices.Insert(found, at, k)
-		found = found[:min(len(found), topKeys)]
+		found = found[:min(len(found), maxTopKeys)]
 	}
 
 	keys := make([]Key, len(found))
@@ -164,14 +164,14 @@ func (c *counter) top(rank func(*key) (first, second uint32)) []Key {
 	return keys
 }
 
-// packer estimates how many pages the entries need after a defragmentation. etcd fills pages to 90 %, but
+// pageEstimator estimates how many pages the entries need after a defragmentation. etcd fills pages to 90 %, but
 // puts at least two entries in each, using overflow pages if necessary.
-type packer struct {
+type pageEstimator struct {
 	pageSize              int64
 	pages, entries, bytes int64
 }
 
-func (p *packer) add(size int64) {
+func (p *pageEstimator) add(size int64) {
 	size += elementSize
 	if p.entries >= 2 && pageHeader+p.bytes+size > p.pageSize*9/10 {
 		p.flush()
@@ -180,13 +180,13 @@ func (p *packer) add(size int64) {
 	p.bytes += size
 }
 
-func (p *packer) flush() {
+func (p *pageEstimator) flush() {
 	p.pages += (pageHeader + p.bytes + p.pageSize - 1) / p.pageSize
 	p.entries, p.bytes = 0, 0
 }
 
 // size returns the estimated file size in bytes. others is the number of pages used by the other buckets.
-func (p *packer) size(others int64) int64 {
+func (p *pageEstimator) size(others int64) int64 {
 	p.flush()
 	branches := p.pages * (elementSize + revisionSize) * 10 / 9 / p.pageSize
 	return (p.pages + branches + others + 4) * p.pageSize // 4 = two meta pages, the root and the freelist

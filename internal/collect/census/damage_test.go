@@ -76,7 +76,7 @@ func sealed(text []byte) []byte {
 	return text
 }
 
-func TestDamaged(t *testing.T) {
+func TestCountRejectsDamagedDatabase(t *testing.T) {
 	good := small(t, 100)
 	if c, err := countText(t, good); err != nil || c.Keys != 7 || c.OldRevisions != 93 {
 		t.Fatalf("%+v, %v", c, err)
@@ -125,8 +125,8 @@ func FuzzObject(f *testing.F) {
 	})
 }
 
-// TestPlaces checks that API server prefixes and resources are inferred from the stored objects.
-func TestPlaces(t *testing.T) {
+// TestKubernetesPrefixesAreInferredFromObjects checks that API server prefixes and resources are inferred from the stored objects.
+func TestKubernetesPrefixesAreInferredFromObjects(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys      map[string]string // values
 		prefixes  string
@@ -152,11 +152,11 @@ func TestPlaces(t *testing.T) {
 		}, "", ""},
 	} {
 		k := newKeys()
-		counter := &counter{keys: k, leases: map[int64]lease{}, packer: packer{pageSize: 4096}}
+		counter := &counter{keyIndex: k, leases: map[int64]lease{}, packer: pageEstimator{pageSize: 4096}}
 		for key, value := range c.keys {
 			entry, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(key), Value: []byte(value)})
 			etcdtest.OK(t, err)
-			etcdtest.OK(t, counter.write(0, []byte("12345678_12345678"), entry))
+			etcdtest.OK(t, counter.countRevision(0, []byte("12345678_12345678"), entry))
 		}
 		got := counter.census(&database{pageSize: 4096}).Kubernetes
 		if got == nil {
@@ -172,13 +172,13 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// TestManyDirectories: beyond the limit, keys are counted in the directory above, and nothing
+// TestExcessDirectoriesAreMergedIntoParent: beyond the limit, keys are counted in the directory above, and nothing
 // is lost.
-func TestManyDirectories(t *testing.T) {
+func TestExcessDirectoriesAreMergedIntoParent(t *testing.T) {
 	k := newKeys()
 	for range 2 { // the second time, all are found
 		for i := range maxDirectories + 1000 {
-			k.at(fmt.Appendf(nil, "/a/%d/x", i))
+			k.getOrAdd(fmt.Appendf(nil, "/a/%d/x", i))
 		}
 	}
 	if n := len(k.all); n != maxDirectories+1000 || len(k.directories) != maxDirectories {

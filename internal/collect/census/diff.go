@@ -108,7 +108,7 @@ const (
 	clustersUnknown   = "unknown"
 )
 
-func (c *Changes) of(kind string) *Amount {
+func (c *Changes) byKind(kind string) *Amount {
 	switch kind {
 	case keyAdded:
 		return &c.Added
@@ -124,13 +124,13 @@ func (c *Changes) of(kind string) *Amount {
 
 func (c *Changes) add(o Changes) {
 	for _, kind := range changeKinds {
-		c.of(kind).add(*o.of(kind))
+		c.byKind(kind).add(*o.byKind(kind))
 	}
 }
 
 func (c *Changes) total() (sum Amount) {
 	for _, kind := range changeKinds {
-		sum.add(*c.of(kind))
+		sum.add(*c.byKind(kind))
 	}
 	return sum
 }
@@ -146,7 +146,7 @@ func (a *Amount) add(o Amount) {
 func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 	r := &Diff{Format: diffFormat, Old: d.backups[0], New: d.backups[1], Warnings: []string{}}
 	r.Prefix, _ = jsonName(prefix)
-	r.compareOrigins(d.diverged())
+	r.compareClusters(d.diverged())
 
 	var differing []namedStates
 	if listKeys {
@@ -173,8 +173,8 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 			byDirectory[at] = &Changes{}
 		}
 		amount := Amount{Keys: 1, OldBytes: int64(k[0].size), NewBytes: int64(k[1].size)}
-		byDirectory[at].of(kind).add(amount)
-		r.of(kind).add(amount)
+		byDirectory[at].byKind(kind).add(amount)
+		r.byKind(kind).add(amount)
 		if (kind == keyChanged || kind == keyRecreated) && (k[0].encrypted || k[1].encrypted) {
 			r.Encrypted++
 		}
@@ -183,9 +183,9 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 	}
 
-	r.group(d.tree.directories, byDirectory)
+	r.groupChanges(d.tree.directories, byDirectory)
 	if prefix != "" && r.Old.Keys+r.New.Keys == 0 {
-		r.warn("neither backup has a key with the prefix %s", plain(prefix))
+		r.warn("neither backup has a key with the prefix %s", quoteIfNeeded(prefix))
 	}
 	if listKeys {
 		r.Keys = keyDiffs(differing, r.ValuesOnly)
@@ -279,9 +279,9 @@ func (d *Differ) diverged() bool {
 	return false
 }
 
-// compareOrigins sets r.Clusters and r.ValuesOnly, and warns if the backups may be from different clusters or
+// compareClusters sets r.Clusters and r.ValuesOnly, and warns if the backups may be from different clusters or
 // in the wrong order.
-func (r *Diff) compareOrigins(diverged bool) {
+func (r *Diff) compareClusters(diverged bool) {
 	before, after := r.Old, r.New
 	recorded := before.ClusterID != "" && after.ClusterID != ""
 	const valuesOnly = "only values are compared, not revisions"
@@ -291,7 +291,7 @@ func (r *Diff) compareOrigins(diverged bool) {
 	case recorded && before.ClusterID != after.ClusterID:
 		r.Clusters = clustersDifferent
 		r.warn("the backups are from different clusters, or the cluster was restored between them: OLD is from %s and NEW is from %s; %s",
-			before.origin(), after.origin(), valuesOnly)
+			before.describeCluster(), after.describeCluster(), valuesOnly)
 	case diverged:
 		r.warn("the backups have different histories: either they are from different clusters, or the cluster was restored or lost data between them; %s",
 			valuesOnly)
@@ -299,7 +299,7 @@ func (r *Diff) compareOrigins(diverged bool) {
 		r.warn("it is unknown whether the backups are from the same cluster, because only ctl snapshot save records the cluster ID")
 	case before.Cluster != after.Cluster:
 		r.warn("it is unknown whether the backups are from the same cluster: the cluster IDs match, but OLD is from %s and NEW is from %s",
-			before.origin(), after.origin())
+			before.describeCluster(), after.describeCluster())
 	default:
 		r.Clusters = clustersSame
 	}
@@ -319,12 +319,12 @@ func (r *Diff) compareOrigins(diverged bool) {
 	}
 }
 
-// origin returns the name and ID of the backup's cluster, for display.
-func (b DiffBackup) origin() string {
+// describeCluster returns the name and ID of the backup's cluster, for display.
+func (b DiffBackup) describeCluster() string {
 	if b.ClusterID == "" {
-		return cmp.Or(plain(b.Cluster), clustersUnknown)
+		return cmp.Or(quoteIfNeeded(b.Cluster), clustersUnknown)
 	}
-	return strings.TrimSpace(fmt.Sprintf("%s (ID %s)", plain(b.Cluster), plain(b.ClusterID)))
+	return strings.TrimSpace(fmt.Sprintf("%s (ID %s)", quoteIfNeeded(b.Cluster), quoteIfNeeded(b.ClusterID)))
 }
 
 func (r *Diff) warn(format string, args ...any) {

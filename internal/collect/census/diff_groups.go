@@ -52,9 +52,9 @@ func (m changesByName) groups() []GroupDiff {
 	return list
 }
 
-// group aggregates the per-directory changes by control plane, resource, namespace and prefix, as a census
+// groupChanges aggregates the per-directory changes by control plane, resource, namespace and prefix, as a census
 // does. changes is keyed by index in directories.
-func (r *Diff) group(directories []directory, changes map[uint32]*Changes) {
+func (r *Diff) groupChanges(directories []directory, changes map[uint32]*Changes) {
 	l := layoutOf(directories)
 	objectGroups := map[string]string{} // API group by resource prefix
 	for i := range directories {
@@ -104,20 +104,20 @@ func (m changesByName) byPrefix() changesByName {
 		func(a Amount) int64 { return a.Keys },
 		func(a Amount) int64 { return a.OldBytes + a.NewBytes },
 	} {
-		for _, g := range m.heavy(weight) {
+		for _, g := range m.largePrefixes(weight) {
 			listed[g.Name] = g.Name
 		}
 	}
 
 	sums := changesByName{}
 	for path, c := range m {
-		sums.add(cmp.Or(listed.prefixOf(path), rest), c)
+		sums.add(cmp.Or(listed.prefixOf(path), restGroupName), c)
 	}
 	return sums
 }
 
-// heavy selects prefixes as [Census.Heavy] does, but uses weight as each directory's size.
-func (m changesByName) heavy(weight func(Amount) int64) []Group {
+// largePrefixes selects prefixes as [Census.Heavy] does, but uses weight as each directory's size.
+func (m changesByName) largePrefixes(weight func(Amount) int64) []Group {
 	var all Census
 	sorted := make([]directory, 0, len(m))
 	for _, path := range slices.Sorted(maps.Keys(m)) {
@@ -127,6 +127,6 @@ func (m changesByName) heavy(weight func(Amount) int64) []Group {
 		all.add(s)
 	}
 
-	split(sorted, "", all.minListedSize(), &all.Prefixes)
-	return all.Heavy()
+	collectPrefixes(sorted, "", all.minListedSize(), &all.Prefixes)
+	return all.LargePrefixes()
 }

@@ -14,7 +14,7 @@ type Differ struct {
 	backups []DiffBackup
 	states  map[string]*keyStates
 	// tree holds the directories of both backups, so that a key falls into the same group in both.
-	tree *keys
+	tree *keyIndex
 	// seed is random, so that hash collisions cannot be crafted.
 	seed maphash.Seed
 }
@@ -49,7 +49,7 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 	}
 	defer func() { _ = r.Close() }()
 
-	if b.Revision, err = r.leastRevision(); err != nil {
+	if b.Revision, err = r.minRevision(); err != nil {
 		return err
 	}
 	err = r.eachIn("key", func(revision, entry []byte) error {
@@ -58,7 +58,7 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 			return err
 		}
 		b.Revision = max(b.Revision, w.revision)
-		d.note(w, int64(wire.Find(entry, 2).Integer))
+		d.recordWrite(w, int64(wire.Find(entry, 2).Integer))
 		return ctx.Err()
 	})
 	if err != nil {
@@ -69,9 +69,9 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 	return nil
 }
 
-// note records a write from the backup that is being read, unless a later write to that key has already been
+// recordWrite records a write from the backup that is being read, unless a later write to that key has already been
 // seen. Writes can arrive in any order.
-func (d *Differ) note(w write, created int64) {
+func (d *Differ) recordWrite(w write, created int64) {
 	if !w.hasKey() {
 		return
 	}

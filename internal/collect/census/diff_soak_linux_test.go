@@ -55,7 +55,7 @@ func TestSoakDiff(t *testing.T) {
 	measure("census", func() {
 		got, err := Count(first.File)
 		etcdtest.OK(t, err)
-		t.Logf("%d keys, %s", got.Keys, size(got.Database.Total))
+		t.Logf("%d keys, %s", got.Keys, formatSize(got.Database.Total))
 	})
 	measure("the same keys", func() {
 		if got := differOf(t, first, first).Diff("", false); got.Unchanged != 1_000_000 {

@@ -202,7 +202,7 @@ func TestDiffAgainstModel(t *testing.T) {
 	}
 }
 
-func TestDiffGroups(t *testing.T) {
+func TestDiffGroupsByResourceNamespaceAndPrefix(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)
 	fill(t, c)
@@ -233,7 +233,7 @@ func TestDiffGroups(t *testing.T) {
 	}
 }
 
-func TestDiffOrigins(t *testing.T) {
+func TestDiffWarnsAboutClusterOrOrderMismatch(t *testing.T) {
 	suite.Integration(t)
 	history := func(keys ...string) (files []string) {
 		c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)
@@ -270,7 +270,7 @@ func TestDiffOrigins(t *testing.T) {
 	}
 }
 
-func TestDiffStopsAtErrors(t *testing.T) {
+func TestDifferReadFailsIfCancelledOrDamaged(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "db")
 	good := small(t, 100)
 	etcdtest.OK(t, os.WriteFile(file, good, 0o600))

@@ -23,12 +23,12 @@ var changeMeanings = map[string]string{
 // WriteText prints the diff in human-readable form: the backups, the totals, the groups and, if they were
 // requested, the keys. It does not print the warnings.
 func (r *Diff) WriteText(w io.Writer) error {
-	t := &text{}
+	t := &textReport{}
 	t.line("BACKUP\tFILE\tCLUSTER\tTAKEN\tREVISION\tKEYS\tSIZE")
 	t.diffBackup("OLD", r.Old)
 	t.diffBackup("NEW", r.New)
 	if r.Prefix != "" {
-		t.line("\nOnly keys with the prefix %s are counted.", plain(r.Prefix))
+		t.line("\nOnly keys with the prefix %s are counted.", quoteIfNeeded(r.Prefix))
 	}
 
 	if r.total().Keys == 0 {
@@ -44,12 +44,12 @@ func (r *Diff) WriteText(w io.Writer) error {
 	return out.Flush()
 }
 
-func (t *text) diffBackup(role string, b DiffBackup) {
+func (t *textReport) diffBackup(role string, b DiffBackup) {
 	taken := "unknown"
 	if !b.TakenAt.IsZero() {
 		taken = b.TakenAt.Format(time.RFC3339)
 	}
-	t.line("%s\t%s\t%s\t%s\t%d\t%d\t%s", role, plain(b.File), b.origin(), taken, b.Revision, b.Keys, size(b.Bytes))
+	t.line("%s\t%s\t%s\t%s\t%d\t%d\t%s", role, quoteIfNeeded(b.File), b.describeCluster(), taken, b.Revision, b.Keys, formatSize(b.Bytes))
 }
 
 // kinds returns the kinds of change that this diff can detect.
@@ -60,13 +60,13 @@ func (r *Diff) kinds() []string {
 	return changeKinds
 }
 
-func (t *text) diffTotals(r *Diff) {
+func (t *textReport) diffTotals(r *Diff) {
 	t.line("\nCHANGE\tKEYS\tIN OLD\tIN NEW\t")
 	for _, kind := range r.kinds() {
-		a := r.of(kind)
-		t.line("%s\t%d\t%s\t%s\t%s", kind, a.Keys, size(a.OldBytes), size(a.NewBytes), changeMeanings[kind])
+		a := r.byKind(kind)
+		t.line("%s\t%d\t%s\t%s\t%s", kind, a.Keys, formatSize(a.OldBytes), formatSize(a.NewBytes), changeMeanings[kind])
 	}
-	same := size(r.Old.Bytes - r.total().OldBytes)
+	same := formatSize(r.Old.Bytes - r.total().OldBytes)
 	t.line("unchanged\t%d\t%s\t%s\t", r.Unchanged, same, same)
 
 	if r.Encrypted > 0 {
@@ -74,10 +74,10 @@ func (t *text) diffTotals(r *Diff) {
 	}
 }
 
-func (t *text) diffGroups(r *Diff) {
-	rows := manyRows
+func (t *textReport) diffGroups(r *Diff) {
+	rows := longTableRows
 	if len(r.ControlPlanes) > 1 {
-		rows = fewRows
+		rows = shortTableRows
 		totals := make([]GroupDiff, len(r.ControlPlanes))
 		for i, p := range r.ControlPlanes {
 			totals[i] = p.GroupDiff
@@ -85,22 +85,22 @@ func (t *text) diffGroups(r *Diff) {
 		t.diffTable("CONTROL PLANE", r.kinds(), totals, maxControlPlanes)
 	}
 
-	for _, p := range r.ControlPlanes[:min(len(r.ControlPlanes), fewRows)] {
+	for _, p := range r.ControlPlanes[:min(len(r.ControlPlanes), shortTableRows)] {
 		if len(r.ControlPlanes) > 1 {
-			t.line("\nIn control plane %s:", shownName(p.Name, p.Base64))
+			t.line("\nIn control plane %s:", displayName(p.Name, p.Base64))
 		}
 		t.diffTable("KUBERNETES RESOURCE", r.kinds(), p.Resources, rows)
 		t.diffTable("NAMESPACE", r.kinds(), p.Namespaces, rows)
 	}
-	if n := len(r.ControlPlanes) - fewRows; n > 0 {
+	if n := len(r.ControlPlanes) - shortTableRows; n > 0 {
 		t.line("\nUse -w json to see the resources of %s.", display.Count(n, "more control plane"))
 	}
 
-	t.diffTable("PREFIX", r.kinds(), r.Prefixes, manyRows)
+	t.diffTable("PREFIX", r.kinds(), r.Prefixes, longTableRows)
 }
 
 // diffTable prints the first groups as a table, and sums the remaining ones into a single row.
-func (t *text) diffTable(heading string, kinds []string, groups []GroupDiff, rows int) {
+func (t *textReport) diffTable(heading string, kinds []string, groups []GroupDiff, rows int) {
 	if len(groups) == 0 {
 		return
 	}
@@ -114,11 +114,11 @@ func (t *text) diffTable(heading string, kinds []string, groups []GroupDiff, row
 
 	t.line("\n%s\t%s\tSIZE", heading, strings.ToUpper(strings.Join(kinds, "\t")))
 	for _, g := range groups {
-		cells := []string{shownName(g.Name, g.Base64)}
+		cells := []string{displayName(g.Name, g.Base64)}
 		for _, kind := range kinds {
-			cells = append(cells, strconv.FormatInt(g.of(kind).Keys, 10))
+			cells = append(cells, strconv.FormatInt(g.byKind(kind).Keys, 10))
 		}
-		t.line("%s\t%s", strings.Join(cells, "\t"), signed(g.total().NewBytes-g.total().OldBytes))
+		t.line("%s\t%s", strings.Join(cells, "\t"), formatSizeChange(g.total().NewBytes-g.total().OldBytes))
 	}
 }
 
@@ -132,7 +132,7 @@ func writeKeyDiffs(w *bufio.Writer, keys []KeyDiff) {
 	const row = "%-9s  %-10s  %-10s  %-5s  %-5s  %s\n"
 	fmt.Fprintf(w, "\n"+row, "CHANGE", "IN OLD", "IN NEW", "VALUE", "LEASE", "KEY")
 	for _, k := range keys {
-		before, after, value, lease := size(int64(k.OldBytes)), size(int64(k.NewBytes)), "other", "-"
+		before, after, value, lease := formatSize(int64(k.OldBytes)), formatSize(int64(k.NewBytes)), "other", "-"
 		switch {
 		case k.Change == keyAdded:
 			before, value = "-", "-"
@@ -144,19 +144,19 @@ func writeKeyDiffs(w *bufio.Writer, keys []KeyDiff) {
 		if k.OtherLease {
 			lease = "other"
 		}
-		fmt.Fprintf(w, row, k.Change, before, after, value, lease, shownName(k.Key, k.Base64))
+		fmt.Fprintf(w, row, k.Change, before, after, value, lease, displayName(k.Key, k.Base64))
 	}
 }
 
-// shownName formats the results of jsonName for text output.
-func shownName(name, encoded string) string {
+// displayName formats the results of jsonName for text output.
+func displayName(name, encoded string) string {
 	switch {
 	case encoded != "": // it is quoted already
 		return name
 	case name != strings.TrimSpace(name):
 		return strconv.Quote(name)
 	}
-	return plain(name)
+	return quoteIfNeeded(name)
 }
 
 // WriteJSON prints the diff as JSON, with one line per key. It encodes one key at a time, because buffering

@@ -16,17 +16,17 @@ func addToGroup(groups map[string]*Group, name string, s Size) *Group {
 	return g
 }
 
-func largest(groups map[string]*Group) []Group {
+func sortedBySize(groups map[string]*Group) []Group {
 	list := make([]Group, 0, len(groups))
 	for _, g := range groups {
 		list = append(list, *g)
 	}
-	sortLargest(list)
+	sortBySize(list)
 	return list
 }
 
-// sortLargest sorts groups by the size of all revisions, the largest first.
-func sortLargest(groups []Group) {
+// sortBySize sorts groups by the size of all revisions, the largest first.
+func sortBySize(groups []Group) {
 	slices.SortFunc(groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(b.Stored(), a.Stored()), strings.Compare(a.Name, b.Name), strings.Compare(a.Prefix, b.Prefix))
 	})
@@ -40,13 +40,13 @@ func (c *Census) minListedSize() int64 { return max(c.Stored()/100, 1) }
 func (c *counter) prefixes(least int64) []Group {
 	slices.SortFunc(c.directories, func(a, b directory) int { return strings.Compare(a.path, b.path) })
 	found := []Group{}
-	split(c.directories, "", least, &found)
+	collectPrefixes(c.directories, "", least, &found)
 	return found
 }
 
-// split appends a group for prefix, which all the sorted directories share, and recurses into longer
+// collectPrefixes appends a group for prefix, which all the sorted directories share, and recurses into longer
 // prefixes. It skips prefixes with fewer than least bytes.
-func split(sorted []directory, prefix string, least int64, to *[]Group) {
+func collectPrefixes(sorted []directory, prefix string, least int64, to *[]Group) {
 	g := Group{Name: prefix}
 	for i := range sorted {
 		g.add(sorted[i].Size)
@@ -72,7 +72,7 @@ func split(sorted []directory, prefix string, least int64, to *[]Group) {
 		for n < len(sorted) && strings.HasPrefix(sorted[n].path, next) {
 			n++
 		}
-		split(sorted[:n], next, least, to)
+		collectPrefixes(sorted[:n], next, least, to)
 		sorted = sorted[n:]
 		parts++
 	}
@@ -82,14 +82,14 @@ func split(sorted []directory, prefix string, least int64, to *[]Group) {
 	}
 }
 
-// rest is the name of the group for keys that belong to no other group.
-const rest = "*"
+// restGroupName is the name of the group for keys that belong to no other group.
+const restGroupName = "*"
 
-// Heavy returns the non-Kubernetes prefixes that hold at least 2 % of all bytes, largest first. A prefix's
+// LargePrefixes returns the non-Kubernetes prefixes that hold at least 2 % of all bytes, largest first. A prefix's
 // size excludes any longer prefixes in the result. If the remaining keys also reach 2 %, they are appended as
 // "*".
-func (c *Census) Heavy() []Group {
-	left := Group{Name: rest, Size: c.Size}
+func (c *Census) LargePrefixes() []Group {
+	left := Group{Name: restGroupName, Size: c.Size}
 	var found []Group
 	if c.Kubernetes != nil {
 		left.subtract(c.Kubernetes.Size)
@@ -110,7 +110,7 @@ func (c *Census) Heavy() []Group {
 		}
 	}
 
-	sortLargest(found)
+	sortBySize(found)
 	if left.Stored()*50 >= c.Stored() {
 		found = append(found, left)
 	}

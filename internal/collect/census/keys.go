@@ -10,9 +10,9 @@ import (
 // maxDirectories limits memory use. Beyond it, keys in new directories are counted under the nearest known ancestor.
 const maxDirectories = 1 << 18
 
-// keys indexes every key in the database, with details of its latest revision. It stores neither values nor
+// keyIndex indexes every key in the database, with details of its latest revision. It stores neither values nor
 // older revisions.
-type keys struct {
+type keyIndex struct {
 	all         []key
 	byName      map[string]uint32 // indexes into all
 	directories []directory
@@ -20,18 +20,18 @@ type keys struct {
 }
 
 type key struct {
-	revision  int64
-	lease     int64
-	name      string // excludes the directory; shares memory with the key in byName
-	size      uint32 // bytes in the latest revision; 0 if that is a deletion
-	position  uint32 // sub-revision of the latest revision
-	managed   uint32
-	revisions uint32 // number of revisions stored in the database
-	version   uint32 // number of writes since it was created
-	last      uint32 // for a Kubernetes event, its last occurrence in Unix seconds
-	directory uint32
-	encrypted bool
-	framing   uint8 // the part of size that is neither key nor value
+	revision     int64
+	lease        int64
+	name         string // excludes the directory; shares memory with the key in byName
+	size         uint32 // bytes in the latest revision; 0 if that is a deletion
+	position     uint32 // sub-revision of the latest revision
+	managed      uint32
+	revisions    uint32 // number of revisions stored in the database
+	version      uint32 // number of writes since it was created
+	lastOccurred uint32 // for a Kubernetes event, its last occurrence in Unix seconds
+	directory    uint32
+	encrypted    bool
+	overhead     uint8 // the part of size that is neither key nor value
 }
 
 // directory holds the totals for the keys that are identical up to their last slash.
@@ -45,14 +45,14 @@ type directory struct {
 	namespaced  bool
 }
 
-func newKeys() *keys {
-	k := &keys{byName: map[string]uint32{}, byPath: map[string]uint32{}}
+func newKeys() *keyIndex {
+	k := &keyIndex{byName: map[string]uint32{}, byPath: map[string]uint32{}}
 	k.directory(nil)
 	return k
 }
 
-// at returns the entry for the named key, and creates it if necessary.
-func (k *keys) at(name []byte) *key {
+// getOrAdd returns the entry for the named key, and creates it if necessary.
+func (k *keyIndex) getOrAdd(name []byte) *key {
 	if i, ok := k.byName[string(name)]; ok {
 		return &k.all[i]
 	}
@@ -64,7 +64,7 @@ func (k *keys) at(name []byte) *key {
 }
 
 // directory returns the index of a key's directory. It adds the directory if it is new and there is room.
-func (k *keys) directory(name []byte) uint32 {
+func (k *keyIndex) directory(name []byte) uint32 {
 	path := name[:bytes.LastIndexByte(name, '/')+1]
 	if at, ok := k.byPath[string(path)]; ok {
 		return at

@@ -76,7 +76,7 @@ func (t *tally) count(key, namespace string, s Size) *Group {
 }
 
 func (t *tally) objects() Objects {
-	t.Resources, t.Namespaces = largest(t.resources), largest(t.namespaces)
+	t.Resources, t.Namespaces = sortedBySize(t.resources), sortedBySize(t.namespaces)
 	return t.Objects
 }
 
@@ -122,7 +122,7 @@ func (c *counter) kubernetes() *Kubernetes {
 	c.countOldReleases(secrets, all)
 
 	return &Kubernetes{
-		Prefixes: append([]string{}, l.prefixes()...), Objects: all.objects(), Groups: largest(groups),
+		Prefixes: append([]string{}, l.prefixes()...), Objects: all.objects(), Groups: sortedBySize(groups),
 		ControlPlanes: controlPlanes(l, planes),
 	}
 }

@@ -29,10 +29,10 @@ func entryOf(t *testing.T, key, value string) []byte {
 // count counts the keys as a database with one revision of each.
 func (v values) count(t *testing.T) *Census {
 	t.Helper()
-	c := &counter{keys: newKeys(), leases: map[int64]lease{}, packer: packer{pageSize: 4096}}
+	c := &counter{keyIndex: newKeys(), leases: map[int64]lease{}, packer: pageEstimator{pageSize: 4096}}
 	revision := append(binary.BigEndian.AppendUint64(nil, 1), "_00000000"...)
 	for _, key := range slices.Sorted(maps.Keys(v)) {
-		etcdtest.OK(t, c.write(0, revision, entryOf(t, key, v[key])))
+		etcdtest.OK(t, c.countRevision(0, revision, entryOf(t, key, v[key])))
 	}
 	counted := c.census(&database{pageSize: 4096, pages: 1 << 20})
 	counted.ClusterID = "c1"
@@ -54,9 +54,9 @@ func textOf(t *testing.T, c *Census) string {
 	return b.String()
 }
 
-// TestResourceNames: a key is counted for the resource and namespace that kubectl shows it in,
+// TestKeysMapToKubectlResourceAndNamespace: a key is counted for the resource and namespace that kubectl shows it in,
 // below any prefix, and whether or not its value can be read.
-func TestResourceNames(t *testing.T) {
+func TestKeysMapToKubectlResourceAndNamespace(t *testing.T) {
 	for _, e := range []struct {
 		key, value, resource, namespace string
 		needsValue                      bool
@@ -97,7 +97,7 @@ func TestResourceNames(t *testing.T) {
 	}
 }
 
-func TestControlPlanes(t *testing.T) {
+func TestControlPlanesAreCountedSeparately(t *testing.T) {
 	prefixes := []string{"/registry/", "/registry/nested/", "/t/1/", "/t/10/", "bare/", "/$(reboot); '/", "/kubernetes.io/"}
 	for _, readable := range []bool{true, false} {
 		v := values{"/openshift.io/routes/a/r": encrypted, "/bootstrap/0a": strings.Repeat("k3s", 100)}
@@ -150,8 +150,8 @@ func pushed(t *testing.T, c *Census, name string) map[string]float64 {
 	return found
 }
 
-// TestAdvice: a command deletes what was counted, in the control plane where it was counted.
-func TestAdvice(t *testing.T) {
+// TestCleanupCommandsTargetCountedControlPlane: a command deletes what was counted, in the control plane where it was counted.
+func TestCleanupCommandsTargetCountedControlPlane(t *testing.T) {
 	const pod, helm = "/registry/pods/a/p", "/a/sh.helm.release.v1.shop.v"
 	for name, e := range map[string]struct {
 		keys values

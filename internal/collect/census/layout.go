@@ -18,8 +18,8 @@ type layout map[string]string
 
 // The prefixes of OpenShift's API servers, which together form one control plane.
 const (
-	openShiftCore = "/kubernetes.io/"
-	openShiftOwn  = "/openshift.io/"
+	openShiftCorePrefix = "/kubernetes.io/"
+	openShiftAPIPrefix  = "/openshift.io/"
 )
 
 func layoutOf(directories []directory) layout {
@@ -34,7 +34,7 @@ func layoutOf(directories []directory) layout {
 	}
 
 	// For encrypted objects, the prefix must be guessed from the keys. Try the most reliable heuristic first.
-	for _, guess := range []func(path string) string{l.beforeNamespaces, l.beforeBuiltIn, l.firstWord} {
+	for _, guess := range []func(path string) string{l.guessFromNamespaces, l.guessFromBuiltIn, l.guessFromFirstSegment} {
 		var found []string
 		for i := range directories {
 			if d := &directories[i]; d.Encrypted > 0 {
@@ -51,10 +51,10 @@ func layoutOf(directories []directory) layout {
 	}
 
 	for _, prefix := range l.prefixes() { // parents are sorted before their children
-		parent, isOpenShift := strings.CutSuffix(prefix, openShiftOwn)
+		parent, isOpenShift := strings.CutSuffix(prefix, openShiftAPIPrefix)
 		if outer := l.prefixOf(prefix[:len(prefix)-1]); outer != "" && !independent[prefix] {
 			l[prefix] = l[outer]
-		} else if core := l[parent+openShiftCore]; isOpenShift && core != "" {
+		} else if core := l[parent+openShiftCorePrefix]; isOpenShift && core != "" {
 			l[prefix] = core
 		}
 	}
@@ -113,9 +113,9 @@ func cutLast(path string) (above, last string) {
 // resource name cannot.
 func isGroup(part string) bool { return strings.Contains(part, ".") }
 
-// beforeNamespaces returns the API server prefix if path holds a control plane's Namespace objects, and
+// guessFromNamespaces returns the API server prefix if path holds a control plane's Namespace objects, and
 // otherwise "". It excludes custom resources and namespaces that happen to be named "namespaces".
-func (l layout) beforeNamespaces(path string) string {
+func (l layout) guessFromNamespaces(path string) string {
 	prefix, last := cutLast(path)
 	if last != "namespaces" {
 		return ""
@@ -128,9 +128,9 @@ func (l layout) beforeNamespaces(path string) string {
 	return prefix
 }
 
-// beforeBuiltIn returns the part of path before the name of a built-in resource. It returns "" if there is no
+// guessFromBuiltIn returns the part of path before the name of a built-in resource. It returns "" if there is no
 // such name or path already has a known prefix.
-func (l layout) beforeBuiltIn(path string) string {
+func (l layout) guessFromBuiltIn(path string) string {
 	if l.prefixOf(path) != "" {
 		return ""
 	}
@@ -143,8 +143,8 @@ func (l layout) beforeBuiltIn(path string) string {
 	return ""
 }
 
-// firstWord returns the first segment of path, or "" if path already has a known prefix.
-func (l layout) firstWord(path string) string {
+// guessFromFirstSegment returns the first segment of path, or "" if path already has a known prefix.
+func (l layout) guessFromFirstSegment(path string) string {
 	if len(path) < 2 || l.prefixOf(path) != "" {
 		return ""
 	}

@@ -65,8 +65,8 @@ func (t *Traffic) add(o Traffic) {
 	t.Bytes += o.Bytes
 }
 
-// per returns a copy of t with the per-second rates filled in.
-func (t Traffic) per(seconds float64) Traffic {
+// withRates returns a copy of t with the per-second rates filled in.
+func (t Traffic) withRates(seconds float64) Traffic {
 	t.WritesPerSecond = float64(t.Writes) / seconds
 	t.DeletionsPerSecond = float64(t.Deletions) / seconds
 	t.BytesPerSecond = float64(t.Bytes) / seconds

@@ -16,20 +16,20 @@ import (
 const (
 	maxLiveDirectories = 1 << 15
 	maxLiveWriters     = 1 << 15 // pairs of a directory and a writer
-	maxName            = 512     // longest key name that is stored, in bytes
+	maxNameLength      = 512     // longest key name that is stored, in bytes
 )
 
 // minSeconds keeps rates finite if a watch ends at once.
 const minSeconds = 0.001
 
-// usualPageSize is the page size of etcd's database on most machines. The API does not expose the real value.
-const usualPageSize = 4096
+// defaultPageSize is the page size of etcd's database on most machines. The API does not expose the real value.
+const defaultPageSize = 4096
 
 // LiveCounter counts changes as they happen, in bounded memory. It keeps no values.
 type LiveCounter struct {
 	total     Traffic
 	encrypted int64
-	packer    packer
+	packer    pageEstimator
 	hot       hotKeys
 
 	directories []directory
@@ -47,7 +47,7 @@ type directoryWriter struct {
 // NewLiveCounter returns an empty LiveCounter.
 func NewLiveCounter() *LiveCounter {
 	return &LiveCounter{
-		packer: packer{pageSize: usualPageSize}, hot: hotKeys{byName: map[string]*HotKey{}},
+		packer: pageEstimator{pageSize: defaultPageSize}, hot: hotKeys{byName: map[string]*HotKey{}},
 		byPath: map[string]int{}, writers: map[directoryWriter]Traffic{},
 	}
 }
@@ -70,7 +70,7 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 		c.recordObject(at, key, o)
 	}
 	c.countWriter(directoryWriter{at, writer}, change)
-	c.hot.count(shortened(key), change, writer)
+	c.hot.count(truncateKey(key), change, writer)
 }
 
 // recordObject records an object's type and whether it is encrypted, from which the Kubernetes key layout is
@@ -87,7 +87,7 @@ func (c *LiveCounter) recordObject(at int, key []byte, o kubernetes.Object) {
 	if o.Encrypted {
 		d.Encrypted++
 	}
-	if len(o.Kind)+len(o.APIVersion) <= maxName {
+	if len(o.Kind)+len(o.APIVersion) <= maxNameLength {
 		d.recordType(o, key)
 	}
 }
@@ -108,7 +108,7 @@ func (c *LiveCounter) countWriter(w directoryWriter, change Traffic) {
 // directory returns the index of a key's directory. If there are too many directories, it uses a shorter
 // prefix. Each depth has some reserved capacity, so that new resources can still be tracked separately.
 func (c *LiveCounter) directory(key []byte) int {
-	path := key[:bytes.LastIndexByte(key[:min(len(key), maxName)], '/')+1]
+	path := key[:bytes.LastIndexByte(key[:min(len(key), maxNameLength)], '/')+1]
 	room := maxLiveDirectories
 	for slashes := 4; ; slashes-- {
 		if at, ok := c.byPath[string(path)]; ok {
@@ -131,21 +131,21 @@ func (c *LiveCounter) directory(key []byte) int {
 	return at
 }
 
-// shortened returns key as a string. A long key is truncated and given a checksum to keep it distinct.
-func shortened(key []byte) string {
-	if len(key) <= maxName {
+// truncateKey returns key as a string. A long key is truncated and given a checksum to keep it distinct.
+func truncateKey(key []byte) string {
+	if len(key) <= maxNameLength {
 		return string(key)
 	}
-	return fmt.Sprintf("%s... (%d bytes, CRC %08x)", key[:maxName], len(key), crc32.ChecksumIEEE(key))
+	return fmt.Sprintf("%s... (%d bytes, CRC %08x)", key[:maxNameLength], len(key), crc32.ChecksumIEEE(key))
 }
 
 // Result builds the live census for window w. members is used for the quota forecast.
 func (c *LiveCounter) Result(w Window, members []Space) *Live {
 	seconds := max(w.Seconds, minSeconds)
 	l := &Live{
-		Format: liveFormat, Window: w, Traffic: c.total.per(seconds), Truncated: c.truncated, Encrypted: c.encrypted,
+		Format: liveFormat, Window: w, Traffic: c.total.withRates(seconds), Truncated: c.truncated, Encrypted: c.encrypted,
 		MostChanged: c.hot.top(Traffic.changes, seconds), MostBytes: c.hot.top(func(t Traffic) int64 { return t.Bytes }, seconds),
-		KeysEstimated: c.hot.forgotten.changes > 0,
+		KeysEstimated: c.hot.maxEvicted.changes > 0,
 		Quota:         forecast(members, c.packer.pages*c.packer.pageSize+c.packer.bytes, seconds),
 	}
 
@@ -156,9 +156,9 @@ func (c *LiveCounter) Result(w Window, members []Space) *Live {
 	l.Writers = all.list(seconds)
 
 	resources, others := c.resources(seconds)
-	l.Groups = append(resources, c.heavyPrefixes(others)...)
+	l.Groups = append(resources, c.busyPrefixes(others)...)
 	for i := range l.Groups {
-		l.Groups[i].Traffic = l.Groups[i].per(seconds)
+		l.Groups[i].Traffic = l.Groups[i].withRates(seconds)
 	}
 	slices.SortFunc(l.Groups, func(a, b LiveGroup) int {
 		return cmp.Or(cmp.Compare(c.weight(b.Traffic), c.weight(a.Traffic)), strings.Compare(a.Name, b.Name), strings.Compare(a.Prefix, b.Prefix))
@@ -221,20 +221,20 @@ func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map
 	return groups, others
 }
 
-// heavyPrefixes groups directories as [Census.Heavy] does: a directory with less than 2 % of the traffic is
+// busyPrefixes groups directories as [Census.Heavy] does: a directory with less than 2 % of the traffic is
 // merged into its parent. It empties the map.
-func (c *LiveCounter) heavyPrefixes(directories map[string]Traffic) (groups []LiveGroup) {
-	var byLength [maxName + 1][]string
+func (c *LiveCounter) busyPrefixes(directories map[string]Traffic) (groups []LiveGroup) {
+	var byLength [maxNameLength + 1][]string
 	for path := range directories {
 		byLength[len(path)] = append(byLength[len(path)], path)
 	}
 
-	for length := maxName; length >= 0; length-- {
+	for length := maxNameLength; length >= 0; length-- {
 		for _, path := range byLength[length] {
 			t := directories[path]
 			delete(directories, path)
 			if path == "" || c.weight(t)*50 >= 1 {
-				groups = append(groups, LiveGroup{Name: cmp.Or(path, rest), Traffic: t})
+				groups = append(groups, LiveGroup{Name: cmp.Or(path, restGroupName), Traffic: t})
 				continue
 			}
 
@@ -263,7 +263,7 @@ func (w writerTally) add(name string, t Traffic) {
 func (w writerTally) list(seconds float64) []Writer {
 	list := make([]Writer, 0, len(w))
 	for name, t := range w {
-		list = append(list, Writer{Name: name, Traffic: t.per(seconds)})
+		list = append(list, Writer{Name: name, Traffic: t.withRates(seconds)})
 	}
 	slices.SortFunc(list, func(a, b Writer) int { return cmp.Or(cmp.Compare(b.Writes, a.Writes), strings.Compare(a.Name, b.Name)) })
 	return list

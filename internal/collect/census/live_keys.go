@@ -14,8 +14,8 @@ const maxHotKeys = 1 << 15
 // Space-Saving algorithm with batched evictions. A key that enters the table may have been evicted earlier,
 // so its counts can be too low by up to the highest count of any evicted key.
 type hotKeys struct {
-	byName    map[string]*HotKey
-	forgotten struct{ changes, bytes int64 } // upper bounds on the counts of any evicted key
+	byName     map[string]*HotKey
+	maxEvicted struct{ changes, bytes int64 } // upper bounds on the counts of any evicted key
 }
 
 func (k *HotKey) maxChanges() int64 { return k.changes() + k.MissedChanges }
@@ -27,7 +27,7 @@ func (h *hotKeys) count(name string, change Traffic, writer string) {
 		if len(h.byName) >= maxHotKeys {
 			h.evict()
 		}
-		k = &HotKey{Key: name, MissedChanges: h.forgotten.changes, MissedBytes: h.forgotten.bytes}
+		k = &HotKey{Key: name, MissedChanges: h.maxEvicted.changes, MissedBytes: h.maxEvicted.bytes}
 		h.byName[name] = k
 	}
 
@@ -42,8 +42,8 @@ func (h *hotKeys) evict() {
 	changes, bytes := h.upperQuartile((*HotKey).maxChanges), h.upperQuartile((*HotKey).maxBytes)
 	for name, k := range h.byName {
 		if k.maxChanges() <= changes && k.maxBytes() <= bytes {
-			h.forgotten.changes = max(h.forgotten.changes, k.maxChanges())
-			h.forgotten.bytes = max(h.forgotten.bytes, k.maxBytes())
+			h.maxEvicted.changes = max(h.maxEvicted.changes, k.maxChanges())
+			h.maxEvicted.bytes = max(h.maxEvicted.bytes, k.maxBytes())
 			delete(h.byName, name)
 		}
 	}
@@ -64,10 +64,10 @@ func (h *hotKeys) top(measure func(Traffic) int64, seconds float64) []HotKey {
 		return cmp.Or(cmp.Compare(measure(b.Traffic), measure(a.Traffic)), cmp.Compare(b.Bytes, a.Bytes), strings.Compare(a.Key, b.Key))
 	})
 
-	keys := make([]HotKey, min(len(sorted), topKeys))
+	keys := make([]HotKey, min(len(sorted), maxTopKeys))
 	for i := range keys {
 		keys[i] = *sorted[i]
-		keys[i].Traffic = keys[i].per(seconds)
+		keys[i].Traffic = keys[i].withRates(seconds)
 	}
 	return keys
 }

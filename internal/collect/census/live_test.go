@@ -24,7 +24,7 @@ func resultOf(t *testing.T, c *LiveCounter, members ...Space) (*Live, string) {
 	for _, g := range l.Groups {
 		sum.add(g.Traffic)
 	}
-	if sum.per(10) != l.Traffic {
+	if sum.withRates(10) != l.Traffic {
 		t.Errorf("the groups have %+v of %+v", sum, l.Traffic)
 	}
 
@@ -33,7 +33,7 @@ func resultOf(t *testing.T, c *LiveCounter, members ...Space) (*Live, string) {
 	return l, b.String()
 }
 
-func TestLiveGroups(t *testing.T) {
+func TestLiveCensusGroupsByResourceAndPrefix(t *testing.T) {
 	c := NewLiveCounter()
 	for i := range 100 {
 		c.put("/registry/x.io/apps/a/n", `{"apiVersion":"x.io/v1","kind":"App","metadata":{"name":"n","namespace":"a",`+
@@ -69,9 +69,9 @@ func TestLiveGroups(t *testing.T) {
 	}
 }
 
-// TestLiveWithManyKeys compares the estimates with exact counts. The hot keys begin late, when the
+// TestLiveCensusFindsHotKeysInBoundedMemory compares the estimates with exact counts. The hot keys begin late, when the
 // tables are full.
-func TestLiveWithManyKeys(t *testing.T) {
+func TestLiveCensusFindsHotKeysInBoundedMemory(t *testing.T) {
 	c, exact := NewLiveCounter(), map[string]int64{}
 	r := suite.Random(t)
 	const n = 5 * maxHotKeys
@@ -102,16 +102,16 @@ func TestLiveWithManyKeys(t *testing.T) {
 	}
 }
 
-func TestLiveWithLongKeys(t *testing.T) {
+func TestLiveCensusTruncatesLongKeys(t *testing.T) {
 	c := NewLiveCounter()
 	c.put(strings.Repeat("/", 1<<20)+"a", "")
 	c.put(strings.Repeat("/", 1<<20)+"b", "")
-	if l, text := resultOf(t, c); len(l.MostBytes) != 2 || len(text) > 20*maxName {
+	if l, text := resultOf(t, c); len(l.MostBytes) != 2 || len(text) > 20*maxNameLength {
 		t.Errorf("%d keys, %d bytes of text", len(l.MostBytes), len(text))
 	}
 }
 
-func TestLiveQuota(t *testing.T) {
+func TestLiveCensusForecastsTimeToQuota(t *testing.T) {
 	const gib = 1 << 30
 	used := cluster.Known[int64](gib)
 	for want, members := range map[string][]Space{

@@ -15,16 +15,16 @@ const rateHeadings = "WRITES/S\tDELETIONS/S\tBYTES/S"
 // WriteText prints the live census in human-readable form: the totals first, then the busiest groups, writers
 // and keys.
 func (l *Live) WriteText(w io.Writer) error {
-	t := &text{}
+	t := &textReport{}
 	if l.Incomplete != "" {
-		t.line("Incomplete: %s. The figures cover only the time before that.\n", plain(l.Incomplete))
+		t.line("Incomplete: %s. The figures cover only the time before that.\n", quoteIfNeeded(l.Incomplete))
 	}
 	if l.changes() == 0 {
 		t.line("No write or deletion arrived in %.1f s on %s, at revision %d. Reads and rejected writes are not counted, because a watch cannot see them.",
-			l.Seconds, plain(l.Member), l.To)
+			l.Seconds, quoteIfNeeded(l.Member), l.To)
 	} else {
 		t.line("%s and %s with %s in %.1f s on %s, after revision %d up to %d",
-			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), size(l.Bytes), l.Seconds, plain(l.Member), l.From, l.To)
+			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), formatSize(l.Bytes), l.Seconds, quoteIfNeeded(l.Member), l.From, l.To)
 		t.liveGroups(l)
 		t.writers(l.Writers)
 		t.hotKeys("KEY WITH MOST BYTES", l.MostBytes)
@@ -39,18 +39,18 @@ func (l *Live) WriteText(w io.Writer) error {
 }
 
 func (t Traffic) rates() string {
-	return fmt.Sprintf("%s\t%s\t%s", rate(t.WritesPerSecond), rate(t.DeletionsPerSecond), size(int64(t.BytesPerSecond+0.5)))
+	return fmt.Sprintf("%s\t%s\t%s", formatRate(t.WritesPerSecond), formatRate(t.DeletionsPerSecond), formatSize(int64(t.BytesPerSecond+0.5)))
 }
 
-// rate formats a per-second rate, with enough precision that a low rate does not appear as zero.
-func rate(perSecond float64) string {
+// formatRate formats a per-second rate, with enough precision that a low rate does not appear as zero.
+func formatRate(perSecond float64) string {
 	if perSecond < 1 {
 		return fmt.Sprintf("%.2g", perSecond)
 	}
 	return fmt.Sprintf("%.1f", perSecond)
 }
 
-func (t *text) liveGroups(l *Live) {
+func (t *textReport) liveGroups(l *Live) {
 	planes := map[string]bool{}
 	for _, g := range l.Groups {
 		if g.ControlPlane != "" {
@@ -63,16 +63,16 @@ func (t *text) liveGroups(l *Live) {
 		t.line("\nRESOURCE OR PREFIX\t%s\tBUSIEST NAMESPACE\tPROBABLE WRITER", rateHeadings)
 	}
 
-	shown := l.Groups[:min(len(l.Groups), manyRows)]
+	shown := l.Groups[:min(len(l.Groups), longTableRows)]
 	for _, g := range shown {
-		name, writer := plain(g.Name), ""
+		name, writer := quoteIfNeeded(g.Name), ""
 		if len(planes) > 1 && g.ControlPlane != "" {
-			name += " in " + plain(g.ControlPlane)
+			name += " in " + quoteIfNeeded(g.ControlPlane)
 		}
 		if len(g.Writers) > 0 {
-			writer = fmt.Sprintf("%s (%d %%)", plain(g.Writers[0].Name), display.Percent(float64(g.Writers[0].Writes)/float64(g.Writes)))
+			writer = fmt.Sprintf("%s (%d %%)", quoteIfNeeded(g.Writers[0].Name), display.Percent(float64(g.Writers[0].Writes)/float64(g.Writes)))
 		}
-		t.line("%s\t%s\t%s\t%s", name, g.rates(), plain(g.Namespace), writer)
+		t.line("%s\t%s\t%s\t%s", name, g.rates(), quoteIfNeeded(g.Namespace), writer)
 	}
 
 	if hidden := l.Groups[len(shown):]; len(hidden) > 0 {
@@ -80,23 +80,23 @@ func (t *text) liveGroups(l *Live) {
 		for _, g := range hidden {
 			others.add(g.Traffic)
 		}
-		t.line("%s\t%s\t\t", display.Count(len(hidden), "other"), others.per(max(l.Seconds, minSeconds)).rates())
+		t.line("%s\t%s\t\t", display.Count(len(hidden), "other"), others.withRates(max(l.Seconds, minSeconds)).rates())
 	}
 	t.line("total\t%s\t\t", l.rates())
 }
 
-func (t *text) writers(writers []Writer) {
+func (t *textReport) writers(writers []Writer) {
 	if len(writers) == 0 {
 		return
 	}
 	t.line("\nPROBABLE WRITER\tWRITES/S\tBYTES/S")
-	for _, w := range writers[:min(len(writers), fewRows)] {
-		t.line("%s\t%s\t%s", plain(w.Name), rate(w.WritesPerSecond), size(int64(w.BytesPerSecond+0.5)))
+	for _, w := range writers[:min(len(writers), shortTableRows)] {
+		t.line("%s\t%s\t%s", quoteIfNeeded(w.Name), formatRate(w.WritesPerSecond), formatSize(int64(w.BytesPerSecond+0.5)))
 	}
 }
 
-func (t *text) hotKeys(heading string, keys []HotKey) {
-	keys = keys[:min(len(keys), fewRows)]
+func (t *textReport) hotKeys(heading string, keys []HotKey) {
+	keys = keys[:min(len(keys), shortTableRows)]
 	writer := ""
 	if slices.ContainsFunc(keys, func(k HotKey) bool { return k.Writer != "" }) {
 		writer = "PROBABLE WRITER"
@@ -104,11 +104,11 @@ func (t *text) hotKeys(heading string, keys []HotKey) {
 
 	t.line("\n%s\t%s\t%s", heading, rateHeadings, writer)
 	for _, k := range keys {
-		name := plain(k.Key)
+		name := quoteIfNeeded(k.Key)
 		if k.MissedChanges > 0 {
 			name += " (at least)"
 		}
-		t.line("%s\t%s\t%s", name, k.rates(), plain(k.Writer))
+		t.line("%s\t%s\t%s", name, k.rates(), quoteIfNeeded(k.Writer))
 	}
 }
 
@@ -134,14 +134,14 @@ func (l *Live) notes() (notes []string) {
 
 // notes describes when the quota will be reached and what that estimate assumes.
 func (f Forecast) notes() (notes []string) {
-	growth := fmt.Sprintf("At this rate, keys and their history grow by about %s an hour", size(int64(f.Growth*3600)))
+	growth := fmt.Sprintf("At this rate, keys and their history grow by about %s an hour", formatSize(int64(f.Growth*3600)))
 	switch {
 	case f.Reached:
 		return []string{"The quota is already reached, so etcd rejects writes: etcd-monitor render runbook EtcdAlarmActive"}
 	case f.Growth == 0:
 		return nil
 	case f.Seconds != nil:
-		notes = append(notes, fmt.Sprintf("%s, and %s reaches its quota of %s in %s (%s are in use).", growth, plain(f.Member), size(f.Quota), roughly(*f.Seconds), size(f.InUse)),
+		notes = append(notes, fmt.Sprintf("%s, and %s reaches its quota of %s in %s (%s are in use).", growth, quoteIfNeeded(f.Member), formatSize(f.Quota), formatRoughDuration(*f.Seconds), formatSize(f.InUse)),
 			"That assumes that nothing is compacted, and that free pages are used first. "+
 				"Regular compactions remove what was overwritten or deleted, so the quota may be reached later or never.")
 	case len(f.Unknown) == 0:
@@ -152,13 +152,13 @@ func (f Forecast) notes() (notes []string) {
 
 	if len(f.Unknown) > 0 {
 		notes = append(notes, fmt.Sprintf("The time to quota is unknown for %s, because the quota or the database size could not be read. "+
-			"To supply the quota, set db_quota_bytes in the cluster's configuration.", plain(strings.Join(f.Unknown, ", "))))
+			"To supply the quota, set db_quota_bytes in the cluster's configuration.", quoteIfNeeded(strings.Join(f.Unknown, ", "))))
 	}
 	return notes
 }
 
-// roughly formats a duration coarsely, such as "about 3 hours", because a forecast is imprecise.
-func roughly(seconds float64) string {
+// formatRoughDuration formats a duration coarsely, such as "about 3 hours", because a forecast is imprecise.
+func formatRoughDuration(seconds float64) string {
 	const minute, hour, day = 60, 3600, 86400
 	switch {
 	case seconds < 2*minute:

@@ -34,10 +34,10 @@ var metrics = []struct {
 		return c.perResource(func(s Size) int64 { return s.Keys })
 	}},
 	{"etcd_monitor_census_control_plane_bytes", "Size of each control plane of Kubernetes, by the prefix of its keys, with old revisions.", "prefix", func(c *Census) map[string]float64 {
-		return limited(c.Kubernetes.totals(), maxControlPlanes, Size.Stored)
+		return topGroupValues(c.Kubernetes.totals(), maxControlPlanes, Size.Stored)
 	}},
 	{"etcd_monitor_census_control_plane_keys", "Number of keys of the same control planes.", "prefix", func(c *Census) map[string]float64 {
-		return limited(c.Kubernetes.totals(), maxControlPlanes, func(s Size) int64 { return s.Keys })
+		return topGroupValues(c.Kubernetes.totals(), maxControlPlanes, func(s Size) int64 { return s.Keys })
 	}},
 	{"etcd_monitor_census_largest_value_bytes", "Size of the largest current value, without its key.", "", func(c *Census) map[string]float64 {
 		return map[string]float64{"": float64(c.LargestValue)}
@@ -77,20 +77,20 @@ func (c *Census) Metrics() prometheus.Gatherer {
 // perResource returns a metric value for each of the largest resources and prefixes, and the sum of the rest
 // as "other".
 func (c *Census) perResource(of func(Size) int64) map[string]float64 {
-	groups := c.Heavy()
+	groups := c.LargePrefixes()
 	if c.Kubernetes != nil {
 		groups = append(groups, c.Kubernetes.Resources...)
 	}
-	sortLargest(groups)
-	return limited(groups, maxResources, of)
+	sortBySize(groups)
+	return topGroupValues(groups, maxResources, of)
 }
 
-// limited returns a metric value for each of the first n groups, keyed by label, and the sum of the rest as "other".
-func limited(groups []Group, n int, of func(Size) int64) map[string]float64 {
+// topGroupValues returns a metric value for each of the first n groups, keyed by label, and the sum of the rest as "other".
+func topGroupValues(groups []Group, n int, of func(Size) int64) map[string]float64 {
 	values := map[string]float64{}
 	for i, g := range groups {
 		name := cluster.FitLabel(strings.ToValidUTF8(g.Name, "\ufffd"))
-		if i >= n || name == rest {
+		if i >= n || name == restGroupName {
 			name = "other"
 		}
 		values[name] += float64(of(g.Size))

@@ -10,7 +10,7 @@ import (
 func TestPushedLabelsFitAndStayDistinct(t *testing.T) {
 	long := strings.Repeat("/长\xff", 100)
 
-	values := limited([]Group{{Name: long + "a"}, {Name: long + "b"}}, maxResources, Size.Stored)
+	values := topGroupValues([]Group{{Name: long + "a"}, {Name: long + "b"}}, maxResources, Size.Stored)
 
 	if len(values) != 2 {
 		t.Errorf("got %d series, want 2", len(values))

@@ -41,8 +41,8 @@ type database struct {
 	used     int64 // pages used by the trees read so far
 	root     uint64
 	// window caches the most recent read, which started at file offset from.
-	window []byte
-	from   int64
+	window       []byte
+	windowOffset int64
 }
 
 // openDatabase opens a database in a file of size bytes.
@@ -106,17 +106,17 @@ func (d *database) page(number uint64) ([]byte, error) {
 }
 
 func (d *database) read(at, size int64) ([]byte, error) {
-	if at < d.from || at+size > d.from+int64(len(d.window)) {
+	if at < d.windowOffset || at+size > d.windowOffset+int64(len(d.window)) {
 		if int64(cap(d.window)) < size {
 			d.window = make([]byte, max(size, windowSize))
 		}
 		n, err := d.file.ReadAt(d.window[:cap(d.window)], at)
-		d.from, d.window = at, d.window[:n]
+		d.windowOffset, d.window = at, d.window[:n]
 		if int64(n) < size {
 			return nil, fmt.Errorf("%w: %w", errDamaged, err)
 		}
 	}
-	return d.window[at-d.from:][:size], nil
+	return d.window[at-d.windowOffset:][:size], nil
 }
 
 // buckets returns the buckets by name.
@@ -145,7 +145,7 @@ type bucket struct {
 // each calls visit for every element of a bucket, in file order. The slices are valid only during the call.
 func (d *database) each(b bucket, visit func(flags uint32, key, value []byte) error) error {
 	if b.inline != nil {
-		return elements(b.inline, visit)
+		return visitElements(b.inline, visit)
 	}
 	var leaves []uint64
 	if err := d.leaves(b.root, 0, &leaves); err != nil {
@@ -161,7 +161,7 @@ func (d *database) each(b bucket, visit func(flags uint32, key, value []byte) er
 			return err
 		}
 		d.used += int64(len(page)) / d.pageSize
-		if err := elements(page, visit); err != nil {
+		if err := visitElements(page, visit); err != nil {
 			return fmt.Errorf("page %d: %w", number, err)
 		}
 	}
@@ -205,8 +205,8 @@ func (d *database) leaves(number uint64, depth int, to *[]uint64) error {
 	return nil
 }
 
-// elements calls visit with every element of a page.
-func elements(page []byte, visit func(flags uint32, key, value []byte) error) error {
+// visitElements calls visit with every element of a page.
+func visitElements(page []byte, visit func(flags uint32, key, value []byte) error) error {
 	if len(page) < pageHeader || binary.NativeEndian.Uint16(page[8:]) != leafPage {
 		return errDamaged
 	}

@@ -87,7 +87,7 @@ func (r *Reader) Compacted() (revision int64, err error) {
 			return nil
 		}
 		if len(value) < revisionSize {
-			return errNoRevision
+			return errInvalidRevision
 		}
 		revision = max(revision, int64(binary.BigEndian.Uint64(value)))
 		return nil
@@ -95,10 +95,10 @@ func (r *Reader) Compacted() (revision int64, err error) {
 	return revision, err
 }
 
-// leastRevision returns a lower bound for the current revision: the last compaction's revision, or etcd's
+// minRevision returns a lower bound for the current revision: the last compaction's revision, or etcd's
 // initial revision 1. The stored keys alone are not enough, because a compaction removes the latest writes if
 // they were deletions.
-func (r *Reader) leastRevision() (int64, error) {
+func (r *Reader) minRevision() (int64, error) {
 	compacted, err := r.Compacted()
 	return max(compacted, 1), err
 }
@@ -146,15 +146,15 @@ func (r *Reader) Locate(visited Revision) StoredValue {
 	}
 
 	// The value is a slice of the window, so their capacities end at the same byte.
-	v.from, v.at = r.file, r.database.from+int64(cap(r.database.window)-cap(value))
+	v.from, v.at = r.file, r.database.windowOffset+int64(cap(r.database.window)-cap(value))
 	return v
 }
 
 // Size returns the length of the value, in bytes.
 func (v StoredValue) Size() int { return int(v.size) }
 
-// Resembles reports whether two values have the same size and checksum.
-func (v StoredValue) Resembles(other StoredValue) bool {
+// SameChecksum reports whether two values have the same size and checksum.
+func (v StoredValue) SameChecksum(other StoredValue) bool {
 	return v.size == other.size && v.checksum == other.checksum
 }
 

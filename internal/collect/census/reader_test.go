@@ -33,7 +33,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-func TestValueOfChangedFile(t *testing.T) {
+func TestStoredValueFailsIfFileHasChanged(t *testing.T) {
 	file, text := filepath.Join(t.TempDir(), "db"), small(t, 100)
 	etcdtest.OK(t, os.WriteFile(file, text, 0o600))
 	r, err := NewReader(file)

@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// enoughSamples is the number of entries that must be read from a range before the rest of it is extrapolated.
-const enoughSamples = 50
+// minSamples is the number of entries that must be read from a range before the rest of it is extrapolated.
+const minSamples = 50
 
 // Sample estimates a census of the current keys from a subset of them, which must be added in key order. It
 // stores no values.
@@ -22,11 +22,11 @@ type Sample struct {
 	// runs holds one range for each ancestor directory of the last key: the entries whose first byte matches
 	// that of the key's path segment. Skipping these ranges rather than whole directories avoids hiding other
 	// kinds of keys.
-	runs []run
+	runs []keyRun
 }
 
-// run holds the totals for a range of keys, up to the last key that was added.
-type run struct {
+// keyRun holds the totals for a range of keys, up to the last key that was added.
+type keyRun struct {
 	Estimate
 	entries int // keys and subdirectories
 }
@@ -65,10 +65,10 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	}
 	s.noteStem(at, key)
 
-	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return !strings.HasPrefix(key, r.Prefix) })
-	for depth, start := 0, 0; start < min(len(key), maxName); depth++ {
+	s.runs = slices.DeleteFunc(s.runs, func(r keyRun) bool { return !strings.HasPrefix(key, r.Prefix) })
+	for depth, start := 0, 0; start < min(len(key), maxNameLength); depth++ {
 		if depth == len(s.runs) {
-			s.runs = append(s.runs, run{Estimate: Estimate{Prefix: key[:start+1]}})
+			s.runs = append(s.runs, keyRun{Estimate: Estimate{Prefix: key[:start+1]}})
 		}
 		entry, _, isDirectory := strings.Cut(key[start:], "/")
 		start += len(entry) + 1
@@ -84,7 +84,7 @@ func (s *Sample) Add(name, value []byte, version int64) {
 // noteStem marks a directory as mixed if key has a different stem from the directory's first key. A stem is a
 // name up to its first digit, such as "run-" for "run-17".
 func (s *Sample) noteStem(directory int, key string) {
-	stem := key[len(s.counter.directories[directory].path):min(len(key), maxName)]
+	stem := key[len(s.counter.directories[directory].path):min(len(key), maxNameLength)]
 	if digit := strings.IndexAny(stem, "0123456789"); digit >= 0 {
 		stem = stem[:digit]
 	}
@@ -108,18 +108,18 @@ func (s *Sample) count(key string, e Estimate) int {
 	return at
 }
 
-// Enough reports whether enough keys have been read to extrapolate the rest of a range that contains the last
+// SkippableRange reports whether enough keys have been read to extrapolate the rest of a range that contains the last
 // key. read holds the range's totals so far. The range ends just before end or, if end is "", after the last
 // key under read.Prefix.
-func (s *Sample) Enough() (read Estimate, end string, ok bool) {
+func (s *Sample) SkippableRange() (read Estimate, end string, ok bool) {
 	path := s.last[:strings.LastIndexByte(s.last, '/')+1]
 	if resource := layoutOf(s.counter.directories).locate(path).prefix; resource != "" {
-		read = s.below(resource)
-		return read, "", read.Keys >= enoughSamples
+		read = s.sumUnder(resource)
+		return read, "", read.Keys >= minSamples
 	}
 
 	for _, r := range s.runs {
-		if r.entries >= enoughSamples {
+		if r.entries >= minSamples {
 			return r.Estimate, s.endOfStem(r), true
 		}
 	}
@@ -129,7 +129,7 @@ func (s *Sample) Enough() (read Estimate, end string, ok bool) {
 // endOfStem returns the end of a run's numbered keys if their directory has had only one stem so far, and
 // otherwise "". The keys after that point must still be read, or the directory could wrongly appear to hold
 // only one kind of key.
-func (s *Sample) endOfStem(r run) string {
+func (s *Sample) endOfStem(r keyRun) string {
 	const afterDigits = string('9' + 1)
 
 	at := s.counter.directory([]byte(s.last))
@@ -144,15 +144,15 @@ func (s *Sample) endOfStem(r run) string {
 func (s *Sample) Skip(read Estimate, keys int64) {
 	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
 	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
-	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return strings.HasPrefix(r.Prefix, read.Prefix) })
+	s.runs = slices.DeleteFunc(s.runs, func(r keyRun) bool { return strings.HasPrefix(r.Prefix, read.Prefix) })
 
 	if partlyRead := s.counter.directory([]byte(s.last)); partlyRead != at {
 		s.mixed[partlyRead] = true
 	}
 }
 
-// below returns the totals for a directory and its subdirectories.
-func (s *Sample) below(prefix string) Estimate {
+// sumUnder returns the totals for a directory and its subdirectories.
+func (s *Sample) sumUnder(prefix string) Estimate {
 	sum := Estimate{Prefix: prefix}
 	for i := range s.counter.directories {
 		if path := s.counter.directories[i].path; strings.HasPrefix(path, prefix) {
@@ -171,20 +171,20 @@ func (s *Sample) Result() []Estimate {
 	var ofKubernetes []string
 	resources, others := s.counter.resources(1)
 	for _, g := range resources {
-		e := s.below(g.Prefix)
+		e := s.sumUnder(g.Prefix)
 		e.Resource, e.Mixed = g.Name, false
 		list, ofKubernetes = append(list, e), append(ofKubernetes, g.Prefix)
 	}
 
-	for _, g := range s.counter.heavyPrefixes(others) {
-		e := s.below(g.Name)
-		isRoot := g.Name == rest || g.Name == "/"
+	for _, g := range s.counter.busyPrefixes(others) {
+		e := s.sumUnder(g.Name)
+		isRoot := g.Name == restGroupName || g.Name == "/"
 		if !isRoot && !overlaps(g.Name, ofKubernetes) && 2*g.Bytes > e.Bytes {
 			list = append(list, e)
 		}
 	}
 
-	if left := s.outside(list); left.Keys > 0 {
+	if left := s.sumOutside(list); left.Keys > 0 {
 		list = append(list, left)
 	}
 	slices.SortFunc(list, func(a, b Estimate) int {
@@ -193,9 +193,9 @@ func (s *Sample) Result() []Estimate {
 	return list
 }
 
-// outside sums up the keys that have none of these prefixes.
-func (s *Sample) outside(list []Estimate) Estimate {
-	left := Estimate{Prefix: rest, Mixed: true}
+// sumOutside sums up the keys that have none of these prefixes.
+func (s *Sample) sumOutside(list []Estimate) Estimate {
+	left := Estimate{Prefix: restGroupName, Mixed: true}
 	for i := range s.counter.directories {
 		contains := func(e Estimate) bool { return strings.HasPrefix(s.counter.directories[i].path, e.Prefix) }
 		if !slices.ContainsFunc(list, contains) {

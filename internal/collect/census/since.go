@@ -32,8 +32,8 @@ type Growth struct {
 
 	// compared are the prefixes of the control planes that were compared, changed or not.
 	compared []string
-	// several is true if the two censuses have more than one control plane between them.
-	several bool
+	// multiplePlanes is true if the two censuses have more than one control plane between them.
+	multiplePlanes bool
 }
 
 // ControlPlaneGrowth is the growth of one control plane.
@@ -62,9 +62,9 @@ func Parse(text []byte) (*Census, error) {
 	switch {
 	case c.Format <= 0:
 		return nil, errors.New("not a census: expected the output of ctl census -w json")
-	case c.Format > format:
+	case c.Format > censusFormat:
 		return nil, fmt.Errorf("the census was written in format %d by a newer version of etcd-monitor, "+
-			"but this version only reads formats up to %d: use the newer version", c.Format, format)
+			"but this version only reads formats up to %d: use the newer version", c.Format, censusFormat)
 	case decoder.More():
 		return nil, errors.New("unexpected text after the census: the file must contain one census only")
 	case c.Prefixes == nil:
@@ -77,17 +77,17 @@ func Parse(text []byte) (*Census, error) {
 
 // Compare sets c.Growth to the change since an earlier census of the same cluster.
 func (c *Census) Compare(earlier *Census) error {
-	if err := c.follows(earlier); err != nil {
+	if err := c.checkFollows(earlier); err != nil {
 		return err
 	}
 
 	g := &Growth{Since: earlier.TakenAt, Writes: c.Revision - earlier.Revision, Database: c.Database.Total - earlier.Database.Total, Size: c.Size}
 	g.subtract(earlier.Size)
 	if c.ClusterID == "" || earlier.ClusterID == "" {
-		g.caveat("It is unknown whether both censuses are from the same cluster, because one of them has no cluster ID.")
+		g.addCaveat("It is unknown whether both censuses are from the same cluster, because one of them has no cluster ID.")
 	}
 	if earlier.TakenAt.After(c.TakenAt) {
-		g.caveat("The earlier census has the later date, although it ends at a lower revision.")
+		g.addCaveat("The earlier census has the later date, although it ends at a lower revision.")
 	}
 
 	g.compareKubernetes(earlier, c)
@@ -96,17 +96,17 @@ func (c *Census) Compare(earlier *Census) error {
 	return nil
 }
 
-// follows returns an error unless earlier could be an older census of the same cluster.
-func (c *Census) follows(earlier *Census) error {
+// checkFollows returns an error unless earlier could be an older census of the same cluster.
+func (c *Census) checkFollows(earlier *Census) error {
 	// A backup without a cluster ID has no metadata record, so its date may only be when the file was copied.
 	recorded := c.ClusterID != "" && earlier.ClusterID != ""
 
 	switch {
 	case c.Cluster != "" && earlier.Cluster != "" && c.Cluster != earlier.Cluster:
-		return fmt.Errorf("the saved census is from cluster %s, not %s", plain(earlier.Cluster), plain(c.Cluster))
+		return fmt.Errorf("the saved census is from cluster %s, not %s", quoteIfNeeded(earlier.Cluster), quoteIfNeeded(c.Cluster))
 	case recorded && c.ClusterID != earlier.ClusterID:
 		return fmt.Errorf("the saved census has cluster ID %s, not %s: it is from another cluster, or from before a restore",
-			plain(earlier.ClusterID), plain(c.ClusterID))
+			quoteIfNeeded(earlier.ClusterID), quoteIfNeeded(c.ClusterID))
 	case earlier.Revision > c.Revision:
 		return fmt.Errorf("the saved census must be the older one, but it is at revision %d and the current census is at revision %d",
 			earlier.Revision, c.Revision)
@@ -117,7 +117,7 @@ func (c *Census) follows(earlier *Census) error {
 	return nil
 }
 
-func (g *Growth) caveat(format string, args ...any) {
+func (g *Growth) addCaveat(format string, args ...any) {
 	g.Caveats = append(g.Caveats, fmt.Sprintf(format, args...))
 }
 
@@ -134,12 +134,12 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 	names = slices.Compact(names)
 	readable := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !survivesJSON(name) })
 	if len(readable) < len(names) {
-		g.caveat("Prefixes that are not valid UTF-8 are not compared, because JSON does not preserve their names.")
+		g.addCaveat("Prefixes that are not valid UTF-8 are not compared, because JSON does not preserve their names.")
 	}
 
 	for _, name := range readable {
-		was, wasUnknown := earlier.below(name)
-		change, isUnknown := now.below(name)
+		was, wasUnknown := earlier.sizeUnder(name)
+		change, isUnknown := now.sizeUnder(name)
 		change.subtract(was)
 		switch {
 		case name == "": // the empty prefix is the total
@@ -151,7 +151,7 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 			g.Bounded = append(g.Bounded, Bounds{name, change.Stored() - wasUnknown, change.Stored() + isUnknown})
 		}
 	}
-	sortLargest(g.Prefixes)
+	sortBySize(g.Prefixes)
 	slices.SortStableFunc(g.Bounded, func(a, b Bounds) int { return cmp.Compare(b.AtLeast, a.AtLeast) })
 }
 
@@ -161,12 +161,12 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 	switch {
 	case len(was.Prefixes)+len(is.Prefixes) == 0:
 		return
-	case earlier.Format < format:
-		g.caveat("Resources and namespaces are not compared, because the earlier census has format %d, "+
+	case earlier.Format < censusFormat:
+		g.addCaveat("Resources and namespaces are not compared, because the earlier census has format %d, "+
 			"which groups them differently. Run a new census of the earlier backup.", earlier.Format)
 		return
 	case earlier.Truncated || now.Truncated:
-		g.caveat("Resources and namespaces are not compared, because one of the databases has too many directories to count them exactly.")
+		g.addCaveat("Resources and namespaces are not compared, because one of the databases has too many directories to count them exactly.")
 		return
 	}
 
@@ -178,15 +178,15 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 			pairs[p.Name] = pair
 		}
 	}
-	g.several = len(pairs) > 1
+	g.multiplePlanes = len(pairs) > 1
 
-	doubtful := slices.Concat(regrouped(earlier, now), regrouped(now, earlier))
+	doubtful := slices.Concat(regroupedPrefixes(earlier, now), regroupedPrefixes(now, earlier))
 	var skipped []string
 	var resources, namespaces []Group
 	for name, pair := range pairs {
 		prefixes := slices.Concat(pair[0].Prefixes, pair[1].Prefixes)
 		if slices.ContainsFunc(prefixes, func(p string) bool { return overlaps(p, doubtful) }) {
-			skipped = append(skipped, plain(name))
+			skipped = append(skipped, quoteIfNeeded(name))
 			continue
 		}
 		g.compared = append(g.compared, prefixes...)
@@ -201,15 +201,15 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 
 	if len(skipped) > 0 {
 		slices.Sort(skipped)
-		g.caveat("Resources and namespaces of %s are not compared, because the two censuses found different API server prefixes there.",
+		g.addCaveat("Resources and namespaces of %s are not compared, because the two censuses found different API server prefixes there.",
 			strings.Join(skipped, ", "))
 		return
 	}
 	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)
 }
 
-// regrouped returns the API server prefixes in one whose keys may have been grouped differently in other.
-func regrouped(one, other *Census) (prefixes []string) {
+// regroupedPrefixes returns the API server prefixes in one whose keys may have been grouped differently in other.
+func regroupedPrefixes(one, other *Census) (prefixes []string) {
 	if one.Kubernetes == nil {
 		return nil
 	}
@@ -222,7 +222,7 @@ func regrouped(one, other *Census) (prefixes []string) {
 	}
 	for _, p := range one.Kubernetes.ControlPlanes {
 		for _, prefix := range p.Prefixes {
-			if !survivesJSON(prefix) || owners[prefix] != p.Name && !other.hasNothing(prefix) {
+			if !survivesJSON(prefix) || owners[prefix] != p.Name && !other.isEmptyUnder(prefix) {
 				prefixes = append(prefixes, prefix)
 			}
 		}
@@ -230,8 +230,8 @@ func regrouped(one, other *Census) (prefixes []string) {
 	return prefixes
 }
 
-func (c *Census) hasNothing(prefix string) bool {
-	s, unknown := c.below(prefix)
+func (c *Census) isEmptyUnder(prefix string) bool {
+	s, unknown := c.sizeUnder(prefix)
 	return s == Size{} && unknown == 0
 }
 
@@ -263,5 +263,5 @@ func difference(was, is []Group) []Group {
 	for _, g := range was {
 		addToGroup(grown, g.Name, Size{}).subtract(g.Size)
 	}
-	return slices.DeleteFunc(largest(grown), func(g Group) bool { return g.Size == Size{} || !survivesJSON(g.Name) })
+	return slices.DeleteFunc(sortedBySize(grown), func(g Group) bool { return g.Size == Size{} || !survivesJSON(g.Name) })
 }

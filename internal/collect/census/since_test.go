@@ -71,9 +71,9 @@ func exact(t *testing.T, was, is values, match func(key string) bool) (s Size) {
 	return s
 }
 
-// TestSinceAgainstExactCounts: every change that is reported is the true one, and no large prefix
+// TestCompareMatchesExactCounts: every change that is reported is the true one, and no large prefix
 // that changed is left out.
-func TestSinceAgainstExactCounts(t *testing.T) {
+func TestCompareMatchesExactCounts(t *testing.T) {
 	seen := map[string]int{}
 	first := suite.Seed(t)
 	for seed := first; seed < first+500; seed++ {
@@ -134,8 +134,8 @@ func TestSinceAgainstExactCounts(t *testing.T) {
 	}
 }
 
-// TestSinceAfterRegrouping: keys that only changed their group are not reported as changed.
-func TestSinceAfterRegrouping(t *testing.T) {
+// TestCompareIgnoresRegroupedKeys: keys that only changed their group are not reported as changed.
+func TestCompareIgnoresRegroupedKeys(t *testing.T) {
 	pod := object("v1", "Pod", "a", "p")
 	crowd := values{}
 	for i := range maxDirectories {
@@ -161,7 +161,7 @@ func TestSinceAfterRegrouping(t *testing.T) {
 		c := all.count(t)
 		etcdtest.OK(t, c.Compare(reread(t, e.untouched.count(t))))
 
-		var got text
+		var got textReport
 		got.growth(c.Growth)
 		if s := display.Aligned(got.String()); !strings.Contains(s, e.want) || strings.Contains(s, " -") {
 			t.Errorf("%s: %s", name, s)
@@ -169,9 +169,9 @@ func TestSinceAfterRegrouping(t *testing.T) {
 	}
 }
 
-// TestSinceFormat1 reads a census in the first format, which calls controllers.x.io
+// TestCompareAcceptsFormat1Census reads a census in the first format, which calls controllers.x.io
 // replicationcontrollers.x.io.
-func TestSinceFormat1(t *testing.T) {
+func TestCompareAcceptsFormat1Census(t *testing.T) {
 	text, err := os.ReadFile("testdata/format1.json")
 	etcdtest.OK(t, err)
 	earlier, err := Parse(text)
@@ -188,7 +188,7 @@ func TestSinceFormat1(t *testing.T) {
 	}
 }
 
-func TestSinceRejects(t *testing.T) {
+func TestCompareAndParseRejectInvalidCensus(t *testing.T) {
 	day := time.Unix(now, 0)
 	for want, earlier := range map[string]*Census{
 		"from cluster b":      {Cluster: "b"},

@@ -6,33 +6,33 @@ import (
 	"time"
 )
 
-// signed formats a change in bytes with a leading plus or minus sign.
-func signed(n int64) string {
+// formatSizeChange formats a change in bytes with a leading plus or minus sign.
+func formatSizeChange(n int64) string {
 	if n < 0 {
-		return "-" + size(-n)
+		return "-" + formatSize(-n)
 	}
-	return "+" + size(n)
+	return "+" + formatSize(n)
 }
 
-func (t *text) growth(g *Growth) {
+func (t *textReport) growth(g *Growth) {
 	if g == nil {
 		return
 	}
-	t.line("\nSince %s: %d writes, database %s, content %s.", g.Since.Format(time.RFC3339), g.Writes, signed(g.Database), signed(g.Stored()))
+	t.line("\nSince %s: %d writes, database %s, content %s.", g.Since.Format(time.RFC3339), g.Writes, formatSizeChange(g.Database), formatSizeChange(g.Stored()))
 	for _, caveat := range g.Caveats {
 		t.line("%s", caveat)
 	}
 
-	if g.several {
+	if g.multiplePlanes {
 		totals := make([]Group, len(g.ControlPlanes))
 		for i, p := range g.ControlPlanes {
 			totals[i] = Group{Name: p.Name, Size: p.Size}
 		}
 		t.changes("CONTROL PLANE", totals)
 	}
-	for _, p := range g.ControlPlanes[:min(len(g.ControlPlanes), fewRows)] {
-		if g.several {
-			t.line("\nChanges in control plane %s:", plain(p.Name))
+	for _, p := range g.ControlPlanes[:min(len(g.ControlPlanes), shortTableRows)] {
+		if g.multiplePlanes {
+			t.line("\nChanges in control plane %s:", quoteIfNeeded(p.Name))
 		}
 		t.changes("RESOURCE", p.Resources)
 		t.changes("NAMESPACE", p.Namespaces)
@@ -66,7 +66,7 @@ func (g *Growth) significantPrefixes() []Group {
 
 // changes prints the groups that grew or shrank the most. It does not sum the remaining groups, because
 // prefixes can overlap.
-func (t *text) changes(heading string, groups []Group) {
+func (t *textReport) changes(heading string, groups []Group) {
 	if len(groups) == 0 {
 		return
 	}
@@ -74,34 +74,34 @@ func (t *text) changes(heading string, groups []Group) {
 	t.line("\n%s\tCHANGE\tKEYS\tOLD REVISIONS", heading)
 	hidden := 0
 	for i, g := range groups {
-		if i >= fewRows && (g.Stored() >= 0 || i < len(groups)-fewRows) {
+		if i >= shortTableRows && (g.Stored() >= 0 || i < len(groups)-shortTableRows) {
 			hidden++
 			continue
 		}
-		t.line("%s\t%s\t%+d\t%+d", plain(g.Name), signed(g.Stored()), g.Keys, g.OldRevisions)
+		t.line("%s\t%s\t%+d\t%+d", quoteIfNeeded(g.Name), formatSizeChange(g.Stored()), g.Keys, g.OldRevisions)
 	}
-	t.more(hidden)
+	t.moreRowsHint(hidden)
 }
 
 // bounds prints the prefixes for which only a range of growth is known. It omits the numbers if the range
 // includes zero.
-func (t *text) bounds(list []Bounds) {
+func (t *textReport) bounds(list []Bounds) {
 	if len(list) == 0 {
 		return
 	}
 
 	t.line("\nPREFIX LISTED IN ONLY ONE CENSUS\tCHANGE")
-	for _, b := range list[:min(len(list), fewRows)] {
+	for _, b := range list[:min(len(list), shortTableRows)] {
 		if b.AtLeast <= 0 && b.AtMost >= 0 {
-			t.line("%s\tunknown, possibly unchanged", plain(b.Name))
+			t.line("%s\tunknown, possibly unchanged", quoteIfNeeded(b.Name))
 		} else {
-			t.line("%s\tbetween %s and %s", plain(b.Name), signed(b.AtLeast), signed(b.AtMost))
+			t.line("%s\tbetween %s and %s", quoteIfNeeded(b.Name), formatSizeChange(b.AtLeast), formatSizeChange(b.AtMost))
 		}
 	}
-	t.more(len(list) - fewRows)
+	t.moreRowsHint(len(list) - shortTableRows)
 }
 
-func (t *text) more(rows int) {
+func (t *textReport) moreRowsHint(rows int) {
 	if rows > 0 {
 		t.line("Use -w json to see %d more.", rows)
 	}

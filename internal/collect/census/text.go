@@ -12,8 +12,8 @@ import (
 
 // Row limits for the tables in the text output. The JSON output is not limited by these.
 const (
-	manyRows = 12
-	fewRows  = 6
+	longTableRows  = 12
+	shortTableRows = 6
 )
 
 // barWidth is the width in characters of a bar that represents the whole file.
@@ -22,20 +22,20 @@ const barWidth = 30
 // WriteText prints the census in human-readable form: first how the file's space is used, then which
 // resources, prefixes and keys use it.
 func (c *Census) WriteText(w io.Writer) error {
-	t := &text{total: c.Database.Total}
+	t := &textReport{total: c.Database.Total}
 	d := c.Database
-	t.line("%s of database at revision %d, %s", size(d.Total), c.Revision, c.TakenAt.Format(time.RFC3339))
+	t.line("%s of database at revision %d, %s", formatSize(d.Total), c.Revision, c.TakenAt.Format(time.RFC3339))
 	t.line("\nUSED FOR\tSIZE\tOF FILE\t")
-	t.line("current values\t%s", t.share(c.Bytes))
-	t.line("old revisions\t%s", t.share(c.OldBytes))
-	t.line("free pages\t%s", t.share(d.Free))
-	t.line("the rest of the file\t%s", t.share(d.Other))
+	t.line("current values\t%s", t.sizeCells(c.Bytes))
+	t.line("old revisions\t%s", t.sizeCells(c.OldBytes))
+	t.line("free pages\t%s", t.sizeCells(d.Free))
+	t.line("the rest of the file\t%s", t.sizeCells(d.Other))
 	t.line("\nA defragmentation (ctl defrag) would shrink the file to %s, or to %s after a compaction (ctl compact).",
-		size(d.Defragmented), size(d.Compacted))
+		formatSize(d.Defragmented), formatSize(d.Compacted))
 	t.growth(c.Growth)
 	t.kubernetes(c.Kubernetes)
-	if others := c.Heavy(); len(others) > 0 { // non-Kubernetes keys
-		t.groups("PREFIX", "KEYS", first(others, manyRows))
+	if others := c.LargePrefixes(); len(others) > 0 { // non-Kubernetes keys
+		t.groups("PREFIX", "KEYS", topGroups(others, longTableRows))
 	}
 	t.notes(c)
 	t.keys("LARGEST KEY", c.Largest)
@@ -44,22 +44,22 @@ func (c *Census) WriteText(w io.Writer) error {
 	return err
 }
 
-// text builds the text output. Table cells are separated by tabs.
-type text struct {
+// textReport builds the text output. Table cells are separated by tabs.
+type textReport struct {
 	strings.Builder
 
 	total int64
 }
 
-func (t *text) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
+func (t *textReport) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
 
-// share returns three cells: a size, its percentage of the file, and a bar.
-func (t *text) share(n int64) string {
+// sizeCells returns three cells: a size, its percentage of the file, and a bar.
+func (t *textReport) sizeCells(n int64) string {
 	fraction := float64(n) / float64(max(t.total, 1))
-	return fmt.Sprintf("%s\t%.1f %%\t%s", size(n), 100*fraction, strings.Repeat("#", int(fraction*barWidth+0.5)))
+	return fmt.Sprintf("%s\t%.1f %%\t%s", formatSize(n), 100*fraction, strings.Repeat("#", int(fraction*barWidth+0.5)))
 }
 
-func size(n int64) string {
+func formatSize(n int64) string {
 	if n < 1<<10 {
 		return fmt.Sprintf("%d B", n)
 	}
@@ -68,49 +68,49 @@ func size(n int64) string {
 
 // kubernetes prints each control plane separately, because resources and namespaces with the same name in
 // different control planes are unrelated.
-func (t *text) kubernetes(k *Kubernetes) {
+func (t *textReport) kubernetes(k *Kubernetes) {
 	if k == nil || len(k.ControlPlanes) == 0 {
 		return
 	}
 	if len(k.ControlPlanes) == 1 {
-		t.controlPlane(k.ControlPlanes[0], manyRows)
+		t.controlPlane(k.ControlPlanes[0], longTableRows)
 		return
 	}
 
-	t.groups("CONTROL PLANE", "OBJECTS", first(k.totals(), maxControlPlanes))
-	for _, p := range k.ControlPlanes[:min(len(k.ControlPlanes), fewRows)] {
-		t.line("\nIn control plane %s:", plain(p.Name))
-		t.controlPlane(p, fewRows)
+	t.groups("CONTROL PLANE", "OBJECTS", topGroups(k.totals(), maxControlPlanes))
+	for _, p := range k.ControlPlanes[:min(len(k.ControlPlanes), shortTableRows)] {
+		t.line("\nIn control plane %s:", quoteIfNeeded(p.Name))
+		t.controlPlane(p, shortTableRows)
 	}
-	if n := len(k.ControlPlanes) - fewRows; n > 0 {
+	if n := len(k.ControlPlanes) - shortTableRows; n > 0 {
 		t.line("\nUse -w json to see the resources of %s.", display.Count(n, "more control plane"))
 	}
 }
 
-func (t *text) controlPlane(p ControlPlane, rows int) {
+func (t *textReport) controlPlane(p ControlPlane, rows int) {
 	t.line("\nKUBERNETES RESOURCE\tSIZE\tOF FILE\t\tOBJECTS\tOLD REVISIONS\tLARGEST NAMESPACE")
-	for _, g := range first(p.Resources, rows) {
+	for _, g := range topGroups(p.Resources, rows) {
 		namespace := ""
 		if g.Namespace != "" {
-			namespace = fmt.Sprintf("%s (%d %%)", plain(g.Namespace), display.Percent(float64(g.NamespaceBytes)/float64(g.Stored())))
+			namespace = fmt.Sprintf("%s (%d %%)", quoteIfNeeded(g.Namespace), display.Percent(float64(g.NamespaceBytes)/float64(g.Stored())))
 		}
-		t.line("%s\t%s\t%d\t%d\t%s", plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions, namespace)
+		t.line("%s\t%s\t%d\t%d\t%s", quoteIfNeeded(g.Name), t.sizeCells(g.Stored()), g.Keys, g.OldRevisions, namespace)
 	}
 	if len(p.Namespaces) > 0 {
-		t.groups("NAMESPACE", "OBJECTS", first(p.Namespaces, fewRows))
+		t.groups("NAMESPACE", "OBJECTS", topGroups(p.Namespaces, shortTableRows))
 	}
 }
 
 // groups prints a table of group sizes. name and keys are the headings of the name and key count columns.
-func (t *text) groups(name, keys string, groups []Group) {
+func (t *textReport) groups(name, keys string, groups []Group) {
 	t.line("\n%s\tSIZE\tOF FILE\t\t%s\tOLD REVISIONS", name, keys)
 	for _, g := range groups {
-		t.line("%s\t%s\t%d\t%d", plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions)
+		t.line("%s\t%s\t%d\t%d", quoteIfNeeded(g.Name), t.sizeCells(g.Stored()), g.Keys, g.OldRevisions)
 	}
 }
 
-// first returns the first n groups, followed by one group that sums the rest.
-func first(groups []Group, n int) []Group {
+// topGroups returns the first n groups, followed by one group that sums the rest.
+func topGroups(groups []Group, n int) []Group {
 	if len(groups) <= n+1 {
 		return groups
 	}
@@ -122,7 +122,7 @@ func first(groups []Group, n int) []Group {
 }
 
 // notes prints what can be cleaned up, and how.
-func (t *text) notes(c *Census) {
+func (t *textReport) notes(c *Census) {
 	var notes []string
 	// add adds a note about n things, unless there are none.
 	add := func(n int, thing, format string, args ...any) {
@@ -135,7 +135,7 @@ func (t *text) notes(c *Census) {
 		notes = k.advice()
 		if k.Managed > 0 {
 			notes = append(notes, fmt.Sprintf("%s of the object data (%d %%) is managed fields, in which Kubernetes records which client set each field.",
-				size(k.Managed), display.Percent(float64(k.Managed)/float64(k.Bytes))))
+				formatSize(k.Managed), display.Percent(float64(k.Managed)/float64(k.Bytes))))
 		}
 		add(int(k.Encrypted), "object", "Because of encryption, only the key and size are known for %s.")
 	}
@@ -160,18 +160,18 @@ func (t *text) notes(c *Census) {
 	}
 }
 
-func (t *text) keys(heading string, keys []Key) {
+func (t *textReport) keys(heading string, keys []Key) {
 	if len(keys) == 0 {
 		return
 	}
 	t.line("\n%s\tSIZE\tREVISIONS\tWRITES", heading)
-	for _, k := range keys[:min(len(keys), fewRows)] {
-		t.line("%s\t%s\t%d\t%d", plain(k.Key), size(k.Bytes), k.Revisions, k.Writes)
+	for _, k := range keys[:min(len(keys), shortTableRows)] {
+		t.line("%s\t%s\t%d\t%d", quoteIfNeeded(k.Key), formatSize(k.Bytes), k.Revisions, k.Writes)
 	}
 }
 
-// plain returns name, quoted if it contains special characters that could break a table row.
-func plain(name string) string {
+// quoteIfNeeded returns name, quoted if it contains special characters that could break a table row.
+func quoteIfNeeded(name string) string {
 	if quoted := strconv.Quote(name); quoted != `"`+name+`"` {
 		return quoted
 	}

@@ -26,7 +26,7 @@ const (
 	deletionMark = 't'
 )
 
-var errNoRevision = errors.New("the database contains an entry that is not a valid etcd revision")
+var errInvalidRevision = errors.New("the database contains an entry that is not a valid etcd revision")
 
 // hasKey reports whether the entry is a real write. etcdutl snapshot restore --bump-revision adds an entry
 // without a key, which only sets the revision.
@@ -40,14 +40,14 @@ func (w write) before(revision int64, position uint32) bool {
 func parseWrite(revision, entry []byte) (write, error) {
 	w := write{size: int64(len(revision) + len(entry))}
 	if len(revision) < revisionSize || len(revision) > revisionSize+1 || revision[8] != '_' {
-		return w, errNoRevision
+		return w, errInvalidRevision
 	}
 	w.revision = int64(binary.BigEndian.Uint64(revision))
 	w.position = uint32(binary.BigEndian.Uint64(revision[9:]))
 	w.deleted = len(revision) > revisionSize && revision[revisionSize] == deletionMark
 	for f, ok := range wire.Fields(entry) {
 		if !ok {
-			return w, errNoRevision
+			return w, errInvalidRevision
 		}
 		switch f.Number {
 		case 1:
