@@ -11,24 +11,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// faultLabels are those whose values are known only when an alert fires.
+// faultLabels lists the labels whose values are not known until an alert fires.
 var faultLabels = []string{"alarm", "code", "file", "member", "op", "peer", "storage", "subject", "via"}
 
-// possibleAlert is an alert as Alertmanager may receive it.
+// possibleAlert is an alert that could fire, with the labels that Alertmanager would receive.
 type possibleAlert struct {
 	rule *rule
-	// cluster is the identity of the cluster from whose series it comes, and "" if none is known.
+	// cluster identifies the cluster whose series trigger the alert. It is "" if no cluster is known.
 	cluster string
-	// named says that the alert names this cluster, unlike one about an exporter.
+	// named is true if the alert's labels identify the cluster. It is false for alerts about an exporter.
 	named bool
-	// own are its labels in Prometheus, and labels those with which it is sent, unless it is dropped.
+	// promLabels holds the alert's labels in Prometheus. labels holds the labels sent to Alertmanager, unless
+	// relabelling drops the alert.
 	own, labels labels
 	dropped     bool
-	// open has the labels that can have any value.
+	// open lists the labels that can have any value.
 	open []string
 }
 
-// severity is the one with which the alert is sent, unless the site has names of its own for that.
+// severity returns the alert's severity after relabelling, or the rule's severity if the site uses custom
+// severity names.
 func (a possibleAlert) severity() cluster.Severity {
 	if sent := cluster.Severity(a.labels["severity"]); slices.Contains(severities, sent) {
 		return sent
@@ -46,7 +48,7 @@ func (a possibleAlert) mustMatch(all matchers) bool {
 	return a.canMatch(all) && !slices.ContainsFunc(all, func(m *match.Matcher) bool { return slices.Contains(a.open, m.Name) })
 }
 
-// possibleAlerts returns what the rules can send about each member of each cluster.
+// possibleAlerts returns every alert that the rules can raise for each member of each cluster.
 func (j *judgement) possibleAlerts() (all []possibleAlert) {
 	for _, set := range j.sets {
 		loaded := slices.ContainsFunc(j.rules.value, set.owns)
@@ -55,7 +57,8 @@ func (j *judgement) possibleAlerts() (all []possibleAlert) {
 			clusters = []*scraped{{set: set, witnesses: []sample{{}}}}
 		}
 
-		// If the server lists no rule of the set, the alerts for people are followed as they are bundled.
+		// If the server lists none of the set's rules, trace the bundled alerts instead, except for the
+		// helper alerts.
 		followed := filter(set.writers[alerts], func(r *rule) bool { return len(j.copies[r]) > 0 || !loaded && !r.isHelper() })
 		for _, c := range clusters {
 			members := c.memberLabels()
@@ -85,7 +88,7 @@ func (j *judgement) alertsOf(r *rule, c *scraped, members []labels) (all []possi
 		a.cluster, a.named = c.identity.String(), c.set.canHave(r, j.site.Label())
 	}
 	if r.standsForOthers() {
-		members = members[:1] // It has so many faults that it would outnumber all other alerts.
+		members = members[:1] // Its many label combinations would outnumber all other alerts.
 	}
 
 	copies := filter(j.copies[r], func(one copyOf) bool { return j.covers(one, c.witnesses[0]) })
@@ -113,7 +116,8 @@ func (j *judgement) alertsOf(r *rule, c *scraped, members []labels) (all []possi
 	return all
 }
 
-// faultsOf returns each value of the labels that the fault chooses from a known list.
+// faultsOf returns the possible values of those alert labels that depend on the fault and come from a fixed
+// list, such as the alarm type.
 func (s *ruleSet) faultsOf(r *rule) (all []labels) {
 	switch {
 	case r.standsForOthers():
@@ -131,14 +135,15 @@ func (s *ruleSet) faultsOf(r *rule) (all []labels) {
 	return []labels{nil}
 }
 
-// ruleLabels returns the labels of each loaded copy of a rule that reads a series. Thanos lists one for each
-// server, with the external labels of that one, so those count that have the most in common with the series.
+// ruleLabels returns the labels of the loaded copies of a rule that would read the given series. Thanos lists
+// one copy per server, with that server's external labels, so the copies that share the most labels with the
+// series are chosen.
 func ruleLabels(copies []copyOf, series labels) (best []labels) {
 	most := 0
 	for _, c := range copies {
 		shared := 0
 		for name, value := range c.Labels {
-			if name != "namespace" && value == series[name] { // Each release of the chart adds its namespace.
+			if name != "namespace" && value == series[name] { // Each Helm release adds its own namespace label.
 				shared++
 			}
 		}
@@ -156,7 +161,7 @@ func ruleLabels(copies []copyOf, series labels) (best []labels) {
 // labelTemplate matches the templates that only copy a label.
 var labelTemplate = regexp.MustCompile(`{{ *(\$labels|\.Labels|\$externalLabels|\.ExternalLabels)\.(\w+) *}}`)
 
-// alertLabels returns the labels that an alert has in Prometheus: those of its rule override those of the result.
+// alertLabels returns an alert's labels in Prometheus. The rule's labels override those of the query result.
 func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 	copied := func(template string) string {
 		parts := labelTemplate.FindStringSubmatch(template)
@@ -183,7 +188,8 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 	return alert
 }
 
-// send adds the external labels that an alert lacks, and relabels it.
+// send returns an alert's labels as Prometheus would send them, after adding missing external labels and
+// applying alert relabelling.
 func (j *judgement) send(own labels) (sent labels, dropped bool) {
 	alerting := j.settings.value.Alerting
 	sent, kept := alerting.Relabelling.Apply(with(j.settings.value.Global.ExternalLabels, own))
@@ -193,7 +199,8 @@ func (j *judgement) send(own labels) (sent labels, dropped bool) {
 	return sent, !kept
 }
 
-// goesElsewhere reports whether an alert is dropped for the given Alertmanager, but not for another.
+// goesElsewhere reports whether relabelling drops an alert for the Alertmanager being checked but keeps it
+// for another.
 func (j *judgement) goesElsewhere(a possibleAlert) bool {
 	if !a.dropped {
 		return false
@@ -210,12 +217,12 @@ func (j *judgement) goesElsewhere(a possibleAlert) bool {
 	})
 }
 
-// sent returns the alerts of the chosen rules that leave Prometheus.
+// sent returns the alerts of the chosen rules that relabelling does not drop.
 func (j *judgement) sent(chosen func(*rule) bool) []possibleAlert {
 	return filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && chosen(a.rule) })
 }
 
-// namesOf returns the different names of alerts.
+// namesOf returns the distinct names of the alerts, sorted.
 func namesOf(all []possibleAlert) (names []string) {
 	for _, a := range all {
 		names = append(names, a.rule.Alert)

@@ -1,9 +1,9 @@
 package promcheck
 
-// Code names a kind of finding. Scripts rely on it, so a released one never changes.
+// Code identifies a kind of finding. Scripts rely on these values, so a released code must never change.
 type Code string
 
-// Each has a row in docs/check-prometheus.md, in this order.
+// Each code has a row in docs/check-prometheus.md, in the same order.
 const (
 	codeReloadFailed       Code = "reload_failed"
 	codeVersionUnsupported Code = "version_unsupported"

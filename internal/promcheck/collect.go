@@ -1,7 +1,7 @@
-// Package promcheck knows which series the rules and dashboards need, and finds out whether a running
-// Prometheus has them, evaluates the rules, and gets their alerts to a receiver.
+// Package promcheck determines which series the rules and dashboards need. It checks that a running
+// Prometheus stores those series, evaluates the rules, and delivers their alerts to a receiver.
 //
-// collect*.go asks the servers, judge*.go turns their answers into a Report, and text.go prints it.
+// collect*.go queries the servers, judge*.go turns the responses into a Report, and text.go prints it.
 package promcheck
 
 import (
@@ -20,23 +20,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// withoutProseQuery finds the exporters that run without the collector prose.
+// withoutProseQuery finds the exporters that have the prose collector disabled.
 const withoutProseQuery = `group by (job, instance) (etcd_monitor_scrape_collector_success{collector="scrape"})` +
 	` unless on (job, instance) etcd_monitor_scrape_collector_success{collector="prose"}`
 
-// Options say what to check.
+// Options specifies the servers to check and the setup that is expected of them.
 type Options struct {
 	Prometheus   Server
-	Alertmanager Server // without a URL, routes are not checked
+	Alertmanager Server // routes are not checked if its URL is empty
 	Site         promql.Site
-	// Watchdog says that the dead man's switch has a receiver, so that it must be loaded even if no other helper alert is.
+	// Watchdog is true if the watchdog alert has a receiver. That alert must then be loaded even if no other
+	// helper alert is.
 	Watchdog bool
-	// AllowUnchecked has those of Subjects that do not make the health unknown if they cannot be checked.
+	// AllowUnchecked lists the Subjects that may remain unchecked without making the health unknown.
 	AllowUnchecked []string
 }
 
-// Check reads from the servers, and changes nothing. It fails if Prometheus does not answer the first
-// query. Later failures are in the report.
+// Check inspects the servers without changing anything. It returns an error if the first query to Prometheus
+// fails. Later failures are recorded in the report.
 func Check(ctx context.Context, o Options) (Report, error) {
 	f, err := newFacts(o.Site)
 	if err != nil {
@@ -50,7 +51,7 @@ func Check(ctx context.Context, o Options) (Report, error) {
 	return judge(f, o.AllowUnchecked), nil
 }
 
-// newFacts returns what is known without a server.
+// newFacts returns the facts that need no server: the bundled rule sets and inhibition rules.
 func newFacts(site promql.Site) (*facts, error) {
 	f := &facts{site: site}
 	for _, name := range rules.Names {
@@ -101,17 +102,18 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 		f.collectAlertmanager(ctx, alertmanager, p)
 	}
 
-	// This is the largest response, so it must not use up the time of the others.
+	// The target list is the largest response. Fetch it last, so that it cannot make the other requests time out.
 	f.targets = answerOf(p.targets(ctx))
 	return nil
 }
 
-// prometheus reads from a server with the API of Prometheus.
+// prometheus is a client for a server that implements the Prometheus HTTP API.
 type prometheus struct {
 	*client
 
 	site promql.Site
-	// now is the time of all queries, so that a target that goes down meanwhile does not seem to lack series.
+	// now is the evaluation time of every query, so that a target that goes down during the check does not
+	// appear to be missing series.
 	now time.Time
 }
 

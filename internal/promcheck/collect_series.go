@@ -13,13 +13,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// parallelQueries leaves most of the 20 that Prometheus runs by default (--query.max-concurrency) to its rules.
+// parallelQueries limits concurrent queries. Prometheus allows 20 by default (--query.max-concurrency), and
+// most of those should remain free for rule evaluation.
 const parallelQueries = 4
 
-// queries has the text of each query by the place for its result.
+// queries maps the destination of each result to its PromQL query.
 type queries map[*[]sample]string
 
-// ask runs the queries until one fails.
+// ask runs the queries concurrently and stops at the first error.
 func (p *prometheus) ask(ctx context.Context, all queries) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -41,12 +42,13 @@ func (p *prometheus) ask(ctx context.Context, all queries) error {
 	return context.Cause(ctx)
 }
 
-// series finds the clusters of a set, and then asks which of their targets have each input.
+// series finds the clusters that a rule set monitors, then queries which of their targets expose each input metric.
 func (p *prometheus) series(ctx context.Context, set *setFacts, loaded bool) (err error) {
 	if !loaded {
 		records := filter(slices.Collect(maps.Keys(set.writers)), func(name string) bool { return name != alerts })
 		set.recorded, err = p.query(ctx, "group by (__name__) ({"+oneOf(nameLabel, records)+"})")
-		// Nearly every site has API servers, with many series, but few use that set.
+		// Skip the apiserver set if it is unused. Nearly every site has API servers with many series, but few
+		// load these rules.
 		if err != nil || set.name == rules.APIServer && len(set.recorded) == 0 {
 			return err
 		}
@@ -77,7 +79,7 @@ func (p *prometheus) witnessQuery(set, name string) string {
 }
 
 func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
-	// Metrics such as process_open_fds are read only in the jobs of the set, as every program has them.
+	// Every program exposes metrics such as process_open_fds, so restrict the queries to the set's jobs.
 	all, scope := queries{}, []string{oneOf("job", valuesOf("job", set.witnesses))}
 	switch set.name {
 	case rules.Exporter:
@@ -106,7 +108,8 @@ func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
 	return err
 }
 
-// oneOfMany returns a matcher that spares the server most series of a large metric, or "".
+// oneOfMany returns a matcher that selects only a few series of a high-cardinality metric, to reduce the load
+// on the server. It returns "" for other metrics.
 func oneOfMany(input string) string {
 	switch {
 	case strings.HasSuffix(input, "_bucket"):
@@ -121,10 +124,11 @@ func (p *prometheus) byTarget(selector string) string {
 	return fmt.Sprintf("count by (%s, job, instance, server_version) (%s)", strings.Join(p.site.Identity(), ", "), selector)
 }
 
-// noCompanion leaves out the jobs of programs that are only named after etcd.
+// noCompanion excludes jobs that have "etcd" in their name but scrape other programs, such as operators.
 const noCompanion = `job!~".*etcd.*(operator|backup|defrag|druid).*"`
 
-// up asks for the targets that may be ours. Every server has the series `up`, unlike the list of targets.
+// up queries the `up` series of targets that may be etcd-monitor or etcd. Every server provides these series,
+// but not every server has a target list.
 func (p *prometheus) up(ctx context.Context, sets []*setFacts) (up upSeries, err error) {
 	const seen = "group by (job, instance) (last_over_time(%s[1d]) or last_over_time(%s[1d]))"
 	all := queries{
@@ -147,7 +151,7 @@ func (p *prometheus) up(ctx context.Context, sets []*setFacts) (up upSeries, err
 	return up, err
 }
 
-// selector returns a name with those matchers that are not empty.
+// selector builds a PromQL selector from a metric name and the non-empty matchers.
 func selector(name string, matchers ...string) string {
 	if matchers = filter(matchers, func(m string) bool { return m != "" }); len(matchers) > 0 {
 		return name + "{" + strings.Join(matchers, ",") + "}"
@@ -164,7 +168,7 @@ func oneOf(label string, values []string) string {
 	return fmt.Sprintf("%s=~%q", label, strings.Join(quoted, "|"))
 }
 
-// valuesOf returns the different values of a label, with "" if a sample lacks it.
+// valuesOf returns the distinct values of a label, including "" if any sample lacks the label.
 func valuesOf(label string, samples []sample) []string {
 	var values []string
 	for _, s := range samples {

@@ -15,10 +15,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// arrival is the time within which Prometheus has sent an alert again, at the longest interval that we support.
+// arrival is the maximum time that Prometheus takes to resend a firing alert, at the longest supported
+// evaluation interval.
 const arrival = 5 * time.Minute
 
-// state is what a server reports about itself.
+// state holds a server's version and the result of its last configuration reload.
 type state struct {
 	version      answer[string]
 	reloadFailed answer[bool]
@@ -94,7 +95,7 @@ var reloadMetric = regexp.MustCompile(`(?m)^alertmanager_config_last_reload_succ
 // reloadFailed reads Alertmanager's metrics, because its API shows only the configuration that is in use.
 func (c *client) reloadFailed(ctx context.Context) (bool, error) {
 	body, err := c.read(ctx, "/metrics", nil)
-	if err != nil { // A proxy that passes only the API may refuse this in any way.
+	if err != nil { // A proxy that forwards only the API may return any kind of error.
 		return false, fmt.Errorf("%w: /metrics: %w", errNotReported, err)
 	}
 
@@ -120,7 +121,8 @@ func (c *client) silences(ctx context.Context) ([]silence, error) {
 // receivedAlert is an element of Alertmanager's /api/v2/alerts.
 type receivedAlert struct{ Labels labels }
 
-// transit has those of our alerts that have fired for long enough to arrive, and what Alertmanager has.
+// transit holds the bundled alerts that have been firing long enough to reach Alertmanager, and the alerts
+// that Alertmanager has received.
 type transit struct {
 	firing   []sample
 	received []receivedAlert
@@ -136,7 +138,8 @@ func transitOf(ctx context.Context, p *prometheus, alertmanager *client) (t tran
 		return t, err
 	}
 
-	// An alert that has ended since the check began is rightly missing.
+	// Query again at the current time, because an alert that has resolved since the check began is expected
+	// to be missing.
 	t.firing, err = (&prometheus{client: p.client}).query(ctx, query)
 	return t, err
 }

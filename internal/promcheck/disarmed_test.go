@@ -21,7 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// TestDisarmedAsPromtool has alerts with each kind of logic: or, and, unless, absent and self-reference.
+// TestDisarmedAsPromtool covers alerts with each kind of logic: or, and, unless, absent and self-reference.
 func TestDisarmedAsPromtool(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()

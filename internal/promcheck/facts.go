@@ -15,14 +15,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// facts are the answers of the servers. They are collected first, and then judged without a request.
+// facts holds the responses from Prometheus and Alertmanager. All facts are collected first, so that
+// evaluating them needs no further requests.
 type facts struct {
 	site promql.Site
 	sets []*setFacts
-	// watchdog says that the dead man's switch has a receiver.
+	// watchdog is true if the watchdog alert (the dead man's switch) has a receiver.
 	watchdog bool
 
-	// now is the time of Prometheus.
+	// now is the current time according to Prometheus.
 	now           time.Time
 	prometheus    state
 	rules         answer[[]loadedRule]
@@ -30,10 +31,11 @@ type facts struct {
 	alertmanagers answer[[]string]
 	up            answer[upSeries]
 	targets       answer[[]target]
-	// withoutProse has a sample for each exporter whose labels hold no sentences.
+	// withoutProse contains a sample for each exporter that has the prose collector disabled, and therefore
+	// puts no sentences in its labels.
 	withoutProse answer[[]sample]
 
-	// routing is nil if no Alertmanager is given. inhibitions are the bundled ones.
+	// routing is nil if no Alertmanager was specified. inhibitions holds the bundled inhibition rules.
 	routing     *answer[routing]
 	inhibitions []inhibition
 
@@ -41,11 +43,11 @@ type facts struct {
 	alertmanager    state
 	silences        answer[[]silence]
 	transit         answer[transit]
-	// others are the alerts in Alertmanager that are not ours.
+	// others lists the alerts in Alertmanager that do not come from the bundled rules.
 	others answer[[]receivedAlert]
 }
 
-// answer is a value, or the reason why it is unknown.
+// answer holds either a value read from a server or the error that prevented reading it.
 type answer[T any] struct {
 	value T
 	err   error
@@ -53,36 +55,39 @@ type answer[T any] struct {
 
 func answerOf[T any](value T, err error) answer[T] { return answer[T]{value, err} }
 
-// setFacts are the series of one rule set. If err is set, they are incomplete.
+// setFacts holds the series that Prometheus stores for one rule set. They are incomplete if err is set.
 type setFacts struct {
 	*ruleSet
 
 	err error
-	// recorded has a sample if the server stores any recorded series of the set.
+	// recorded is non-empty if the server stores any of the set's recorded series.
 	recorded []sample
-	// witnesses, starts and leaders have all labels of their targets.
+	// markers, starts and leaders are the series that identify clusters, give process start times and
+	// identify leaders. They keep all their target labels.
 	witnesses, starts, leaders []sample
-	// failures are the series in which the exporter gives a reason for what it could not read.
+	// failures holds the series in which the exporter reports why it could not read from etcd.
 	failures []sample
-	// present has, for each input, a sample for each target and cluster that has it.
+	// present maps each input metric to one sample for every target and cluster that exposes it.
 	present map[string][]sample
 }
 
-// upSeries has the series `up` of targets that may be ours or etcd's.
+// upSeries holds the `up` series of targets that may be etcd-monitor or etcd.
 type upSeries struct {
-	// selected fit the selector of the site, and guessed have a telling name or port.
+	// selected holds the targets that match the site's selector, and guessed those whose job name or port
+	// suggests etcd.
 	selected, guessed []sample
-	// seen have the job and instance of targets that were ours within a day, and ofJobs all targets of their jobs.
+	// seen holds the job and instance of each target that exposed etcd-monitor or etcd metrics in the last
+	// day. ofJobs holds all targets in those jobs.
 	seen, ofJobs []sample
 }
 
-// sample is an element of the result of a query.
+// sample is one element of an instant query's result.
 type sample struct {
 	Labels labels `json:"metric"`
 	Value  number `json:"value"`
 }
 
-// number is the value of a sample, which the API sends as a time and a string.
+// number is a sample's value. The API encodes it as a pair of a timestamp and a string.
 type number float64
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -109,17 +114,17 @@ type loadedRule struct {
 	Name, Type, Query, Health, LastError string
 	Labels                               labels
 	Duration                             float64
-	// vmalert has its own name for this field, and older releases of Thanos leave it out.
+	// vmalert uses a different name for this field, and older Thanos releases omit it.
 	KeepFiringFor   *float64
 	VMKeepFiringFor *float64 `json:"keep_firing_for"`
 
 	group, file string
 	interval    model.Duration
-	// scope admits the clusters of its release, and is nil for all.
+	// scope selects the clusters that the rule's Helm release covers. It is nil if the rule covers all clusters.
 	scope *promql.Selector
 }
 
-// settings is what the configuration of Prometheus says about the labels of series and alerts.
+// settings is the part of the Prometheus configuration that affects the labels of series and alerts.
 type settings struct {
 	Global struct {
 		ExternalLabels     labels `yaml:"external_labels"`
@@ -136,7 +141,7 @@ type settings struct {
 	}
 }
 
-// labelLimit returns the length of the longest label value that a job accepts, or 0 if it accepts all.
+// labelLimit returns the maximum length of a label value in the job, or 0 if there is no limit.
 func (s settings) labelLimit(job string) int {
 	for _, j := range s.Jobs {
 		if j.Name == job && j.LabelLimit > 0 {
@@ -166,7 +171,8 @@ func parseSettings(text string) (settings, error) {
 	if err := parseYAML(text, &s); err != nil {
 		return settings{}, err
 	}
-	// Prometheus always prints the interval. Mimir returns an empty text, and VictoriaMetrics only how it scrapes.
+	// Prometheus always includes the evaluation interval. Mimir returns an empty configuration, and
+	// VictoriaMetrics returns only its scrape settings.
 	if s.Global.EvaluationInterval == "" {
 		return settings{}, errors.New("the server does not report its rule evaluation settings")
 	}

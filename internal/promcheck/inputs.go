@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// The series by which clusters and members are recognized.
+// Names of the series that identify clusters and members.
 const (
 	alerts         = "ALERTS"
 	exporterPrefix = "etcd_monitor_"
@@ -22,32 +22,34 @@ const (
 	serverVersion  = "etcd_server_version"
 )
 
-// witnesses are the series that show a cluster to each set. There are several, as a filter may drop any.
+// witnesses maps each rule set to the series whose presence shows that a cluster is being scraped. Each set
+// has several, because a metric filter may drop any one of them.
 var witnesses = map[string][]string{
 	rules.Exporter:  {memberInfo, clusterUp, "etcd_monitor_member_up"},
 	rules.Native:    {serverID, "etcd_server_has_leader", "etcd_mvcc_db_total_size_in_bytes"},
 	rules.APIServer: {`apiserver_request_total{resource="namespaces"}`, `etcd_requests_total{operation="update"}`},
 }
 
-// exception says why a healthy cluster may lack some inputs, which no query reveals. Every other input
-// of an alert is expected, so a new one cannot be missing unnoticed.
+// exception explains why a healthy cluster may lack certain input metrics, which cannot be derived from the
+// queries. All other inputs of an alert are required, so a newly added input cannot go missing unnoticed.
 type exception struct {
 	prefixes string
-	// needs says what makes an optional series appear.
+	// needs names the prerequisite for an optional series, such as "etcd 3.6".
 	needs string
-	// withFault says that the series appears only with its fault, so that its absence proves nothing.
+	// withFault is true if the series exists only during a fault, so its absence is not a problem.
 	withFault bool
-	// applies limits the exception to some clusters; nil for all.
+	// applies reports whether the exception applies to a cluster. If it is nil, the exception applies to all
+	// clusters.
 	applies func(*scraped) bool
 }
 
-// memoryLimit is the only threshold without a default, so it counts as an input of its own.
+// memoryLimit is the only threshold without a default, so it is treated as a separate input.
 const memoryLimit = `etcd_monitor_threshold{name="memory_bytes"}`
 
-// probeDuration is a series only in a Prometheus that stores native histograms.
+// probeDuration exists as a series under this name only if Prometheus stores native histograms.
 const probeDuration = "etcd_monitor_probe_duration_seconds"
 
-// The first row that fits counts.
+// exceptions lists the input metrics that may be absent. The first matching entry applies.
 var exceptions = []exception{
 	{prefixes: "etcd_debugging_server_alarms", needs: "etcd 3.6", applies: (*scraped).before36},
 	{prefixes: "etcd_debugging_server_alarms etcd_network_snapshot_send_failures etcd_request_errors_total", withFault: true},
@@ -80,7 +82,7 @@ var exceptions = []exception{
 	{prefixes: "apiserver_resource_size_estimate_bytes etcd_requests_total", needs: "a newer Kubernetes"},
 }
 
-// exceptionFor returns the zero value for an input that the cluster must have.
+// exceptionFor returns the exception that lets the cluster lack an input, or the zero value if the input is required.
 func exceptionFor(input string, c *scraped) exception {
 	for _, e := range exceptions {
 		if hasPrefix(input, strings.Fields(e.prefixes)...) && (e.applies == nil || e.applies(c)) {
@@ -94,7 +96,7 @@ func hasPrefix(name string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-// inputOf returns the input that a selector reads.
+// inputOf returns the name of the input metric that a selector reads.
 func inputOf(s promql.Selector) string {
 	if strings.HasPrefix(memoryLimit, s.Name) && s.String() == memoryLimit {
 		return memoryLimit
@@ -102,26 +104,28 @@ func inputOf(s promql.Selector) string {
 	return s.Name
 }
 
-// ofProcess reports whether a series of the exporter is about itself, and so serves all its clusters.
+// ofProcess reports whether a series describes the exporter process itself, and therefore applies to all the
+// clusters that it monitors.
 func ofProcess(input string) bool {
 	return input == "up" || hasPrefix(input, buildInfo, "etcd_monitor_config_", "etcd_monitor_storage_")
 }
 
-// hiddenNeeds has what an alert needs although the operators of its query do not show it, as a query.
-// TestSoakDisarmedAsPromtool finds such alerts.
+// hiddenNeeds maps an alert's title to a query for series that the alert requires, if the operators in its
+// expression do not reveal that dependency. TestSoakDisarmedAsPromtool detects such alerts.
 var hiddenNeeds = map[string]string{
-	// It counts the leaders among a member and its peers, which is never more than one without peers.
+	// This alert counts the leaders among a member and its peers, so without peer series the count never exceeds one.
 	"EtcdServerMultipleLeaders (critical)": "etcd_network_peer_round_trip_time_seconds_count or " +
 		"etcd_network_peer_round_trip_time_seconds",
 }
 
-// renamed has the names that one metric had in different releases of Kubernetes.
+// renamed lists the names that each metric has had in different Kubernetes releases.
 var renamed = [][]string{
 	{"apiserver_storage_size_bytes", "apiserver_storage_db_total_size_in_bytes", "etcd_db_total_size_in_bytes"},
 	{"apiserver_resource_objects", "apiserver_storage_objects"},
 }
 
-// standIns returns the series that make an input needless: its other names, or the other form of a histogram.
+// standIns returns the series that can replace an input: the metric's other names, or the other form (classic
+// or native) of a histogram.
 func standIns(input string) []string {
 	for _, names := range renamed {
 		if slices.Contains(names, input) {

@@ -10,28 +10,29 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// judgement is a report in the making.
+// judgement holds the working state while the facts are evaluated to build a Report.
 type judgement struct {
 	*facts
 
 	report  Report
 	allowed []string
-	// copies has what is loaded for each of our rules.
+	// copies maps each bundled rule to its copies that are loaded in Prometheus.
 	copies map[*rule][]copyOf
-	// broken has the rules that are missing or failing.
+	// broken is the set of rules that are missing or failing.
 	broken map[*rule]bool
-	// clusters are those of the sets in use.
+	// clusters lists the clusters found by the rule sets that are in use.
 	clusters []*scraped
 
-	// destination is the relabelling that is only for the given Alertmanager, or nil.
+	// destination holds the relabelling steps specific to the Alertmanager being checked, or nil if there are none.
 	destination *promql.Relabelling
-	// alerts are all that can fire, and delivered those for people whose route has a channel.
+	// alerts lists every alert that can fire. delivered lists the non-helper alerts whose route leads to a
+	// notification channel.
 	alerts, delivered []possibleAlert
-	// coverages is the cache of coverageOf.
+	// coverages caches the results of coverageOf.
 	coverages map[string]coverage
 }
 
-// judge returns what follows from the facts. It makes no request and reads no clock.
+// judge builds a report from the facts. It makes no requests and does not read the clock.
 func judge(f *facts, allowUnchecked []string) Report { return judged(f, allowUnchecked).report }
 
 func judged(f *facts, allowUnchecked []string) *judgement {
@@ -41,7 +42,7 @@ func judged(f *facts, allowUnchecked []string) *judgement {
 		Rules: []RuleCount{}, Clusters: []Cluster{}, Routes: []Route{}, OtherRoutes: []Route{},
 	}
 
-	// Causes come before their consequences, and findings of one severity stay in this order.
+	// Check causes before their consequences, because findings of the same severity are reported in this order.
 	j.judgeServers()
 	j.judgeIntervals()
 	j.judgeTargets()
@@ -58,7 +59,8 @@ func judged(f *facts, allowUnchecked []string) *judgement {
 	return j
 }
 
-// find adds a finding about the items. Equal findings become one, so that a fleet fits on a screen.
+// find adds a finding about the given items. Findings with the same text and severity are merged, so that the
+// report for a large fleet fits on a screen.
 func (j *judgement) find(f Finding, items ...string) {
 	all := &j.report.Findings
 	i := slices.IndexFunc(*all, func(other Finding) bool { return other.Text == f.Text && other.Severity == f.Severity })

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// judgeDelivery follows every alert from Prometheus to its receivers.
+// judgeDelivery traces every possible alert from Prometheus to its receivers.
 func (j *judgement) judgeDelivery() {
 	j.report.Alertmanagers = unique(slices.Clone(j.alertmanagers.value))
 	elsewhere := len(j.report.Rules) == 0 && slices.ContainsFunc(j.sets, func(s *setFacts) bool { return len(s.recorded) > 0 })
@@ -52,7 +52,8 @@ func (j *judgement) judgeDelivery() {
 	}
 }
 
-// relabellingOfDestination returns the relabelling that is only for the given Alertmanager, or nil.
+// relabellingOfDestination returns the alert_relabel_configs specific to the Alertmanager being checked, or
+// nil if there are none or they are unknown.
 func (j *judgement) relabellingOfDestination() *promql.Relabelling {
 	all := j.settings.value.Alerting.Alertmanagers
 	if given, err := url.Parse(j.alertmanagerURL); err == nil {
@@ -71,14 +72,15 @@ func (j *judgement) relabellingOfDestination() *promql.Relabelling {
 	return nil
 }
 
-// judgeTransit finds alerts that fire, but do not arrive. It compares only names, as replicas differ in their labels.
+// judgeTransit reports alerts that are firing in Prometheus but have not reached Alertmanager. It compares
+// only alert names, because Prometheus replicas have different labels.
 func (j *judgement) judgeTransit() {
 	if j.transit.err != nil {
 		j.skipUnlessOffered(subjectAlertmanagers, "whether alerts arrive", j.transit.err)
 		return
 	}
 	if slices.ContainsFunc(j.report.NotChecked, func(u Unchecked) bool { return u.Subject == subjectAlertLabels }) {
-		return // Relabelling may drop them on purpose.
+		return // Relabelling may be dropping the alerts on purpose.
 	}
 
 	received := map[string]bool{}
@@ -96,7 +98,8 @@ func (j *judgement) judgeTransit() {
 	}
 }
 
-// judgeMerged finds the clusters whose pages differ only in labels that they lose.
+// judgeMerged reports clusters whose critical alerts reach Alertmanager with identical labels, because the
+// distinguishing labels are removed or overwritten.
 func (j *judgement) judgeMerged() {
 	owners := map[string]string{}
 	for _, a := range filter(j.sent((*rule).pages), func(a possibleAlert) bool { return a.named }) {
@@ -112,7 +115,7 @@ func (j *judgement) judgeMerged() {
 	}
 }
 
-// way has the alerts of one severity that end at the same receivers, at the same times.
+// way groups the alerts of one severity that reach the same receivers during the same time intervals.
 type way struct {
 	ends   []route
 	alerts []possibleAlert
@@ -148,7 +151,7 @@ func (j *judgement) endsOf(a possibleAlert) []route {
 	return j.routing.value.Route.ends(a.labels, "")
 }
 
-// keyOf is the same for routes that have the same receivers at the same times.
+// keyOf returns a map key that is equal for routes with the same receivers and time intervals.
 func keyOf(ends []route) string {
 	var key []byte
 	for _, end := range ends {
@@ -157,7 +160,8 @@ func keyOf(ends []route) string {
 	return string(key)
 }
 
-// coverageOf returns when routes lead to a channel. The result is cached, because it can take a year of time intervals.
+// coverageOf returns when the routes send notifications. The result is cached, because computing it can mean
+// testing the time intervals over a whole year.
 func (j *judgement) coverageOf(ends []route) coverage {
 	key := keyOf(ends)
 	if when, known := j.coverages[key]; known {
@@ -205,7 +209,7 @@ func (j *judgement) judgeWay(severity cluster.Severity, w way) {
 				"a notification channel, using a route that is not muted.", labels(r.Example)),
 		}, r.Clusters...)
 		return
-	case when == atTimes && severity == cluster.Critical: // Others can wait until the morning.
+	case when == atTimes && severity == cluster.Critical: // Less severe alerts can wait until the morning.
 		j.find(Finding{
 			Code: codePagesMutedAtTimes, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("At certain times, critical alerts reach nobody: %s. They go to %s.", some(r.Alerts), describe(r.Receivers)),
@@ -215,7 +219,7 @@ func (j *judgement) judgeWay(severity cluster.Severity, w way) {
 	j.delivered = append(j.delivered, w.alerts...)
 }
 
-// judgeHelpers finds the loaded alerts of severity none that become messages.
+// judgeHelpers reports loaded helper alerts (severity none) that would trigger notifications.
 func (j *judgement) judgeHelpers() {
 	routes := j.routing.value
 	for _, a := range j.sent((*rule).isHelper) {
@@ -236,14 +240,15 @@ func (j *judgement) judgeHelpers() {
 	}
 }
 
-// judgeWatchdog finds a dead man's switch that has a receiver, but does not always get there.
+// judgeWatchdog checks that the watchdog alert always reaches its receiver, if it has one.
 func (j *judgement) judgeWatchdog() {
 	routes := j.routing.value
 	if !j.watchdog && !routes.awaitsWatchdog(*routes.Route) {
 		return
 	}
 
-	// One is enough: of several releases of the chart, only some may have a receiver for it.
+	// It is enough for one copy of the alert to arrive. With several Helm releases, only some may have a
+	// watchdog receiver.
 	var ends []route
 	all := filter(j.alerts, func(a possibleAlert) bool { return a.rule.Alert == rules.WatchdogAlert })
 	for _, a := range all {

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// The series in which the exporter says why it lacks others.
+// The series in which the exporter reports why other series are missing.
 const (
 	statusFailed  = "etcd_monitor_member_unreachable"
 	metricsFailed = "etcd_monitor_member_digest_error"
@@ -16,13 +16,16 @@ const (
 
 const diagnoseAdvice = "Run `etcd-monitor diagnose` with the exporter's configuration."
 
-// obstacle is what keeps the exporter from producing series. The zero value means that none is known.
+// obstacle describes a failure that prevents the exporter from producing series. The zero value means that no
+// failure is known.
 type obstacle struct {
 	text   string
 	advice string
 }
 
-// obstacle returns why no exporter has all series of the cluster. If one of them has, they are lost on the way.
+// obstacle returns the failure that prevents the cluster's exporters from producing all series. It returns
+// the zero value if any exporter reports no failure, because the series must then be getting dropped after
+// they are exported.
 func (c *scraped) obstacle() (found obstacle) {
 	var exporters []string
 	for _, w := range c.witnesses {
@@ -43,7 +46,8 @@ func (c *scraped) obstacleAt(exporter string) obstacle {
 	}
 	status, metrics, quorum := reported(statusFailed), reported(metricsFailed), reported(quorumUnknown)
 
-	// One member that responds is enough for each series, so the failures of others explain nothing.
+	// A single responding member is enough to produce each series, so a failure matters only if it affects
+	// all members.
 	switch {
 	case c.concernsAllMembers(status):
 		reasons := valuesOf("reason", status)
@@ -61,13 +65,13 @@ func (c *scraped) obstacleAt(exporter string) obstacle {
 	return obstacle{}
 }
 
-// concernsAllMembers reports whether there are failures, and no member is known to be spared.
+// concernsAllMembers reports whether there is at least one failure and no member is known to be unaffected.
 func (c *scraped) concernsAllMembers(failures []sample) bool {
 	if len(failures) == 0 {
 		return false
 	}
 
-	// A URL for metrics that has never responded cannot be matched to its member.
+	// A metrics URL that has never responded cannot be matched to a member.
 	failing := valuesOf("member", failures)
 	if failures[0].Labels[nameLabel] == metricsFailed && slices.Contains(failing, "") {
 		return true
@@ -86,7 +90,7 @@ func inWords(reasons []string) string {
 	return strings.Join(words, "; ")
 }
 
-// accessAdvice names the settings of the exporter that these reasons call into question.
+// accessAdvice returns advice on which exporter settings to check for the given failure reasons.
 func accessAdvice(reasons []string) string {
 	for _, text := range reasons {
 		switch reason := cluster.Reason(text); {

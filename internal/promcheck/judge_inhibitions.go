@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// beside returns the alert of another rule about the same thing.
+// beside returns the alert that rule r would raise for the same cluster or member as a.
 func (a possibleAlert) beside(r *rule) possibleAlert {
 	other := possibleAlert{rule: r, labels: maps.Clone(a.labels), open: faultLabels}
 	maps.Copy(other.labels, r.fixed)
@@ -21,7 +21,7 @@ func (a possibleAlert) beside(r *rule) possibleAlert {
 	return other
 }
 
-// judgeMutedPages finds the inhibition rules that can mute a critical alert, and returns their positions.
+// judgeMutedPages reports the inhibition rules that can mute a critical alert, and returns their indexes.
 func (j *judgement) judgeMutedPages() (found []int) {
 	if j.others.err != nil {
 		j.skipUnlessOffered(subjectRoutes, "alerts from other sources", j.others.err)
@@ -55,7 +55,8 @@ func (j *judgement) judgeMutedPages() (found []int) {
 	return found
 }
 
-// item describes the rule at a position, counted from 0, for a finding.
+// item formats the inhibition rule and the alerts that it mutes as an item of a finding. position is the
+// rule's zero-based index.
 func (i inhibition) item(position int, muted []string) string {
 	return fmt.Sprintf("rule %2d, for %s: %s", position+1, some(muted), foreign(i.String()))
 }
@@ -77,7 +78,8 @@ func (j *judgement) canMute(i inhibition, page possibleAlert) bool {
 	})
 }
 
-// lets reports whether the rule lets an alert mute a target that it matches.
+// lets reports whether the inhibition rule lets source mute target, assuming that target matches the rule's
+// target matchers.
 func (i inhibition) lets(source, target possibleAlert) bool {
 	differs := func(name string) bool {
 		return source.labels[name] != target.labels[name] && !slices.Contains(source.open, name)
@@ -89,15 +91,17 @@ func (i inhibition) lets(source, target possibleAlert) bool {
 	return !source.mustMatch(i.targets()) || !target.mustMatch(i.sources())
 }
 
-// foreignAlertCanMute assumes that the source has the labels in `equal`. Otherwise, a rule for alerts of
-// the same node would count for all alerts that name no node.
+// foreignAlertCanMute reports whether a third-party alert could mute target. It assumes that the source alert
+// has all the labels in `equal`. Otherwise, a rule that requires the same node would apply to every alert
+// without a node label.
 func (i inhibition) foreignAlertCanMute(target possibleAlert) bool {
 	unshared := func(name string) bool { return name == "alertname" || target.labels[name] == "" }
 	shared := filter(i.sources(), func(m *match.Matcher) bool { return slices.Contains(i.Equal, m.Name) })
 	return !slices.ContainsFunc(i.Equal, unshared) && target.canMatch(shared)
 }
 
-// judgeMissingInhibitions only informs, because they save warnings, and no alert needs them.
+// judgeMissingInhibitions reports bundled inhibition rules that Alertmanager lacks. The finding is
+// informational, because these rules only reduce the number of warnings and no alert depends on them.
 func (j *judgement) judgeMissingInhibitions() {
 	theirs := map[string]bool{}
 	for _, i := range j.routing.value.Inhibitions {

@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	// infoInhibitor is the alert of kube-prometheus that fires beside each info alert, unless its namespace has a worse one.
+	// infoInhibitor is the kube-prometheus alert that fires alongside any info alert, unless a more severe
+	// alert is firing in the same namespace.
 	infoInhibitor = "InfoInhibitor"
 	exemptAdvice  = "add the target matcher `origin !~ \"exporter|native|apiserver\"`"
 )
 
-// judgeMuting finds the inhibition rules that mute alerts for a reason that has nothing to do with their cluster.
-// reported has the positions of those that mute pages.
+// judgeMuting reports inhibition rules that mute alerts for reasons unrelated to their cluster. It skips the
+// indexes in reported, which are the rules already known to mute critical alerts.
 func (j *judgement) judgeMuting(reported []int) {
 	sources := filter(j.alerts, func(a possibleAlert) bool { return a.named && !a.dropped })
 	constant := j.alwaysFiring()
@@ -66,7 +67,8 @@ func (j *judgement) judgeMuting(reported []int) {
 	}
 }
 
-// mutedBy returns those of the rule's targets that one of the sources mutes, if that pair counts.
+// mutedBy returns the targets that the rule lets any of the sources mute. It considers only pairs for which
+// counts returns true.
 func (i inhibition) mutedBy(sources, targets []possibleAlert, counts func(source, target possibleAlert) bool) []possibleAlert {
 	key := func(a possibleAlert) string {
 		values := make([]string, len(i.Equal))
@@ -97,12 +99,12 @@ func (i inhibition) crosses(source, target possibleAlert) bool {
 		return false
 	}
 
-	// What befalls an exporter befalls all its clusters, and API servers do not report which cluster they use.
+	// A problem with an exporter affects all its clusters, and API servers do not report which etcd cluster they use.
 	sameExporter := slices.Contains(i.Equal, "instance") && target.labels["instance"] != ""
 	return !sameExporter && (source.rule.Labels["origin"] == rules.APIServer) == (target.rule.Labels["origin"] == rules.APIServer)
 }
 
-// ofSecondCluster returns the alerts that another cluster would have.
+// ofSecondCluster returns copies of the alerts for a hypothetical second cluster.
 func (j *judgement) ofSecondCluster(first []possibleAlert) (second []possibleAlert) {
 	for _, a := range first {
 		a.cluster = "second"
@@ -114,7 +116,7 @@ func (j *judgement) ofSecondCluster(first []possibleAlert) (second []possibleAle
 	return second
 }
 
-// alwaysFiring returns the dead man's switches, also those of others.
+// alwaysFiring returns the alerts that fire permanently as dead man's switches, including third-party ones.
 func (j *judgement) alwaysFiring() (all []possibleAlert) {
 	for _, l := range j.rules.value {
 		if l.Type == "recording" || strings.TrimSpace(l.Query) != "vector(1)" {
@@ -127,7 +129,8 @@ func (j *judgement) alwaysFiring() (all []possibleAlert) {
 	return all
 }
 
-// judgeForeignSources reports whether alerts that are not about etcd mute some of the targets.
+// judgeForeignSources adds a finding and returns true if the inhibition rule lets alerts unrelated to etcd
+// mute any of the targets.
 func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleAlert) bool {
 	sources := i.sources()
 	if slices.Contains(i.Equal, "alertname") || slices.ContainsFunc(sources, j.selectsOurs) {
@@ -135,7 +138,7 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	}
 
 	ofInfo := sources.name(infoInhibitor)
-	// A rule that names its source, such as a maintenance, is meant to mute what it does.
+	// A rule with a specific source, such as a maintenance alert, is assumed to mute its targets on purpose.
 	deliberate := !ofInfo && slices.ContainsFunc(sources, func(m *match.Matcher) bool { return m.Name != "severity" && !m.Matches("") })
 	byCluster := slices.ContainsFunc(i.Equal, j.namesCluster)
 	muted := filter(targets, func(a possibleAlert) bool {
@@ -166,14 +169,14 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	return true
 }
 
-// namesCluster reports whether a label has the name of the cluster, which relabelling may have moved there.
+// namesCluster reports whether a label holds the cluster name, either originally or after relabelling.
 func (j *judgement) namesCluster(label string) bool {
 	return label == j.site.Label() || slices.ContainsFunc(j.alerts, func(a possibleAlert) bool {
 		return a.own[label] == "" && a.labels[label] != "" && a.labels[label] == a.own[j.site.Label()]
 	})
 }
 
-// selectsOurs reports whether a matcher asks for the name, the kind or the origin of one of our alerts.
+// selectsOurs reports whether a matcher selects a bundled alert by its name, kind or origin.
 func (j *judgement) selectsOurs(m *match.Matcher) bool {
 	if !slices.Contains([]string{"alertname", "kind", "origin"}, m.Name) || m.Matches("other") {
 		return false
@@ -183,7 +186,7 @@ func (j *judgement) selectsOurs(m *match.Matcher) bool {
 	})
 }
 
-// worst returns how bad it is to lose these alerts.
+// worst returns the highest severity among the alerts.
 func worst(all []possibleAlert) cluster.Severity {
 	for _, severity := range []cluster.Severity{cluster.Critical, cluster.Warning} {
 		if slices.ContainsFunc(all, func(a possibleAlert) bool { return a.severity() == severity }) {
@@ -193,7 +196,8 @@ func worst(all []possibleAlert) cluster.Severity {
 	return Info
 }
 
-// judgeSilences warns only of long silences on pages. Others are the everyday way to acknowledge an alert.
+// judgeSilences reports silences that match bundled alerts. Only a long silence on a critical alert is a
+// warning, because silences are the usual way to acknowledge an alert.
 func (j *judgement) judgeSilences() {
 	if j.silences.err != nil {
 		j.skipUnlessOffered(subjectRoutes, "silences", j.silences.err)

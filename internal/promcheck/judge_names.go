@@ -13,7 +13,8 @@ func (c *scraped) hasLabel(name string) bool {
 	return slices.ContainsFunc(c.witnesses, func(s sample) bool { return s.Labels[name] != "" })
 }
 
-// judgeLabels finds where the labels of the site and ours get in each other's way.
+// judgeLabels reports conflicts between the site's labels and etcd-monitor's labels, and expected labels that
+// are missing.
 func (j *judgement) judgeLabels() {
 	if j.settings.err != nil {
 		j.skip(subjectAlertLabels, "external labels and alert relabelling are unknown, so this check ignores them: %v", j.settings.err)
@@ -68,12 +69,12 @@ func (j *judgement) judgeExporterLabels(c *scraped) {
 	}
 }
 
-// judgeNames finds one cluster with two names, and two clusters with one.
+// judgeNames reports clusters that appear under two names, and different clusters that share a name.
 func (j *judgement) judgeNames() {
 	byID, byName := map[string][]*scraped{}, map[string][]*scraped{}
 	for _, c := range j.clusters {
 		if len(c.members) == 0 {
-			if c.set.name != rules.APIServer { // API servers do not know the members.
+			if c.set.name != rules.APIServer { // API server metrics do not identify etcd members.
 				j.skip(subjectNames, "cannot identify a cluster's members, because the %s series is missing", witnesses[c.set.name][0])
 			}
 			continue
@@ -114,7 +115,8 @@ func (c *scraped) sharesMember(other *scraped) bool {
 	return slices.ContainsFunc(c.members, func(m member) bool { return slices.ContainsFunc(other.members, m.is) })
 }
 
-// whySeveral returns the sign that the sources of one name show more than one cluster, or "".
+// whySeveral describes the evidence that series with the same cluster name come from more than one cluster.
+// It returns "" if there is none.
 func whySeveral(namesakes []*scraped) string {
 	for _, c := range namesakes {
 		known := filter(c.members, func(m member) bool { return m.clusterID != "" })

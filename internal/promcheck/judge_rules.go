@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// owns reports whether a loaded rule is from some version of the set. Others use names such as
-// EtcdMemberDown too, so the name of an alert is not enough.
+// owns reports whether a loaded rule belongs to any version of the set. The alert name alone is not enough,
+// because other projects also use names such as EtcdMemberDown.
 func (s *ruleSet) owns(l loadedRule) bool {
 	return slices.ContainsFunc(s.rules, func(r *rule) bool {
 		ourAlert := r.Alert != "" && l.Labels["origin"] == r.Labels["origin"]
@@ -22,7 +22,7 @@ func (s *ruleSet) owns(l loadedRule) bool {
 	})
 }
 
-// judgeRules compares the loaded rules with ours, and returns the sets whose series matter.
+// judgeRules compares the loaded rules with the bundled rules, and returns the sets whose series should be checked.
 func (j *judgement) judgeRules() (used []*setFacts) {
 	if j.rules.err != nil {
 		j.skip(subjectRules, "%v", j.rules.err)
@@ -82,7 +82,7 @@ func renderAdvice(set string) string {
 	return fmt.Sprintf("Load the output of `etcd-monitor render rules %s`, rendered with your configuration.", set)
 }
 
-// likeness says how close a loaded rule is to one of ours.
+// likeness ranks how closely a loaded rule matches a bundled rule.
 type likeness int
 
 const (
@@ -90,15 +90,15 @@ const (
 	sameName
 	sameLabels
 	sameShape // only labels or numbers in the query differ
-	sameQuery // only the waits differ
+	sameQuery // only `for` or `keep_firing_for` differs
 	same
 )
 
-// isQuota reports whether the site chooses the whole expression of the rule.
+// isQuota reports whether the rule records the database quota, in which case the site supplies the whole expression.
 func (r *rule) isQuota() bool { return r.Record != "" && len(r.query.Selectors()) == 0 }
 
-// likeness ignores annotations, which have the links of a site, and added labels: the chart adds the
-// namespace, and Thanos the external labels.
+// likeness compares a loaded rule with r. It ignores annotations, which contain site-specific links. It also
+// ignores extra labels, because the Helm chart adds the namespace and Thanos adds external labels.
 func (r *rule) likeness(l loadedRule) likeness {
 	if l.Name != r.name() {
 		return unrelated
@@ -121,7 +121,7 @@ func (r *rule) likeness(l loadedRule) likeness {
 	return sameLabels
 }
 
-// normalize spares the parser if a server lists the query as the rule's file has it.
+// normalize returns the normal form of a query. It skips parsing if the query is identical to the rule's expression.
 func (r *rule) normalize(query string) (promql.Normal, error) {
 	if query == r.Expr {
 		return r.normal, nil
@@ -129,15 +129,16 @@ func (r *rule) normalize(query string) (promql.Normal, error) {
 	return promql.Normalize(query)
 }
 
-// copyOf is a loaded rule, with its likeness to the rule of ours that it stands for.
+// copyOf is a loaded rule together with its similarity to the corresponding bundled rule.
 type copyOf struct {
 	loadedRule
 
 	likeness likeness
 }
 
-// pair returns the loaded copies of each of our rules, and under nil those that we do not have. Several
-// rules have one name, so the closest pairs are made first, and a rule without a copy is preferred.
+// pair maps each bundled rule to its loaded copies. Loaded rules with no bundled counterpart are stored under
+// the nil key. Several rules can share a name, so the closest matches are assigned first, and ties go to the
+// rule with the fewest copies.
 func (s *ruleSet) pair(loaded []loadedRule) map[*rule][]copyOf {
 	type choice struct {
 		copyOf
@@ -167,8 +168,8 @@ func (s *ruleSet) pair(loaded []loadedRule) map[*rule][]copyOf {
 	return copies
 }
 
-// expected returns the rules that must be loaded. Whether they were rendered without helper alerts is taken
-// from what is loaded, because the user of a chart has no configuration file to give to the check.
+// expected returns the rules that must be loaded. It infers from the loaded rules whether helper alerts were
+// omitted, because Helm chart users have no configuration file to pass to the check.
 func (j *judgement) expected(set *ruleSet) []*rule {
 	loaded := func(r *rule) bool { return len(j.copies[r]) > 0 }
 	if slices.ContainsFunc(set.rules, func(r *rule) bool { return r.isHelper() && r.Alert != rules.WatchdogAlert && loaded(r) }) {
@@ -195,7 +196,7 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 			count.Current++
 		}
 		j.judgeCopies(set.name, r, copies[r])
-		if r.Alert != "" || !scoped { // Records do not name their release.
+		if r.Alert != "" || !scoped { // Recording rules have no release label.
 			j.judgeDuplicates(set, copies[r])
 		}
 	}
@@ -207,7 +208,7 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 			Text: fmt.Sprintf("Some %s rules are missing.", set.name),
 		}, missing...)
 	}
-	// The alerts of another version may do without a recorded series that ours need.
+	// Alerts from another version may not need the recorded series that this version needs.
 	if otherVersion := j.judgeDifferences(set.name, copies); !otherVersion {
 		maps.Copy(j.broken, broken)
 	}
@@ -215,7 +216,7 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 
 func (l loadedRule) fails() bool { return l.Health == "err" || l.LastError != "" }
 
-// judgeCopies finds a rule that fails, or lacks its quota.
+// judgeCopies reports loaded copies of a rule that are failing or were rendered without a quota.
 func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
 	for _, c := range copies {
 		switch {
@@ -236,7 +237,8 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
 	}
 }
 
-// judgeDifferences finds the rules that differ from ours, and reports whether settings cannot explain that.
+// judgeDifferences reports loaded rules that differ from the bundled rules. It returns true if different
+// settings cannot explain the differences.
 func (j *judgement) judgeDifferences(set string, copies map[*rule][]copyOf) (otherVersion bool) {
 	differences := map[likeness]string{
 		unrelated: "not part of this version", sameName: "different labels", sameLabels: "different expression",

@@ -15,7 +15,7 @@ import (
 
 const filterAdvice = "Make sure that `metric_relabel_configs` and any remote write or federation filters do not drop these series."
 
-// judgeSeries finds the alerts of a set that cannot fire.
+// judgeSeries reports the alerts in a rule set that cannot fire because series are missing.
 func (j *judgement) judgeSeries(set *setFacts) {
 	if set.err != nil {
 		j.skip(subjectSeries, "%v", set.err)
@@ -42,12 +42,12 @@ func (j *judgement) judgeSeries(set *setFacts) {
 	}
 }
 
-// judge returns what a cluster lacks, and what follows for its alerts.
+// judge determines which series the cluster lacks and which alerts are affected.
 func (c *scraped) judge(broken map[*rule]bool) Cluster {
 	v := Cluster{Set: c.set.name, Labels: c.identity, CannotFire: []Disarmed{}}
 	absent := c.sortAbsent(&v)
 
-	// An alert is optional if it could not fire either with all that is missing restored.
+	// An alert is optional if it still could not fire with all the required series restored.
 	restored := maps.Clone(absent)
 	maps.DeleteFunc(restored, func(input string, _ bool) bool { return slices.Contains(v.Missing, input) })
 	now, atBest := c.set.disarmed(absent, broken), c.set.disarmed(restored, nil)
@@ -71,7 +71,8 @@ func (c *scraped) judge(broken map[*rule]bool) Cluster {
 	return v
 }
 
-// sortAbsent lists the absent inputs in the verdict, and returns those that a fault would not bring.
+// sortAbsent classifies the absent inputs into the lists in v. It returns the inputs that would remain absent
+// even during a fault.
 func (c *scraped) sortAbsent(v *Cluster) map[string]bool {
 	v.Missing, v.Optional, v.WithFault, v.OnlyToShow = []string{}, []string{}, []string{}, []string{}
 	absent := map[string]bool{}
@@ -80,7 +81,7 @@ func (c *scraped) sortAbsent(v *Cluster) map[string]bool {
 		absent[input] = !e.withFault
 		switch {
 		case slices.ContainsFunc(standIns(input), c.has):
-		case slices.Contains(c.set.inputs, input+"_bucket"): // A histogram is named once, by its classic form.
+		case slices.Contains(c.set.inputs, input+"_bucket"): // List each histogram only once, in its classic form.
 		case len(c.set.readers[input]) == 0:
 			v.OnlyToShow = append(v.OnlyToShow, input)
 		case e.withFault:
@@ -94,7 +95,8 @@ func (c *scraped) sortAbsent(v *Cluster) map[string]bool {
 	return absent
 }
 
-// disarmed returns, by title, the alerts of which no rule can have a result.
+// disarmed returns the alerts that cannot fire because none of their rules can produce a result. The map is
+// keyed by title.
 func (s *ruleSet) disarmed(absent map[string]bool, broken map[*rule]bool) map[string]Disarmed {
 	if len(absent) == 0 && !slices.ContainsFunc(s.rules, func(r *rule) bool { return broken[r] }) {
 		return nil
@@ -157,7 +159,7 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	j.find(f, c.String())
 }
 
-// findUneven finds the members that lack what others of their cluster have.
+// findUneven reports members that lack series that other members of the same cluster expose.
 func (j *judgement) findUneven(c *scraped) {
 	for _, address := range slices.Sorted(maps.Keys(c.targets)) {
 		has := func(input string) bool { return c.targets[address][input] }

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// The limits that docs/stability.md and docs/prometheus.md name.
+// Supported versions, intervals and timeouts, as documented in docs/stability.md and docs/prometheus.md.
 const (
 	oldestPrometheus   = "2.42"
 	oldestAlertmanager = "0.25"
@@ -24,16 +24,17 @@ const (
 )
 
 const (
-	// lookback is how long Prometheus sees a sample by default. At longer intervals, series have gaps.
+	// lookback is Prometheus's default lookback delta. Series have gaps if samples are further apart than this.
 	lookback = model.Duration(5 * time.Minute)
 	day      = 24 * time.Hour
 )
 
-// judgeServers finds a failed reload and an old version, which explain much of what else is found.
+// judgeServers reports failed configuration reloads and unsupported versions, which are often the cause of
+// other findings.
 func (j *judgement) judgeServers() {
 	own := j.prometheus
 	if j.settings.err != nil && own.reloadFailed.err != nil {
-		own.version.err = errNotReported // Other servers count their own versions, or make one up for Grafana.
+		own.version.err = errNotReported // Other servers use their own version numbers, or fake one for Grafana.
 	}
 	j.judgeServer("Prometheus", own, oldestPrometheus, "promtool check config")
 
@@ -67,7 +68,7 @@ func (j *judgement) judgeServer(name string, s state, oldest, checker string) {
 	}
 }
 
-// minorVersion returns the first two numbers of a version, or nil.
+// minorVersion returns the major and minor numbers of a version, or nil if it cannot be parsed.
 func minorVersion(text string) []int {
 	var major, minor int
 	if _, err := fmt.Sscanf(strings.TrimPrefix(text, "v"), "%d.%d", &major, &minor); err != nil {
@@ -76,8 +77,8 @@ func minorVersion(text string) []int {
 	return []int{major, minor}
 }
 
-// skipUnlessOffered lists something as not checked. If the server or its proxy does not offer it at all, the
-// exit code stays, as scripts for such servers rely on it.
+// skipUnlessOffered lists an item as not checked. If the server or its proxy does not provide the information
+// at all, the exit code is unaffected, because scripts that check such servers rely on it.
 func (j *judgement) skipUnlessOffered(subject, what string, err error) {
 	j.note(Unchecked{
 		Subject: subject, Reason: fmt.Sprintf("%s: %v", what, err),
@@ -85,7 +86,7 @@ func (j *judgement) skipUnlessOffered(subject, what string, err error) {
 	})
 }
 
-// judgeIntervals finds scrapes and evaluations at a pace for which the rules are not made.
+// judgeIntervals reports scrape and evaluation intervals that the rules do not support.
 func (j *judgement) judgeIntervals() {
 	for _, set := range j.sets {
 		for _, l := range j.rules.value {
@@ -113,7 +114,7 @@ func (j *judgement) judgeIntervals() {
 	}
 
 	switch {
-	case j.targets.err != nil: // A large server has too long a list.
+	case j.targets.err != nil: // The target list of a large server may exceed the size limit.
 		j.note(Unchecked{Subject: subjectServers, Reason: fmt.Sprint("scrape intervals: ", j.targets.err), Allowed: true})
 	case len(listed) == 0 && len(ours) > 0:
 		j.skipUnlessOffered(subjectServers, "scrape intervals", errNotReported)
@@ -137,7 +138,7 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 		}, job)
 	}
 
-	// A timeout cannot be longer than its interval.
+	// The scrape timeout cannot exceed the scrape interval.
 	if isExporter && timeout < min(shortestTimeout, interval) {
 		j.find(Finding{
 			Code: codeScrapeTimeout, Severity: cluster.Warning,
@@ -147,7 +148,8 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 	}
 }
 
-// judgeLabelLimit finds a limit that a healthy cluster stays within, but the text of a cause does not.
+// judgeLabelLimit reports a label_value_length_limit that is high enough while the cluster is healthy, but
+// too low for the label that describes the cause of a fault.
 func (j *judgement) judgeLabelLimit(exporter target) {
 	limit := j.settings.value.labelLimit(exporter.ScrapePool)
 	if limit <= 0 || limit >= cluster.MaxLabelValue {
@@ -174,7 +176,7 @@ func (j *judgement) exporters() []sample {
 	return filter(j.ourTargets(), func(s sample) bool { return known[s.Labels.address()] })
 }
 
-// judgeForeignRules finds the alerts of etcd's mixin that count the exporter as a member, because of the name of its job.
+// judgeForeignRules reports etcd mixin alerts that mistake the exporter for an etcd member because of its job name.
 func (j *judgement) judgeForeignRules() {
 	exporters := j.exporters()
 	for _, l := range j.rules.value {

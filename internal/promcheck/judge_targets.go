@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// targetKey identifies a target among those of all sites.
+// targetKey returns a key that identifies a target uniquely across all sites.
 func (f *facts) targetKey(l labels) string {
 	return l.only(append(f.site.Identity(), "job", "instance")...).String()
 }
@@ -20,8 +20,9 @@ func addresses(samples []sample) map[string]bool {
 	return all
 }
 
-// ourTargets returns `up` for the targets of etcd-monitor and etcd. One that has never answered counts if
-// its name is telling, or if no other program answers in its job.
+// ourTargets returns the `up` series of the etcd-monitor and etcd targets. A target that has never responded
+// is included if its job name or port suggests etcd, or if it is in a job where only etcd-monitor or etcd
+// responds.
 func (f *facts) ourTargets() []sample {
 	up, seen := f.up.value, addresses(f.up.value.seen)
 	other := func(s sample) bool { return s.Value != 0 && !seen[s.Labels.address()] }
@@ -76,7 +77,8 @@ func (j *judgement) judgeTargets() {
 	j.judgeEmptyTargets()
 }
 
-// explain says why a target is down. listed is its entry in the list of targets, or the zero value.
+// explain adds a finding that explains why a target is down. listed is the target's entry in the server's
+// target list, or the zero value if it has none.
 func (j *judgement) explain(t *Target, listed target, severity cluster.Severity) {
 	item := j.targetKey(t.Labels)
 	c := cause{
@@ -95,12 +97,12 @@ func (j *judgement) explain(t *Target, listed target, severity cluster.Severity)
 	j.find(Finding{Code: codeTargetDown, Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
 }
 
-// judgeEmptyTargets finds the targets from which so little arrives that no cluster is seen.
+// judgeEmptyTargets reports targets that are up but expose none of the series that identify a cluster.
 func (j *judgement) judgeEmptyTargets() {
 	var witnesses []sample
 	for _, set := range j.sets {
 		if set.err != nil {
-			return // judgeSeries reports it.
+			return // judgeSeries reports this error.
 		}
 		witnesses = append(witnesses, set.witnesses...)
 	}

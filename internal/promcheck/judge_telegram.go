@@ -7,7 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
-// judgeTelegram finds the receivers of our alerts that may get an error in place of a message.
+// judgeTelegram reports receivers of bundled alerts that use the default Telegram message. They may get an
+// error instead of a notification if the message is too long.
 func (j *judgement) judgeTelegram() {
 	var names []string
 	for _, r := range slices.Concat(j.report.Routes, j.report.OtherRoutes) {
@@ -25,7 +26,7 @@ func (j *judgement) judgeTelegram() {
 	}
 }
 
-// usesTelegramDefault reports whether a receiver sends to Telegram without a message of its own.
+// usesTelegramDefault reports whether a receiver sends to Telegram with the default message template.
 func (r routing) usesTelegramDefault(name string) bool {
 	for _, receiver := range filter(r.Receivers, func(keys map[string]any) bool { return keys["name"] == name }) {
 		configs, _ := receiver["telegram_configs"].([]any)

@@ -158,8 +158,8 @@ func TestJudgeTargets(t *testing.T) {
 	})
 }
 
-// TestErrorsOfOthers has the errors that TestScrapeErrors cannot provoke: those that etcd 3.5 and 3.6
-// caused in Prometheus 2.42 and VictoriaMetrics 1.79.
+// TestErrorsOfOthers covers the errors that TestScrapeErrors cannot trigger. They were seen when Prometheus
+// 2.42 and VictoriaMetrics 1.79 scraped etcd 3.5 and 3.6.
 func TestErrorsOfOthers(t *testing.T) {
 	t.Parallel()
 	for message, want := range map[string]string{
@@ -280,7 +280,7 @@ func TestJudgeSeries(t *testing.T) {
 	})
 }
 
-// A page reads itself to stay open, and that branch cannot start it.
+// A critical alert reads its own ALERTS series to keep firing, but that branch cannot make it start firing.
 func TestPagesThatStayOpenNeedTheirInput(t *testing.T) {
 	t.Parallel()
 	set := healthyFacts(t).sets[ofExporter]
@@ -396,7 +396,7 @@ func TestFleetFitsOnAScreen(t *testing.T) {
 	}
 }
 
-// TestExceptionsAreInputs finds rows that a change of the rules has left behind.
+// TestExceptionsAreInputs detects entries in exceptions for metrics that nothing reads.
 func TestExceptionsAreInputs(t *testing.T) {
 	t.Parallel()
 	var inputs []string

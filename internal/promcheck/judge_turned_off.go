@@ -2,14 +2,14 @@ package promcheck
 
 import "slices"
 
-// outageKinds are the pages that must reach somebody. Other alerts stay quiet while one of them fires, so
-// turning one off can hide an outage.
+// outageKinds lists the kinds of critical alert that must be delivered. Other alerts are suppressed while one
+// of these is firing, so turning one off can hide an outage.
 var outageKinds = []string{"alarm_active", "cluster_unreachable", "monitor_down", "quorum_lost", "quorum_unknown", "split_brain"}
 
-// judgeTurnedOff takes alerts of one severity that reach nobody. It notes those that a site has turned off
-// by name, and returns the others.
+// judgeTurnedOff examines undelivered alerts of one severity. It reports those that the site has deliberately
+// turned off by name, and returns the rest.
 func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possibleAlert) {
-	// A list of all names loses the whole severity, just as a route for that severity would.
+	// Turning off every alert of a severity by name is treated the same as discarding that severity.
 	notified := map[string]bool{}
 	for _, a := range j.alerts {
 		sameSeverity := a.rule.severity() == undelivered[0].rule.severity()
@@ -43,7 +43,7 @@ func (j *judgement) renamed(a possibleAlert) possibleAlert {
 	return a
 }
 
-// reachesSomebody reports whether an alert gets to a channel at any time.
+// reachesSomebody reports whether an alert reaches a notification channel at least some of the time.
 func (j *judgement) reachesSomebody(a possibleAlert) bool {
 	return j.coverageOf(j.endsOf(a)) != never
 }

@@ -9,10 +9,10 @@ import (
 
 const nameLabel = "__name__"
 
-// labels are those of a series, a target or an alert.
+// labels is the label set of a series, a target or an alert.
 type labels map[string]string
 
-// String returns the labels as in PromQL. It also serves as their key in maps.
+// String formats the labels in PromQL syntax. The result is also used as a map key.
 func (l labels) String() string {
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(l)) {
@@ -37,7 +37,7 @@ func (l labels) without(names ...string) labels {
 	return l.only(filter(slices.Collect(maps.Keys(l)), func(name string) bool { return !slices.Contains(names, name) })...)
 }
 
-// with returns the labels of both. Those of b override those of a.
+// with merges two label sets into a new one. Labels in b override those in a.
 func with(a, b labels) labels {
 	both := make(labels, len(a)+len(b))
 	maps.Copy(both, a)
@@ -45,16 +45,16 @@ func with(a, b labels) labels {
 	return both
 }
 
-// address identifies a target within one site.
+// address returns the job and instance labels, which identify a target within one site.
 func (l labels) address() string { return l.only("job", "instance").String() }
 
-// unique sorts a list and removes what it has twice. The result is never nil, which JSON would print as null.
+// unique sorts a list and removes duplicates. It never returns nil, which would be encoded as null in JSON.
 func unique(list []string) []string {
 	slices.Sort(list)
 	return append([]string{}, slices.Compact(list)...)
 }
 
-// filter returns a new list of the items to keep, which is never nil.
+// filter returns the items for which keep is true. The result is a new slice and is never nil.
 func filter[T any](list []T, keep func(T) bool) []T {
 	kept := []T{}
 	for _, item := range list {

@@ -20,7 +20,7 @@ import (
 
 const toNobody = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
 
-// TestPredictions lets real servers decide what the check predicts.
+// TestPredictions compares the check's predictions with the behaviour of real servers.
 func TestPredictions(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

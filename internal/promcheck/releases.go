@@ -7,11 +7,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// releaseLabel is on the alerts of a release of the chart that is limited to its own clusters.
+// releaseLabel is the label that a Helm release adds to its alerts if it covers only its own clusters.
 const releaseLabel = "etcd_monitor_release"
 
-// unscoped returns loaded rules as they would be for all clusters, with the scope of their release. That is taken
-// from any of its rules, because some read no series of a cluster.
+// unscoped removes the Helm release's cluster selector from each rule's query and stores it in the rule's
+// scope. The selector is taken from any rule of the release, because some rules read no per-cluster series.
 func (f *facts) unscoped(loaded []loadedRule) []loadedRule {
 	if !slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.Labels[releaseLabel] != "" }) {
 		return loaded
@@ -32,12 +32,12 @@ func (f *facts) unscoped(loaded []loadedRule) []loadedRule {
 	return all
 }
 
-// covers reports whether a loaded alert is for the cluster of a series.
+// covers reports whether a loaded alerting rule applies to the cluster that a series belongs to.
 func (f *facts) covers(c copyOf, series sample) bool {
 	return c.scope == nil || c.scope.Admits(labels{f.site.Label(): series.Labels[f.site.Label()]})
 }
 
-// judgeDuplicates finds the copies of a rule that one server evaluates for the same cluster.
+// judgeDuplicates reports rules that one server evaluates more than once for the same cluster.
 func (j *judgement) judgeDuplicates(set *setFacts, copies []copyOf) {
 	// Thanos lists the rules of all its servers, which differ in their external labels.
 	servers := map[string][]copyOf{}
@@ -63,7 +63,7 @@ func (j *judgement) judgeDuplicates(set *setFacts, copies []copyOf) {
 	}
 }
 
-// judgeCoverage finds the clusters for which no release pages, with any rule set.
+// judgeCoverage reports clusters that are not covered by the critical alerts of any Helm release or rule set.
 func (j *judgement) judgeCoverage() {
 	covered := map[string]bool{}
 	for _, c := range j.clusters {

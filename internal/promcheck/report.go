@@ -2,28 +2,28 @@ package promcheck
 
 import "github.com/etcd-monitor/etcd-monitor/internal/cluster"
 
-// Report is the result of a check. Its JSON is an interface for scripts.
+// Report is the result of a check. Scripts depend on its JSON encoding.
 type Report struct {
-	// Health is that of the monitoring, and not that of etcd.
+	// Health describes the monitoring setup, not etcd itself.
 	Health        cluster.HealthState `json:"health"`
 	Summary       string              `json:"summary"`
 	Findings      []Finding           `json:"findings"` // worst first
 	NotChecked    []Unchecked         `json:"not_checked"`
 	Targets       []Target            `json:"targets"`
-	Rules         []RuleCount         `json:"rules"` // of the sets that the server lists
+	Rules         []RuleCount         `json:"rules"` // one entry per loaded rule set
 	Clusters      []Cluster           `json:"clusters"`
-	Alertmanagers []string            `json:"alertmanagers"` // those to which Prometheus sends alerts
-	Routes        []Route             `json:"routes"`        // of critical alerts
-	OtherRoutes   []Route             `json:"other_routes"`  // of warnings and info alerts
+	Alertmanagers []string            `json:"alertmanagers"` // where Prometheus sends alerts
+	Routes        []Route             `json:"routes"`        // routes taken by critical alerts
+	OtherRoutes   []Route             `json:"other_routes"`  // routes taken by warning and info alerts
 }
 
 // Info is the severity of a finding that does not change the health.
 const Info cluster.Severity = "info"
 
-// severities are those of the alerts for people, the worst first.
+// severities lists the severities of all alerts except helper alerts, most severe first.
 var severities = []cluster.Severity{cluster.Critical, cluster.Warning, Info}
 
-// Finding is one problem, with all targets, rules or clusters that have it.
+// Finding describes one problem and lists all the targets, rules or clusters that it affects.
 type Finding struct {
 	Code     Code             `json:"code"`
 	Severity cluster.Severity `json:"severity"`
@@ -32,7 +32,7 @@ type Finding struct {
 	Advice   string           `json:"advice"`
 }
 
-// What may remain unchecked.
+// The subjects that a report can list as not checked.
 const (
 	subjectTargets       = "targets"
 	subjectRules         = "rules"
@@ -44,71 +44,72 @@ const (
 	subjectServers       = "servers"
 )
 
-// Subjects lists what may remain unchecked.
+// Subjects lists the valid values for Options.AllowUnchecked.
 var Subjects = []string{
 	subjectTargets, subjectRules, subjectSeries, subjectNames, subjectAlertLabels, subjectAlertmanagers, subjectRoutes,
 	subjectServers,
 }
 
-// Unchecked is something that could not be checked. Unless it is allowed, the health is unknown.
+// Unchecked describes something that could not be checked. It makes the health unknown unless Allowed is true.
 type Unchecked struct {
 	Subject string `json:"subject"`
 	Reason  string `json:"reason"`
 	Allowed bool   `json:"allowed"`
 }
 
-// Target is a target of etcd-monitor or etcd.
+// Target is the state of a scrape target that runs etcd-monitor or etcd.
 type Target struct {
 	Labels map[string]string `json:"labels"`
 	Up     bool              `json:"up"`
 	Reason string            `json:"reason,omitempty"` // why it is down, such as tls_expired
-	Error  string            `json:"error,omitempty"`  // in the words of the server
+	Error  string            `json:"error,omitempty"`  // the scrape error reported by the server
 }
 
-// RuleCount says how much of a rule set is loaded as this version renders it.
+// RuleCount counts the expected rules in a set, and how many of them are loaded exactly as this version renders them.
 type RuleCount struct {
 	Set      string `json:"set"`
 	Expected int    `json:"expected"`
 	Current  int    `json:"current"`
 }
 
-// Cluster is a cluster as one rule set sees it.
+// Cluster lists the series that one cluster lacks for one rule set, and the alerts that are affected.
 type Cluster struct {
 	Set        string            `json:"set"`
 	Labels     map[string]string `json:"labels"`
 	CannotFire []Disarmed        `json:"cannot_fire"`
-	// Impaired are the other alerts that read a missing series. They may miss a case, or fire wrongly.
+	// Impaired lists the alerts that can fire but read a missing series. They may miss faults or raise false alarms.
 	Impaired []string `json:"impaired"`
 
-	// Each absent series is in one of these lists, unless another form of it is present.
+	// Each absent series appears in one of these lists, unless an equivalent series is present.
 	Missing    []string `json:"missing_series"`
 	Optional   []string `json:"optional_series"`
 	WithFault  []string `json:"fault_series"`
 	OnlyToShow []string `json:"dashboard_series"`
 }
 
-// Disarmed is an alert that cannot fire.
+// Disarmed is an alert that cannot fire because series are missing.
 type Disarmed struct {
 	Alert    string   `json:"alert"`
 	Severity string   `json:"severity"`
 	Lacks    []string `json:"lacks"`
-	// Optional says that it could not fire with all series of a default setup either, and Needs what it takes.
+	// Optional is true if the alert could not fire even with all the series of a default setup. Needs then
+	// lists its prerequisites.
 	Optional bool     `json:"optional"`
 	Needs    []string `json:"needs"`
 }
 
-// Route has the alerts of one severity that reach the same receivers.
+// Route groups the alerts of one severity that reach the same receivers.
 type Route struct {
 	Severity  cluster.Severity  `json:"severity"`
-	Receivers []Receiver        `json:"receivers"` // none if relabelling drops the alerts
+	Receivers []Receiver        `json:"receivers"` // empty if relabelling drops the alerts
 	Alerts    []string          `json:"alerts"`
 	Clusters  []string          `json:"clusters"`
 	Example   map[string]string `json:"example"` // the labels of one of the alerts
 }
 
-// Receiver is a receiver of Alertmanager.
+// Receiver describes an Alertmanager receiver that a route leads to.
 type Receiver struct {
 	Name          string   `json:"name"`
 	Channels      []string `json:"channels"`
-	TimeIntervals []string `json:"time_intervals"` // those that mute or activate its route
+	TimeIntervals []string `json:"time_intervals"` // intervals that mute or activate the route
 }

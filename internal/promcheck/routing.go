@@ -14,14 +14,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// unheardOf is a value of a label for which no configuration has a matcher, but which passes for the name of one of our alerts.
+// unheardOf is a label value that no configuration mentions, but that looks like the name of a bundled alert.
 const unheardOf = "EtcdUnheardOf"
 
-// routing is what the configuration of Alertmanager says about the way of an alert.
+// routing is the part of the Alertmanager configuration that determines where an alert is delivered.
 //
-// Alertmanager's own code parses and applies the matchers. Its packages config and dispatch would link
-// the clients of Kafka, AWS and Telegram, so the tree is walked here, and TestRoutesAsAlertmanager
-// compares the two.
+// Matchers are parsed and applied by Alertmanager's own code. Importing its config and dispatch
+// packages would link in the Kafka, AWS and Telegram clients, so this package walks the routing tree
+// itself. TestRoutesAsAlertmanager compares the two implementations.
 type routing struct {
 	Route       *route
 	Inhibitions []inhibition `yaml:"inhibit_rules"`
@@ -77,7 +77,7 @@ func (r route) matchers() matchers {
 
 func (r route) times() []string { return unique(slices.Concat(r.Muted, r.Active)) }
 
-// receivers describes the routes at which an alert ends.
+// receivers returns the receiver of each of the given routes, for the report.
 func (r routing) receivers(ends []route) []Receiver {
 	all := []Receiver{}
 	for _, end := range ends {
@@ -88,7 +88,7 @@ func (r routing) receivers(ends []route) []Receiver {
 
 func (r routing) notifies(end route) bool { return len(r.channels(end.Receiver)) > 0 }
 
-// dependsOn reports whether an alert ends at a route only because of the values of these labels.
+// dependsOn reports whether an alert reaches the route only because of its values for the named labels.
 func (r routing) dependsOn(end route, alert labels, names ...string) bool {
 	other := alert.without()
 	for _, name := range names {
@@ -97,18 +97,20 @@ func (r routing) dependsOn(end route, alert labels, names ...string) bool {
 	return !slices.ContainsFunc(r.Route.ends(other, ""), func(usual route) bool { return reflect.DeepEqual(usual, end) })
 }
 
-// asksFor reports whether an alert reaches a channel because of the value of a label.
+// asksFor reports whether an alert is routed to a notification channel because of its value for the named label.
 func (r routing) asksFor(alert labels, name string) bool {
 	return slices.ContainsFunc(r.Route.ends(alert, ""), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
 }
 
-// isHeartbeat reports whether a route is meant for the watchdog: it names it, or takes its severity to a webhook.
+// isHeartbeat reports whether a route is intended for the watchdog alert. Such a route either matches the
+// alert's name or kind, or matches its severity and leads only to a webhook.
 func (r routing) isHeartbeat(end route, watchdog labels) bool {
 	return r.dependsOn(end, watchdog, "alertname", "kind") ||
 		r.dependsOn(end, watchdog, "severity") && slices.Equal(r.channels(end.Receiver), []string{"webhook"})
 }
 
-// awaitsWatchdog reports whether a tree has a route to a channel that is only for our watchdog.
+// awaitsWatchdog reports whether the tree contains a route that matches the watchdog alert by name and leads
+// to a notification channel.
 func (r routing) awaitsWatchdog(tree route) bool {
 	names := func(m *match.Matcher) bool { return m.Type == match.MatchEqual && m.Value == rules.WatchdogAlert }
 	below := func(child route) bool {
@@ -118,7 +120,7 @@ func (r routing) awaitsWatchdog(tree route) bool {
 	return slices.ContainsFunc(tree.matchers(), names) && r.notifies(tree) || slices.ContainsFunc(tree.Routes, below)
 }
 
-// ends returns the deepest routes that take an alert, each with the receiver that it has or inherits.
+// ends returns the deepest routes that match an alert. Each has its own or its inherited receiver filled in.
 func (r route) ends(alert labels, inherited string) (ends []route) {
 	if !matchAll(r.matchers(), alert) {
 		return nil
@@ -138,7 +140,7 @@ func (r route) ends(alert labels, inherited string) (ends []route) {
 	return ends
 }
 
-// channels returns the kinds of integration that a receiver has, such as slack.
+// channels returns the types of integration configured for a receiver, such as slack.
 func (r routing) channels(name string) []string {
 	var kinds []string
 	for _, receiver := range filter(r.Receivers, func(keys map[string]any) bool { return keys["name"] == name }) {
@@ -151,7 +153,7 @@ func (r routing) channels(name string) []string {
 	return unique(kinds)
 }
 
-// String returns the same text for rules with the same meaning.
+// String returns a canonical description, which is identical for equivalent inhibition rules.
 func (i inhibition) String() string {
 	source, target := i.sources(), i.targets()
 	text := source.text() + " mutes " + target.text()
@@ -161,7 +163,7 @@ func (i inhibition) String() string {
 	return text + " with the same " + strings.Join(unique(filter(i.Equal, func(name string) bool { return name != releaseLabel })), ", ")
 }
 
-// The three ways in which a route can have matchers.
+// These types correspond to the three matcher syntaxes: matchers, match and match_re.
 type (
 	matchers       []*match.Matcher
 	equalMatchers  matchers
@@ -172,14 +174,15 @@ func matchAll(all matchers, alert labels) bool {
 	return !slices.ContainsFunc(all, func(m *match.Matcher) bool { return !m.Matches(alert[m.Name]) })
 }
 
-// name reports whether the matchers ask for an alert by its name.
+// name reports whether the matchers select the alert specifically by its name.
 func (m *matchers) name(alert string) bool {
 	return slices.ContainsFunc(*m, func(one *match.Matcher) bool {
 		return one.Name == "alertname" && one.Matches(alert) && !one.Matches("other")
 	})
 }
 
-// text leaves out the matcher that the Prometheus Operator adds to all rules of an AlertmanagerConfig.
+// text formats the matchers. It omits the namespace matcher that the Prometheus Operator adds to every rule
+// in an AlertmanagerConfig.
 func (m *matchers) text() string {
 	var all []string
 	for _, one := range *m {
@@ -206,12 +209,12 @@ func (m *matchers) UnmarshalYAML(unmarshal func(any) error) error {
 	return nil
 }
 
-// UnmarshalYAML reads values by label.
+// UnmarshalYAML parses a map from label names to exact values.
 func (m *equalMatchers) UnmarshalYAML(unmarshal func(any) error) error {
 	return (*matchers)(m).fromMap(match.MatchEqual, unmarshal)
 }
 
-// UnmarshalYAML reads regular expressions by label.
+// UnmarshalYAML parses a map from label names to regular expressions.
 func (m *regexpMatchers) UnmarshalYAML(unmarshal func(any) error) error {
 	return (*matchers)(m).fromMap(match.MatchRegexp, unmarshal)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// rule is one of our rules, as its file has it.
+// rule is a bundled recording or alerting rule, as defined in its rule file.
 type rule struct {
 	Record        string            `yaml:"record"`
 	Alert         string            `yaml:"alert"`
@@ -29,15 +29,15 @@ type rule struct {
 	group  string
 	query  promql.Query
 	normal promql.Normal
-	// fixed has the labels that all series of the rule have, with their name.
+	// fixed holds the labels, including __name__, that are the same on every series that the rule produces.
 	fixed labels
-	// kept has whether its result can have a label, by the name of that.
+	// kept caches, by label name, whether the rule's result can have that label.
 	kept sync.Map
 }
 
 func (r *rule) name() string { return cmp.Or(r.Alert, r.Record) }
 
-// title tells alerts of one name apart.
+// title returns the rule's name. For an alert it appends the severity, to distinguish alerts with the same name.
 func (r *rule) title() string {
 	if r.Alert == "" {
 		return r.Record
@@ -49,12 +49,13 @@ func (r *rule) severity() cluster.Severity { return cluster.Severity(r.Labels["s
 
 func (r *rule) pages() bool { return r.severity() == cluster.Critical }
 
-// standsForOthers reports whether an alert takes its labels kind and fault_severity from another one.
+// standsForOthers reports whether the rule is a helper alert that copies its kind and fault_severity labels
+// from another alert.
 func (r *rule) standsForOthers() bool { return r.isHelper() && r.Labels["kind"] == "" }
 
 func (r *rule) isHelper() bool { return r.Alert != "" && r.Labels["severity"] == "none" }
 
-// prepare sets the fields that are not in the file.
+// prepare parses the expression and sets the derived fields.
 func (r *rule) prepare(group string) (err error) {
 	r.group, r.fixed = group, labels{nameLabel: cmp.Or(r.Record, alerts), "alertname": r.Alert}
 	maps.Copy(r.fixed, r.Labels)
@@ -98,15 +99,15 @@ func readRules(set string, site promql.Site) ([]*rule, error) {
 	return all, nil
 }
 
-// ruleSet is a rule file, with what follows from its queries.
+// ruleSet is a bundled rule file, with the dependencies derived from its queries.
 type ruleSet struct {
 	name  string
 	rules []*rule
-	// inputs are the scraped series that its rules, annotations and dashboards read, sorted.
+	// inputs is the sorted list of scraped series that the set's rules, annotations and dashboards read.
 	inputs []string
-	// readers has the alerts whose expression reads an input, also through recorded series.
+	// readers maps each input to the alerts that read it, directly or through recorded series.
 	readers map[string][]string
-	// writers has the rules by the name of the series that they write.
+	// writers maps each series name to the rules that produce that series.
 	writers map[string][]*rule
 }
 
@@ -125,7 +126,7 @@ func readSet(name string, site promql.Site) (*ruleSet, error) {
 		s.writers[r.fixed[nameLabel]] = append(s.writers[r.fixed[nameLabel]], r)
 	}
 	for _, r := range s.writers[alerts] {
-		// The warnings about missing input read a series only to notice its absence.
+		// The metrics_missing alerts read a series only to detect its absence.
 		if !strings.HasSuffix(r.Labels["kind"], "metrics_missing") {
 			s.noteReader(r.Alert, r, map[*rule]bool{})
 		}
@@ -137,7 +138,7 @@ func readSet(name string, site promql.Site) (*ruleSet, error) {
 	return s, nil
 }
 
-// isWritten reports whether a series comes from rules, and not from a target.
+// isWritten reports whether a series is produced by rules rather than scraped from a target.
 func isWritten(name string) bool {
 	return strings.Contains(name, ":") || strings.HasPrefix(name, alerts)
 }
@@ -149,7 +150,8 @@ func (s *ruleSet) noteReader(alert string, r *rule, seen map[*rule]bool) {
 	seen[r] = true
 
 	for _, selector := range r.query.Selectors() {
-		// A record reads alerts only to keep each of them open, which needs no input of the others.
+		// Recording rules read ALERTS only to keep each alert firing, so one alert does not depend on the
+		// inputs of the others.
 		if r.Record != "" && selector.Name == alerts {
 			continue
 		}
@@ -167,8 +169,9 @@ func (s *ruleSet) sources(selector promql.Selector) []*rule {
 	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.Admits(r.fixed) })
 }
 
-// supply returns whether a rule can have a result without the absent inputs and the broken rules. The
-// rules on the path to it are no source, because a rule that reads itself only prolongs a result.
+// supply determines whether a rule can still produce a result without the absent inputs and the broken rules.
+// Rules already in path do not count as sources, because a rule that reads its own output can only prolong a
+// result.
 func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Supply {
 	path = append(path, r)
 	return r.query.Supply(func(selector promql.Selector) promql.Supply {
@@ -193,7 +196,8 @@ func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool,
 	})
 }
 
-// canHave caches [ruleSet.keeps], which walks many queries and has the same result for every target.
+// canHave reports whether a rule's result can have the label. It caches [ruleSet.keeps], which walks many
+// queries and returns the same result for every target.
 func (s *ruleSet) canHave(r *rule, label string) bool {
 	kept, known := r.kept.Load(label)
 	if !known {
@@ -203,7 +207,7 @@ func (s *ruleSet) canHave(r *rule, label string) bool {
 	return kept.(bool)
 }
 
-// keeps reports whether the result of a rule can have a label of the scraped series.
+// keeps reports whether a label on the scraped series can be carried through to the rule's result.
 func (s *ruleSet) keeps(r *rule, label string, path ...*rule) bool {
 	return !slices.Contains(path, r) && r.query.Keeps(label, func(selector promql.Selector) bool {
 		return !isWritten(selector.Name) || slices.ContainsFunc(s.sources(selector), func(source *rule) bool {

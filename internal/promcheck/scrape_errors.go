@@ -8,15 +8,17 @@ import (
 // cause is a reason why a scrape fails.
 type cause struct {
 	reason string
-	// pattern matches the error of Prometheus or VictoriaMetrics, and url, if it is set, the URL of the target.
+	// pattern matches the scrape error from Prometheus or VictoriaMetrics. If url is set, it must also match
+	// the target's URL.
 	pattern, url string
 	text, advice string
 }
 
-// status returns the pattern for responses with one of these codes.
+// status returns a pattern that matches scrape errors with one of the given HTTP status codes.
 func status(codes string) string { return `status( code[^0-9]*| )(` + codes + `)\b` }
 
-// The first row that fits counts. TestScrapeErrors provokes the errors in a real Prometheus.
+// causes lists the known scrape errors. The first matching entry applies. TestScrapeErrors triggers the
+// errors in a real Prometheus.
 var causes = []cause{
 	{
 		reason: "needs_http", pattern: "HTTP response to HTTPS client|does not look like a TLS handshake",
@@ -101,9 +103,9 @@ var causes = []cause{
 	},
 }
 
-// causeOf explains the error of a target.
+// causeOf classifies a target's last scrape error.
 func causeOf(t target) cause {
-	// Words in the URL must not be taken for the error.
+	// Remove URLs, so that words in them cannot match an error pattern.
 	message := strings.TrimSpace(anyURL.ReplaceAllString(t.LastError, ""))
 	for _, c := range causes {
 		if regexp.MustCompile(c.pattern).MatchString(message) && regexp.MustCompile(c.url).MatchString(t.ScrapeURL) {

@@ -8,33 +8,34 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// scraped is a cluster as the series of one rule set show it.
+// scraped is an etcd cluster, reconstructed from the series that one rule set reads.
 type scraped struct {
 	set *setFacts
-	// identity has the labels by which its alerts name it.
+	// identity holds the labels that identify the cluster in alerts.
 	identity  labels
 	witnesses []sample
 	failures  []sample
 	members   []member
 	versions  []string
-	// targets has the inputs that each of its targets has.
+	// targets maps each target's address to the set of input metrics that it provides.
 	targets map[string]map[string]bool
 }
 
-// member is a process of etcd.
+// member is a running etcd process.
 type member struct {
 	id, clusterID string
 	started       float64 // Unix time, 0 if it is unknown
 	leads         bool
 }
 
-// is reports whether two sources show one process. etcd computes IDs from the peer URLs and the token,
-// so clusters that were set up alike have equal IDs, but they have not started in the same second.
+// is reports whether both members are the same process, as seen by two sources. etcd derives member IDs from
+// the peer URLs and the cluster token, so identically configured clusters have the same IDs. Their start
+// times distinguish them.
 func (m member) is(other member) bool {
 	return m.id == other.id && (m.started == 0 || other.started == 0 || math.Abs(m.started-other.started) <= 1)
 }
 
-// String names the cluster and its source.
+// String returns the rule set's name followed by the cluster's identifying labels.
 func (c *scraped) String() string { return c.set.name + " " + c.identity.String() }
 
 func (c *scraped) has(input string) bool {
@@ -46,17 +47,17 @@ func (c *scraped) has(input string) bool {
 	return false
 }
 
-// alone reports whether no second member is known.
+// alone reports whether at most one member of the cluster is known.
 func (c *scraped) alone() bool {
 	return !slices.ContainsFunc(c.members, func(m member) bool { return m.id != c.members[0].id })
 }
 
-// before36 reports whether a member is known to run an older etcd than 3.6.
+// before36 reports whether any member is known to run an etcd version older than 3.6.
 func (c *scraped) before36() bool {
 	return slices.ContainsFunc(c.versions, func(version string) bool { return hasPrefix(version, "3.3.", "3.4.", "3.5.") })
 }
 
-// identity returns the labels by which a set names the cluster of a series.
+// identity returns the labels that the given rule set uses to identify the cluster of a series.
 func (f *facts) identity(set string, l labels) labels {
 	identity := l.only(f.site.Identity()...)
 	if set != rules.Exporter {
@@ -65,7 +66,7 @@ func (f *facts) identity(set string, l labels) labels {
 	return identity
 }
 
-// clustersOf sorts the series of a set into clusters.
+// clustersOf groups a rule set's series by cluster.
 func (f *facts) clustersOf(set *setFacts) []*scraped {
 	starts, leaders := byMember(set.starts), byMember(set.leaders)
 	all := map[string]*scraped{}
@@ -98,7 +99,7 @@ func (f *facts) clustersOf(set *setFacts) []*scraped {
 	return sortedValues(all)
 }
 
-// notePresent notes each input at the targets for whose alerts it counts.
+// notePresent marks each input metric as present on the targets whose alerts can use it.
 func (f *facts) notePresent(set *setFacts, clusters map[string]*scraped) {
 	atAddress, named := map[string][]*scraped{}, map[string][]*scraped{}
 	for _, c := range clusters {
@@ -114,12 +115,12 @@ func (f *facts) notePresent(set *setFacts, clusters map[string]*scraped) {
 			address, own := s.Labels.address(), clusters[f.identity(set.name, s.Labels).String()]
 			var owners []*scraped
 			switch {
-			// Some series of an API server have a label `cluster` of their own.
+			// Some API server series have their own, unrelated `cluster` label.
 			case set.name == rules.Exporter && ofProcess(input), set.name == rules.APIServer && own == nil:
 				owners = atAddress[address]
 			case own != nil:
 				owners = []*scraped{own}
-			case set.name == rules.Exporter: // What was pushed may lack the kept labels.
+			case set.name == rules.Exporter: // Pushed series may lack the labels in keep_labels.
 				owners = named[s.Labels[f.site.Label()]]
 			}
 			for _, c := range owners {
@@ -133,7 +134,8 @@ func (c *scraped) note(input, address string, s sample) {
 	if input == serverVersion {
 		c.versions = append(c.versions, s.Labels["server_version"])
 	}
-	// Only the native rules join series by target. For the others, one source serves the whole cluster.
+	// Only the native rules join series by target. In the other sets, a series from any target counts for the
+	// whole cluster.
 	for at, inputs := range c.targets {
 		if at == address || c.set.name != rules.Native {
 			inputs[input] = true
@@ -141,7 +143,7 @@ func (c *scraped) note(input, address string, s sample) {
 	}
 }
 
-// memberKey returns the labels that all series of one member have.
+// memberKey returns a map key built from the labels that all of a member's series share.
 func memberKey(l labels) string {
 	return l.without(nameLabel, "server_id", "member_id", "cluster_id", "version", "storage_version").String()
 }

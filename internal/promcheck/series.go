@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// Series returns the sorted names of all series that the rule sets record or read, also in annotations,
-// and that their dashboards and the history read.
+// Series returns the sorted names of all series that the given rule sets record or read, including in
+// annotations. It also includes the series read by their dashboards and by history queries.
 func Series(sets ...string) ([]string, error) {
 	var names []string
 	for _, set := range sets {
@@ -64,8 +64,8 @@ func ruleQueries(set string) ([]string, error) {
 	return queries, nil
 }
 
-// SetOfDashboard returns the rule set with the same source as a dashboard: that of its name, and
-// otherwise the exporter's.
+// SetOfDashboard returns the rule set that uses the same metrics as a dashboard. That is the set with the
+// dashboard's name if there is one, and the exporter set otherwise.
 func SetOfDashboard(name string) string {
 	if slices.Contains(rules.Names, name) {
 		return name
@@ -97,10 +97,10 @@ func dashboardQueries(set string) ([]string, error) {
 	return queries, nil
 }
 
-// variableQuery matches the functions that Grafana puts around the query of a variable.
+// variableQuery matches the Grafana functions that wrap the PromQL query of a dashboard variable.
 var variableQuery = regexp.MustCompile(`(?s)^(?:label_values\((.*),\s*\w+\)|query_result\((.*)\))$`)
 
-// queriesIn returns the queries of the panels, annotations and variables in the value of a key.
+// queriesIn recursively collects the panel, annotation and variable queries from the JSON value stored under key.
 func queriesIn(key string, value any) (queries []string) {
 	switch value := value.(type) {
 	case map[string]any:
@@ -119,7 +119,8 @@ func queriesIn(key string, value any) (queries []string) {
 	return queries
 }
 
-// historyQueries returns what internal/keep/store/prometheus reads, which is either form of a histogram.
+// historyQueries returns the series that internal/keep/store/prometheus reads, including both the classic and
+// the native form of each histogram.
 func historyQueries(set string) []string {
 	if set != rules.Exporter {
 		return nil

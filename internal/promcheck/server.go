@@ -20,18 +20,19 @@ import (
 const (
 	// maxResponse is the maximum size of a response in bytes. The list of all targets is the largest.
 	maxResponse = 64 << 20
-	// maxParameters keeps a URL well below the 8 KiB that nginx accepts by default (large_client_header_buffers).
+	// maxParameters is the maximum length of a query string in bytes; longer ones are sent by POST. It keeps
+	// URLs well below nginx's default limit of 8 KiB (large_client_header_buffers).
 	maxParameters = 4096
 )
 
 var (
-	// errNoEndpoint is the error for a part of Prometheus' API that a server does not have.
+	// errNoEndpoint is returned if the server does not implement an endpoint of the Prometheus API.
 	errNoEndpoint  = errors.New("the server does not have this endpoint")
 	errDenied      = errors.New("access denied: check the credentials and the tenant")
 	errNotReported = errors.New("not reported by this server")
 )
 
-// Server is a Prometheus or an Alertmanager, with its login.
+// Server holds the URL, credentials and TLS settings of a Prometheus or Alertmanager server.
 type Server struct {
 	URL, Tenant                       string
 	Username, PasswordFile, TokenFile string
@@ -39,7 +40,7 @@ type Server struct {
 	InsecureSkipVerify                bool
 }
 
-// Validate returns the mistakes that can be found without reading a file.
+// Validate checks the settings for errors that can be detected without reading any files.
 func (s Server) Validate() error {
 	switch u, err := url.Parse(s.URL); {
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", strings.ContainsAny(s.URL, "?#"):
@@ -56,7 +57,7 @@ func (s Server) Validate() error {
 	return nil
 }
 
-// client reads from one server.
+// client is an HTTP client for one Prometheus or Alertmanager server.
 type client struct {
 	base   string
 	http   *http.Client
@@ -154,7 +155,7 @@ func (c *client) quote(text string) string {
 	return foreign(text)
 }
 
-// api reads the data of an endpoint of Prometheus' API.
+// api calls a Prometheus API endpoint and decodes the response's data field into data.
 func (c *client) api(ctx context.Context, path string, parameters url.Values, data any) error {
 	body, err := c.read(ctx, path, parameters)
 	if err == nil {
@@ -166,8 +167,9 @@ func (c *client) api(ctx context.Context, path string, parameters url.Values, da
 	return nil
 }
 
-// decode rejects a partial response, in which anything would seem to be missing. Thanos and Mimir mark
-// one with warnings, and VictoriaMetrics with isPartial.
+// decode unmarshals the data field of an API response. It rejects partial responses, because omitted data
+// would be reported as missing. Thanos and Mimir mark a partial response with warnings, and VictoriaMetrics
+// with isPartial.
 func (c *client) decode(body []byte, data any) error {
 	var answer struct {
 		Status    string

@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	// maxItems is the number of items of a list that the text shows. JSON has all.
+	// maxItems is the number of list items shown in the text report. The JSON report contains all items.
 	maxItems = 5
 	// maxForeign is the maximum length of a server's message, in characters.
 	maxForeign = 400
-	// A healthy report fits into a terminal of this size, above the prompt.
+	// A healthy report must fit in this many rows and columns, which leaves room for the shell prompt.
 	screenRows, screenColumns = 23, 80
 )
 
 var anyURL = regexp.MustCompile(`https?://[^\s"]+`)
 
-// foreign returns the message of a server in one short line, without the secrets that URLs may have.
+// foreign shortens text received from a server to a single line, and masks any secrets in its URLs.
 func foreign(text string) string {
 	text = strings.Join(strings.Fields(anyURL.ReplaceAllStringFunc(text, config.Masked)), " ")
 	if r := []rune(text); len(r) > maxForeign {
@@ -35,7 +35,7 @@ func foreign(text string) string {
 	return text
 }
 
-// few returns the first items of a list, and a count in place of the others.
+// few shortens a long list to its first maxItems items, followed by "and N more".
 func few(items []string) []string {
 	if len(items) <= maxItems+1 {
 		return items
@@ -57,14 +57,14 @@ func describe(receivers []Receiver) string {
 	return cmp.Or(strings.Join(all, ", "), "no receiver, because `alert_relabel_configs` drops them")
 }
 
-// Text returns the report for people: the answer and what to do, and then the details.
+// Text returns the human-readable report: first the result and the advice, then the details.
 func (r *Report) Text() string {
 	text := r.inFull()
 	if r.Health != cluster.Healthy || rows(text) <= screenRows {
 		return text
 	}
 
-	// Notes are shortened before receivers are.
+	// Truncate the notes first, and the lines that list receivers only if necessary.
 	for _, lines := range []struct{ checked, note int }{{checked: 2, note: 2}, {checked: 2, note: 1}, {checked: 1, note: 1}} {
 		text = r.inBrief(lines.checked*screenColumns, lines.note*screenColumns)
 		if rows(text) <= screenRows {
@@ -74,7 +74,7 @@ func (r *Report) Text() string {
 	return text
 }
 
-// rows returns the height of a text in a terminal that wraps long lines.
+// rows returns the number of terminal rows that text occupies when long lines wrap.
 func rows(text string) (n int) {
 	for line := range strings.Lines(text) {
 		n += 1 + max(0, len([]rune(line))-2)/screenColumns
@@ -82,7 +82,8 @@ func rows(text string) (n int) {
 	return n
 }
 
-// inBrief returns a healthy report with a line for each subject, of at most so many characters.
+// inBrief formats a healthy report with one line per subject. Notes are truncated to noteWidth characters,
+// and other lines to width.
 func (r *Report) inBrief(width, noteWidth int) string {
 	p := page{width: width}
 	p.line(r.headline())
@@ -119,7 +120,7 @@ func (r *Report) inBrief(width, noteWidth int) string {
 	return p.String()
 }
 
-// reach sums up the routes of one severity in at most one line.
+// reach summarises the routes of one severity in a single line. It returns nil if there are none.
 func (r *Report) reach(severity cluster.Severity) []string {
 	all := Route{Severity: severity}
 	var receivers []string
@@ -225,11 +226,12 @@ func (c Cluster) options() (lines []string) {
 	return lines
 }
 
-// page is a text in which no word of a server can start a line or steer the terminal.
+// page builds the report text. It sanitises each line, so that text from a server cannot inject line breaks
+// or terminal control sequences.
 type page struct {
 	strings.Builder
 
-	width int // at which lines are cut, 0 for none
+	width int // maximum line length in characters; 0 means unlimited
 }
 
 func (p *page) line(text string) {
@@ -257,7 +259,7 @@ func (p *page) findings(all []Finding) {
 	}
 }
 
-// perCluster writes one section for all clusters that have the same lines.
+// perCluster writes a section for each cluster. Clusters with identical lines share a section.
 func (p *page) perCluster(title string, clusters []Cluster, linesOf func(Cluster) []string) {
 	var firsts []Cluster
 	key := func(c Cluster) string { return fmt.Sprint(c.Set, linesOf(c)) }

@@ -9,13 +9,14 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// namedTimes is decoded only if one of our alerts depends on it, as this host may lack its time zone.
+// namedTimes is a named time interval in the Alertmanager configuration. It is decoded only if a bundled
+// alert depends on it, because its time zone may not be installed on this host.
 type namedTimes struct {
 	Name      string
 	Intervals yaml.Node `yaml:"time_intervals"`
 }
 
-// coverage says when at least one of some routes notifies a channel.
+// coverage describes when a set of routes sends notifications: never, at certain times, or always.
 type coverage int
 
 const (
@@ -24,7 +25,9 @@ const (
 	always
 )
 
-// coverage tries each minute of the next week, and then each hour of a year. It is always if that is unknown.
+// coverage determines when the routes send notifications by testing every minute of the next week, then every
+// hour for the rest of a year. If the time intervals cannot be parsed, it returns always along with the
+// error.
 func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 	ends = filter(ends, r.notifies)
 	switch {
