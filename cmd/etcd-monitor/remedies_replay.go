@@ -155,14 +155,14 @@ func (r *replayFlags) loadRecords(ctx context.Context, h store.Archive, replay *
 	if err != nil {
 		return err
 	}
-	replay.Backups = slices.DeleteFunc(store.ValuesOf[store.Backup](backups), func(b store.Backup) bool { return b.Proven.IsZero() })
+	replay.Backups = slices.DeleteFunc(store.DecodeRecords[store.Backup](backups), func(b store.Backup) bool { return b.Proven.IsZero() })
 
 	for _, kind := range remedy.HistoryEvents {
 		f.Subjects = append(f.Subjects, string(kind)+" ")
 	}
 	events, err := h.Records(ctx, f)
 	slices.Reverse(events)
-	replay.Events = store.ValuesOf[store.Event](events)
+	replay.Events = store.DecodeRecords[store.Event](events)
 	return err
 }
 

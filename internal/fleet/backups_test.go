@@ -116,7 +116,7 @@ func TestKeepBackups(t *testing.T) {
 			t.Fatalf("after look %d: %d records, want %d", i+1, len(kept.list), want)
 		}
 	}
-	first, last := kept.list[0], store.ValuesOf[store.Backup](kept.list)[1]
+	first, last := kept.list[0], store.DecodeRecords[store.Backup](kept.list)[1]
 	want := store.Backup{Time: taken, Cluster: "east", File: "a.db", By: "root@job", Size: 1, SHA256: "ab", Keys: 4, Proven: taken.Add(time.Hour)}
 	if last != want || first.ID != kept.list[1].ID || first.Cluster != "east" || !first.Time.Equal(taken) {
 		t.Errorf("%+v, %+v", first, last)

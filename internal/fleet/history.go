@@ -35,7 +35,7 @@ func (m *monitor) loadHistory(ctx context.Context, interval time.Duration) {
 
 		now := time.Now()
 		past, err := m.opts.Archive.Past(ctx, store.Span{
-			Cluster: m.name, From: now.Add(-time.Duration(m.store.Room()) * interval), To: now, Step: interval, Aggregate: store.Worst,
+			Cluster: m.name, From: now.Add(-time.Duration(m.store.MaxPoints()) * interval), To: now, Step: interval, Aggregate: store.Worst,
 		})
 		<-m.historyLoadSlots
 		if err == nil {

@@ -79,7 +79,7 @@ func (m *monitor) loadMark(ctx context.Context) bool {
 		return false
 	}
 
-	marks := store.ValuesOf[cluster.RevisionMark](records)
+	marks := store.DecodeRecords[cluster.RevisionMark](records)
 	if len(marks) < len(records) {
 		m.log.Warn("failed to decode the stored revision high-water mark; a restore from before startup will go undetected")
 	}

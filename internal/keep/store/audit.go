@@ -34,9 +34,9 @@ type Change struct {
 	Request string // request ID; "" if there is none
 }
 
-// keptChanges is how many changes by authenticated users are kept. The same number is kept separately for
+// maxAuditEntries is how many changes by authenticated users are kept. The same number is kept separately for
 // unauthenticated callers.
-const keptChanges = 1000
+const maxAuditEntries = 1000
 
 // Audit is the in-memory audit log of recent changes. Unauthenticated callers cannot evict the entries of
 // authenticated users. It is safe for concurrent use.
@@ -54,7 +54,7 @@ type Audit struct {
 func NewAudit(start time.Time, k Keeper) *Audit {
 	return &Audit{
 		origin: rand.Text()[:8], keeper: k, last: firstID(start),
-		authenticated: ring[Change]{max: keptChanges}, anonymous: ring[Change]{max: keptChanges},
+		authenticated: ring[Change]{max: maxAuditEntries}, anonymous: ring[Change]{max: maxAuditEntries},
 	}
 }
 
@@ -83,7 +83,7 @@ func (a *Audit) Refill(changes []Change) {
 	for _, c := range newer {
 		first = min(first, c.ID)
 	}
-	a.authenticated, a.anonymous = ring[Change]{max: keptChanges}, ring[Change]{max: keptChanges}
+	a.authenticated, a.anonymous = ring[Change]{max: maxAuditEntries}, ring[Change]{max: maxAuditEntries}
 	for _, c := range append(renumberBelow(changes, first, func(c *Change) *uint64 { return &c.ID }), newer...) {
 		a.push(c)
 	}

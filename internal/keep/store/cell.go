@@ -6,18 +6,18 @@ const (
 	// separators are the characters that some programs treat as the end of a cell. In many locales,
 	// spreadsheets split CSV rows at semicolons or tabs and then ignore the quotes.
 	separators = ";\t\r\n"
-	// special contains the characters that start a spreadsheet formula, including their full-width forms, the
+	// formulaChars contains the characters that start a spreadsheet formula, including their full-width forms, the
 	// characters that a spreadsheet skips before them, and the apostrophe that marks a cell as text.
-	special = "=+-@＝＋－＠\t\r'"
+	formulaChars = "=+-@＝＋－＠\t\r'"
 )
 
-// Cell escapes s for a CSV cell so that no spreadsheet interprets it as a formula. It inserts an apostrophe
+// EscapeCell escapes s for a CSV cell so that no spreadsheet interprets it as a formula. It inserts an apostrophe
 // wherever a formula could start. This is needed because names and messages are remote input.
-func Cell(s string) string {
+func EscapeCell(s string) string {
 	var b strings.Builder
 	begins := true
 	for _, r := range s {
-		if begins && strings.ContainsRune(special, r) {
+		if begins && strings.ContainsRune(formulaChars, r) {
 			b.WriteByte('\'')
 		}
 		b.WriteRune(r)
@@ -26,8 +26,8 @@ func Cell(s string) string {
 	return b.String()
 }
 
-// TextOf reverses the escaping done by [Cell].
-func TextOf(cell string) string {
+// UnescapeCell reverses the escaping done by [Cell].
+func UnescapeCell(cell string) string {
 	var b strings.Builder
 	begins := true
 	for _, r := range cell {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestCell(t *testing.T) {
+func TestEscapeCellNeutralisesFormulas(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"":              "",
@@ -18,7 +18,7 @@ func TestCell(t *testing.T) {
 		"a\t\r\n\r;'-1": "a\t'\r\n'\r;''-1",
 		"＝1+1":          "'＝1+1",
 	} {
-		if got := Cell(text); got != want {
+		if got := EscapeCell(text); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
 		}
 	}
@@ -28,8 +28,8 @@ func FuzzCell(f *testing.F) {
 	f.Add("'a;'=1\r\t'+")
 	f.Fuzz(func(t *testing.T, text string) {
 		text = strings.ToValidUTF8(text, "?")
-		cell := Cell(text)
-		if got := TextOf(cell); got != text {
+		cell := EscapeCell(text)
+		if got := UnescapeCell(cell); got != text {
 			t.Errorf("%q comes back from %q as %q", text, cell, got)
 		}
 		for _, part := range strings.FieldsFunc(cell, func(r rune) bool { return strings.ContainsRune(separators, r) }) {

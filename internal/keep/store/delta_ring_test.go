@@ -44,7 +44,7 @@ func FuzzTrail(f *testing.F) {
 }
 
 // Times come back as they were pushed, also from an archive, which has no monotonic readings.
-func TestTrailKeepsTimes(t *testing.T) {
+func TestDeltaRingPreservesTimes(t *testing.T) {
 	now := time.Now()
 	past := now.Round(0).Add(-time.Hour)
 	times := []time.Time{
@@ -67,7 +67,7 @@ func TestTrailKeepsTimes(t *testing.T) {
 }
 
 // Times that were read from the clock follow from each other.
-func TestTrailKeepsFewTimesWhole(t *testing.T) {
+func TestDeltaRingStoresFewAbsoluteTimes(t *testing.T) {
 	kept := deltaRing{max: 1000}
 	for n := range kept.max {
 		kept.push(time.Now().Add(time.Duration(n)*time.Second), []row{{}})
@@ -77,7 +77,7 @@ func TestTrailKeepsFewTimesWhole(t *testing.T) {
 	}
 }
 
-func TestTrailIsSmall(t *testing.T) {
+func TestDeltaRingUsesFewBytesPerPoint(t *testing.T) {
 	points := full(3).points // sizes change with every point
 	if each := cap(points.deltas) / points.n; each > 30 {
 		t.Errorf("a point of three members takes %d bytes with its time, want at most 30", each)

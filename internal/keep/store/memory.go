@@ -81,8 +81,8 @@ func (m *Memory) Resize(points, changes int) {
 	}
 }
 
-// Room returns the maximum number of points that are kept.
-func (m *Memory) Room() int {
+// MaxPoints returns the maximum number of points that are kept.
+func (m *Memory) MaxPoints() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.points.max
@@ -101,7 +101,7 @@ func (m *Memory) Record(v cluster.Verdict) []cluster.Change {
 	track, changes := m.track.Next(v)
 	m.track = track
 	for i := range changes {
-		changes[i] = slim(changes[i])
+		changes[i] = compactChange(changes[i])
 		m.changes.push(changes[i])
 	}
 	for i := range v.Members {
@@ -171,14 +171,14 @@ func (m *Memory) Changes() []cluster.Change {
 	return m.changes.all()
 }
 
-// slim prepares a change for storage by shortening the names and dropping the URLs in its member lists,
+// compactChange prepares a change for storage by shortening the names and dropping the URLs in its member lists,
 // because these can be arbitrarily long.
-func slim(c cluster.Change) cluster.Change {
-	c.Before, c.After = slimList(c.Before), slimList(c.After)
+func compactChange(c cluster.Change) cluster.Change {
+	c.Before, c.After = compactMemberList(c.Before), compactMemberList(c.After)
 	return c
 }
 
-func slimList(list []cluster.ListedMember) []cluster.ListedMember {
+func compactMemberList(list []cluster.ListedMember) []cluster.ListedMember {
 	if list == nil {
 		return nil
 	}

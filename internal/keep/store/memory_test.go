@@ -44,7 +44,7 @@ func rejecting(v cluster.Verdict, fields ...string) cluster.Verdict {
 	return v
 }
 
-func TestNothingRecorded(t *testing.T) {
+func TestMemoryIsEmptyBeforeFirstRound(t *testing.T) {
 	m := New(Options{})
 	if v, ok := m.Latest(); ok {
 		t.Errorf("latest verdict without a round: %+v", v)
@@ -101,7 +101,7 @@ func TestRecordReturnsChanges(t *testing.T) {
 	}
 }
 
-func TestLatestIsByStart(t *testing.T) {
+func TestLatestIgnoresLateOlderRound(t *testing.T) {
 	m := New(Options{})
 	m.Record(verdict(at(20), 2, 1))
 	m.Record(verdict(at(10), 2, 1))
@@ -121,7 +121,7 @@ func TestChangesAreBounded(t *testing.T) {
 	}
 }
 
-func TestChangesKeepNoLongText(t *testing.T) {
+func TestChangesTruncateNamesAndDropURLs(t *testing.T) {
 	m := New(Options{})
 	m.Record(verdict(at(0), 2, 1))
 	v := verdict(at(10), 2, 1, 2)
@@ -134,7 +134,7 @@ func TestChangesKeepNoLongText(t *testing.T) {
 	}
 }
 
-func TestRejectedIsCounted(t *testing.T) {
+func TestRejectedFieldsAreCounted(t *testing.T) {
 	m := New(Options{})
 	m.Record(rejecting(verdict(at(0), 2, 1, 2), "dbSize", "revision"))
 	m.Record(rejecting(verdict(at(20), 2, 1, 2), "dbSize"))
@@ -204,7 +204,7 @@ func TestInventedMembersAreBounded(t *testing.T) {
 	}
 }
 
-func TestConcurrentUse(_ *testing.T) {
+func TestMemoryIsSafeForConcurrentUse(_ *testing.T) {
 	m := New(Options{Points: 20, Samples: 50})
 	var wg sync.WaitGroup
 	for g := range 8 {
@@ -301,9 +301,9 @@ func heap() int64 {
 	return int64(s.HeapAlloc)
 }
 
-// TestResize: the newest entries are kept as far as there is room, and later ones
+// TestResizeKeepsNewestEntries: the newest entries are kept as far as there is room, and later ones
 // are kept up to the new size.
-func TestResize(t *testing.T) {
+func TestResizeKeepsNewestEntries(t *testing.T) {
 	m := New(Options{Points: 6, Changes: 3})
 	i := 0
 	change := func(n int) {

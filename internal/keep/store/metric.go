@@ -30,44 +30,44 @@ var Metrics = [NumMetrics]struct {
 	Cluster    string    // Prometheus metric for the cluster; "" if there is none
 	Scale      float64   // factor from the Prometheus unit, such as 1e6 for seconds to microseconds
 	resolution int64     // in memory, values are rounded down to multiples of it
-	of         func(source) number
+	of         func(metricSource) number
 }{
 	Up: {
 		Column: "up", Worst: Min, Metric: "etcd_monitor_member_up", Cluster: "etcd_monitor_cluster_up", Scale: 1, resolution: 1,
-		of: func(s source) number { return bit(s.Up) },
+		of: func(s metricSource) number { return bit(s.Up) },
 	},
 	Confirmed: {
 		Column: "confirmed", Worst: Min, Metric: "etcd_monitor_member_confirmed", Cluster: "etcd_monitor_cluster_has_quorum", Scale: 1, resolution: 1,
-		of: func(s source) number { return bit(s.Confirmed) },
+		of: func(s metricSource) number { return bit(s.Confirmed) },
 	},
 	Size: {
 		Column: "size", Worst: Max, Metric: "etcd_monitor_member_db_size_bytes", Scale: 1, resolution: pageSize,
-		of: func(s source) number { return s.status.DBSize },
+		of: func(s metricSource) number { return s.status.DBSize },
 	},
 	InUse: {
 		Column: "in_use", Worst: Max, Metric: "etcd_monitor_member_db_in_use_bytes", Scale: 1, resolution: pageSize,
-		of: func(s source) number { return s.status.DBInUse },
+		of: func(s metricSource) number { return s.status.DBInUse },
 	},
 	Lag: {
 		Column: "lag", Worst: Max, Metric: "etcd_monitor_member_raft_lag_entries", Scale: 1, resolution: 1,
-		of: func(s source) number { return cluster.Map(s.Lag, signed) },
+		of: func(s metricSource) number { return cluster.Map(s.Lag, signed) },
 	},
 	RTT: {
 		Column: "rtt", Worst: Max, Metric: "etcd_monitor_member_rtt_seconds", Scale: 1e6, resolution: 1,
-		of: func(s source) number { return cluster.Map(s.RoundTrip(), time.Duration.Microseconds) },
+		of: func(s metricSource) number { return cluster.Map(s.RoundTrip(), time.Duration.Microseconds) },
 	},
 	Fsync: {
 		Column: "fsync", Worst: Max, Metric: "etcd_monitor_member_wal_fsync_duration_seconds_bucket", Scale: 1e6, resolution: 1,
-		of: func(s source) number { return microseconds(s.disk.WALFsync) },
+		of: func(s metricSource) number { return microseconds(s.disk.WALFsync) },
 	},
 }
 
 // pageSize is the unit in which etcd allocates a database, in bytes.
 const pageSize = 4096
 
-// source is the input from which a member's metrics are computed. If the member has no Status, status and
+// metricSource is the input from which a member's metrics are computed. If the member has no Status, status and
 // disk are empty.
-type source struct {
+type metricSource struct {
 	*cluster.Member
 
 	status *cluster.Status

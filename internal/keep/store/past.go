@@ -124,9 +124,9 @@ func (p *Past) Newer(points []Point) []Point {
 	return slices.DeleteFunc(slices.Clone(points), func(point Point) bool { return point.At.Before(p.Until) })
 }
 
-// Reach reports whether the in-memory points start no later than a minute after from, in which case querying
+// CoversSince reports whether the in-memory points start no later than a minute after from, in which case querying
 // an archive is not worthwhile.
-func Reach(points []Point, from time.Time) bool {
+func CoversSince(points []Point, from time.Time) bool {
 	return len(points) > 0 && points[0].At.Sub(from) <= time.Minute
 }
 

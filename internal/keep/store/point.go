@@ -46,7 +46,7 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	m.lastPointAt = v.Start
 
 	members := rows[1:]
-	startsOver := func(r row) bool { return r.shrunkSince(before) || m.growthIsNew(r) }
+	startsOver := func(r row) bool { return r.shrunkSince(before) || m.hasShortGrowthHistory(r) }
 	if v.Start.Sub(m.estimatedAt) >= growthInterval || slices.ContainsFunc(members, startsOver) {
 		m.estimateGrowth(members)
 		m.estimatedAt = v.Start
@@ -60,9 +60,9 @@ func (r row) shrunkSince(before []row) bool {
 	return slices.ContainsFunc(before, func(was row) bool { return was.id == r.id && r.packed[Size] < was.packed[Size] })
 }
 
-// growthIsNew reports whether a member is reporting its size, but its growth estimate covers less than
+// hasShortGrowthHistory reports whether a member is reporting its size, but its growth estimate covers less than
 // cluster.GrowthMinSpan.
-func (m *Memory) growthIsNew(r row) bool {
+func (m *Memory) hasShortGrowthHistory(r row) bool {
 	s := m.members.get(r.id)
 	return s != nil && r.packed[Size] != unknown && s.growth.Or(cluster.Growth{}).Over < cluster.GrowthMinSpan
 }
@@ -128,7 +128,7 @@ func (m *Memory) Points(since time.Time) []Point {
 func pointOf(v *cluster.Verdict, disks map[cluster.ID]cluster.Disk) Point {
 	p := Point{At: v.Start, Values: Values{Up: bit(cluster.Known(v.Up)), Confirmed: bit(v.HasQuorum)}, Members: make([]MemberPoint, min(len(v.Members), maxMembers))}
 	for i := range p.Members {
-		s := source{Member: &v.Members[i], status: &cluster.Status{}}
+		s := metricSource{Member: &v.Members[i], status: &cluster.Status{}}
 		if s.Status != nil {
 			s.status, s.disk = s.Status, disks[s.ID]
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestPointsHoldWhatWasKnown(t *testing.T) {
+func TestPointsStoreKnownMemberValues(t *testing.T) {
 	v := verdict(t0, 7, 1)
 	v.Members = []cluster.Member{
 		{
@@ -59,7 +59,7 @@ func TestPointsWithUnknownValues(t *testing.T) {
 	}
 }
 
-func TestPointsAreOfNewRounds(t *testing.T) {
+func TestPointIsTakenOncePerNewRound(t *testing.T) {
 	m := New(Options{Points: 3})
 	for _, start := range []int{0, 10, 10, 5, 20, 30} {
 		m.Record(verdict(at(start), 2, 1))
@@ -81,7 +81,7 @@ func TestPointsAreOfNewRounds(t *testing.T) {
 	}
 }
 
-func TestGrowth(t *testing.T) {
+func TestGrowthNeedsAMinuteAndResetsOnDefrag(t *testing.T) {
 	const mib = 1 << 20
 	grow := func(m *Memory, from, to int, size func(second int) int64) {
 		for s := from; s <= to; s += 10 {
@@ -113,7 +113,7 @@ func TestGrowth(t *testing.T) {
 	}
 }
 
-func TestGrowthOfAShortHistory(t *testing.T) {
+func TestGrowthIsEstimatedFromShortHistory(t *testing.T) {
 	m := New(Options{Points: 20})
 	size := int64(0)
 	for s := range 200 {
@@ -139,7 +139,7 @@ func TestGrowthOfAShortHistory(t *testing.T) {
 }
 
 // However long the history is, a flood shows within three minutes.
-func TestGrowthOfALongHistoryIsRecent(t *testing.T) {
+func TestGrowthShowsSpikeDespiteLongHistory(t *testing.T) {
 	const quiet, rate = 20_000, 1 << 20
 	m := New(Options{Points: 8640})
 	for s := 0; s <= quiet+180; s += 10 {
@@ -153,7 +153,7 @@ func TestGrowthOfALongHistoryIsRecent(t *testing.T) {
 	}
 }
 
-func TestGrowthOfMemberThatComesAndGoes(t *testing.T) {
+func TestGrowthToleratesIntermittentMember(t *testing.T) {
 	m := New(Options{})
 	for s := 0; s <= 600; s += 10 {
 		ids := []cluster.ID{1, 2}

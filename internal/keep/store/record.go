@@ -61,9 +61,9 @@ type RecordFilter struct {
 	Limit    int      // maximum number of records, keeping the newest
 }
 
-// ValuesOf decodes the bodies of records. It skips records that cannot be decoded, such as those written by
+// DecodeRecords decodes the bodies of records. It skips records that cannot be decoded, such as those written by
 // another version.
-func ValuesOf[T any](records []Record) []T {
+func DecodeRecords[T any](records []Record) []T {
 	values := make([]T, 0, len(records))
 	for _, r := range records {
 		var v T

@@ -14,11 +14,11 @@ type Sum struct {
 	N              uint64 // number of values
 	Min, Max, Last uint64
 	Total          uint64
-	counts         []count // sorted by bin; nil if all values equal Min
+	counts         []binCount // sorted by bin; nil if all values equal Min
 }
 
-// count is the number of values in a bin.
-type count struct{ bin, n uint64 }
+// binCount is the number of values in a bin.
+type binCount struct{ bin, n uint64 }
 
 // Each bin is 4 % wider than the previous one, so a percentile is off by at most
 // 2 %.
@@ -38,8 +38,8 @@ func binOf(v uint64) uint64 {
 	return 1 + uint64(math.Ceil(math.Log(float64(v))/logRatio-1e-9))
 }
 
-// middle returns the value that represents a bin.
-func middle(bin uint64) float64 {
+// binMidpoint returns the value that represents a bin.
+func binMidpoint(bin uint64) float64 {
 	if bin <= 1 {
 		return float64(bin)
 	}
@@ -60,24 +60,24 @@ func (s Sum) Then(next Sum) Sum {
 	merged := Sum{
 		N: s.N + next.N, Min: min(s.Min, next.Min), Max: max(s.Max, next.Max), Last: next.Last, Total: s.Total + next.Total,
 	}
-	if merged.Min != merged.Max && s.counted() && next.counted() {
+	if merged.Min != merged.Max && s.hasPercentiles() && next.hasPercentiles() {
 		merged.counts = mergeCounts(s.bins(), next.bins())
 	}
 	return merged
 }
 
-// counted reports whether s contains the histogram data needed for percentiles.
-func (s Sum) counted() bool { return s.counts != nil || s.Min == s.Max }
+// hasPercentiles reports whether s contains the histogram data needed for percentiles.
+func (s Sum) hasPercentiles() bool { return s.counts != nil || s.Min == s.Max }
 
-func (s Sum) bins() []count {
+func (s Sum) bins() []binCount {
 	if s.counts != nil || s.N == 0 {
 		return s.counts
 	}
-	return []count{{binOf(s.Min), s.N}}
+	return []binCount{{binOf(s.Min), s.N}}
 }
 
-func mergeCounts(a, b []count) []count {
-	out := make([]count, 0, len(a)+len(b))
+func mergeCounts(a, b []binCount) []binCount {
+	out := make([]binCount, 0, len(a)+len(b))
 	for len(a) > 0 && len(b) > 0 {
 		switch {
 		case a[0].bin < b[0].bin:
@@ -85,7 +85,7 @@ func mergeCounts(a, b []count) []count {
 		case a[0].bin > b[0].bin:
 			out, b = append(out, b[0]), b[1:]
 		default:
-			out = append(out, count{a[0].bin, a[0].n + b[0].n})
+			out = append(out, binCount{a[0].bin, a[0].n + b[0].n})
 			a, b = a[1:], b[1:]
 		}
 	}
@@ -105,7 +105,7 @@ func (s Sum) Percentile(percent uint64) float64 {
 	for _, c := range s.counts {
 		seen += c.n
 		if seen >= rank {
-			return min(max(middle(c.bin), float64(s.Min)), float64(s.Max))
+			return min(max(binMidpoint(c.bin), float64(s.Min)), float64(s.Max))
 		}
 	}
 	return float64(s.Max)
@@ -135,8 +135,8 @@ func (s Sum) AppendTo(b []byte) []byte {
 
 var errSum = errors.New("invalid encoding of downsampled history data")
 
-// skip skips n varints in b and returns the rest. The last byte of a varint is less than 0x80.
-func skip(b []byte, n uint64) ([]byte, error) {
+// skipVarints skips n varints in b and returns the rest. The last byte of a varint is less than 0x80.
+func skipVarints(b []byte, n uint64) ([]byte, error) {
 	for i, c := range b {
 		if n == 0 {
 			return b[i:], nil
@@ -179,13 +179,13 @@ func readSum(b []byte, counts bool) (s Sum, rest []byte, err error) {
 			return Sum{}, nil, errSum
 		}
 		if !counts && err == nil {
-			b, err = skip(b, 2*n)
+			b, err = skipVarints(b, 2*n)
 			return s, b, err
 		}
 		s.counts = slices.Grow(s.counts, int(n))
 		bin, all := uint64(0), uint64(0)
 		for range n {
-			c := count{bin + next(), next()}
+			c := binCount{bin + next(), next()}
 			bin, all = c.bin, all+c.n
 			s.counts = append(s.counts, c)
 		}

@@ -16,7 +16,7 @@ func rank95(values []uint64) uint64 {
 
 // In whatever order values are merged, the sum matches the values themselves
 // exactly, and their percentile approximately.
-func TestSums(t *testing.T) {
+func TestMergedSumsMatchRawValues(t *testing.T) {
 	random := suite.Random(t)
 	for name, next := range map[string]func() uint64{
 		"nothing changes": func() uint64 { return 8 << 30 },
@@ -56,7 +56,7 @@ func TestSums(t *testing.T) {
 }
 
 // A percentile of percentiles would be wrong here: one bad minute in an hour.
-func TestPercentileOfParts(t *testing.T) {
+func TestPercentileIgnoresOneBadMinuteInAnHour(t *testing.T) {
 	var hour Sum
 	for minute := range 60 {
 		for range 100 {

@@ -79,9 +79,9 @@ func (w *window) drop() {
 	w.stale = true
 }
 
-// sum returns the latency summary of the window; scratch is an empty slice to
+// summary returns the latency summary of the window; scratch is an empty slice to
 // reuse.
-func (w *window) sum(scratch []float64) cluster.Latency {
+func (w *window) summary(scratch []float64) cluster.Latency {
 	if !w.stale {
 		return w.latency
 	}
@@ -162,7 +162,7 @@ func (m *Memory) latencies(now time.Time) []Latency {
 			if w.stale {
 				scratch = slices.Grow(scratch, w.samples.n) // usually far fewer than Options.Samples
 			}
-			list = append(list, Latency{Member: id, Op: op, Latency: w.sum(scratch)})
+			list = append(list, Latency{Member: id, Op: op, Latency: w.summary(scratch)})
 		}
 	}
 	slices.SortFunc(list, func(a, b Latency) int {

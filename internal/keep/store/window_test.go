@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestSamples(t *testing.T) {
+func TestLatencyWindowLimitsCountAndAge(t *testing.T) {
 	const ms = time.Millisecond
 	type sample struct {
 		at   int // seconds
@@ -71,7 +71,7 @@ func TestSamplesByMemberAndOperation(t *testing.T) {
 }
 
 // Each sample takes as many milliseconds as it is seconds old, so a percentile shows how far back it looks.
-func TestWindowStretches(t *testing.T) {
+func TestWindowStretchesForSparseSamples(t *testing.T) {
 	type quantiles = map[float64]float64
 	for _, c := range []struct {
 		name          string
@@ -100,7 +100,7 @@ func TestWindowStretches(t *testing.T) {
 
 // The window keeps itself sorted. Its summary must equal that of a plain list of the same samples,
 // while they change between dense and sparse.
-func TestWindowAgainstPlainList(t *testing.T) {
+func TestWindowMatchesNaiveImplementation(t *testing.T) {
 	const capacity = 200
 	r := suite.Random(t)
 	m := New(Options{Samples: capacity})

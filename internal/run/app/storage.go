@@ -116,11 +116,11 @@ func (a *App) refill(ctx context.Context) {
 		limit  int
 		refill func([]store.Record)
 	}{
-		{kind: store.EventKind, limit: refillLimit, refill: func(r []store.Record) { a.events.Refill(store.ValuesOf[store.Event](r)) }},
-		{kind: store.AlertKind, limit: refillLimit, refill: func(r []store.Record) { a.alerts.Refill(store.ValuesOf[alert.Alert](r)) }},
-		{kind: store.ChangeKind, limit: refillLimit, refill: func(r []store.Record) { a.auditor.Kept().Refill(store.ValuesOf[store.Change](r)) }},
+		{kind: store.EventKind, limit: refillLimit, refill: func(r []store.Record) { a.events.Refill(store.DecodeRecords[store.Event](r)) }},
+		{kind: store.AlertKind, limit: refillLimit, refill: func(r []store.Record) { a.alerts.Refill(store.DecodeRecords[alert.Alert](r)) }},
+		{kind: store.ChangeKind, limit: refillLimit, refill: func(r []store.Record) { a.auditor.Kept().Refill(store.DecodeRecords[store.Change](r)) }},
 		// Fewer benchmarks are loaded, because their reports may be large.
-		{kind: store.BenchmarkKind, limit: jobs.Kept, refill: func(r []store.Record) { a.benchmarks.Refill(store.ValuesOf[jobs.Run](r)) }},
+		{kind: store.BenchmarkKind, limit: jobs.Kept, refill: func(r []store.Record) { a.benchmarks.Refill(store.DecodeRecords[jobs.Run](r)) }},
 	} {
 		for level := slog.LevelWarn; ; level = slog.LevelDebug { // Only the first failure is worth a warning.
 			records, err := a.storage.history.Records(ctx, store.RecordFilter{Kind: r.kind, Before: a.startTime, Limit: r.limit})

@@ -88,7 +88,7 @@ func sweepNeighbourRows() []sweepRow {
 		setUp: sweepBenchmark, act: pushState, told: sweepTexts{"answer": "pushed"},
 		faults: webFaults(func(f fake.WebFault) bool { return f.Body }, loggedAs("cannot push benchmark results", "")),
 	}, {
-		// TestDatabaseFails and its neighbours in internal/keep/store/sql break real databases.
+		// TestWritesResumeAfterDatabaseOutage and its neighbours in internal/keep/store/sql break real databases.
 		kind: "(database)", sites: []string{"internal/keep/store/sql/postgres.go stdlib.OpenDB", "internal/keep/store/sql/sqlite.go sql.Open", "internal/keep/store/sql/inspect.go sql.Open"},
 		setUp: sweepDatabase, act: getting(history), told: sweepTexts{"answer": "^200", "metrics": "etcd_monitor_storage_up 1"},
 		faults: wireFaults(func(string) sweepTexts {

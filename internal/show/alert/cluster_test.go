@@ -22,7 +22,7 @@ func TestStoredAlertKeepsItsCluster(t *testing.T) {
 		"":       stored(""),
 		"of 1.0": {Body: []byte(`{"Firing":true,"Labels":{"cluster":"of 1.0"}}`)},
 	} {
-		if got := store.ValuesOf[Alert]([]store.Record{record}); len(got) != 1 || got[0].Cluster != want || !got[0].Firing {
+		if got := store.DecodeRecords[Alert]([]store.Record{record}); len(got) != 1 || got[0].Cluster != want || !got[0].Firing {
 			t.Errorf("%s gives %+v, want the cluster %q", record.Body, got, want)
 		}
 	}

@@ -129,7 +129,7 @@ func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMe
 			return nil
 		}
 
-		for _, value := range store.ValuesOf[T](records) {
+		for _, value := range store.DecodeRecords[T](records) {
 			if done := visit(value); done {
 				return nil
 			}

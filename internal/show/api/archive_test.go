@@ -258,7 +258,7 @@ func TestLeaderChangesSurviveRestart(t *testing.T) {
 		}
 		records = append(records, r)
 	}
-	events.Refill(store.ValuesOf[store.Event](records))
+	events.Refill(store.DecodeRecords[store.Event](records))
 	h := serve(t, &stub{views: []fleet.View{v}}, func(o *Options) { o.Events = events })
 	if got := answerOf(t, h, "/api/v1/cluster/status"); got["leader_changes"] != 1.0 || got["last_leader_change"] == nil {
 		t.Errorf("the status has %v changes, the last one at %v", got["leader_changes"], got["last_leader_change"])

@@ -94,7 +94,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 
 	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPoints), Aggregate: store.Aggregate(aggregate)}
 	past, truncated := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), from, step)}, false
-	if a.Archive != nil && (source == "storage" || source != "memory" && !store.Reach(points, from)) {
+	if a.Archive != nil && (source == "storage" || source != "memory" && !store.CoversSince(points, from)) {
 		past, truncated, err = a.readNewest(q, span, points)
 		if err != nil {
 			return nil, err
@@ -143,7 +143,7 @@ func encodeCSV(rows [][]string) (content, error) {
 	for _, row := range rows {
 		for i, cell := range row {
 			if _, err := strconv.ParseFloat(cell, 64); err != nil {
-				row[i] = store.Cell(cell)
+				row[i] = store.EscapeCell(cell)
 			}
 		}
 	}

@@ -39,16 +39,16 @@ const (
 type compatClient struct {
 	api.Client
 
-	strict     *atomic.Bool // see Reader
-	resolution time.Duration
+	rejectsExtraParams *atomic.Bool // see Reader
+	resolution         time.Duration
 
-	mu      sync.Mutex // guards missing
-	missing string     // why data is missing; "" if all responses were complete
+	mu            sync.Mutex // guards missing
+	partialReason string     // why data is missing; "" if all responses were complete
 }
 
 // Do implements api.Client.
 func (a *compatClient) Do(ctx context.Context, r *http.Request) (*http.Response, []byte, error) {
-	if a.resolution < fineResolution || a.strict.Load() {
+	if a.resolution < fineResolution || a.rejectsExtraParams.Load() {
 		return a.checkPartial(a.Client.Do(ctx, r))
 	}
 	extended := r.Clone(ctx)
@@ -64,7 +64,7 @@ func (a *compatClient) Do(ctx context.Context, r *http.Request) (*http.Response,
 	}
 	resp, body, err = a.checkPartial(a.Client.Do(ctx, r))
 	if err == nil && resp.StatusCode == http.StatusOK {
-		a.strict.Store(true)
+		a.rejectsExtraParams.Store(true)
 	}
 	return resp, body, err
 }
@@ -83,11 +83,11 @@ func (a *compatClient) checkPartial(resp *http.Response, body []byte, err error)
 	defer a.mu.Unlock()
 	for _, w := range answer.Warnings {
 		if !strings.HasPrefix(w, "PromQL ") {
-			a.missing = cmp.Or(a.missing, w)
+			a.partialReason = cmp.Or(a.partialReason, w)
 		}
 	}
 	if answer.IsPartial {
-		a.missing = cmp.Or(a.missing, "isPartial")
+		a.partialReason = cmp.Or(a.partialReason, "isPartial")
 	}
 	return resp, body, err
 }

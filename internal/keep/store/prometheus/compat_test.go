@@ -45,8 +45,8 @@ func replay(t *testing.T, answer func(r *http.Request) (code int, before, after 
 	return reader, log
 }
 
-// TestPartial tests responses that lack data, in the form in which each server sends them.
-func TestPartial(t *testing.T) {
+// TestPastFlagsPartialResponses tests responses that lack data, in the form in which each server sends them.
+func TestPastFlagsPartialResponses(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		before, after string
@@ -74,8 +74,8 @@ func TestPartial(t *testing.T) {
 	}
 }
 
-// TestDownsampled tests a Thanos that has points only every five minutes, or every hour.
-func TestDownsampled(t *testing.T) {
+// TestPastReadsDownsampledThanosData tests a Thanos that has points only every five minutes, or every hour.
+func TestPastReadsDownsampledThanosData(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	for _, tt := range []struct {
@@ -104,9 +104,9 @@ func TestDownsampled(t *testing.T) {
 	}
 }
 
-// TestUnknownParameter tests a server that rejects what Prometheus does not have, as Google Cloud
+// TestPastStopsSendingRejectedParameter tests a server that rejects what Prometheus does not have, as Google Cloud
 // does.
-func TestUnknownParameter(t *testing.T) {
+func TestPastStopsSendingRejectedParameter(t *testing.T) {
 	t.Parallel()
 	var rejected atomic.Int32
 	reader, _ := replay(t, func(r *http.Request) (int, string, string, bool) {

@@ -48,14 +48,14 @@ var errResultType = errors.New("the query returned an unexpected result type")
 
 // Reader builds a store.Past from Prometheus queries. It is safe for concurrent use.
 type Reader struct {
-	client  api.Client
-	naming  *config.Naming
-	log     *slog.Logger
-	strict  atomic.Bool // the server rejects parameters that Prometheus does not have
-	failing atomic.Bool // the last query failed, and that was logged
-	// partial rate-limits the warning about partial responses, which an open status page would trigger every
+	client             api.Client
+	naming             *config.Naming
+	log                *slog.Logger
+	rejectsExtraParams atomic.Bool // the server rejects parameters that Prometheus does not have
+	failing            atomic.Bool // the last query failed, and that was logged
+	// partialLog rate-limits the warning about partial responses, which an open status page would trigger every
 	// few seconds.
-	partial rate.Sometimes
+	partialLog rate.Sometimes
 }
 
 // New returns a Reader. The CA file is read now and must be valid; the other
@@ -73,7 +73,7 @@ func New(c config.Prometheus, naming *config.Naming, log *slog.Logger) (*Reader,
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{client: client, naming: naming, log: log, partial: rate.Sometimes{Interval: time.Hour}}, nil
+	return &Reader{client: client, naming: naming, log: log, partialLog: rate.Sometimes{Interval: time.Hour}}, nil
 }
 
 // authTransport adds the credentials to requests.
@@ -179,9 +179,9 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 		return past, nil
 	}
 
-	server := &compatClient{Client: r.client, strict: &r.strict, resolution: step / 2}
+	server := &compatClient{Client: r.client, rejectsExtraParams: &r.rejectsExtraParams, resolution: step / 2}
 	prometheus, selector := v1.NewAPI(server), r.naming.Selector(s.Cluster)
-	ids, err := members(ctx, prometheus, selector, s, &past)
+	ids, err := queryMemberIDs(ctx, prometheus, selector, s, &past)
 	if err != nil {
 		return store.Past{}, err
 	}
@@ -218,10 +218,10 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	if err := errors.Join(errs...); err != nil {
 		return store.Past{}, err
 	}
-	past.Rows, past.Partial = ordered(rows), server.missing != ""
+	past.Rows, past.Partial = sortedRows(rows), server.partialReason != ""
 	if past.Partial {
-		r.partial.Do(func() {
-			r.log.Warn("received incomplete history from Prometheus", "cluster", s.Cluster, "reason", server.missing)
+		r.partialLog.Do(func() {
+			r.log.Warn("received incomplete history from Prometheus", "cluster", s.Cluster, "reason", server.partialReason)
 		})
 	}
 	return past, nil
@@ -249,7 +249,7 @@ func fill(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, values
 	}
 }
 
-func ordered(rows map[rowKey]*store.Row) []store.Row {
+func sortedRows(rows map[rowKey]*store.Row) []store.Row {
 	list := make([]store.Row, 0, len(rows))
 	for _, key := range slices.SortedFunc(maps.Keys(rows), func(a, b rowKey) int { return cmp.Or(cmp.Compare(a.member, b.member), cmp.Compare(a.at, b.at)) }) {
 		list = append(list, *rows[key])
@@ -257,9 +257,9 @@ func ordered(rows map[rowKey]*store.Row) []store.Row {
 	return list
 }
 
-// members returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
+// queryMemberIDs returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
 // past.Labels.
-func members(ctx context.Context, prometheus v1.API, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
+func queryMemberIDs(ctx context.Context, prometheus v1.API, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
 	length := model.Duration(max(s.To.Sub(s.From), past.Step).Round(time.Second))
 	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s]))"
 	value, _, _, err := prometheus.Query(ctx, fmt.Sprintf(info, selector, length), s.To)

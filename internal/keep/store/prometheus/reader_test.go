@@ -65,8 +65,8 @@ func past(from time.Time) string {
 	return b.String()
 }
 
-// TestPast queries a real Prometheus.
-func TestPast(t *testing.T) {
+// TestPastQueriesRealPrometheus queries a real Prometheus.
+func TestPastQueriesRealPrometheus(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -184,9 +184,9 @@ func TestPast(t *testing.T) {
 	}
 }
 
-// TestLogin: credentials are read again for each request, and errors include the
+// TestTokenFileIsRereadForEachRequest: credentials are read again for each request, and errors include the
 // server's message.
-func TestLogin(t *testing.T) {
+func TestTokenFileIsRereadForEachRequest(t *testing.T) {
 	t.Parallel()
 	token := filepath.Join(t.TempDir(), "token")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -217,9 +217,9 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// TestOtherServers: a token does not follow a redirect, and a response without an end is an
+// TestPastRejectsRedirectAndEndlessResponse: a token does not follow a redirect, and a response without an end is an
 // error.
-func TestOtherServers(t *testing.T) {
+func TestPastRejectsRedirectAndEndlessResponse(t *testing.T) {
 	t.Parallel()
 	token := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(token, []byte("secret"), 0o600); err != nil {

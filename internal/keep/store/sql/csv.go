@@ -23,8 +23,8 @@ import (
 var header = slices.Concat([]string{"kind", "time", "cluster", "member", "name", "step_seconds"}, columns,
 	[]string{"sums", "id", "subject", "body", "source", "format"})
 
-// exportTable writes the history as CSV. If the history is empty, it does not even write the header.
-func (h *History) exportTable(ctx context.Context, to io.Writer) error {
+// exportCSV writes the history as CSV. If the history is empty, it does not even write the header.
+func (h *History) exportCSV(ctx context.Context, to io.Writer) error {
 	w := csv.NewWriter(to)
 	title := sync.OnceValue(func() error { return w.Write(header) })
 	err := h.export(ctx, func(l *line) error { return cmp.Or(title(), w.Write(l.cells())) })
@@ -38,7 +38,7 @@ func (l *line) cells() []string {
 	if l.Step > 0 {
 		step = strconv.FormatInt(l.Step, 10)
 	}
-	row := []string{string(l.Kind), l.Time.Format(time.RFC3339Nano), store.Cell(l.Cluster), l.Member, store.Cell(l.Name), step}
+	row := []string{string(l.Kind), l.Time.Format(time.RFC3339Nano), store.EscapeCell(l.Cluster), l.Member, store.EscapeCell(l.Name), step}
 	for _, c := range columns {
 		text := ""
 		if v := l.Values[c]; v != nil {
@@ -46,16 +46,16 @@ func (l *line) cells() []string {
 		}
 		row = append(row, text)
 	}
-	return append(row, store.Cell(base64.StdEncoding.EncodeToString(l.Encoded)), store.Cell(l.ID),
-		store.Cell(l.Subject), store.Cell(string(l.Body)), store.Cell(l.Source), strconv.Itoa(l.Format))
+	return append(row, store.EscapeCell(base64.StdEncoding.EncodeToString(l.Encoded)), store.EscapeCell(l.ID),
+		store.EscapeCell(l.Subject), store.EscapeCell(string(l.Body)), store.EscapeCell(l.Source), strconv.Itoa(l.Format))
 }
 
-// textOf unescapes a cell that was written in the given format version.
-func textOf(cell string, version int) string {
+// unescapeCell unescapes a cell that was written in the given format version.
+func unescapeCell(cell string, version int) string {
 	if version < 2 { // version 1 added at most one apostrophe, at the start
 		return strings.TrimPrefix(cell, "'")
 	}
-	return store.TextOf(cell)
+	return store.UnescapeCell(cell)
 }
 
 // findHeader locates the header row in the first bytes of a CSV file. Spreadsheets may put a title above it,
@@ -79,14 +79,14 @@ func findHeader(head []byte) (separator rune, above int) {
 
 func columnName(cell string) string { return strings.ToLower(strings.TrimSpace(cell)) }
 
-// blank reports whether all cells of a row are empty. Spreadsheets may save such rows after the data.
-func blank(row []string) bool {
+// isBlankRow reports whether all cells of a row are empty. Spreadsheets may save such rows after the data.
+func isBlankRow(row []string) bool {
 	return !slices.ContainsFunc(row, func(cell string) bool { return strings.TrimSpace(cell) != "" })
 }
 
-// readTable is the CSV variant of newRowReader. Columns may be in any order, and empty columns may be
+// newCSVReader is the CSV variant of newRowReader. Columns may be in any order, and empty columns may be
 // omitted. head is the data that r has buffered.
-func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), err error) {
+func newCSVReader(r *bufio.Reader, head []byte) (next func() (*line, int, error), err error) {
 	separator, above := findHeader(head)
 	before := bytes.Count(head[:above], []byte("\n"))
 	_, _ = r.Discard(above) // cannot fail, as these bytes are buffered
@@ -121,7 +121,7 @@ func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), e
 
 	return func() (*line, int, error) {
 		row, err := in.Read()
-		for err == nil && blank(row) {
+		for err == nil && isBlankRow(row) {
 			row, err = in.Read()
 		}
 		if broken, ok := errors.AsType[*csv.ParseError](err); ok {
@@ -169,7 +169,7 @@ func (l *line) set(name, cell string, version int) (err error) {
 	if cell == "" || (slices.Contains(nullWords, strings.ToLower(cell)) && !slices.Contains(nameColumns, name)) {
 		return nil
 	}
-	text := textOf(cell, version)
+	text := unescapeCell(cell, version)
 
 	switch name {
 	case "":

@@ -45,27 +45,27 @@ const (
 
 // rollupLevel is one of the stored resolutions. Each has its own table.
 type rollupLevel struct {
-	table string
-	step  int64 // period of a row in seconds; 0 for points
-	keep  int64 // retention, in seconds
-	part  int64 // seconds per partition, if the database has partitions
+	table           string
+	step            int64 // period of a row in seconds; 0 for points
+	retention       int64 // retention, in seconds
+	partitionLength int64 // seconds per partition, if the database has partitions
 }
 
 const (
-	keepPoints  = 48 * time.Hour
-	keepMinutes = 14 * 24 * time.Hour
+	pointRetention  = 48 * time.Hour
+	minuteRetention = 14 * 24 * time.Hour
 )
 
 // levelsOf returns the rollup levels, finest first. Levels finer than an hour have a shorter retention,
 // because they are only needed to examine recent events in detail.
 func levelsOf(steps []time.Duration, keep time.Duration) []rollupLevel {
-	levels := []rollupLevel{{table: "etcd_points", keep: seconds(min(keepPoints, keep)), part: 86400}}
+	levels := []rollupLevel{{table: "etcd_points", retention: seconds(min(pointRetention, keep)), partitionLength: 86400}}
 	for _, step := range steps {
-		l := rollupLevel{table: fmt.Sprintf("etcd_sums_%d", seconds(step)), step: seconds(step), keep: seconds(keep), part: 30 * 86400}
+		l := rollupLevel{table: fmt.Sprintf("etcd_sums_%d", seconds(step)), step: seconds(step), retention: seconds(keep), partitionLength: 30 * 86400}
 		if step < time.Hour {
-			l.keep, l.part = seconds(min(keepMinutes, keep)), 86400
+			l.retention, l.partitionLength = seconds(min(minuteRetention, keep)), 86400
 		}
-		l.part = max(l.part, l.step*30)
+		l.partitionLength = max(l.partitionLength, l.step*30)
 		levels = append(levels, l)
 	}
 	return levels
@@ -81,8 +81,8 @@ func stepStart(at, step int64) int64 {
 	return time.Unix(at, 0).Truncate(time.Duration(step) * time.Second).Unix()
 }
 
-// errNewer is returned if a later version has upgraded the database.
-var errNewer = errors.New("a newer version of etcd-monitor has upgraded the database: use that version")
+// errNewerSchema is returned if a later version has upgraded the database.
+var errNewerSchema = errors.New("a newer version of etcd-monitor has upgraded the database: use that version")
 
 // migrate upgrades the schema to the version of this program. Only one process
 // does this at a time, in a single transaction.
@@ -101,7 +101,7 @@ func migrate(ctx context.Context, db *sql.DB, e engine, levels []rollupLevel) er
 		}
 		steps := e.schema()
 		if version > len(steps) {
-			return errNewer
+			return errNewerSchema
 		}
 
 		for ; version < len(steps); version++ {
@@ -138,7 +138,7 @@ func migrate(ctx context.Context, db *sql.DB, e engine, levels []rollupLevel) er
 // addColumns adds a column to etcd_points for each metric that was introduced after the table was created.
 // Older versions can still use the table.
 func addColumns(ctx context.Context, tx *sql.Tx, e engine) error {
-	existing, err := column[string](ctx, tx, e.columns())
+	existing, err := queryColumn[string](ctx, tx, e.columns())
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (h *History) Export(ctx context.Context, w io.Writer, f Format) error {
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
 	if f == CSV {
-		return errors.Join(h.exportTable(ctx, out), out.Flush())
+		return errors.Join(h.exportCSV(ctx, out), out.Flush())
 	}
 	encoder := json.NewEncoder(out)
 	return errors.Join(h.export(ctx, func(l *line) error { return encoder.Encode(l) }), out.Flush())
@@ -74,7 +74,7 @@ type series struct {
 func (h *History) export(ctx context.Context, write func(*line) error) error {
 	var all []series
 	var s series
-	err := each(ctx, h.db, `SELECT id, cluster, member, label FROM etcd_series ORDER BY id`, nil, []any{&s.id, &s.cluster, &s.member, &s.label}, func() error {
+	err := forEachRow(ctx, h.db, `SELECT id, cluster, member, label FROM etcd_series ORDER BY id`, nil, []any{&s.id, &s.cluster, &s.member, &s.label}, func() error {
 		all = append(all, s)
 		return nil
 	})
@@ -87,7 +87,7 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 		l := &h.levels[i]
 		for _, s := range all { // one by one, to save memory
 			var failed error
-			err := rowsOf(ctx, h.db, l, []int64{s.id}, 0, always, true, func(_ int64, r *store.Row) {
+			err := readRows(ctx, h.db, l, []int64{s.id}, 0, always, true, func(_ int64, r *store.Row) {
 				if failed == nil {
 					failed = write(lineOf(l, s, r))
 				}
@@ -103,7 +103,7 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 	var at int64
 	var body []byte
 	const query = `SELECT kind, id, at, cluster, subject, source, body FROM etcd_records WHERE kind <> $1 ORDER BY kind, at, id`
-	return each(ctx, h.db, query, []any{string(store.MarkKind)}, []any{&r.Kind, &r.ID, &at, &r.Cluster, &r.Subject, &r.Source, &body}, func() error {
+	return forEachRow(ctx, h.db, query, []any{string(store.MarkKind)}, []any{&r.Kind, &r.ID, &at, &r.Cluster, &r.Subject, &r.Source, &body}, func() error {
 		r.Time, r.Body = time.UnixMilli(at).UTC(), body
 		return write(&r)
 	})

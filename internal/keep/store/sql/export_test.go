@@ -18,8 +18,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// TestExport moves a history to another database and back, in both formats.
-func TestExport(t *testing.T) {
+// TestExportImportRoundTrip moves a history to another database and back, in both formats.
+func TestExportImportRoundTrip(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
@@ -55,9 +55,9 @@ func TestExport(t *testing.T) {
 	})
 }
 
-// TestExportedCells: a spreadsheet gets a rectangle of cells, none of which it takes
+// TestCSVExportEscapesFormulas: a spreadsheet gets a rectangle of cells, none of which it takes
 // for a formula. It may save them with a byte order mark.
-func TestExportedCells(t *testing.T) {
+func TestCSVExportEscapesFormulas(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	h.Point("=1+1", map[cluster.ID]string{1: "@SUM(A1)"}, interval, pointOf(time.Unix(1_800_000_000, 0), map[cluster.ID]int64{1: 1 << 40}))
@@ -85,9 +85,9 @@ func TestExportedCells(t *testing.T) {
 	}
 }
 
-// TestInvalidImport: an import ends at the first error, which names the line.
+// TestImportStopsAtFirstInvalidLine: an import ends at the first error, which names the line.
 // Everything before it is imported.
-func TestInvalidImport(t *testing.T) {
+func TestImportStopsAtFirstInvalidLine(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	const good = `{"time":"2026-01-01T00:00:00Z","kind":"event","id":"1","body":{}}` + "\n"
@@ -134,8 +134,8 @@ func TestInvalidImport(t *testing.T) {
 	}
 }
 
-// TestTablesOfSpreadsheets: a table is read as spreadsheets save it.
-func TestTablesOfSpreadsheets(t *testing.T) {
+// TestImportReadsCSVSavedBySpreadsheets: a table is read as spreadsheets save it.
+func TestImportReadsCSVSavedBySpreadsheets(t *testing.T) {
 	const table = "kind,time,cluster,up\npoint,2026-01-01T00:00:00Z,prod,1\npoint,2026-01-01T00:01:00Z,prod,0\n"
 	for name, text := range map[string]string{
 		"semicolons": strings.ReplaceAll(table, ",", ";"), "tabs": strings.ReplaceAll(table, ",", "\t"), "spaces": strings.ReplaceAll(table, ",", ", "),

@@ -55,21 +55,21 @@ func keepUntilKilled(where, first string) {
 	}
 }
 
-// TestKilled kills a process that is writing to a file, twenty times. Everything that was
+// TestFlushedRowsSurviveKill kills a process that is writing to a file, twenty times. Everything that was
 // confirmed as written must be there.
-func TestKilled(t *testing.T) {
+func TestFlushedRowsSurviveKill(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "history.db")
 	h := killed(t, path, settings(path, nil), 20)
-	if state, err := column[string](t.Context(), h.db, `PRAGMA integrity_check`); err != nil || len(state) != 1 || state[0] != "ok" {
+	if state, err := queryColumn[string](t.Context(), h.db, `PRAGMA integrity_check`); err != nil || len(state) != 1 || state[0] != "ok" {
 		t.Errorf("the file is damaged: %v %v", state, err)
 	}
 }
 
-// TestKilledThroughPgBouncer is TestKilled with PostgreSQL. Each process finds the sessions of
+// TestFlushedRowsSurviveKillWithPgBouncer is TestFlushedRowsSurviveKill with PostgreSQL. Each process finds the sessions of
 // those that were killed.
-func TestKilledThroughPgBouncer(t *testing.T) {
+func TestFlushedRowsSurviveKillWithPgBouncer(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	pg := pooled(t)
@@ -141,9 +141,9 @@ func await(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// TestDatabaseFails: while PostgreSQL is down or read-only, callers do not have
+// TestWritesResumeAfterDatabaseOutage: while PostgreSQL is down or read-only, callers do not have
 // to wait, and afterwards everything is stored exactly once.
-func TestDatabaseFails(t *testing.T) {
+func TestWritesResumeAfterDatabaseOutage(t *testing.T) {
 	suite.Integration(t)
 	t.Run("direct", func(t *testing.T) { databaseFails(t, server.database(t)) })
 	t.Run("pgbouncer", func(t *testing.T) {
@@ -231,9 +231,9 @@ func TestPointsDoNotWaitForTheDatabase(t *testing.T) {
 	})
 }
 
-// TestDatabaseIsReplaced: a database that was restored from an old backup, or is
+// TestWritesResumeAfterTablesAreDropped: a database that was restored from an old backup, or is
 // empty, gets new history under the right names.
-func TestDatabaseIsReplaced(t *testing.T) {
+func TestWritesResumeAfterTablesAreDropped(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	pg := server.database(t)
@@ -266,9 +266,9 @@ func TestDatabaseIsReplaced(t *testing.T) {
 	}
 }
 
-// TestWritesDuringDump: while a backup of the database holds its tables, points of a new day
+// TestWritesContinueDuringPgDump: while a backup of the database holds its tables, points of a new day
 // are written. What has expired stays until later.
-func TestWritesDuringDump(t *testing.T) {
+func TestWritesContinueDuringPgDump(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	pg := server.database(t)
@@ -297,9 +297,9 @@ func TestWritesDuringDump(t *testing.T) {
 	}
 }
 
-// TestStartsWithDamage: a file that cannot be used does not keep the monitor from starting.
+// TestNewSucceedsWithDamagedFile: a file that cannot be used does not keep the monitor from starting.
 // That of another program stays as it is.
-func TestStartsWithDamage(t *testing.T) {
+func TestNewSucceedsWithDamagedFile(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "history.db")
 	ok(t, open(t, settings(path, nil)).Close())
@@ -326,8 +326,8 @@ func TestStartsWithDamage(t *testing.T) {
 	}
 }
 
-// TestRecordsAreWrittenAtOnce: records do not wait until a batch of points is due.
-func TestRecordsAreWrittenAtOnce(t *testing.T) {
+// TestRecordsAreWrittenImmediately: records do not wait until a batch of points is due.
+func TestRecordsAreWrittenImmediately(t *testing.T) {
 	t.Parallel()
 	c := settings(filepath.Join(t.TempDir(), "history.db"), nil)
 	c.Flush = time.Hour
@@ -341,8 +341,8 @@ func TestRecordsAreWrittenAtOnce(t *testing.T) {
 	await(t, "the change is written", func() bool { return h.Stats().Written["change"] == 1 })
 }
 
-// TestClockIsSetBack: points are stored although their times repeat.
-func TestClockIsSetBack(t *testing.T) {
+// TestPointsAreStoredAfterClockIsSetBack: points are stored although their times repeat.
+func TestPointsAreStoredAfterClockIsSetBack(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	now := time.Now().Truncate(interval)
@@ -356,9 +356,9 @@ func TestClockIsSetBack(t *testing.T) {
 	}
 }
 
-// TestFileIsFull: if the disk is full, new data wait in the queue. If the queue
+// TestFullDiskAndQueueDropOldestPoints: if the disk is full, new data wait in the queue. If the queue
 // is full too, the oldest are dropped and counted.
-func TestFileIsFull(t *testing.T) {
+func TestFullDiskAndQueueDropOldestPoints(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	h.db.SetMaxOpenConns(1)
@@ -384,8 +384,8 @@ func TestFileIsFull(t *testing.T) {
 	}
 }
 
-// TestBurst: many events of one moment are all stored. BenchmarkBurst shows what they cost.
-func TestBurst(t *testing.T) {
+// TestEventBurstIsStoredCompletely: many events of one moment are all stored. BenchmarkBurst shows what they cost.
+func TestEventBurstIsStoredCompletely(t *testing.T) {
 	t.Parallel()
 	const events = 3000
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
@@ -424,8 +424,8 @@ func burst(t testing.TB, h *History, events int) {
 	}
 }
 
-// TestRefusedRow: a row that the database always rejects does not delay the others.
-func TestRefusedRow(t *testing.T) {
+// TestRejectedRowDoesNotBlockOthers: a row that the database always rejects does not delay the others.
+func TestRejectedRowDoesNotBlockOthers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	h := open(t, settings("", server.database(t)))
@@ -443,9 +443,9 @@ func TestRefusedRow(t *testing.T) {
 	}
 }
 
-// TestVersions upgrades a database from every version of the schema to the
+// TestMigrateUpgradesAndRejectsNewerSchema upgrades a database from every version of the schema to the
 // latest, and checks that one with a newer schema is not touched.
-func TestVersions(t *testing.T) {
+func TestMigrateUpgradesAndRejectsNewerSchema(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		h := open(t, c)
@@ -456,15 +456,15 @@ func TestVersions(t *testing.T) {
 		ok(t, migrate(t.Context(), h.db, h.engine, h.levels)) // a second time it does nothing
 		_, err := h.db.ExecContext(t.Context(), `INSERT INTO etcd_schema (version) VALUES ($1)`, versions+1)
 		ok(t, err)
-		if err := migrate(t.Context(), h.db, h.engine, h.levels); !errors.Is(err, errNewer) {
+		if err := migrate(t.Context(), h.db, h.engine, h.levels); !errors.Is(err, errNewerSchema) {
 			t.Errorf("a newer database: %v", err)
 		}
 	})
 }
 
-// TestFileIsDeleted: if somebody deletes the file, history goes on in a new one.
+// TestDeletedDatabaseFileIsRecreated: if somebody deletes the file, history goes on in a new one.
 // Without a check, it would go to the deleted file until the process ends.
-func TestFileIsDeleted(t *testing.T) {
+func TestDeletedDatabaseFileIsRecreated(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "history.db")
 	h := open(t, settings(path, nil))
@@ -482,7 +482,7 @@ func TestFileIsDeleted(t *testing.T) {
 	}
 	h.resetAfterFailure(err)
 	h.Point("east", labels, interval, pointOf(at.Add(interval), map[cluster.ID]int64{1: 4096}))
-	if err := h.write(t.Context()); !noTable(err) {
+	if err := h.write(t.Context()); !isMissingTable(err) {
 		t.Fatalf("with a new file: %v", err)
 	} else {
 		h.resetAfterFailure(err)

@@ -15,9 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// TestFormat1 opens what the first version of etcd-monitor has stored and exported:
+// TestVersion1DatabaseAndExportsAreReadable opens what the first version of etcd-monitor has stored and exported:
 // testdata/history-1.db.gz is its database, the other two files are its exports of it.
-func TestFormat1(t *testing.T) {
+func TestVersion1DatabaseAndExportsAreReadable(t *testing.T) {
 	t.Parallel()
 	want, err := os.ReadFile("testdata/history-1.jsonl")
 	ok(t, err)
@@ -62,9 +62,9 @@ func TestFormat1(t *testing.T) {
 	}
 }
 
-// TestNewerFormat: an export of a newer version is refused because of its version, not
+// TestImportRejectsNewerFormat: an export of a newer version is refused because of its version, not
 // because of what is new in it.
-func TestNewerFormat(t *testing.T) {
+func TestImportRejectsNewerFormat(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	const good = `{"time":"2026-01-01T00:00:00Z","kind":"event","id":"1","body":{},"format":2}` + "\n"
@@ -83,9 +83,9 @@ func TestNewerFormat(t *testing.T) {
 	}
 }
 
-// TestInspect: whether the history can be used is found out without creating or changing a
+// TestInspectDoesNotModifyFiles: whether the history can be used is found out without creating or changing a
 // file, while another process uses it and when none does.
-func TestInspect(t *testing.T) {
+func TestInspectDoesNotModifyFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "history.db")
@@ -117,8 +117,8 @@ func TestInspect(t *testing.T) {
 	try("empty", "")
 }
 
-// TestReadOnly: a history that may only be read can be exported, and stays as it is.
-func TestReadOnly(t *testing.T) {
+// TestReadOnlyHistoryCanBeExported: a history that may only be read can be exported, and stays as it is.
+func TestReadOnlyHistoryCanBeExported(t *testing.T) {
 	t.Parallel()
 	c := settings(filepath.Join(t.TempDir(), "history.db"), nil)
 	h := open(t, c)
@@ -142,9 +142,9 @@ func TestReadOnly(t *testing.T) {
 	}
 }
 
-// TestUnknownValues: a value that the export does not have is unknown. It is neither 0
+// TestImportKeepsMissingValuesUnknown: a value that the export does not have is unknown. It is neither 0
 // nor an outage, and it gives way to a value that is known.
-func TestUnknownValues(t *testing.T) {
+func TestImportKeepsMissingValuesUnknown(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	for _, text := range []string{
@@ -160,7 +160,7 @@ func TestUnknownValues(t *testing.T) {
 		t.Errorf("%d of 5 points are unknown", n)
 	}
 	var rows []store.Row
-	ok(t, rowsOf(t.Context(), h.db, &h.levels[0], []int64{1}, 0, 1<<40, true, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
+	ok(t, readRows(t.Context(), h.db, &h.levels[0], []int64{1}, 0, 1<<40, true, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
 	for _, p := range store.PointsOf(rows) {
 		if p.Values[store.Up].OK {
 			t.Errorf("%v: %+v", p.At, p.Values)

@@ -19,14 +19,14 @@ import (
 const (
 	// maxQueuedPoints is the maximum number of member points in the queue. It is enough for 40 minutes with a
 	// hundred clusters, or two days with one.
-	maxQueuedPoints = 100_000
-	maxRecords      = 16 << 20 // maximum size of the records in the queue, in bytes
+	maxQueuedPoints      = 100_000
+	maxQueuedRecordBytes = 16 << 20 // maximum size of the records in the queue, in bytes
 
 	writeTimeout    = 30 * time.Second // for one batch
 	readTimeout     = 20 * time.Second
 	shutdownTimeout = 5 * time.Second // for writing the rest of the queue when the process stops
 	maxBackoff      = time.Minute     // longest delay between retries
-	maxIdle         = 2               // maximum number of idle connections
+	maxIdleConns    = 2               // maximum number of idle connections
 )
 
 // History stores history in an SQL database. It implements store.Keeper and store.Archive, and is safe for
@@ -51,7 +51,7 @@ type History struct {
 	dropsLoggedAt time.Time     // when dropped rows were last logged
 	progress      chan struct{} // closed and replaced when the queue gets shorter
 
-	ids map[member]int64 // cache of series IDs; used only by the writer
+	seriesIDs map[member]int64 // cache of series IDs; used only by the writer
 }
 
 // pointRow is a row of etcd_points: the values of a cluster or a member at one time.
@@ -74,12 +74,12 @@ type member struct {
 func New(c config.Storage, log *slog.Logger) (*History, error) {
 	h := &History{
 		c: c, log: log, levels: levelsOf(c.Rollups, c.Metrics), source: rand.Text(), wake: make(chan struct{}, 1),
-		slots: map[string]int64{}, progress: make(chan struct{}), ids: map[member]int64{},
+		slots: map[string]int64{}, progress: make(chan struct{}), seriesIDs: map[member]int64{},
 		stats: store.Stats{Written: map[string]uint64{}, Dropped: map[string]uint64{}, Free: -1},
 	}
-	h.points = queue[pointRow]{capacity: maxQueuedPoints, size: func(*pointRow) int { return 1 }, drop: func(*pointRow) { h.dropped(store.PointKind) }}
+	h.points = queue[pointRow]{capacity: maxQueuedPoints, size: func(*pointRow) int { return 1 }, drop: func(*pointRow) { h.countDropped(store.PointKind) }}
 	h.records = queue[record]{
-		capacity: maxRecords, size: func(r *record) int { return len(r.Body) + 256 }, drop: func(r *record) { h.dropped(r.Kind) },
+		capacity: maxQueuedRecordBytes, size: func(r *record) int { return len(r.Body) + 256 }, drop: func(r *record) { h.countDropped(r.Kind) },
 	}
 	for _, kind := range append([]store.Kind{store.PointKind}, store.Kinds...) {
 		h.stats.Written[string(kind)], h.stats.Dropped[string(kind)] = 0, 0
@@ -109,9 +109,9 @@ func (h *History) Name() string {
 	return "postgresql"
 }
 
-// dropped counts a row that was dropped because the queue was full. The caller
+// countDropped counts a row that was dropped because the queue was full. The caller
 // holds mu.
-func (h *History) dropped(kind store.Kind) {
+func (h *History) countDropped(kind store.Kind) {
 	h.stats.Dropped[string(kind)]++
 	h.unloggedDrops++
 }
@@ -125,7 +125,7 @@ func (h *History) connect(ctx context.Context) error {
 	var e engine = sqliteFile{h.c.Path}
 	if h.c.Path == "" {
 		var err error
-		e, err = postgresOf(ctx, h.db, h.c.PostgreSQL.Timescale)
+		e, err = detectPostgresEngine(ctx, h.db, h.c.PostgreSQL.Timescale)
 		if err != nil {
 			return err
 		}
@@ -249,7 +249,7 @@ func (h *History) Stats() store.Stats {
 	defer h.mu.Unlock()
 	s := h.stats
 	s.Written, s.Dropped = maps.Clone(s.Written), maps.Clone(s.Dropped)
-	s.Queue = max(float64(h.points.used)/maxQueuedPoints, float64(h.records.used)/maxRecords)
+	s.Queue = max(float64(h.points.used)/maxQueuedPoints, float64(h.records.used)/maxQueuedRecordBytes)
 	return s
 }
 
@@ -304,10 +304,10 @@ func (h *History) resetAfterFailure(err error) {
 	if err == nil {
 		return
 	}
-	clear(h.ids)
+	clear(h.seriesIDs)
 	h.db.SetMaxIdleConns(0) // closes the idle connections
-	h.db.SetMaxIdleConns(maxIdle)
-	if noTable(err) {
+	h.db.SetMaxIdleConns(maxIdleConns)
+	if isMissingTable(err) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.engine = nil // so that connect creates the tables

@@ -46,16 +46,16 @@ func sumAll(t testing.TB, h *History, now time.Time) {
 	for i := range h.levels[1:] {
 		for at := int64(1); at > 0; {
 			var err error
-			at, err = h.sumOne(t.Context(), i+1, 0, now.Unix())
+			at, err = h.rollUpNext(t.Context(), i+1, 0, now.Unix())
 			ok(t, err)
 		}
 	}
 }
 
-// TestSumsAreRight writes five days of history and compares it with what is read
+// TestRollupsMatchRawPoints writes five days of history and compares it with what is read
 // at each resolution. There is an hour without data, a member that is removed and
 // one that is added, points that arrive late, and two processes that take turns.
-func TestSumsAreRight(t *testing.T) {
+func TestRollupsMatchRawPoints(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
@@ -155,10 +155,10 @@ func TestSumsAreRight(t *testing.T) {
 	})
 }
 
-// TestTwoProcesses: two processes that monitor the same clusters store each
+// TestTwoProcessesStoreEachRowOnce: two processes that monitor the same clusters store each
 // point, event and alert once. The values of the one that reached a member take
 // precedence.
-func TestTwoProcesses(t *testing.T) {
+func TestTwoProcessesStoreEachRowOnce(t *testing.T) {
 	t.Parallel()
 	test := func(t *testing.T, c config.Storage) {
 		t.Parallel()
@@ -212,9 +212,9 @@ func TestTwoProcesses(t *testing.T) {
 	t.Run("pgbouncer", func(t *testing.T) { test(t, settings("", pooled(t))) })
 }
 
-// TestEventsAroundRestart: of two processes that see the same event, one stores it. What
+// TestOnlyIdenticalEventsAreDeduplicated: of two processes that see the same event, one stores it. What
 // happens to a member just after a restart is not the same as what happened before.
-func TestEventsAroundRestart(t *testing.T) {
+func TestOnlyIdenticalEventsAreDeduplicated(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
@@ -268,7 +268,7 @@ func TestRecordsArePaged(t *testing.T) {
 				if len(records) == 0 {
 					return
 				}
-				got = append(got, store.ValuesOf[int](records)...)
+				got = append(got, store.DecodeRecords[int](records)...)
 				next(&f, &records[len(records)-1])
 			}
 		}
@@ -282,9 +282,9 @@ func TestRecordsArePaged(t *testing.T) {
 	})
 }
 
-// TestBackupIsReplaced: the record of a backup follows what happens to it. That of an
+// TestBackupRecordIsUpdatedExceptByImport: the record of a backup follows what happens to it. That of an
 // old export does not.
-func TestBackupIsReplaced(t *testing.T) {
+func TestBackupRecordIsUpdatedExceptByImport(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
@@ -305,15 +305,15 @@ func TestBackupIsReplaced(t *testing.T) {
 		ok(t, err)
 		records, err := h.Records(t.Context(), store.RecordFilter{Kind: store.BackupKind})
 		ok(t, err)
-		if got := store.ValuesOf[store.Backup](records); len(got) != 1 || got[0] != b {
+		if got := store.DecodeRecords[store.Backup](records); len(got) != 1 || got[0] != b {
 			t.Errorf("%+v, want %+v", got, b)
 		}
 	})
 }
 
-// TestRetention: old data are removed, with a different retention time for each
+// TestExpireAppliesRetentionPerLevel: old data are removed, with a different retention time for each
 // resolution.
-func TestRetention(t *testing.T) {
+func TestExpireAppliesRetentionPerLevel(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
@@ -343,8 +343,8 @@ func TestRetention(t *testing.T) {
 	})
 }
 
-// TestOneStepFails: a step that cannot be summed up stops neither the others nor expiry.
-func TestOneStepFails(t *testing.T) {
+// TestFailedRollupDoesNotBlockMaintenance: a step that cannot be summed up stops neither the others nor expiry.
+func TestFailedRollupDoesNotBlockMaintenance(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	now := time.Now().Truncate(24 * time.Hour).Add(12 * time.Hour)
@@ -353,7 +353,7 @@ func TestOneStepFails(t *testing.T) {
 	}
 	ok(t, h.write(t.Context()))
 	for more := true; more; { // only minutes
-		at, err := h.sumOne(t.Context(), 1, 0, now.Unix())
+		at, err := h.rollUpNext(t.Context(), 1, 0, now.Unix())
 		ok(t, err)
 		more = at > 0
 	}
@@ -370,9 +370,9 @@ func TestOneStepFails(t *testing.T) {
 	}
 }
 
-// TestManyRows: the result of a long history is bounded, whatever the step. The
+// TestPastLimitsRowsAndSeries: the result of a long history is bounded, whatever the step. The
 // cluster itself is never left out for its members.
-func TestManyRows(t *testing.T) {
+func TestPastLimitsRowsAndSeries(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	now := time.Now().Truncate(time.Hour)
@@ -392,8 +392,8 @@ func TestManyRows(t *testing.T) {
 	}
 }
 
-// TestNewFigure: a table that is older than a metric gets its column.
-func TestNewFigure(t *testing.T) {
+// TestMigrateAddsColumnForNewMetric: a table that is older than a metric gets its column.
+func TestMigrateAddsColumnForNewMetric(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		old := open(t, c)
 		old.Point("east", labels, interval, pointOf(time.Now().Add(-time.Hour), map[cluster.ID]int64{1: 4096}))
@@ -409,9 +409,9 @@ func TestNewFigure(t *testing.T) {
 	})
 }
 
-// TestChoose: history is read from the coarsest resolution that is fine enough
+// TestChooseLevel: history is read from the coarsest resolution that is fine enough
 // and is kept for long enough.
-func TestChoose(t *testing.T) {
+func TestChooseLevel(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	levels := levelsOf([]time.Duration{time.Minute, time.Hour, day}, 365*day)

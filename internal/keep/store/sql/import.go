@@ -22,17 +22,17 @@ import (
 
 // importer collects lines into batches.
 type importer struct {
-	h       *History
-	summed  int64 // end of the period with imported sums; older points need no rollup
-	points  []pointRow
-	records []record
-	sums    map[int64][]sumRow // by step
-	bytes   int                // total size of the text in points, records and sums
+	h             *History
+	rolledUpUntil int64 // end of the period with imported sums; older points need no rollup
+	points        []pointRow
+	records       []record
+	sums          map[int64][]sumRow // by step
+	bytes         int                // total size of the text in points, records and sums
 }
 
-// maxRecord is the maximum size of an imported row, in bytes. The largest exported rows are alerts, and even
+// maxImportRowSize is the maximum size of an imported row, in bytes. The largest exported rows are alerts, and even
 // a notification with all its alerts is at most 5 MiB.
-const maxRecord = 8 << 20
+const maxImportRowSize = 8 << 20
 
 // A batch is written when it reaches one of these sizes.
 const (
@@ -53,7 +53,7 @@ func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error)
 		return 0, err
 	}
 
-	text := textfile.NewRecords(r, maxRecord)
+	text := textfile.NewRecords(r, maxImportRowSize)
 	next, err := newRowReader(bufio.NewReaderSize(text, 1<<16))
 	if err != nil {
 		return 0, err
@@ -96,7 +96,7 @@ func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) 
 	case bytes.HasPrefix(text, []byte("[")):
 		return nil, errors.New("line 1: the file is a JSON array: convert it to one object per line, for example with jq -c '.[]'")
 	case len(text) > 0 && text[0] != '{':
-		return readTable(r, head)
+		return newCSVReader(r, head)
 	}
 
 	at := 0
@@ -232,18 +232,18 @@ func (in *importer) flush(ctx context.Context) error {
 	h := in.h
 	for i := range h.levels[1:] {
 		l := &h.levels[i+1]
-		if err := inParts(in.sums[l.step], func(some []sumRow) error { return in.writeSums(ctx, l, some) }); err != nil {
+		if err := splitIfOverLimit(in.sums[l.step], func(some []sumRow) error { return in.writeSums(ctx, l, some) }); err != nil {
 			return err
 		}
 		if i == 0 {
 			for _, s := range in.sums[l.step] {
-				in.summed = max(in.summed, s.at+l.step)
+				in.rolledUpUntil = max(in.rolledUpUntil, s.at+l.step)
 			}
 		}
 	}
 	clear(in.sums) // drops sums of resolutions that this database does not have
 	for batch := range slices.Chunk(in.points, 500) {
-		if err := inParts(batch, func(some []pointRow) error { return h.addPoints(ctx, some, in.summed) }); err != nil {
+		if err := splitIfOverLimit(batch, func(some []pointRow) error { return h.addPoints(ctx, some, in.rolledUpUntil) }); err != nil {
 			return err
 		}
 	}
@@ -263,6 +263,6 @@ func (in *importer) writeSums(ctx context.Context, l *rollupLevel, rows []sumRow
 	}
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		return insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO NOTHING", rows,
-			func(r *sumRow) []any { return []any{h.ids[r.member], r.at, r.encoded} })
+			func(r *sumRow) []any { return []any{h.seriesIDs[r.member], r.at, r.encoded} })
 	})
 }

@@ -17,7 +17,7 @@ func (f atEnd) Read([]byte) (int, error) {
 }
 
 // Large rows are written before thousands of them have filled the memory.
-func TestImportOfLargeRows(t *testing.T) {
+func TestImportFlushesLargeRowsEarly(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	var rows strings.Builder
@@ -33,7 +33,7 @@ func TestImportOfLargeRows(t *testing.T) {
 	}
 }
 
-func TestImportOfNull(t *testing.T) {
+func TestImportAcceptsNullValues(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	for _, text := range []string{
@@ -46,7 +46,7 @@ func TestImportOfNull(t *testing.T) {
 	}
 }
 
-func TestImportOfCompressedFile(t *testing.T) {
+func TestImportRejectsCompressedFileWithAdvice(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	for head, want := range map[string]string{"\x1f\x8b\x08\x00": "gzip -dc", "\x28\xb5\x2f\xfd": "zstd -dc"} {

@@ -24,7 +24,7 @@ func Inspect(ctx context.Context, path string) error {
 	if !exists(path+"-shm") && exists(path+"-wal") { // copied from a running system: SQLite would create FILE-shm
 		return nil
 	}
-	db, err := openToRead(path)
+	db, err := openReadOnly(path)
 	if err != nil {
 		return err
 	}
@@ -37,10 +37,10 @@ func exists(path string) bool {
 	return err == nil && info.Size() > 0
 }
 
-// openToRead opens an SQLite database read-only. While another process is using the database, or after a
+// openReadOnly opens an SQLite database read-only. While another process is using the database, or after a
 // crash, FILE-wal contains the latest changes and FILE-shm exists. If neither file exists, the database is
 // opened as immutable so that SQLite does not create them.
-func openToRead(path string) (*sql.DB, error) {
+func openReadOnly(path string) (*sql.DB, error) {
 	query := url.Values{"mode": {"ro"}, "_pragma": {"busy_timeout(5000)"}}
 	if !exists(path+"-shm") && !exists(path+"-wal") {
 		query.Set("immutable", "1")
@@ -54,11 +54,11 @@ func (h *History) reopenReadOnly(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	db, err := openToRead(path)
+	db, err := openReadOnly(path)
 	if err != nil {
 		return err
 	}
-	tables, err := column[string](ctx, db, `SELECT name FROM sqlite_master WHERE type = 'table'`)
+	tables, err := queryColumn[string](ctx, db, `SELECT name FROM sqlite_master WHERE type = 'table'`)
 	err = errors.Join(err, checkSchema(ctx, db))
 	if err != nil {
 		return errors.Join(err, db.Close())
@@ -70,14 +70,14 @@ func (h *History) reopenReadOnly(ctx context.Context) error {
 
 // checkSchema returns an error if a newer version has upgraded the database.
 func checkSchema(ctx context.Context, db *sql.DB) error {
-	version, err := column[int](ctx, db, `SELECT coalesce(max(version), 0) FROM etcd_schema`)
+	version, err := queryColumn[int](ctx, db, `SELECT coalesce(max(version), 0) FROM etcd_schema`)
 	switch {
-	case err != nil && noTable(err): // the tables are created on the first write
+	case err != nil && isMissingTable(err): // the tables are created on the first write
 		return nil
 	case err != nil:
 		return err
 	case version[0] > len(sqliteFile{}.schema()):
-		return errNewer
+		return errNewerSchema
 	}
 	return nil
 }

@@ -204,7 +204,7 @@ func ok(t testing.TB, err error) {
 // number returns the single number in the result of a query.
 func number(t testing.TB, db *sql.DB, query string, args ...any) int64 {
 	t.Helper()
-	list, err := column[int64](t.Context(), db, query, args...)
+	list, err := queryColumn[int64](t.Context(), db, query, args...)
 	ok(t, err)
 	if len(list) != 1 {
 		t.Fatalf("%s: %d rows", query, len(list))

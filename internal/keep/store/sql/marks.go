@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// markPause is the minimum time between two writes triggered by revision marks alone. In a busy fleet the
+	// minMarkInterval is the minimum time between two writes triggered by revision marks alone. In a busy fleet the
 	// marks change in every round, so a mark that arrives sooner waits for the next write.
-	markPause = time.Second
+	minMarkInterval = time.Second
 	// markRetention is how long the mark of a cluster is kept after its last update, so that the marks of
 	// unmonitored clusters eventually expire.
 	markRetention = 365 * 24 * time.Hour
@@ -23,8 +23,8 @@ const (
 // marks holds the revision marks that are waiting to be written. They are kept out of the record queue, where
 // they would evict events while the database is down.
 type marks struct {
-	waiting map[string]store.Record // the newest mark of each cluster, by record ID
-	woke    time.Time               // when a mark last woke the writer
+	waiting  map[string]store.Record // the newest mark of each cluster, by record ID
+	lastWake time.Time               // when a mark last woke the writer
 }
 
 // keepMark replaces the waiting mark of a cluster. The caller holds mu.
@@ -34,8 +34,8 @@ func (h *History) keepMark(r store.Record) {
 	}
 	h.marks.waiting[r.ID] = r
 
-	if time.Since(h.marks.woke) >= markPause {
-		h.marks.woke = time.Now()
+	if time.Since(h.marks.lastWake) >= minMarkInterval {
+		h.marks.lastWake = time.Now()
 		background.Wake(h.wake)
 	}
 }

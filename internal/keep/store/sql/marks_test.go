@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-func TestMarks(t *testing.T) {
+func TestOnlyNewestRevisionMarkIsStored(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
 		h, now := open(t, c), time.Now().UTC()
@@ -37,7 +37,7 @@ func TestMarks(t *testing.T) {
 		ok(t, h.expire(t.Context(), now))
 		records, err := h.Records(t.Context(), store.RecordFilter{Kind: store.MarkKind})
 		ok(t, err)
-		if got := store.ValuesOf[cluster.RevisionMark](records); len(got) != 1 || !reflect.DeepEqual(got[0], want) || len(h.marks.waiting) > 0 {
+		if got := store.DecodeRecords[cluster.RevisionMark](records); len(got) != 1 || !reflect.DeepEqual(got[0], want) || len(h.marks.waiting) > 0 {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 

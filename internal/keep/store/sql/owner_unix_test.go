@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestOwner: the service can open what root has imported into its directory.
-func TestOwner(t *testing.T) {
+// TestDatabaseFilesBelongToDirectoryOwner: the service can open what root has imported into its directory.
+func TestDatabaseFilesBelongToDirectoryOwner(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ok(t, giveToNobody(dir)) // if we are root

@@ -34,7 +34,7 @@ func Check(c config.Storage) error {
 // openPostgres returns a connection pool. It does not connect yet, so it is not
 // an error if the database is down.
 func openPostgres(c *config.PostgreSQL) (*sql.DB, error) {
-	text := connection(c)
+	text := connectionString(c)
 	if c.DSNFile != "" {
 		var err error
 		text, err = textfile.Secret(c.DSNFile)
@@ -71,13 +71,13 @@ func openPostgres(c *config.PostgreSQL) (*sql.DB, error) {
 	}))
 
 	db.SetMaxOpenConns(max(c.MaxConnections, 1))
-	db.SetMaxIdleConns(maxIdle)
+	db.SetMaxIdleConns(maxIdleConns)
 	db.SetConnMaxIdleTime(5 * time.Minute)
 	return db, nil
 }
 
-// connection returns the configured connection string, in libpq's format.
-func connection(c *config.PostgreSQL) string {
+// connectionString returns the configured connection string, in libpq's format.
+func connectionString(c *config.PostgreSQL) string {
 	var b strings.Builder
 	add := func(name, value string) {
 		if value != "" {
@@ -94,14 +94,14 @@ func connection(c *config.PostgreSQL) string {
 	return b.String()
 }
 
-// errEdition is returned if TimescaleDB is required but the installed edition does not support compression.
-var errEdition = errors.New("storage.type is timescaledb, but the server has the Apache edition of TimescaleDB, " +
+// errApacheEdition is returned if TimescaleDB is required but the installed edition does not support compression.
+var errApacheEdition = errors.New("storage.type is timescaledb, but the server has the Apache edition of TimescaleDB, " +
 	"which does not support compression: set storage.type to postgresql")
 
-// postgresOf returns the engine that matches the existing tables. For a new database, it chooses TimescaleDB
+// detectPostgresEngine returns the engine that matches the existing tables. For a new database, it chooses TimescaleDB
 // if the extension is installed, and otherwise plain PostgreSQL. If timescale is true, the extension is
 // required. The Apache edition, which some hosting providers offer, is treated as plain PostgreSQL.
-func postgresOf(ctx context.Context, db *sql.DB, timescale bool) (engine, error) {
+func detectPostgresEngine(ctx context.Context, db *sql.DB, timescale bool) (engine, error) {
 	if timescale {
 		if _, err := db.ExecContext(ctx, `CREATE EXTENSION IF NOT EXISTS timescaledb`); err != nil {
 			return nil, fmt.Errorf("storage.type is timescaledb, but the extension could not be created: %w", err)
@@ -116,7 +116,7 @@ func postgresOf(ctx context.Context, db *sql.DB, timescale bool) (engine, error)
 		return nil, err
 	}
 	if timescale && !fullEdition {
-		return nil, errEdition
+		return nil, errApacheEdition
 	}
 	p := &postgres{}
 	if installed && fullEdition && kind.String != "p" {
@@ -172,7 +172,7 @@ func sumsTable(l *rollupLevel, partitioned string) string {
 
 // prepare creates the partition for that time, if it does not exist.
 func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at int64) error {
-	number := at / l.part
+	number := at / l.partitionLength
 	name := fmt.Sprintf("%s_p%d", l.table, number)
 	if _, present := p.partitions.Load(name); present {
 		return nil
@@ -182,7 +182,7 @@ func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at i
 		if err := p.lock(ctx, tx, lockSchema); err != nil { // two processes that create it at once would conflict
 			return err
 		}
-		present, err := column[bool](ctx, tx, `SELECT to_regclass($1) IS NOT NULL`, name)
+		present, err := queryColumn[bool](ctx, tx, `SELECT to_regclass($1) IS NOT NULL`, name)
 		if err != nil || present[0] {
 			return err
 		}
@@ -191,7 +191,7 @@ func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at i
 		if _, err := tx.ExecContext(ctx, fmt.Sprintf(`CREATE TABLE %s (LIKE %s INCLUDING ALL)`, name, l.table)); err != nil {
 			return err
 		}
-		_, err = tx.ExecContext(ctx, fmt.Sprintf(`ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%d) TO (%d)`, l.table, name, number*l.part, (number+1)*l.part))
+		_, err = tx.ExecContext(ctx, fmt.Sprintf(`ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%d) TO (%d)`, l.table, name, number*l.partitionLength, (number+1)*l.partitionLength))
 		return err
 	})
 	if err != nil {
@@ -205,32 +205,32 @@ func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at i
 // expire drops whole partitions, which is fast and leaves no gaps in the table.
 // If partitions are long, it also deletes the expired rows of the oldest one.
 func (p *postgres) expire(ctx context.Context, db *sql.DB, l *rollupLevel, before int64) error {
-	names, err := column[string](ctx, db, `SELECT c.relname::text FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid WHERE i.inhparent = to_regclass($1)`, l.table)
+	names, err := queryColumn[string](ctx, db, `SELECT c.relname::text FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid WHERE i.inhparent = to_regclass($1)`, l.table)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
 		number, err := strconv.ParseInt(strings.TrimPrefix(name, l.table+"_p"), 10, 64)
-		if err != nil || (number+1)*l.part > before {
+		if err != nil || (number+1)*l.partitionLength > before {
 			continue
 		}
-		dropped, err := unlessBusy(ctx, db, `DROP TABLE IF EXISTS `+name)
+		dropped, err := execUnlessBusy(ctx, db, `DROP TABLE IF EXISTS `+name)
 		if err != nil || !dropped {
 			return err
 		}
 		p.partitions.Delete(name)
 	}
-	if l.part <= 86400 {
+	if l.partitionLength <= 86400 {
 		return nil
 	}
 	_, err = db.ExecContext(ctx, `DELETE FROM `+l.table+` WHERE at < $1`, before)
 	return err
 }
 
-// unlessBusy runs a statement that needs an exclusive table lock. It gives up and returns false if a
+// execUnlessBusy runs a statement that needs an exclusive table lock. It gives up and returns false if a
 // long-running reader such as pg_dump holds the table. The work can wait for the next hour, and other queries
 // must not queue up behind it.
-func unlessBusy(ctx context.Context, db *sql.DB, statement string, args ...any) (done bool, err error) {
+func execUnlessBusy(ctx context.Context, db *sql.DB, statement string, args ...any) (done bool, err error) {
 	err = inTx(ctx, db, func(tx *sql.Tx) error {
 		if _, err := tx.ExecContext(ctx, `SET LOCAL lock_timeout = '5s'`); err != nil {
 			return err
@@ -238,14 +238,14 @@ func unlessBusy(ctx context.Context, db *sql.DB, statement string, args ...any) 
 		_, err := tx.ExecContext(ctx, statement, args...)
 		return err
 	})
-	if codeOf(err) == "55P03" {
+	if sqlState(err) == "55P03" {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// codeOf returns the SQLSTATE code of a PostgreSQL error, or "" for any other error.
-func codeOf(err error) string {
+// sqlState returns the SQLSTATE code of a PostgreSQL error, or "" for any other error.
+func sqlState(err error) string {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return e.Code
 	}

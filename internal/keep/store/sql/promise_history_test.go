@@ -19,9 +19,9 @@ const (
 	exportedCSV  = "history.csv"
 )
 
-// TestPromiseOfHistory: this version opens the database of each released version, and
+// TestPromiseReleasedHistoriesAreReadable: this version opens the database of each released version, and
 // imports its exports, without losing anything.
-func TestPromiseOfHistory(t *testing.T) {
+func TestPromiseReleasedHistoriesAreReadable(t *testing.T) {
 	for _, file := range promise.Samples(t, exportedJSON, func() []byte { return converted(t, exportedJSON) }) {
 		want := rowsIn(t, read(t, file))
 		if len(want) == 0 {

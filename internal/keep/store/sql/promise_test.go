@@ -17,12 +17,12 @@ func TestPromise(t *testing.T) {
 	tables := promise.Offer{}
 	for _, table := range []string{"etcd_points", "etcd_series"} {
 		var name, kind string
-		ok(t, each(t.Context(), h.db, `SELECT name, type FROM pragma_table_info($1)`, []any{table}, []any{&name, &kind}, func() error {
+		ok(t, forEachRow(t.Context(), h.db, `SELECT name, type FROM pragma_table_info($1)`, []any{table}, []any{&name, &kind}, func() error {
 			tables.Add(table+"."+name, kind)
 			return nil
 		}))
 	}
-	for _, statement := range hourly {
+	for _, statement := range hourlyViewStatements {
 		if strings.Contains(statement, "VIEW IF NOT EXISTS etcd_hourly") {
 			for _, m := range selected.FindAllStringSubmatch(statement, -1) {
 				tables.Add("etcd_hourly."+m[1], "")

@@ -19,7 +19,7 @@ func (q *queue[T]) push(item T) {
 	}
 	for q.used+size > q.capacity {
 		q.drop(&q.items[0])
-		q.done(q.first + 1)
+		q.removeBefore(q.first + 1)
 	}
 	q.items = append(q.items, item)
 	q.used += size
@@ -31,8 +31,8 @@ func (q *queue[T]) head(n int) (items []T, next uint64) {
 	return append([]T(nil), q.items[:n]...), q.first + uint64(n)
 }
 
-// done removes the items whose sequence number is less than next.
-func (q *queue[T]) done(next uint64) {
+// removeBefore removes the items whose sequence number is less than next.
+func (q *queue[T]) removeBefore(next uint64) {
 	var zero T
 	for q.first < next && len(q.items) > 0 {
 		q.used -= q.size(&q.items[0])

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// errNotYet is returned until the first connection to the database has succeeded.
-var errNotYet = errors.New("not connected to the history database yet")
+// errNotConnected is returned until the first connection to the database has succeeded.
+var errNotConnected = errors.New("not connected to the history database yet")
 
 const (
 	// maxSeries is the maximum number of series in one result. If a cluster has more, its newest members are
@@ -47,7 +47,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	defer cancel()
 	e, ok := h.connected()
 	if !ok {
-		return store.Past{}, errNotYet
+		return store.Past{}, errNotConnected
 	}
 
 	past := store.Past{Source: e.name(), Labels: map[cluster.ID]string{}, Until: s.From}
@@ -56,7 +56,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	var id, member int64
 	var label string
 	const query = `SELECT id, member, label FROM etcd_series WHERE cluster = $1 ORDER BY member = 0 DESC, id DESC LIMIT $2`
-	err := each(ctx, h.db, query, []any{sanitize(s.Cluster), maxSeries}, []any{&id, &member, &label}, func() error {
+	err := forEachRow(ctx, h.db, query, []any{sanitize(s.Cluster), maxSeries}, []any{&id, &member, &label}, func() error {
 		ids, members[id], past.Labels[cluster.ID(member)] = append(ids, id), cluster.ID(member), label
 		return nil
 	})
@@ -74,7 +74,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	for ; i >= 0 && from < to; i-- { // finer levels supply the data that has not been rolled up yet
 		last := int64(-1)
 		l := &h.levels[i]
-		err := rowsOf(ctx, h.db, l, ids, from, to, s.Aggregate == store.P95, func(id int64, r *store.Row) {
+		err := readRows(ctx, h.db, l, ids, from, to, s.Aggregate == store.P95, func(id int64, r *store.Row) {
 			r.Member = members[id]
 			last = max(last, r.At.Unix())
 			past.Rows = store.Add(past.Rows, *r, step)
@@ -112,7 +112,7 @@ func chooseLevel(levels []rollupLevel, s store.Span, now time.Time) (int, time.D
 			best = i
 		}
 	}
-	for best+1 < len(levels) && s.From.Unix() < now.Unix()-levels[best].keep-levels[best].step {
+	for best+1 < len(levels) && s.From.Unix() < now.Unix()-levels[best].retention-levels[best].step {
 		best++
 	}
 	unit := max(levels[best].step, 1)
@@ -128,14 +128,14 @@ func (h *History) Records(ctx context.Context, f store.RecordFilter) ([]store.Re
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if _, ok := h.connected(); !ok {
-		return nil, errNotYet
+		return nil, errNotConnected
 	}
 	query, args := recordsQuery(f)
 	var records []store.Record
 	r := store.Record{Kind: f.Kind}
 	var at int64
 	var body []byte
-	err := each(ctx, h.db, query, args, []any{&r.ID, &at, &r.Cluster, &r.Subject, &body}, func() error {
+	err := forEachRow(ctx, h.db, query, args, []any{&r.ID, &at, &r.Cluster, &r.Subject, &body}, func() error {
 		r.Time, r.Body = time.UnixMilli(at).UTC(), body
 		records = append(records, r)
 		return nil

@@ -59,8 +59,8 @@ func documentedSizes(t *testing.T, h *History) []float64 {
 	return sizes
 }
 
-// TestSoakSize: a day of one cluster takes the space that the manual says, at each resolution.
-func TestSoakSize(t *testing.T) {
+// TestSoakDiskUsageMatchesManual: a day of one cluster takes the space that the manual says, at each resolution.
+func TestSoakDiskUsageMatchesManual(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		h := open(t, c)
@@ -75,7 +75,7 @@ func TestSoakSize(t *testing.T) {
 		for i := range h.levels[1:] {
 			for next := int64(1); next > 0; {
 				var err error
-				next, err = h.sumOne(t.Context(), i+1, 0, day.Add(25*time.Hour).Unix())
+				next, err = h.rollUpNext(t.Context(), i+1, 0, day.Add(25*time.Hour).Unix())
 				ok(t, err)
 			}
 			sizes = append(sizes, size(t, h))
@@ -142,9 +142,9 @@ func timed(t *testing.T, name string, ask func(cluster string) (rows int)) {
 	}
 }
 
-// TestSoakYear reads the last year of a hundred clusters. Responses must take less
+// TestSoakQueriesOverAYearAreFast reads the last year of a hundred clusters. Responses must take less
 // than 200 ms.
-func TestSoakYear(t *testing.T) {
+func TestSoakQueriesOverAYearAreFast(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	t.Run("memory", func(t *testing.T) {
 		now := time.Now().Truncate(time.Hour)
@@ -240,7 +240,7 @@ func fillSums(t *testing.T, h *History, l *rollupLevel, from, now int64, random 
 		_, err := h.db.ExecContext(ctx, `INSERT INTO examples VALUES ($1, $2, $3)`, l.step, n, sum.Encode())
 		ok(t, err)
 	}
-	for at := from; at <= now; at += l.part / 2 {
+	for at := from; at <= now; at += l.partitionLength / 2 {
 		ok(t, h.engine.prepare(ctx, h.db, l, at))
 	}
 	ok(t, h.engine.prepare(ctx, h.db, l, now))

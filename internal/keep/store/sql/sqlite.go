@@ -57,7 +57,7 @@ func openFile(path string) (*sql.DB, error) {
 		return nil, err
 	}
 	db.SetMaxOpenConns(4)
-	db.SetMaxIdleConns(maxIdle)
+	db.SetMaxIdleConns(maxIdleConns)
 	return db, nil
 }
 
@@ -65,12 +65,12 @@ func fileURL(path string, query url.Values) string {
 	return (&url.URL{Scheme: "file", OmitHost: true, Path: filepath.ToSlash(path), RawQuery: query.Encode()}).String()
 }
 
-// noTable reports whether err means that a table does not exist.
-func noTable(err error) bool {
+// isMissingTable reports whether err means that a table does not exist.
+func isMissingTable(err error) bool {
 	if e, ok := errors.AsType[*sqlite.Error](err); ok {
 		return strings.Contains(e.Error(), "no such table") // SQLite has no dedicated error code for this
 	}
-	return codeOf(err) == "42P01"
+	return sqlState(err) == "42P01"
 }
 
 func (sqliteFile) name() string { return "sqlite" }
@@ -104,7 +104,7 @@ func (sqliteFile) prepare(context.Context, *sql.DB, *rollupLevel, int64) error {
 // expire removes old rows series by series, the order in which they are stored.
 // Each statement is short, so that writers need not wait long.
 func (sqliteFile) expire(ctx context.Context, db *sql.DB, l *rollupLevel, before int64) error {
-	ids, err := column[int64](ctx, db, `SELECT id FROM etcd_series`)
+	ids, err := queryColumn[int64](ctx, db, `SELECT id FROM etcd_series`)
 	if err != nil {
 		return err
 	}

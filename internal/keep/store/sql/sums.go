@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	maxSumTime     = 5 * time.Second // time limit for one rollup pass, which delays new points
-	maxFailed      = 10              // failed steps after which a pass stops, as they may share a cause
+	maxRollupTime  = 5 * time.Second // time limit for one rollup pass, which delays new points
+	maxFailedSteps = 10              // failed steps after which a pass stops, as they may share a cause
 	sizeInterval   = time.Minute
 	expireInterval = time.Hour
-	// sumDelay is how long after its end a step is rolled up. By then, most of its points have been written.
+	// rollupDelay is how long after its end a step is rolled up. By then, most of its points have been written.
 	// If more arrive later, the step is rolled up again.
-	sumDelay = 30 // seconds
+	rollupDelay = 30 // seconds
 )
 
 // maintenance runs the periodic database tasks: rollups, measuring the size, and expiry. A failed rollup does
 // not block the other tasks, because the disk would otherwise fill up.
 type maintenance struct {
-	sized, expired time.Time
-	failed         map[int]int64 // start of the last step whose rollup failed, by level
+	lastSizeCheck, lastExpiry time.Time
+	failed                    map[int]int64 // start of the last step whose rollup failed, by level
 }
 
 func (u *maintenance) run(ctx context.Context, h *History) error {
@@ -37,11 +37,11 @@ func (u *maintenance) run(ctx context.Context, h *History) error {
 	now := time.Now()
 	var errs []error
 
-	if err := u.sumUp(ctx, h, now); err != nil {
+	if err := u.rollUp(ctx, h, now); err != nil {
 		errs = append(errs, fmt.Errorf("downsample history: %w", err))
 	}
 
-	if now.Sub(u.sized) >= sizeInterval {
+	if now.Sub(u.lastSizeCheck) >= sizeInterval {
 		used, free, err := h.engine.space(ctx, h.db)
 		if err != nil {
 			return errors.Join(append(errs, err)...)
@@ -49,14 +49,14 @@ func (u *maintenance) run(ctx context.Context, h *History) error {
 		h.mu.Lock()
 		h.stats.Used, h.stats.Free = used, free
 		h.mu.Unlock()
-		u.sized = now
+		u.lastSizeCheck = now
 	}
 
-	if now.Sub(u.expired) >= expireInterval {
+	if now.Sub(u.lastExpiry) >= expireInterval {
 		if err := h.expire(ctx, now); err != nil {
 			errs = append(errs, fmt.Errorf("remove expired history: %w", err))
 		} else {
-			u.expired = now
+			u.lastExpiry = now
 		}
 	}
 	return errors.Join(errs...)
@@ -67,7 +67,7 @@ func (h *History) expire(ctx context.Context, now time.Time) error {
 	var errs []error
 	for i := range h.levels {
 		l := &h.levels[i]
-		if err := h.engine.expire(ctx, h.db, l, now.Unix()-l.keep); err != nil {
+		if err := h.engine.expire(ctx, h.db, l, now.Unix()-l.retention); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", l.table, err))
 		}
 	}
@@ -79,20 +79,20 @@ func (h *History) expire(ctx context.Context, now time.Time) error {
 			errs = append(errs, fmt.Errorf("%s records: %w", kind, err))
 		}
 	}
-	clear(h.ids) // labels may have changed
+	clear(h.seriesIDs) // labels may have changed
 	return errors.Join(errs...)
 }
 
-// sumUp rolls up the steps that have ended, finest level first. Each level is computed from the next finer
+// rollUp rolls up the steps that have ended, finest level first. Each level is computed from the next finer
 // one. A failed step is retried once the later steps are done. The first error is returned.
-func (u *maintenance) sumUp(ctx context.Context, h *History, now time.Time) (first error) {
+func (u *maintenance) rollUp(ctx context.Context, h *History, now time.Time) (first error) {
 	began, failures := time.Now(), 0
 	if u.failed == nil {
 		u.failed = map[int]int64{}
 	}
 	for i := range h.levels[1:] {
-		for time.Since(began) < maxSumTime && failures < maxFailed {
-			at, err := h.sumOne(ctx, i+1, u.failed[i], now.Unix())
+		for time.Since(began) < maxRollupTime && failures < maxFailedSteps {
+			at, err := h.rollUpNext(ctx, i+1, u.failed[i], now.Unix())
 			first = cmp.Or(first, err)
 			if at == 0 {
 				delete(u.failed, i)
@@ -107,14 +107,14 @@ func (u *maintenance) sumUp(ctx context.Context, h *History, now time.Time) (fir
 	return first
 }
 
-// sumOne rolls up the oldest pending step of level i that starts later than after. It returns the start of
+// rollUpNext rolls up the oldest pending step of level i that starts later than after. It returns the start of
 // that step, or 0 if there was none.
-func (h *History) sumOne(ctx context.Context, i int, after, now int64) (at int64, err error) {
+func (h *History) rollUpNext(ctx context.Context, i int, after, now int64) (at int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout) // new points wait meanwhile
 	defer cancel()
 	l := &h.levels[i]
 	var next sql.NullInt64
-	err = h.db.QueryRowContext(ctx, `SELECT min(at) FROM etcd_unsummed WHERE step = $1 AND at > $2 AND at <= $3`, l.step, after, now-l.step-sumDelay).Scan(&next)
+	err = h.db.QueryRowContext(ctx, `SELECT min(at) FROM etcd_unsummed WHERE step = $1 AND at > $2 AND at <= $3`, l.step, after, now-l.step-rollupDelay).Scan(&next)
 	if err != nil || !next.Valid {
 		return 0, err
 	}
@@ -123,26 +123,26 @@ func (h *History) sumOne(ctx context.Context, i int, after, now int64) (at int64
 	if err := h.engine.prepare(ctx, h.db, l, at); err != nil {
 		return at, err
 	}
-	ids, err := column[int64](ctx, h.db, `SELECT id FROM etcd_series ORDER BY id`)
+	ids, err := queryColumn[int64](ctx, h.db, `SELECT id FROM etcd_series ORDER BY id`)
 	if err != nil {
 		return at, err
 	}
 
-	err = h.sumStep(ctx, i, at, ids, true)
+	err = h.rollUpStep(ctx, i, at, ids, true)
 	if isOverLimit(err) && len(ids) > 1 {
 		// Write the rows in smaller transactions first. That decompresses them, so the full transaction then
 		// stays within the limit.
-		err = inParts(ids, func(some []int64) error { return h.sumStep(ctx, i, at, some, false) })
+		err = splitIfOverLimit(ids, func(some []int64) error { return h.rollUpStep(ctx, i, at, some, false) })
 		if err == nil {
-			err = h.sumStep(ctx, i, at, ids, true)
+			err = h.rollUpStep(ctx, i, at, ids, true)
 		}
 	}
 	return at, err
 }
 
-// sumStep rolls up one step for the given series in a single transaction. If all is true, ids covers every
+// rollUpStep rolls up one step for the given series in a single transaction. If all is true, ids covers every
 // series and the step is marked as done.
-func (h *History) sumStep(ctx context.Context, i int, at int64, ids []int64, all bool) error {
+func (h *History) rollUpStep(ctx context.Context, i int, at int64, ids []int64, all bool) error {
 	finer, l := &h.levels[i-1], &h.levels[i]
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		if err := h.engine.lock(ctx, tx, lockSums); err != nil {
@@ -163,7 +163,7 @@ func (h *History) sumStep(ctx context.Context, i int, at int64, ids []int64, all
 
 		sums := map[int64]*store.Row{}
 		for some := range slices.Chunk(ids, 500) {
-			err := rowsOf(ctx, tx, finer, some, at, at+l.step, true, func(id int64, r *store.Row) {
+			err := readRows(ctx, tx, finer, some, at, at+l.step, true, func(id int64, r *store.Row) {
 				if sums[id] == nil {
 					sums[id] = &store.Row{}
 				}
@@ -193,19 +193,19 @@ type querier interface {
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
 
-// column runs a single-column query and returns its values.
-func column[T any](ctx context.Context, q querier, query string, args ...any) ([]T, error) {
+// queryColumn runs a single-column query and returns its values.
+func queryColumn[T any](ctx context.Context, q querier, query string, args ...any) ([]T, error) {
 	var list []T
 	var v T
-	err := each(ctx, q, query, args, []any{&v}, func() error {
+	err := forEachRow(ctx, q, query, args, []any{&v}, func() error {
 		list = append(list, v)
 		return nil
 	})
 	return list, err
 }
 
-// each scans each row of the result into the same variables, and then calls do.
-func each(ctx context.Context, q querier, query string, args, into []any, do func() error) (err error) {
+// forEachRow scans each row of the result into the same variables, and then calls do.
+func forEachRow(ctx context.Context, q querier, query string, args, into []any, do func() error) (err error) {
 	rows, err := q.QueryContext(ctx, query, args...)
 	if err != nil {
 		return err
@@ -222,9 +222,9 @@ func each(ctx context.Context, q querier, query string, args, into []any, do fun
 	return rows.Err()
 }
 
-// rowsOf calls do for each row of the given series in a level between from and to, ordered by series and
+// readRows calls do for each row of the given series in a level between from and to, ordered by series and
 // time. It is faster if percentiles is false.
-func rowsOf(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, to int64, percentiles bool, do func(id int64, r *store.Row)) error {
+func readRows(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, to int64, percentiles bool, do func(id int64, r *store.Row)) error {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -246,7 +246,7 @@ func rowsOf(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, t
 		}
 	}
 
-	return each(ctx, q, query, []any{from, to}, into, func() error {
+	return forEachRow(ctx, q, query, []any{from, to}, into, func() error {
 		r := store.Row{At: time.Unix(at, 0).UTC()}
 		if l.step > 0 {
 			if err := r.Decode(sums, percentiles); err != nil {

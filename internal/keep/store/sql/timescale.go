@@ -20,9 +20,9 @@ func (t *timescaleDB) schema() [][]string {
 }
 
 func (t *timescaleDB) sums(l *rollupLevel) []string {
-	statements := append([]string{sumsTable(l, "")}, hypertable(l.table, l.part)...)
+	statements := append([]string{sumsTable(l, "")}, hypertable(l.table, l.partitionLength)...)
 	if l.step == hour {
-		statements = append(statements, hourly...)
+		statements = append(statements, hourlyViewStatements...)
 	}
 	return statements
 }
@@ -30,16 +30,16 @@ func (t *timescaleDB) sums(l *rollupLevel) []string {
 // isOverLimit reports whether err means that a transaction exceeded a server limit. TimescaleDB lets a
 // transaction decompress at most 100,000 rows (timescaledb.max_tuples_decompressed_per_dml_transaction), and
 // replacing one row decompresses up to 1000 rows of the same series.
-func isOverLimit(err error) bool { return codeOf(err) == "53400" }
+func isOverLimit(err error) bool { return sqlState(err) == "53400" }
 
-// inParts calls write with all items. If that exceeds the server's limit for a transaction, it retries with
+// splitIfOverLimit calls write with all items. If that exceeds the server's limit for a transaction, it retries with
 // each half, recursively.
-func inParts[T any](items []T, write func([]T) error) error {
+func splitIfOverLimit[T any](items []T, write func([]T) error) error {
 	err := write(items)
 	if half := len(items) / 2; half > 0 && isOverLimit(err) {
-		err = inParts(items[:half], write)
+		err = splitIfOverLimit(items[:half], write)
 		if err == nil {
-			err = inParts(items[half:], write)
+			err = splitIfOverLimit(items[half:], write)
 		}
 	}
 	return err
@@ -54,10 +54,10 @@ func hypertable(table string, chunk int64) []string {
 
 const hour = 3600
 
-// hourly contains the statements that create the continuous aggregate for SQL users and Grafana. TimescaleDB
+// hourlyViewStatements contains the statements that create the continuous aggregate for SQL users and Grafana. TimescaleDB
 // refreshes the aggregate automatically. The refresh window is shorter than the retention of points, because
 // a refresh would delete the hours whose points have expired.
-var hourly = []string{
+var hourlyViewStatements = []string{
 	`CREATE OR REPLACE FUNCTION etcd_now() RETURNS bigint LANGUAGE sql STABLE AS 'SELECT extract(epoch FROM now())::bigint'`,
 	`SELECT set_integer_now_func('etcd_points', 'etcd_now', replace_if_exists => true)`,
 	`CREATE MATERIALIZED VIEW IF NOT EXISTS etcd_hourly WITH (timescaledb.continuous, timescaledb.materialized_only = false) AS
@@ -66,7 +66,7 @@ var hourly = []string{
 			avg(rtt)::float8 AS rtt_avg, max(rtt) AS rtt_max, avg(fsync)::float8 AS fsync_avg, max(fsync) AS fsync_max
 		FROM etcd_points GROUP BY 1, 2 WITH NO DATA`,
 	fmt.Sprintf(`SELECT add_continuous_aggregate_policy('etcd_hourly', start_offset => %d::bigint, end_offset => %d::bigint,
-		schedule_interval => interval '1 hour', if_not_exists => true)`, seconds(keepPoints)-hour, hour),
+		schedule_interval => interval '1 hour', if_not_exists => true)`, seconds(pointRetention)-hour, hour),
 }
 
 func (*timescaleDB) prepare(context.Context, *sql.DB, *rollupLevel, int64) error { return nil }
@@ -78,11 +78,11 @@ func (*timescaleDB) expire(ctx context.Context, db *sql.DB, l *rollupLevel, befo
 		tables = append(tables, "etcd_hourly")
 	}
 	for _, table := range tables {
-		if done, err := unlessBusy(ctx, db, `SELECT drop_chunks($1::regclass, older_than => $2::bigint)`, table, before); err != nil || !done {
+		if done, err := execUnlessBusy(ctx, db, `SELECT drop_chunks($1::regclass, older_than => $2::bigint)`, table, before); err != nil || !done {
 			return err
 		}
 	}
-	old := before + l.keep - max(86400, 2*l.step)
-	_, err := unlessBusy(ctx, db, `SELECT compress_chunk(c, if_not_compressed => true) FROM show_chunks($1::regclass, older_than => $2::bigint) c`, l.table, old)
+	old := before + l.retention - max(86400, 2*l.step)
+	_, err := execUnlessBusy(ctx, db, `SELECT compress_chunk(c, if_not_compressed => true) FROM show_chunks($1::regclass, older_than => $2::bigint) c`, l.table, old)
 	return err
 }

@@ -50,10 +50,10 @@ func timescale(t *testing.T) config.Storage {
 	return c
 }
 
-// TestTimescale: hypertables accept the same data as plain tables and return the
+// TestTimescaleStoresCompressesAndExpires: hypertables accept the same data as plain tables and return the
 // same results. Data are compressed after a day, and dropped when they are too old.
 // SQL can read the hours of each member, also those whose points were dropped.
-func TestTimescale(t *testing.T) {
+func TestTimescaleStoresCompressesAndExpires(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	h := open(t, timescale(t))
@@ -126,9 +126,9 @@ func TestTimescale(t *testing.T) {
 	}
 }
 
-// TestLatePoints: what arrives late changes compressed data of all series, which is more
+// TestTimescaleRollsUpLatePoints: what arrives late changes compressed data of all series, which is more
 // than TimescaleDB allows in a transaction. It is stored and summed up all the same.
-func TestLatePoints(t *testing.T) {
+func TestTimescaleRollsUpLatePoints(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	h := open(t, timescale(t))
@@ -169,19 +169,19 @@ func TestLatePoints(t *testing.T) {
 // rowsAt returns the rows of all series at that time.
 func rowsAt(t *testing.T, h *History, l *rollupLevel, at time.Time) []store.Row {
 	t.Helper()
-	ids, err := column[int64](t.Context(), h.db, `SELECT id FROM etcd_series`)
+	ids, err := queryColumn[int64](t.Context(), h.db, `SELECT id FROM etcd_series`)
 	ok(t, err)
 	var rows []store.Row
-	ok(t, rowsOf(t.Context(), h.db, l, ids, at.Unix(), at.Unix()+1, true, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
+	ok(t, readRows(t.Context(), h.db, l, ids, at.Unix(), at.Unix()+1, true, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
 	if len(rows) != len(ids) {
 		t.Fatalf("%d rows of %d series", len(rows), len(ids))
 	}
 	return rows
 }
 
-// TestApacheEdition: the edition of TimescaleDB that some providers have cannot
+// TestApacheEditionIsTreatedAsPostgreSQL: the edition of TimescaleDB that some providers have cannot
 // compress, and is used as PostgreSQL.
-func TestApacheEdition(t *testing.T) {
+func TestApacheEditionIsTreatedAsPostgreSQL(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	pg := server.database(t)
@@ -201,7 +201,7 @@ func TestApacheEdition(t *testing.T) {
 	if h.engine.name() != "postgresql" {
 		t.Errorf("the engine is %s", h.engine.name())
 	}
-	if _, err := postgresOf(t.Context(), h.db, true); !errors.Is(err, errEdition) {
+	if _, err := detectPostgresEngine(t.Context(), h.db, true); !errors.Is(err, errApacheEdition) {
 		t.Errorf("with TimescaleDB required: %v", err)
 	}
 }

@@ -58,7 +58,7 @@ func drain[T any](ctx context.Context, h *History, q *queue[T], write func(conte
 		}
 
 		h.mu.Lock()
-		q.done(next)
+		q.removeBefore(next)
 		count := h.stats.Written
 		if refused {
 			count, batch = h.stats.Dropped, h.c.Batch
@@ -89,7 +89,7 @@ func (h *History) prepare(ctx context.Context, l *rollupLevel, points []pointRow
 func (h *History) resolveSeries(ctx context.Context, points []pointRow) error {
 	labels := map[member]string{}
 	for _, m := range points {
-		if _, ok := h.ids[m.member]; !ok {
+		if _, ok := h.seriesIDs[m.member]; !ok {
 			labels[m.member] = m.label
 		}
 	}
@@ -113,7 +113,7 @@ func (h *History) resolveSeries(ctx context.Context, points []pointRow) error {
 	})
 
 	if err == nil { // otherwise the transaction was rolled back
-		maps.Copy(h.ids, fresh)
+		maps.Copy(h.seriesIDs, fresh)
 	}
 	return err
 }
@@ -136,7 +136,7 @@ const maxLatency = 1<<31 - 1 // in microseconds; the latency columns have 32 bit
 // writePoints writes points in the order of their keys, to avoid deadlocks
 // between processes that write the same ones.
 func (h *History) writePoints(ctx context.Context, points []pointRow) error {
-	return inParts(points, func(some []pointRow) error { return h.addPoints(ctx, some, 0) })
+	return splitIfOverLimit(points, func(some []pointRow) error { return h.addPoints(ctx, some, 0) })
 }
 
 // addPoints is like writePoints, but does not schedule a rollup for points older than summed.
@@ -145,7 +145,7 @@ func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64
 		return err
 	}
 	points = slices.SortedStableFunc(slices.Values(points), func(a, b pointRow) int {
-		return cmp.Or(cmp.Compare(h.ids[a.member], h.ids[b.member]), cmp.Compare(a.at, b.at))
+		return cmp.Or(cmp.Compare(h.seriesIDs[a.member], h.seriesIDs[b.member]), cmp.Compare(a.at, b.at))
 	})
 	points = slices.CompactFunc(points, func(a, b pointRow) bool { return a.member == b.member && a.at == b.at })
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
@@ -175,7 +175,7 @@ func onPointConflict() string {
 }
 
 func (h *History) valuesOf(m *pointRow) []any {
-	row := []any{h.ids[m.member], m.at}
+	row := []any{h.seriesIDs[m.member], m.at}
 	for i, v := range m.values {
 		switch n, known := v.Get(); {
 		case !known:

@@ -308,7 +308,7 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 // withArchived adds history that is no longer in memory. If the archive fails, the charts
 // show only what is in memory, and partial is set.
 func (p *pages) withArchived(ctx context.Context, name string, span window, points []store.Point, events []store.Event) (_ []store.Point, _ []store.Event, partial bool) {
-	if p.Archive == nil || store.Reach(points, span.From) {
+	if p.Archive == nil || store.CoversSince(points, span.From) {
 		return points, events, false
 	}
 	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: maxChartPoints})
@@ -325,7 +325,7 @@ func (p *pages) withArchived(ctx context.Context, name string, span window, poin
 		p.Logger.Warn("cannot read the history from the storage, charts show only what is in memory", "cluster", name, "err", err)
 	}
 	slices.Reverse(records)
-	return points, append(store.ValuesOf[store.Event](records), events...), past.Partial || err != nil
+	return points, append(store.DecodeRecords[store.Event](records), events...), past.Partial || err != nil
 }
 
 func (p *pages) memberPage(w http.ResponseWriter, r *http.Request) error {
