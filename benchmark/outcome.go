@@ -55,7 +55,7 @@ func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, rea
 		return OutcomeFailed, failure.Error()
 	case r.TooManyErrors():
 		format := func(percent float64) string { return formatNumber(percent) + "%" }
-		failed, allowed := display.Contrast(100*r.Operations.ErrorRate(), 100*r.MaxErrors, format, "%")
+		failed, allowed := display.FormatDistinct(100*r.Operations.ErrorRate(), 100*r.MaxErrors, format, "%")
 		return OutcomeTooManyErrors, failed + " of the operations failed or were never sent, more than the allowed " + allowed
 	case slices.ContainsFunc(r.SLOs, definitelyMissed):
 		return OutcomeMissed, "an SLO was missed"

@@ -109,7 +109,7 @@ func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 			continue
 		}
 		if used := float64(size) / quota; used > f.QuotaShare {
-			actual, limit := display.Contrast(100*used, 100*f.QuotaShare, formatPercent, " %")
+			actual, limit := display.FormatDistinct(100*used, 100*f.QuotaShare, formatPercent, " %")
 			return fmt.Errorf("the database of member %s has used %s of its quota; the limit is %s (--fuse-quota-share)",
 				m.Label, actual, limit)
 		}

@@ -326,7 +326,7 @@ func formatDistinct(name string, a, b float64) (textA, textB string) {
 	}
 
 	format := func(v float64) string { return formatValue(name, v/scale) }
-	return display.Contrast(scale*a, scale*b, format, unit)
+	return display.FormatDistinct(scale*a, scale*b, format, unit)
 }
 
 // formatValue formats the value of an SLO or of a compared figure, with its unit.

@@ -135,7 +135,7 @@ var acrossClusters = regexp.MustCompile(`( by \([\w, ]+)` + promql.KeepSlot(", L
 
 func (f *form) query(query string) string {
 	const chosen, chosenOrNone = `,LABEL=~"$label_LABEL"`, `,LABEL=~"$label_LABEL|"`
-	result, err := promql.QueryForm(query, promql.Options{Native: f.native, Pin: chosen})
+	result, err := promql.QueryForm(query, promql.Options{Native: f.native, KeepMatcher: chosen})
 	f.err = errors.Join(f.err, err)
 
 	// An alert that names no cluster, such as that of a dead exporter, may lack the kept labels too.

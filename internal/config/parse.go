@@ -89,7 +89,7 @@ func InvalidYAML(data []byte, err error) (line, column int, message string) {
 	if bad.ContextMark.Line > 0 && bad.ContextMark.Line < bad.Mark.Line {
 		message += fmt.Sprintf(" (%s that begins at line %d)", strings.TrimPrefix(bad.ContextMsg, "while "), bad.ContextMark.Line)
 	}
-	if why := cmp.Or(textfile.Explain(data, bad.Mark.Line), textfile.Explain(data, bad.ContextMark.Line)); why != "" {
+	if why := cmp.Or(textfile.ExplainParseError(data, bad.Mark.Line), textfile.ExplainParseError(data, bad.ContextMark.Line)); why != "" {
 		message += ": " + why
 	}
 	return bad.Mark.Line, bad.Mark.Column, message
@@ -114,7 +114,7 @@ func SyntaxError(text []byte) error {
 func Misprint(n *yaml.Node) (line, column int, message string) {
 	const quoted = yaml.DoubleQuotedStyle | yaml.SingleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle
 	if n.Kind == yaml.ScalarNode && n.Style&quoted == 0 {
-		if offset, why := textfile.Misprint(n.Value); why != "" {
+		if offset, why := textfile.FindLookalike(n.Value); why != "" {
 			return n.Line, n.Column + offset, why + `, or put the text in "quotes" if the character is intentional`
 		}
 	}
@@ -132,7 +132,7 @@ func FindMisprint(text []byte) error {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
 		if bad, ok := errors.AsType[*yaml.LoadError](err); ok {
-			if why := textfile.Explain(text, bad.Mark.Line); why != "" {
+			if why := textfile.ExplainParseError(text, bad.Mark.Line); why != "" {
 				return errors.New(why)
 			}
 		}

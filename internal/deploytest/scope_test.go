@@ -51,7 +51,7 @@ func TestChartScopesEverySelector(t *testing.T) {
 			query, err := promql.Parse(expr)
 			etcdtest.OK(t, err)
 			for _, selector := range query.Selectors() {
-				if _, scope := promql.Unscope(selector.String()); scope.Admits(foreign) {
+				if _, scope := promql.Unscope(selector.String()); scope.MayMatch(foreign) {
 					t.Errorf("%s reads the series of another release", selector)
 				}
 			}

@@ -79,10 +79,10 @@ func (r *Report) judge(p99 time.Duration) {
 	case hung:
 		r.Reason = fmt.Sprintf("a call to %s had not returned after %s", r.Unfinished.Call, seconds(&r.Unfinished.Seconds))
 	case r.Sync.P99 != nil && !fast:
-		actual, target := display.Contrast(*r.Sync.P99, limit, display.PreciseSeconds, " s")
+		actual, target := display.FormatDistinct(*r.Sync.P99, limit, display.PreciseSeconds, " s")
 		r.Reason = fmt.Sprintf("the p99 sync latency is %s, the target is at most %s", actual, target)
 	case r.Sync.P50 != nil && *r.Sync.P50 > limit:
-		actual, target := display.Contrast(*r.Sync.P50, limit, display.PreciseSeconds, " s")
+		actual, target := display.FormatDistinct(*r.Sync.P50, limit, display.PreciseSeconds, " s")
 		r.Reason = fmt.Sprintf("the median sync latency is %s, the target for the p99 is at most %s", actual, target)
 	case longest > stall:
 		r.Reason = fmt.Sprintf("the disk stalled for %s, long enough to cause an election", seconds(&longest))

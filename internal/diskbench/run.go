@@ -61,7 +61,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	}
 
 	target, err := textfile.Await(ctx, func() (volume, error) {
-		return textfile.Promptly(c.Dir, func() (volume, error) { return inspect(c.Dir) })
+		return textfile.WithTimeout(c.Dir, func() (volume, error) { return inspect(c.Dir) })
 	})
 	if err != nil {
 		return Report{}, err

@@ -69,7 +69,7 @@ func (m *monitor) recordLatencies(label string, r observe.ProbeResult) {
 // subtractPauses corrects a latency by subtracting any time that this process spent paused. If the pauses
 // make up half of the latency or more, the sample is unreliable and the second result is false.
 func subtractPauses(pauses *background.Pauses, latency time.Duration, ended time.Time) (rest time.Duration, measured bool) {
-	if latency < background.Beat {
+	if latency < background.PauseCheckInterval {
 		return latency, true
 	}
 

@@ -249,9 +249,9 @@ func TestOurOwnPauseIsNoStall(t *testing.T) {
 	now := time.Now()
 	wait := cluster.Wait{From: now.Add(-6 * time.Second), To: now}
 	var paused, running background.Pauses
-	paused.Saw(wait.From)
-	for at := wait.From; at.Before(now); at = at.Add(background.Beat) {
-		running.Saw(at)
+	paused.RecordRunning(wait.From)
+	for at := wait.From; at.Before(now); at = at.Add(background.PauseCheckInterval) {
+		running.RecordRunning(at)
 	}
 	if ours, theirs := causedByProcessPause(wait, &paused), !causedByProcessPause(wait, &running); !ours || !theirs {
 		t.Errorf("the wait is ours after a pause: %t; it is the member's without one: %t", ours, theirs)

@@ -89,7 +89,7 @@ func RepairLines(r *Replay, site platform.Site) []string {
 	}
 	if r.Backup != "" {
 		install := platform.Call("install -m 600", r.Backup, db)
-		commands = append(commands, platform.Writing(display.ShellQuote(db), install, platform.Call("chown --reference="+log, db))...)
+		commands = append(commands, platform.RemoveOnFailure(display.ShellQuote(db), install, platform.Call("chown --reference="+log, db))...)
 	}
 	if files := r.filesToMoveAside(site); len(files) > 0 {
 		commands = append(commands, "mv "+strings.Join(files, " ")+" "+platform.NewDirectory(data+".aside"))

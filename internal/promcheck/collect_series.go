@@ -133,7 +133,7 @@ func (p *prometheus) up(ctx context.Context, sets []*setFacts) (up upSeries, err
 	const seen = "group by (job, instance) (last_over_time(%s[1d]) or last_over_time(%s[1d]))"
 	all := queries{
 		&up.seen:    fmt.Sprintf(seen, buildInfo, selector(serverID, p.site.Selector)),
-		&up.guessed: selector("up", promql.Guess, noCompanion) + ` or up{instance=~".*:(2379|2381)"}`,
+		&up.guessed: selector("up", promql.DefaultJobMatcher, noCompanion) + ` or up{instance=~".*:(2379|2381)"}`,
 	}
 	if p.site.Selector != "" {
 		all[&up.selected], all[&up.guessed] = selector("up", p.site.Selector), `up{job=~".*etcd.monitor.*"}`

@@ -130,7 +130,7 @@ func (s inputSeries) readBy(needed map[*rule]bool) bool {
 		own[pair[1]] = pair[2]
 	}
 	for r := range needed {
-		if slices.ContainsFunc(r.query.Selectors(), func(s promql.Selector) bool { return s.Admits(own) }) {
+		if slices.ContainsFunc(r.query.Selectors(), func(s promql.Selector) bool { return s.MayMatch(own) }) {
 			return true
 		}
 	}

@@ -122,7 +122,7 @@ func (r *rule) likeness(l loadedRule) likeness {
 }
 
 // normalize returns the normal form of a query. It skips parsing if the query is identical to the rule's expression.
-func (r *rule) normalize(query string) (promql.Normal, error) {
+func (r *rule) normalize(query string) (promql.NormalForms, error) {
 	if query == r.Expr {
 		return r.normal, nil
 	}

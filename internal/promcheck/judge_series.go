@@ -102,14 +102,14 @@ func (s *ruleSet) disarmed(absent map[string]bool, broken map[*rule]bool) map[st
 		return nil
 	}
 
-	supplies, all := map[string]promql.Supply{}, map[string]Disarmed{}
+	supplies, all := map[string]promql.Availability{}, map[string]Disarmed{}
 	for _, r := range s.writers[alerts] {
 		supply := s.supply(r, absent, broken)
 		if earlier, ok := supplies[r.title()]; ok {
 			supply = supply.Or(earlier)
 		}
 		supplies[r.title()] = supply
-		all[r.title()] = Disarmed{Alert: r.Alert, Severity: r.Labels["severity"], Lacks: supply.Lacks}
+		all[r.title()] = Disarmed{Alert: r.Alert, Severity: r.Labels["severity"], Lacks: supply.Missing}
 	}
 	maps.DeleteFunc(all, func(title string, _ Disarmed) bool { return !supplies[title].Empty })
 	return all

@@ -21,7 +21,7 @@ func (f *facts) unscoped(loaded []loadedRule) []loadedRule {
 	for i, l := range all {
 		query, scope := promql.Unscope(l.Query)
 		all[i].Query = query
-		if release := l.Labels[releaseLabel]; release != "" && !scope.Admits(labels{f.site.Label(): unheardOf}) {
+		if release := l.Labels[releaseLabel]; release != "" && !scope.MayMatch(labels{f.site.Label(): unheardOf}) {
 			scopes[release] = &scope
 		}
 	}
@@ -34,7 +34,7 @@ func (f *facts) unscoped(loaded []loadedRule) []loadedRule {
 
 // covers reports whether a loaded alerting rule applies to the cluster that a series belongs to.
 func (f *facts) covers(c copyOf, series sample) bool {
-	return c.scope == nil || c.scope.Admits(labels{f.site.Label(): series.Labels[f.site.Label()]})
+	return c.scope == nil || c.scope.MayMatch(labels{f.site.Label(): series.Labels[f.site.Label()]})
 }
 
 // judgeDuplicates reports rules that one server evaluates more than once for the same cluster.

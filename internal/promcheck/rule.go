@@ -28,7 +28,7 @@ type rule struct {
 
 	group  string
 	query  promql.Query
-	normal promql.Normal
+	normal promql.NormalForms
 	// fixed holds the labels, including __name__, that are the same on every series that the rule produces.
 	fixed labels
 	// kept caches, by label name, whether the rule's result can have that label.
@@ -166,28 +166,28 @@ func (s *ruleSet) noteReader(alert string, r *rule, seen map[*rule]bool) {
 
 // sources returns the rules whose series a selector reads.
 func (s *ruleSet) sources(selector promql.Selector) []*rule {
-	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.Admits(r.fixed) })
+	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.MayMatch(r.fixed) })
 }
 
 // supply determines whether a rule can still produce a result without the absent inputs and the broken rules.
 // Rules already in path do not count as sources, because a rule that reads its own output can only prolong a
 // result.
-func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Supply {
+func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Availability {
 	path = append(path, r)
-	return r.query.Supply(func(selector promql.Selector) promql.Supply {
+	return r.query.Availability(func(selector promql.Selector) promql.Availability {
 		if !isWritten(selector.Name) {
 			if input := inputOf(selector); absent[input] {
-				return promql.Supply{Empty: true, Lacks: []string{input}}
+				return promql.Availability{Empty: true, Missing: []string{input}}
 			}
-			return promql.Supply{}
+			return promql.Availability{}
 		}
 
-		supply := promql.Supply{Empty: true}
+		supply := promql.Availability{Empty: true}
 		for _, source := range s.sources(selector) {
 			switch {
 			case !supply.Empty, slices.Contains(path, source):
 			case broken[source]:
-				supply = supply.Or(promql.Supply{Empty: true, Lacks: []string{source.name()}})
+				supply = supply.Or(promql.Availability{Empty: true, Missing: []string{source.name()}})
 			default:
 				supply = supply.Or(s.supply(source, absent, broken, path...))
 			}
@@ -209,7 +209,7 @@ func (s *ruleSet) canHave(r *rule, label string) bool {
 
 // keeps reports whether a label on the scraped series can be carried through to the rule's result.
 func (s *ruleSet) keeps(r *rule, label string, path ...*rule) bool {
-	return !slices.Contains(path, r) && r.query.Keeps(label, func(selector promql.Selector) bool {
+	return !slices.Contains(path, r) && r.query.KeepsLabel(label, func(selector promql.Selector) bool {
 		return !isWritten(selector.Name) || slices.ContainsFunc(s.sources(selector), func(source *rule) bool {
 			return s.keeps(source, label, append(path, r)...)
 		})

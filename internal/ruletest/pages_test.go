@@ -68,18 +68,18 @@ func TestPagesBeginWithoutAlerts(t *testing.T) {
 		}
 	}
 
-	var supply func(expr string, outer []string) promql.Supply
-	supply = func(expr string, outer []string) promql.Supply {
+	var supply func(expr string, outer []string) promql.Availability
+	supply = func(expr string, outer []string) promql.Availability {
 		query, err := promql.Parse(expr)
 		etcdtest.OK(t, err)
-		return query.Supply(func(s promql.Selector) promql.Supply {
+		return query.Availability(func(s promql.Selector) promql.Availability {
 			if strings.HasPrefix(s.Name, "ALERTS") || slices.Contains(outer, s.Name) {
-				return promql.Supply{Empty: true}
+				return promql.Availability{Empty: true}
 			}
 			if inner, recorded := records[s.Name]; recorded {
 				return supply(inner, append(slices.Clip(outer), s.Name))
 			}
-			return promql.Supply{}
+			return promql.Availability{}
 		})
 	}
 

@@ -34,7 +34,7 @@ func nativeInstances() string {
 // presumed selects targets that are down, and of which only the job shows that they are etcd: it is named
 // after etcd, and has one of the known members.
 func presumed(s scope, known string) string {
-	return s.gauge(perInstance, "up", promql.Guess) + " == 0 and on (job) " + known
+	return s.gauge(perInstance, "up", promql.DefaultJobMatcher) + " == 0 and on (job) " + known
 }
 
 // ids has the ID of each target that is up.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestGroup(t *testing.T) {
+func TestGroupCloseWaitsAndRejectsNewGoroutines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g Group
 		var ended atomic.Int32

@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// Beat is the interval at which Pauses checks that the process is running.
-	Beat = 250 * time.Millisecond
-	// pausesKept is how long a pause is remembered after it ends.
-	pausesKept = 2 * time.Minute
+	// PauseCheckInterval is the interval at which Pauses checks that the process is running.
+	PauseCheckInterval = 250 * time.Millisecond
+	// pauseRetention is how long a pause is remembered after it ends.
+	pauseRetention = 2 * time.Minute
 )
 
 // Pauses detects periods in which this process was not running, for example on a suspended virtual machine.
@@ -26,25 +26,25 @@ type pause struct{ from, to time.Time }
 
 // Watch looks for pauses until ctx ends.
 func (p *Pauses) Watch(ctx context.Context) {
-	ticker := time.NewTicker(Beat)
+	ticker := time.NewTicker(PauseCheckInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			p.Saw(time.Now())
+			p.RecordRunning(time.Now())
 		}
 	}
 }
 
-// Saw records that the process was running at the given time. A gap of more than two check intervals since
+// RecordRunning records that the process was running at the given time. A gap of more than two check intervals since
 // the previous call counts as a pause.
-func (p *Pauses) Saw(at time.Time) {
+func (p *Pauses) RecordRunning(at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.recent = slices.DeleteFunc(p.recent, func(old pause) bool { return at.Sub(old.to) > pausesKept })
-	if !p.last.IsZero() && at.Sub(p.last) > 2*Beat {
+	p.recent = slices.DeleteFunc(p.recent, func(old pause) bool { return at.Sub(old.to) > pauseRetention })
+	if !p.last.IsZero() && at.Sub(p.last) > 2*PauseCheckInterval {
 		p.recent = append(p.recent, pause{p.last, at})
 	}
 	if at.After(p.last) {
@@ -55,7 +55,7 @@ func (p *Pauses) Saw(at time.Time) {
 // Overlapping returns the total duration of the pauses that overlap the given period, including their parts
 // outside it.
 func (p *Pauses) Overlapping(from, to time.Time) (length time.Duration) {
-	p.Saw(time.Now()) // After a pause, the caller may run before Watch does.
+	p.RecordRunning(time.Now()) // After a pause, the caller may run before Watch does.
 
 	p.mu.Lock()
 	defer p.mu.Unlock()

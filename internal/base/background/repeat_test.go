@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// TestRepeat: calls never overlap, the pause counts from the end of a call, and no
+// TestRepeatRunsUntilContextIsDone: calls never overlap, the pause counts from the end of a call, and no
 // call begins after the end.
-func TestRepeat(t *testing.T) {
+func TestRepeatRunsUntilContextIsDone(t *testing.T) {
 	for name, c := range map[string]struct {
 		end   time.Duration // of the context
 		calls int
@@ -44,9 +44,9 @@ func TestRepeat(t *testing.T) {
 	}
 }
 
-// TestRepeatAfterTheEnd: if the context has already ended, there is no call. Which of
+// TestRepeatNeverRunsWithCancelledContext: if the context has already ended, there is no call. Which of
 // the two callbacks comes first is random, so it is tried many times.
-func TestRepeatAfterTheEnd(t *testing.T) {
+func TestRepeatNeverRunsWithCancelledContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var wg sync.WaitGroup

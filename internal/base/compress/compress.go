@@ -19,9 +19,9 @@ var compressors = sync.Pool{New: func() any {
 	return z
 }}
 
-// spare caches one writer in front of the pool. With the pool alone, every CPU core that served a scrape
+// spareWriter caches one writer in front of the pool. With the pool alone, every CPU core that served a scrape
 // would keep its own writer.
-var spare atomic.Pointer[gzip.Writer]
+var spareWriter atomic.Pointer[gzip.Writer]
 
 // Coding negotiates compression for the response to r. It returns the Content-Encoding value and a
 // constructor for the compressing writer, or "" and nil if the client does not accept gzip.
@@ -41,7 +41,7 @@ func Coding(r *http.Request) (name string, compress func(io.Writer) io.WriteClos
 type compressor struct{ *gzip.Writer }
 
 func newCompressor(w io.Writer) io.WriteCloser {
-	z := spare.Swap(nil)
+	z := spareWriter.Swap(nil)
 	if z == nil {
 		z = compressors.Get().(*gzip.Writer)
 	}
@@ -53,7 +53,7 @@ func newCompressor(w io.Writer) io.WriteCloser {
 func (c compressor) Close() error {
 	err := c.Writer.Close()
 	c.Reset(nil) // drop the reference to the response
-	if !spare.CompareAndSwap(nil, c.Writer) {
+	if !spareWriter.CompareAndSwap(nil, c.Writer) {
 		compressors.Put(c.Writer)
 	}
 	return err

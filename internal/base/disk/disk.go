@@ -5,8 +5,8 @@ package disk
 // Bounds for [Space.Reserve]. A backup may share a disk with etcd, which allocates its WAL in 64 MB files and
 // exits if it cannot write.
 const (
-	leastReserve = 192 << 20
-	mostReserve  = 1 << 30
+	minReserve = 192 << 20
+	maxReserve = 1 << 30
 )
 
 // Space is the free and total space of a file system, in bytes.
@@ -17,4 +17,4 @@ type Space struct {
 
 // Reserve returns the number of bytes to leave free for other programs: 5 % of the file system, clamped to
 // between 192 MiB and 1 GiB.
-func (s Space) Reserve() int64 { return min(max(s.Size/20, leastReserve), mostReserve) }
+func (s Space) Reserve() int64 { return min(max(s.Size/20, minReserve), maxReserve) }

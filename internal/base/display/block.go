@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// blockHead makes a shell read its script from file descriptor 3, so that interactive commands can still read
+// heredocShellArgs makes a shell read its script from file descriptor 3, so that interactive commands can still read
 // the terminal. A subshell is unsuitable because it inherits the operator's aliases and ignores -e if the
 // caller tests its exit status.
-const blockHead = " -eu /dev/fd/3 3<<"
+const heredocShellArgs = " -eu /dev/fd/3 3<<"
 
-// escaped matches the escape sequences that [ShellQuote] produces for control characters. They need $'...'
+// controlEscapePattern matches the escape sequences that [ShellQuote] produces for control characters. They need $'...'
 // quoting, which dash does not support.
-var escaped = regexp.MustCompile(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
+var controlEscapePattern = regexp.MustCompile(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
 
 // defineFail is the first line of every block.
 const defineFail = `fail() { printf '%s\n' "$*" >&2; exit 1; }`
@@ -31,32 +31,32 @@ func Block(lines ...string) string {
 	}
 
 	shell := "sh"
-	if escaped.MatchString(body) {
+	if controlEscapePattern.MatchString(body) {
 		shell = "bash"
 	}
-	return shell + blockHead + "'" + end + "'\n" + defineFail + "\n" + body + "\n" + end
+	return shell + heredocShellArgs + "'" + end + "'\n" + defineFail + "\n" + body + "\n" + end
 }
 
 // IsBlock reports whether command was produced by [Block] or [Following].
 func IsBlock(command string) bool {
-	command = strings.TrimPrefix(command, passStatus)
-	return strings.HasPrefix(command, "sh"+blockHead) || strings.HasPrefix(command, "bash"+blockHead)
+	command = strings.TrimPrefix(command, lastStatusPrefix)
+	return strings.HasPrefix(command, "sh"+heredocShellArgs) || strings.HasPrefix(command, "bash"+heredocShellArgs)
 }
 
-const passStatus = "LAST_STATUS=$? "
+const lastStatusPrefix = "LAST_STATUS=$? "
 
 // skipAfterFailure exits a block if the previous command failed. It prints an explanation, because that
 // command may be an unrelated one that the operator typed between two blocks.
 const skipAfterFailure = `[ "$LAST_STATUS" = 0 ] || fail 'Skipped, because the last command failed. To run this step anyway, first enter: true'`
 
-// Following changes a block so that it fails without running if the previous command failed. The block still
+// SkipIfLastFailed changes a block so that it fails without running if the previous command failed. The block still
 // runs on its own, because a new shell starts with exit status 0. Commands not produced by [Block] are
 // returned unchanged.
-func Following(command string) string {
-	if !IsBlock(command) || strings.HasPrefix(command, passStatus) {
+func SkipIfLastFailed(command string) string {
+	if !IsBlock(command) || strings.HasPrefix(command, lastStatusPrefix) {
 		return command
 	}
-	return passStatus + strings.Replace(command, defineFail, defineFail+"\n"+skipAfterFailure, 1)
+	return lastStatusPrefix + strings.Replace(command, defineFail, defineFail+"\n"+skipAfterFailure, 1)
 }
 
 // Require returns a script line that aborts the block with message unless the shell condition is true.

@@ -5,9 +5,9 @@ import (
 	"strconv"
 )
 
-// Contrast formats two numbers so that their difference is visible. If the usual format renders them
+// FormatDistinct formats two numbers so that their difference is visible. If the usual format renders them
 // identically, it prints both with as many decimals as needed, followed by unit.
-func Contrast(a, b float64, usual func(float64) string, unit string) (textA, textB string) {
+func FormatDistinct(a, b float64, usual func(float64) string, unit string) (textA, textB string) {
 	const maxDecimals = 20
 
 	// With fewer than four significant digits, rounding could exaggerate the difference.

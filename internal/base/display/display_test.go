@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestNumbers(t *testing.T) {
+func TestFormatDurationsCountsAndSizes(t *testing.T) {
 	for _, c := range [][2]string{
 		{Seconds(0), "< 0.1 ms"},
 		{Seconds(0.0042), "4.2 ms"},
@@ -31,14 +31,14 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-func TestCellsStayInTheirPlace(t *testing.T) {
+func TestTableReplacesTabsAndNewlinesInCells(t *testing.T) {
 	got := Table([][]string{{"name", "size", ""}, {"ä\tb\nc", "1", ""}})
 	if want := []string{"name   size", "ä b c  1"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
 
-func TestColoursChangeNothingElse(t *testing.T) {
+func TestColouredReportOnlyAddsColourCodes(t *testing.T) {
 	r := Report{Title: "main is unhealthy.", Sections: []Section{
 		{Title: "empty"},
 		{Title: "why", Table: [][]string{{"a", "healthy", "b"}}, Items: []Item{{Word: "critical", Text: "An unknown \x1b[2J name."}}},

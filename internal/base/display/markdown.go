@@ -12,7 +12,7 @@ import (
 func (r Report) Markdown() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", escape(textfile.Visible(r.Title)))
-	for _, s := range r.visible() {
+	for _, s := range r.sanitisedSections() {
 		if s.Title != "" {
 			fmt.Fprintf(&b, "\n## %s\n", s.Title)
 		}
@@ -33,16 +33,16 @@ func (it Item) writeMarkdown(b *strings.Builder) {
 		it.Word = "**" + it.Word + "**: "
 	}
 
-	fmt.Fprintf(b, "* %s%s\n", it.Word, listItem(it.Text))
+	fmt.Fprintf(b, "* %s%s\n", it.Word, escapeListItem(it.Text))
 	for _, detail := range it.Details {
 		if IsBlock(detail) {
-			b.WriteString(fenced(detail))
+			b.WriteString(codeBlock(detail))
 			continue
 		}
-		fmt.Fprintf(b, "  * %s\n", listItem(detail))
+		fmt.Fprintf(b, "  * %s\n", escapeListItem(detail))
 	}
 	if len(it.Commands) > 0 {
-		b.WriteString(fenced(strings.Join(it.Commands, "\n")))
+		b.WriteString(codeBlock(strings.Join(it.Commands, "\n")))
 	}
 	if it.Runbook != "" {
 		fmt.Fprintf(b, "  * [Runbook](%s)\n", it.Runbook)
@@ -64,9 +64,9 @@ func markdownTable(rows [][]string) string {
 	return b.String()
 }
 
-// fenced formats commands as a code block inside a list item. The fence is longer than any run of backticks
+// codeBlock formats commands as a code block inside a list item. The fence is longer than any run of backticks
 // in the commands, so they cannot close the block.
-func fenced(commands string) string {
+func codeBlock(commands string) string {
 	fence := "```"
 	for strings.Contains(commands, fence) {
 		fence += "`"
@@ -75,15 +75,15 @@ func fenced(commands string) string {
 }
 
 var (
-	// escapes escapes inline Markdown syntax, including the prefixes of autolinks and formulas. Other
+	// markdownEscaper escapes inline Markdown syntax, including the prefixes of autolinks and formulas. Other
 	// punctuation is left alone, because the Markdown is also read unrendered.
-	escapes = strings.NewReplacer(
+	markdownEscaper = strings.NewReplacer(
 		`\u`, `\u`, `\x`, `\x`, // keep textfile.Visible's escapes; a backslash before a letter is literal
 		`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "~", `\~`, "[", `\[`, "]", `\]`, "|", `\|`, "#", `\#`, "$", `\$`, "@", `\@`,
 		"://", `\://`, "www.", `www\.`, "&", "&amp;", "<", "&lt;", ">", "&gt;", "\n", "&#10;", "\t", "&#9;",
 	)
-	// reference matches the links to etcd and Kubernetes that reports give as their sources.
-	reference = regexp.MustCompile(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
+	// referenceURLPattern matches the links to etcd and Kubernetes that reports give as their sources.
+	referenceURLPattern = regexp.MustCompile(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
 	// listMarker matches a line prefix that Markdown would treat as the start of a list or a horizontal rule.
 	listMarker = regexp.MustCompile(`^([-+]|\d+[.)]( |$))`)
 )
@@ -93,8 +93,8 @@ var (
 func escape(text string) string {
 	words := strings.Split(text, " ")
 	for i, word := range words {
-		words[i] = escapes.Replace(word)
-		if reference.MatchString(word) {
+		words[i] = markdownEscaper.Replace(word)
+		if referenceURLPattern.MatchString(word) {
 			words[i] = "<" + word + ">"
 		}
 	}
@@ -110,8 +110,8 @@ func escape(text string) string {
 	return text
 }
 
-// listItem escapes the text of a list item, including any leading list marker.
-func listItem(text string) string {
+// escapeListItem escapes the text of a list item, including any leading list marker.
+func escapeListItem(text string) string {
 	text = escape(text)
 	marker := strings.TrimSuffix(listMarker.FindString(text), " ")
 	if marker == "" {

@@ -7,21 +7,21 @@ import (
 	"strings"
 )
 
-// runArguments makes a shell run its arguments as the lines of a script, which leaves stdin available for prompts.
-const runArguments = ` -euc 'eval "$(printf "%s\n" "$@")"' step`
+// evalArgsFlags makes a shell run its arguments as the lines of a script, which leaves stdin available for prompts.
+const evalArgsFlags = ` -euc 'eval "$(printf "%s\n" "$@")"' step`
 
 // OneLine rewrites command as a single line that works in any POSIX shell and can be chained with &&.
 func OneLine(command string) string {
 	lines := strings.Split(command, "\n")
-	needsBash := strings.Contains(command, "$'") && escaped.MatchString(command)
+	needsBash := strings.Contains(command, "$'") && controlEscapePattern.MatchString(command)
 
 	switch {
-	case InWords(command):
+	case IsInstruction(command):
 		return strings.Join(lines, " ")
 	case IsBlock(command):
-		shell, _, _ := strings.Cut(command, blockHead)
+		shell, _, _ := strings.Cut(command, heredocShellArgs)
 		return runLines(shell, lines[1:len(lines)-1])
-	case strings.Contains(command, runArguments): // Already converted, as when it was read back from JSON.
+	case strings.Contains(command, evalArgsFlags): // Already converted, as when it was read back from JSON.
 		return command
 	case needsBash:
 		return runLines("bash", lines)
@@ -34,7 +34,7 @@ func OneLine(command string) string {
 }
 
 func runLines(shell string, lines []string) string {
-	words := []string{shell + runArguments}
+	words := []string{shell + evalArgsFlags}
 	for _, line := range lines {
 		words = append(words, ShellQuote(line))
 	}

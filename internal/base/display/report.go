@@ -45,12 +45,12 @@ func Steps(steps []Step) []Item {
 func (r Report) Text(colours bool) string {
 	paint := func(line string) string { return line }
 	if colours {
-		paint = coloured
+		paint = colourise
 	}
 
 	var b strings.Builder
 	fmt.Fprintln(&b, paint(textfile.Visible(r.Title)))
-	for _, s := range r.visible() {
+	for _, s := range r.sanitisedSections() {
 		if s.Title != "" {
 			fmt.Fprintf(&b, "\n%s\n", strings.ToUpper(s.Title))
 		}
@@ -86,16 +86,16 @@ func (it Item) writeText(b *strings.Builder, paint func(string) string) {
 	}
 }
 
-// visible returns copies of the non-empty sections, with terminal control characters escaped.
-func (r Report) visible() []Section {
+// sanitisedSections returns copies of the non-empty sections, with terminal control characters escaped.
+func (r Report) sanitisedSections() []Section {
 	var all []Section
 	for _, s := range r.Sections {
 		safe := Section{Title: s.Title}
 		for _, row := range s.Table {
-			safe.Table = append(safe.Table, visible(row))
+			safe.Table = append(safe.Table, sanitiseAll(row))
 		}
 		for _, it := range s.Items {
-			it.Text, it.Details, it.Commands = textfile.Visible(it.Text), visible(it.Details), visible(it.Commands)
+			it.Text, it.Details, it.Commands = textfile.Visible(it.Text), sanitiseAll(it.Details), sanitiseAll(it.Commands)
 			safe.Items = append(safe.Items, it)
 		}
 
@@ -106,7 +106,7 @@ func (r Report) visible() []Section {
 	return all
 }
 
-func visible(texts []string) []string {
+func sanitiseAll(texts []string) []string {
 	safe := make([]string, len(texts))
 	for i, text := range texts {
 		safe[i] = textfile.Visible(text)
@@ -122,8 +122,8 @@ var (
 	wordPattern = regexp.MustCompile(`[^ .]+`)
 )
 
-// coloured colours the states and severities in a line.
-func coloured(line string) string {
+// colourise colours the states and severities in a line.
+func colourise(line string) string {
 	return wordPattern.ReplaceAllStringFunc(line, func(found string) string {
 		if code, ok := colourCodes[found]; ok {
 			return "\x1b[" + code + "m" + found + "\x1b[0m"

@@ -21,8 +21,8 @@ type Step struct {
 // Do returns a step with the given text and commands.
 func Do(text string, commands ...string) Step { return Step{Text: text, Commands: commands} }
 
-// InWords reports whether command is a written instruction (a shell comment) rather than something to run.
-func InWords(command string) bool { return strings.HasPrefix(command, "#") }
+// IsInstruction reports whether command is a written instruction (a shell comment) rather than something to run.
+func IsInstruction(command string) bool { return strings.HasPrefix(command, "#") }
 
 // String formats the step as one paragraph. If the step contains a block, each command goes on its own line
 // and the result ends with a newline.

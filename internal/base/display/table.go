@@ -18,8 +18,8 @@ func Aligned(text string) string {
 	return trimmed.String()
 }
 
-// oneLine replaces the characters that would end a cell or row with spaces.
-var oneLine = strings.NewReplacer("\t", " ", "\n", " ", "\v", " ", "\f", " ")
+// cellSanitiser replaces the characters that would end a cell or row with spaces.
+var cellSanitiser = strings.NewReplacer("\t", " ", "\n", " ", "\v", " ", "\f", " ")
 
 // Table returns one line for each row, with aligned columns.
 func Table(rows [][]string) []string {
@@ -33,7 +33,7 @@ func Table(rows [][]string) []string {
 			if i > 0 {
 				text.WriteByte('\t')
 			}
-			text.WriteString(oneLine.Replace(cell))
+			text.WriteString(cellSanitiser.Replace(cell))
 		}
 		text.WriteByte('\n')
 	}

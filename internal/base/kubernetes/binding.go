@@ -20,11 +20,11 @@ func ClaimOf(volume []byte) Binding {
 		}
 	}
 
-	claim := member(member(volume, "spec"), "claimRef")
+	claim := jsonField(jsonField(volume, "spec"), "claimRef")
 	return Binding{
-		Namespace: string(unquoted(member(claim, "namespace"))),
-		Name:      string(unquoted(member(claim, "name"))),
-		UID:       string(unquoted(member(claim, "uid"))),
+		Namespace: string(unquoted(jsonField(claim, "namespace"))),
+		Name:      string(unquoted(jsonField(claim, "name"))),
+		UID:       string(unquoted(jsonField(claim, "uid"))),
 	}
 }
 
@@ -40,7 +40,7 @@ func AccountOf(secret []byte) Binding {
 func annotation(value []byte, name string) string {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
-		return string(unquoted(member(member(member(value, "metadata"), "annotations"), name)))
+		return string(unquoted(jsonField(jsonField(jsonField(value, "metadata"), "annotations"), name)))
 	}
 
 	for f := range wire.Fields(wire.Find(message, 1).Bytes) {

@@ -8,7 +8,7 @@ import (
 )
 
 // The tests of ctl undelete have the same in JSON.
-func TestBindingsInProtobuf(t *testing.T) {
+func TestBindingsAreParsedFromProtobuf(t *testing.T) {
 	nested := func(number protowire.Number, parts ...[]byte) []byte {
 		return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), slices.Concat(parts...))
 	}
@@ -18,7 +18,7 @@ func TestBindingsInProtobuf(t *testing.T) {
 		nested(12, text(1, "kubernetes.io/service-account.name"), text(2, "robot")),
 		nested(12, text(1, "kubernetes.io/service-account.uid"), text(2, "1")))
 	spec := nested(2, nested(4, text(1, "PersistentVolumeClaim"), text(2, "shop"), text(3, "data"), text(4, "2")))
-	value := slices.Concat(protobufMark, nested(2, metadata, spec))
+	value := slices.Concat(protobufPrefix, nested(2, metadata, spec))
 
 	if got := AccountOf(value); got != (Binding{Name: "robot", UID: "1"}) {
 		t.Errorf("the account is %+v", got)

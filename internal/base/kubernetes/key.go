@@ -26,19 +26,19 @@ func (c ControlPlane) Contains(key string) bool {
 	return slices.ContainsFunc(c, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// systemNamespace is the key suffix of the kube-system namespace. Every control plane has this key, because
+// kubeSystemKeySuffix is the key suffix of the kube-system namespace. Every control plane has this key, because
 // the API server refuses to delete that namespace.
-const systemNamespace = "/namespaces/kube-system"
+const kubeSystemKeySuffix = "/namespaces/kube-system"
 
 // MarksControlPlane reports whether key is a kube-system namespace key, which [ControlPlanes] uses to detect
 // a control plane.
-func MarksControlPlane(key []byte) bool { return bytes.HasSuffix(key, []byte(systemNamespace)) }
+func MarksControlPlane(key []byte) bool { return bytes.HasSuffix(key, []byte(kubeSystemKeySuffix)) }
 
 // ControlPlanes finds control planes by their keys alone, since all values may be encrypted.
 func ControlPlanes(keys []string) []ControlPlane {
 	var prefixes []string
 	for _, key := range keys {
-		if prefix, ok := strings.CutSuffix(key, systemNamespace); ok {
+		if prefix, ok := strings.CutSuffix(key, kubeSystemKeySuffix); ok {
 			prefixes = append(prefixes, prefix+"/")
 		}
 	}
@@ -49,7 +49,7 @@ func ControlPlanes(keys []string) []ControlPlane {
 		// A custom resource or a namespace can be called namespaces too.
 		isObject := func(outer ControlPlane) bool {
 			name, ok := outer.Name(prefix + "namespaces/kube-system")
-			return ok && (name.Resource.Group != "" || builtInNames[name.Resource])
+			return ok && (name.Resource.Group != "" || builtInResources[name.Resource])
 		}
 		if slices.ContainsFunc(found, isObject) {
 			continue
@@ -64,10 +64,10 @@ func ControlPlanes(keys []string) []ControlPlane {
 	return found
 }
 
-// builtInNames is the set of all built-in resources.
-var builtInNames = func() map[Resource]bool {
+// builtInResources is the set of all built-in resources.
+var builtInResources = func() map[Resource]bool {
 	found := map[Resource]bool{}
-	for _, r := range builtIn {
+	for _, r := range builtInByDirectory {
 		found[r] = true
 	}
 	return found
@@ -93,9 +93,9 @@ func (c ControlPlane) Name(key string) (n Name, ok bool) {
 
 	n.Resource.Name = parts[0]
 	if n.Resource.Group == "" {
-		if r, twoParts := builtIn[parts[0]+"/"+parts[1]]; twoParts {
+		if r, twoParts := builtInByDirectory[parts[0]+"/"+parts[1]]; twoParts {
 			n.Resource, parts = r, parts[1:]
-		} else if r, known := builtIn[parts[0]]; known {
+		} else if r, known := builtInByDirectory[parts[0]]; known {
 			n.Resource = r
 		}
 	}

@@ -9,20 +9,20 @@ import (
 	"slices"
 )
 
-// FixedKeys are well-known keys that identify Kubernetes in a running cluster without reading any values. API
+// WellKnownKeys are well-known keys that identify Kubernetes in a running cluster without reading any values. API
 // servers write the first key whenever they compact etcd, regardless of their prefix. The second key exists
 // in every cluster that uses the default prefix.
-var FixedKeys = []string{"compact_rev_key", "/registry/namespaces/kube-system"}
+var WellKnownKeys = []string{"compact_rev_key", "/registry/namespaces/kube-system"}
 
 // calicoPrefix is where Calico, if it uses etcd directly, stores JSON that looks like custom
 // resources.
 var calicoPrefix = []byte("/calico/resources/")
 
-// Wrote reports whether Kubernetes wrote the revision of key whose parsed value is o. A database counts as a
+// WroteRevision reports whether Kubernetes wrote the revision of key whose parsed value is o. A database counts as a
 // Kubernetes database if this is true for any of its revisions, including superseded ones.
-func Wrote(key []byte, o Object) bool {
+func WroteRevision(key []byte, o Object) bool {
 	switch {
-	case o.Encrypted, slices.ContainsFunc(FixedKeys, func(fixed string) bool { return fixed == string(key) }):
+	case o.Encrypted, slices.ContainsFunc(WellKnownKeys, func(fixed string) bool { return fixed == string(key) }):
 		return true
 	case !o.isJSON: // only Kubernetes uses this protobuf envelope
 		return len(o.Kind) > 0

@@ -29,7 +29,7 @@ type Owner struct {
 func ParseMetadata(value []byte) Metadata {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
-		return jsonMetadata(member(value, "metadata"))
+		return jsonMetadata(jsonField(value, "metadata"))
 	}
 
 	var m Metadata
@@ -53,19 +53,19 @@ func ParseMetadata(value []byte) Metadata {
 
 func jsonMetadata(text []byte) Metadata {
 	var m Metadata
-	for key, value := range members(text) {
+	for key, value := range jsonFields(text) {
 		switch string(key) {
 		case "uid":
 			m.UID = string(unquoted(value))
 		case "deletionTimestamp":
 			m.Terminating = string(value) != "null"
 		case "ownerReferences":
-			for entry := range elements(value) {
+			for entry := range jsonElements(value) {
 				m.Owners = append(m.Owners, Owner{
-					Kind:       string(unquoted(member(entry, "kind"))),
-					Name:       string(unquoted(member(entry, "name"))),
-					UID:        string(unquoted(member(entry, "uid"))),
-					Controller: string(member(entry, "controller")) == "true",
+					Kind:       string(unquoted(jsonField(entry, "kind"))),
+					Name:       string(unquoted(jsonField(entry, "name"))),
+					UID:        string(unquoted(jsonField(entry, "uid"))),
+					Controller: string(jsonField(entry, "controller")) == "true",
 				})
 			}
 		}
@@ -80,12 +80,12 @@ func Allocations(service []byte) []string {
 	var found []string
 	address := func(text []byte) {
 		if len(text) > 0 && string(text) != "None" {
-			found = appendNew(found, "address "+string(text))
+			found = appendUnique(found, "address "+string(text))
 		}
 	}
 	port := func(text string) {
 		if text != "" && text != "0" {
-			found = appendNew(found, "node port "+text)
+			found = appendUnique(found, "node port "+text)
 		}
 	}
 
@@ -103,19 +103,19 @@ func Allocations(service []byte) []string {
 		return found
 	}
 
-	spec := member(service, "spec")
-	for entry := range elements(member(spec, "ports")) {
-		port(string(member(entry, "nodePort")))
+	spec := jsonField(service, "spec")
+	for entry := range jsonElements(jsonField(spec, "ports")) {
+		port(string(jsonField(entry, "nodePort")))
 	}
-	address(unquoted(member(spec, "clusterIP")))
-	for entry := range elements(member(spec, "clusterIPs")) {
+	address(unquoted(jsonField(spec, "clusterIP")))
+	for entry := range jsonElements(jsonField(spec, "clusterIPs")) {
 		address(unquoted(entry))
 	}
-	port(string(member(spec, "healthCheckNodePort")))
+	port(string(jsonField(spec, "healthCheckNodePort")))
 	return found
 }
 
-func appendNew(list []string, text string) []string {
+func appendUnique(list []string, text string) []string {
 	if slices.Contains(list, text) {
 		return list
 	}
@@ -126,7 +126,7 @@ func appendNew(list []string, text string) []string {
 // value is not encrypted. For KMS v2 it appends the KMS key ID, which changes when the key is rotated. KMS v1
 // stores no such ID.
 func EncryptionKey(value []byte) string {
-	rest, encrypted := bytes.CutPrefix(value, encryptedMark)
+	rest, encrypted := bytes.CutPrefix(value, encryptedPrefix)
 	if !encrypted {
 		return ""
 	}
@@ -144,15 +144,15 @@ func EncryptionKey(value []byte) string {
 
 // protobufMessage unwraps the object from Kubernetes' protobuf envelope. ok is false if value is not protobuf.
 func protobufMessage(value []byte) (message []byte, ok bool) {
-	envelope, ok := bytes.CutPrefix(value, protobufMark)
+	envelope, ok := bytes.CutPrefix(value, protobufPrefix)
 	if !ok {
 		return nil, false
 	}
 	return wire.Find(envelope, 2).Bytes, true
 }
 
-// elements iterates over the raw elements of a JSON array. It stops at the first syntax error.
-func elements(text []byte) iter.Seq[[]byte] {
+// jsonElements iterates over the raw elements of a JSON array. It stops at the first syntax error.
+func jsonElements(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		rest, ok := bytes.CutPrefix(text, []byte("["))
 		for ok {

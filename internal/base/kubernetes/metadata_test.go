@@ -44,7 +44,7 @@ func TestParseMetadata(t *testing.T) {
 	}
 }
 
-func TestAllocations(t *testing.T) {
+func TestAllocationsListsServiceIPsAndNodePorts(t *testing.T) {
 	for value, want := range map[string]string{
 		string(stored(t, "service")): "node port 32218, address 10.0.0.115",
 		jsonService:                  "node port 30001, address 10.0.0.1, address fd00::1, node port 30002",
@@ -92,7 +92,7 @@ func FuzzMetadata(f *testing.F) {
 	})
 }
 
-func TestNamesOfKeys(t *testing.T) {
+func TestControlPlaneParsesObjectNamesFromKeys(t *testing.T) {
 	plane := ControlPlane{"/kubernetes.io/", "/openshift.io/"}
 	for key, want := range map[string]string{
 		"/kubernetes.io/namespaces/shop":               "namespaces shop",
@@ -113,7 +113,7 @@ func TestNamesOfKeys(t *testing.T) {
 	}
 }
 
-func TestControlPlanes(t *testing.T) {
+func TestControlPlanesAreDetectedFromKeys(t *testing.T) {
 	var keys []string
 	for prefix := range strings.FieldsSeq("/registry/tenant /registry /registry /registry/example.com /registry/configmaps /kubernetes.io") {
 		keys = append(keys, prefix+"/namespaces/kube-system")

@@ -13,8 +13,8 @@ import (
 type Object struct {
 	APIVersion, Kind []byte
 	Namespace, Name  []byte
-	// Managed is the size of metadata.managedFields, in bytes.
-	Managed int64
+	// ManagedFieldsSize is the size of metadata.managedFields, in bytes.
+	ManagedFieldsSize int64
 	// Encrypted is true if Kubernetes encrypted the value, in which case no other field is set.
 	Encrypted bool
 	// Created is the object's creation time, and Last is the most recent occurrence of an Event. Both are in
@@ -26,20 +26,20 @@ type Object struct {
 
 // Prefixes of the values that Kubernetes stores. Custom resources are stored as JSON.
 var (
-	protobufMark  = []byte("k8s\x00")
-	encryptedMark = []byte("k8s:enc:")
-	jsonMarks     = [][]byte{[]byte(`{"apiVersion":"`), []byte(`{"kind":"`)}
+	protobufPrefix  = []byte("k8s\x00")
+	encryptedPrefix = []byte("k8s:enc:")
+	jsonPrefixes    = [][]byte{[]byte(`{"apiVersion":"`), []byte(`{"kind":"`)}
 )
 
 // Parse reads the type and metadata of a stored value. The result has an empty Kind if the value is not a
 // Kubernetes object.
 func Parse(value []byte) Object {
 	switch {
-	case bytes.HasPrefix(value, protobufMark):
-		return parseProtobuf(value[len(protobufMark):])
-	case bytes.HasPrefix(value, encryptedMark):
+	case bytes.HasPrefix(value, protobufPrefix):
+		return parseProtobuf(value[len(protobufPrefix):])
+	case bytes.HasPrefix(value, encryptedPrefix):
 		return Object{Encrypted: true}
-	case bytes.HasPrefix(value, jsonMarks[0]), bytes.HasPrefix(value, jsonMarks[1]):
+	case bytes.HasPrefix(value, jsonPrefixes[0]), bytes.HasPrefix(value, jsonPrefixes[1]):
 		return parseJSON(value)
 	}
 	return Object{}
@@ -66,7 +66,7 @@ func parseProtobuf(envelope []byte) Object {
 		case 8: // creationTimestamp
 			o.Created = int64(wire.Find(f.Bytes, 1).Integer)
 		case 17:
-			o.Managed += int64(protowire.SizeTag(f.Number) + protowire.SizeBytes(len(f.Bytes)))
+			o.ManagedFieldsSize += int64(protowire.SizeTag(f.Number) + protowire.SizeBytes(len(f.Bytes)))
 		}
 	}
 
@@ -90,21 +90,21 @@ func parseProtobuf(envelope []byte) Object {
 // 200,000 objects, compared with 7.4 s for a json.Decoder that also stops after the metadata.
 func parseJSON(text []byte) Object {
 	o := Object{isJSON: true}
-	for key, value := range members(text) {
+	for key, value := range jsonFields(text) {
 		switch string(key) {
 		case "apiVersion":
 			o.APIVersion = unquoted(value)
 		case "kind":
 			o.Kind = unquoted(value)
 		case "metadata":
-			for key, value := range members(value) {
+			for key, value := range jsonFields(value) {
 				switch string(key) {
 				case "name":
 					o.Name = unquoted(value)
 				case "namespace":
 					o.Namespace = unquoted(value)
 				case "managedFields":
-					o.Managed = int64(len(`"":,`) + len(key) + len(value))
+					o.ManagedFieldsSize = int64(len(`"":,`) + len(key) + len(value))
 				}
 			}
 
@@ -119,9 +119,9 @@ func parseJSON(text []byte) Object {
 // unquoted strips the quotes from a JSON string. It does not unescape, because Kubernetes names never need escaping.
 func unquoted(value []byte) []byte { return bytes.Trim(value, `"`) }
 
-// members iterates over the fields of a JSON object, yielding unquoted keys and raw values. It stops at the
+// jsonFields iterates over the fields of a JSON object, yielding unquoted keys and raw values. It stops at the
 // first syntax error.
-func members(text []byte) iter.Seq2[[]byte, []byte] {
+func jsonFields(text []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
 		rest, ok := bytes.CutPrefix(skipSpace(text), []byte("{"))
 		for ok {

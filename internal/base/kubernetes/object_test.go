@@ -15,7 +15,7 @@ func TestParseJSON(t *testing.T) {
 		`{"uri":"x"}`: "    0",
 	} {
 		o := Parse([]byte(text))
-		if got := fmt.Sprintf("%s %s %s %s %d", o.APIVersion, o.Kind, o.Namespace, o.Name, o.Managed); got != want {
+		if got := fmt.Sprintf("%s %s %s %s %d", o.APIVersion, o.Kind, o.Namespace, o.Name, o.ManagedFieldsSize); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}

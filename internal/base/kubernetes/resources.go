@@ -26,10 +26,10 @@ func (r Resource) String() string {
 	return r.Name + "." + r.Group
 }
 
-// withoutGroup lists, by API group, the resources whose keys do not contain the group. An entry
+// builtInByGroup lists, by API group, the resources whose keys do not contain the group. An entry
 // DIRECTORY=NAME marks a resource whose key directory differs from its name. masterleases, peerserverleases
 // and ranges are internal to the API server and are not served.
-var withoutGroup = map[string]string{
+var builtInByGroup = map[string]string{
 	"": "configmaps controllers=replicationcontrollers events limitranges masterleases minions=nodes namespaces peerserverleases " +
 		"persistentvolumeclaims persistentvolumes pods podtemplates ranges resourcequotas secrets serviceaccounts " +
 		"services/endpoints=endpoints services/specs=services",
@@ -59,10 +59,10 @@ var withoutGroup = map[string]string{
 	"user.openshift.io":  "useridentities=identities",
 }
 
-// builtIn maps each key directory to the built-in resource stored in it.
-var builtIn = func() map[string]Resource {
+// builtInByDirectory maps each key directory to the built-in resource stored in it.
+var builtInByDirectory = func() map[string]Resource {
 	found := map[string]Resource{}
-	for group, list := range withoutGroup {
+	for group, list := range builtInByGroup {
 		for entry := range strings.FieldsSeq(list) {
 			directory, name, _ := strings.Cut(entry, "=")
 			found[directory] = Resource{cmp.Or(name, directory), group}
@@ -76,7 +76,7 @@ var builtIn = func() map[string]Resource {
 // is readable. ok is false if there is no such resource, or if objectGroup shows that an aggregated API
 // server uses the directory for its own resource.
 func BuiltIn(directory, objectGroup string) (r Resource, ok bool) {
-	r, ok = builtIn[directory]
+	r, ok = builtInByDirectory[directory]
 	switch objectGroup {
 	case r.Group, "", "extensions", "events.k8s.io": // the last two are other views of the same objects
 		return r, ok

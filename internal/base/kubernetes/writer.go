@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// maxManager is the maximum length of a field manager name that the API server accepts, in bytes.
-	maxManager = 128
+	// maxManagerNameLen is the maximum length of a field manager name that the API server accepts, in bytes.
+	maxManagerNameLen = 128
 	// maxWriters is the maximum number of tied managers that Writer returns. With more candidates, the result
 	// would be a guess.
 	maxWriters = 3
@@ -29,7 +29,7 @@ func Writer(value []byte) string {
 		if at > latest {
 			names, latest = names[:0], at
 		}
-		valid := at > 0 && len(name) > 0 && len(name) <= maxManager
+		valid := at > 0 && len(name) > 0 && len(name) <= maxManagerNameLen
 		if valid && at == latest && len(names) <= maxWriters && !slices.Contains(names, string(name)) {
 			names = append(names, string(name))
 		}
@@ -66,18 +66,18 @@ func managers(value []byte) iter.Seq2[[]byte, int64] {
 
 func jsonManagers(text []byte) iter.Seq2[[]byte, int64] {
 	return func(yield func([]byte, int64) bool) {
-		for entry := range elements(member(member(text, "metadata"), "managedFields")) {
-			at, _ := time.Parse(time.RFC3339, string(unquoted(member(entry, "time")))) // on error, the zero time gives a negative timestamp
-			if !yield(unquoted(member(entry, "manager")), at.Unix()) {
+		for entry := range jsonElements(jsonField(jsonField(text, "metadata"), "managedFields")) {
+			at, _ := time.Parse(time.RFC3339, string(unquoted(jsonField(entry, "time")))) // on error, the zero time gives a negative timestamp
+			if !yield(unquoted(jsonField(entry, "manager")), at.Unix()) {
 				return
 			}
 		}
 	}
 }
 
-// member returns the raw value of the named field in a JSON object, or nil if it is missing.
-func member(text []byte, name string) []byte {
-	for key, value := range members(text) {
+// jsonField returns the raw value of the named field in a JSON object, or nil if it is missing.
+func jsonField(text []byte, name string) []byte {
+	for key, value := range jsonFields(text) {
 		if string(key) == name {
 			return value
 		}

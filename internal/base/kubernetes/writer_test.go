@@ -42,7 +42,7 @@ func asJSON(entries []managed) []byte {
 	return fmt.Appendf(nil, `{"apiVersion":"x.io/v1","kind":"X","metadata":{"managedFields":[%s]}}`, strings.Join(list, ", "))
 }
 
-func TestWriter(t *testing.T) {
+func TestWriterReturnsLatestFieldManager(t *testing.T) {
 	for _, e := range []struct {
 		entries []managed
 		want    string
@@ -53,7 +53,7 @@ func TestWriter(t *testing.T) {
 		{entries: []managed{{"a", 1}, {"b", 1}, {"c", 1}, {"d", 1}}, want: ""},
 		{entries: []managed{{"a", 0}}, want: ""},
 		{entries: []managed{{"a", 1}, {"", 2}}, want: ""},
-		{entries: []managed{{"a", 1}, {strings.Repeat("b", maxManager+1), 2}}, want: ""},
+		{entries: []managed{{"a", 1}, {strings.Repeat("b", maxManagerNameLen+1), 2}}, want: ""},
 	} {
 		for _, value := range [][]byte{asProtobuf(e.entries), asJSON(e.entries)} {
 			if got := Writer(value); got != e.want {
@@ -75,7 +75,7 @@ func FuzzWriter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value []byte) {
 		writer := Writer(value)
 		first, _, _ := strings.Cut(writer, " ")
-		if len(writer) > maxWriters*(maxManager+len(" or ")) || !strings.Contains(string(value), first) {
+		if len(writer) > maxWriters*(maxManagerNameLen+len(" or ")) || !strings.Contains(string(value), first) {
 			t.Errorf("%q", writer)
 		}
 	})

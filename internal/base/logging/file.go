@@ -40,16 +40,16 @@ func (f File) Open() (io.WriteCloser, error) {
 		Filename: f.Path, MaxSize: f.MaxSize, MaxBackups: f.MaxBackups, MaxAge: f.MaxDays, Compress: f.Compress,
 	}
 	if runtime.GOOS == "windows" {
-		return lateRotation{rotated}, nil
+		return deferredRotator{rotated}, nil
 	}
 	return rotated, nil
 }
 
-// lateRotation keeps appending to a full log file until it can be rotated. Windows cannot rename a file while
+// deferredRotator keeps appending to a full log file until it can be rotated. Windows cannot rename a file while
 // another process is reading it, and lumberjack would drop every line in the meantime.
-type lateRotation struct{ *lumberjack.Logger }
+type deferredRotator struct{ *lumberjack.Logger }
 
-func (l lateRotation) Write(line []byte) (int, error) {
+func (l deferredRotator) Write(line []byte) (int, error) {
 	n, rotateErr := l.Logger.Write(line)
 	if rotateErr == nil || n > 0 {
 		return n, rotateErr

@@ -57,7 +57,7 @@ func TestFileIsRotated(t *testing.T) {
 }
 
 // A file that cannot be opened is an error at once.
-func TestInvalidFile(t *testing.T) {
+func TestFileOpenRejectsDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := (File{Path: dir}).Open(); err == nil || !strings.Contains(err.Error(), dir) {
 		t.Errorf("a directory instead of a file: %v", err)

@@ -32,7 +32,7 @@ type badText struct{ hidden string }
 
 func (badText) MarshalText() ([]byte, error) { return nil, errors.New("no") }
 
-func TestSecretsStaySecret(t *testing.T) {
+func TestLoggerMasksSecrets(t *testing.T) {
 	const canary = "canary-1234567890abcdef"
 	type auth struct {
 		User     string
@@ -65,7 +65,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	}
 }
 
-func TestMaskSparesTheRest(t *testing.T) {
+func TestMaskingLeavesOrdinaryTextUnchanged(t *testing.T) {
 	for _, text := range []string{
 		"leader changed", "basic auth is on", "http://127.0.0.1:2379", "a@b.example", "raft token ring",
 		"tokens=12", "etcdserver: user name is empty", "bearer realm",
@@ -74,12 +74,12 @@ func TestMaskSparesTheRest(t *testing.T) {
 			t.Errorf("%q is logged as %q", text, got)
 		}
 	}
-	if masked("token", true) != any(true) || masked("tokens", "x") != any("x") {
+	if maskByKey("token", true) != any(true) || maskByKey("tokens", "x") != any("x") {
 		t.Error("a boolean or another key was masked")
 	}
 }
 
-func TestHostileValues(t *testing.T) {
+func TestHostileValuesProduceOneSafeLine(t *testing.T) {
 	var nilURL *url.URL
 	values := map[string]any{
 		"newline": "a\nlevel=error msg=forged", "quote": `a"} x`, "nul": "a\x00b", "utf8": "bad\xff",
@@ -87,7 +87,7 @@ func TestHostileValues(t *testing.T) {
 		"inf": math.Inf(1), "nan": math.NaN(), "nan32": float32(math.NaN()), "inner": []float64{math.NaN()},
 		"chan": make(chan int), "func": func() {}, "nilptr": nilURL, "panic": panics{},
 		"year": time.Date(12345, 1, 1, 0, 0, 0, 0, time.UTC), "complex": complex(1, 2),
-		"huge": strings.Repeat("é", maxValue), "hugelist": make([]int, maxValue), "cycle": cyclic(),
+		"huge": strings.Repeat("é", maxValueBytes), "hugelist": make([]int, maxValueBytes), "cycle": cyclic(),
 		"": "empty key", "a b=c\"d\n": "key", "bad\xffkey": "key",
 	}
 	for key, v := range values {
@@ -101,7 +101,7 @@ func TestHostileValues(t *testing.T) {
 			if !utf8.ValidString(got) || strings.ContainsAny(got[:len(got)-1], "\x00\x1b\x7f\u009b\u202e\n") {
 				t.Errorf("%s %q: unsafe bytes in %q", format, key, got)
 			}
-			if len(got) > maxValue+1000 {
+			if len(got) > maxValueBytes+1000 {
 				t.Errorf("%s %q: %d bytes long", format, key, len(got))
 			}
 			if format == "json" && !json.Valid(buf.Bytes()) {

@@ -38,7 +38,7 @@ func line(t *testing.T, buf *bytes.Buffer) map[string]any {
 	return m
 }
 
-func TestOptions(t *testing.T) {
+func TestNewValidatesLevelAndFormat(t *testing.T) {
 	for _, format := range append(Formats, "") {
 		for _, level := range append(Levels, "") {
 			if _, _, err := New(Options{Writer: io.Discard, Level: level, Format: format}); err != nil {
@@ -53,7 +53,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-func TestLevels(t *testing.T) {
+func TestLoggerFiltersByLevel(t *testing.T) {
 	for i, level := range Levels {
 		var buf bytes.Buffer
 		log, _, err := New(Options{Writer: &buf, Level: level})
@@ -70,7 +70,7 @@ func TestLevels(t *testing.T) {
 	}
 }
 
-func TestLogfmt(t *testing.T) {
+func TestConsoleFormatWritesLogfmt(t *testing.T) {
 	log, buf := newTest(t, "console")
 	log.With("cluster", "main").WithGroup("probe").Warn("member unreachable",
 		"endpoint", "10.0.0.1:2379", "err", errors.New("connection refused"), "attempt", 3,
@@ -174,7 +174,7 @@ func TestBuiltinsCannotBeOverwritten(t *testing.T) {
 	}
 }
 
-func TestConcurrent(t *testing.T) {
+func TestConcurrentLoggingKeepsLinesIntact(t *testing.T) {
 	log, buf := newTest(t, "json")
 	var wg sync.WaitGroup
 	for i := range 8 {

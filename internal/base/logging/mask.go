@@ -15,9 +15,9 @@ var secretKeys = []string{
 	"api_key", "apikey", "private_key", "routing_key", "credentials", "cookie",
 }
 
-// masked returns the mask if key indicates a credential, and value otherwise. The key may have a group prefix
+// maskByKey returns the mask if key indicates a credential, and value otherwise. The key may have a group prefix
 // ("auth.password"), and may use any case and hyphens in place of underscores.
-func masked(key string, value any) any {
+func maskByKey(key string, value any) any {
 	switch value.(type) {
 	case nil, bool, int64, uint64, float64:
 		return value
@@ -31,9 +31,9 @@ func masked(key string, value any) any {
 	return value
 }
 
-// credentials lists patterns for secrets embedded in other text. For example, an HTTP error quotes the URL,
+// credentialPatterns lists patterns for secrets embedded in other text. For example, an HTTP error quotes the URL,
 // and a database driver's error quotes the connection string.
-var credentials = []struct {
+var credentialPatterns = []struct {
 	hint  string // required substring, checked before the slower regular expression
 	shape *regexp.Regexp
 	with  string
@@ -63,7 +63,7 @@ var credentials = []struct {
 // Masked masks URL passwords, tokens and similar credentials in text. It is exported for output that does not
 // go through the logger.
 func Masked(text string) string {
-	for _, c := range credentials {
+	for _, c := range credentialPatterns {
 		if strings.Contains(text, c.hint) {
 			text = c.shape.ReplaceAllString(text, c.with)
 		}
@@ -71,10 +71,10 @@ func Masked(text string) string {
 	return text
 }
 
-// otherSecrets returns patterns for secrets in other programs' output. Each pattern's first group captures
+// externalSecretPatterns returns patterns for secrets in other programs' output. Each pattern's first group captures
 // the text before the secret. The patterns are not applied to our own messages, where the text after "name:"
 // is not a secret.
-var otherSecrets = sync.OnceValue(func() []*regexp.Regexp {
+var externalSecretPatterns = sync.OnceValue(func() []*regexp.Regexp {
 	const (
 		name = `(?:password|passwd|passphrase|token|secret(?:[-_]?access)?(?:[-_]?key)?)`
 		// A flag and its value may be two items of a list, as Python and Ansible print a command.
@@ -98,10 +98,10 @@ var otherSecrets = sync.OnceValue(func() []*regexp.Regexp {
 	return all
 })
 
-// MaskedQuote is a stricter version of Masked for lines written by other programs.
-func MaskedQuote(text string) string {
-	text = maskedFields(Masked(text))
-	for _, secret := range otherSecrets() {
+// MaskExternal is a stricter version of Masked for lines written by other programs.
+func MaskExternal(text string) string {
+	text = maskJSONFields(Masked(text))
+	for _, secret := range externalSecretPatterns() {
 		text = secret.ReplaceAllString(text, "${1}"+mask)
 	}
 	return text
@@ -113,7 +113,7 @@ var jsonSecret = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)("[^"\\]*(?:` + strings.Join(secretKeys, "|") + `)"\s*:\s*)"(?:[^"\\]|\\.)*"`)
 })
 
-// maskedFields masks the string values of secret fields in JSON text.
-func maskedFields(text string) string {
+// maskJSONFields masks the string values of secret fields in JSON text.
+func maskJSONFields(text string) string {
 	return jsonSecret().ReplaceAllString(text, `${1}"`+mask+`"`)
 }

@@ -15,13 +15,13 @@ import (
 	"unicode/utf8"
 )
 
-// maxValue is the maximum length of a value, in bytes. Remote errors are logged, and may be
+// maxValueBytes is the maximum length of a value, in bytes. Remote errors are logged, and may be
 // megabytes long. A stack trace fits.
-const maxValue = 16 << 10
+const maxValueBytes = 16 << 10
 
-// plain converts v to a type that both encoders can always print: nil, a boolean, a finite
+// toPrintable converts v to a type that both encoders can always print: nil, a boolean, a finite
 // number, a string or, for JSON, a structured value that has been encoded already.
-func (s *sink) plain(v any) any {
+func (s *sink) toPrintable(v any) any {
 	if sv, ok := v.(slog.Value); ok {
 		v = sv.Any()
 	}
@@ -29,7 +29,7 @@ func (s *sink) plain(v any) any {
 	case nil, bool, int64, uint64:
 		return x
 	case float64:
-		return number(x)
+		return jsonSafeFloat(x)
 	case string:
 		return sanitize(x)
 	case []byte:
@@ -39,13 +39,13 @@ func (s *sink) plain(v any) any {
 	case time.Time:
 		return x.UTC().Format(time.RFC3339Nano) // unlike MarshalText, accepts every year
 	}
-	return s.rendered(v)
+	return s.renderValue(v)
 }
 
-// rendered converts a value of any other type to a printable one. It prefers the text and JSON marshalling
+// renderValue converts a value of any other type to a printable one. It prefers the text and JSON marshalling
 // methods, because types that hide a secret implement them. It never formats v with fmt, which prints
 // unexported fields without calling their methods.
-func (s *sink) rendered(v any) (out any) {
+func (s *sink) renderValue(v any) (out any) {
 	rv := reflect.ValueOf(v)
 	defer func() {
 		if p := recover(); p == nil {
@@ -69,7 +69,7 @@ func (s *sink) rendered(v any) (out any) {
 	case error:
 		return sanitize(x.Error())
 	case json.Marshaler:
-		return s.encoded(v)
+		return s.encodeJSON(v)
 	case fmt.Stringer:
 		return sanitize(x.String())
 	}
@@ -82,15 +82,15 @@ func (s *sink) rendered(v any) (out any) {
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
 		return rv.Uint()
 	case reflect.Float32, reflect.Float64:
-		return number(rv.Float())
+		return jsonSafeFloat(rv.Float())
 	case reflect.String:
 		return sanitize(rv.String())
 	}
-	return s.encoded(v)
+	return s.encodeJSON(v)
 }
 
-// encoded returns v as JSON: a structured value for the JSON encoder, a string for logfmt.
-func (s *sink) encoded(v any) any {
+// encodeJSON returns v as JSON: a structured value for the JSON encoder, a string for logfmt.
+func (s *sink) encodeJSON(v any) any {
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)
 	enc.SetEscapeHTML(false)
@@ -102,15 +102,15 @@ func (s *sink) encoded(v any) any {
 	if strings.HasPrefix(text, `"`) && json.Unmarshal([]byte(text), &str) == nil {
 		return sanitize(str)
 	}
-	text = sanitize(maskedFields(text))
+	text = sanitize(maskJSONFields(text))
 	if s.json && json.Valid([]byte(text)) { // invalid if sanitize truncated it
 		return json.RawMessage(text)
 	}
 	return text
 }
 
-// number returns f, or a string if JSON cannot represent it, as for NaN.
-func number(f float64) any {
+// jsonSafeFloat returns f, or a string if JSON cannot represent it, as for NaN.
+func jsonSafeFloat(f float64) any {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return strconv.FormatFloat(f, 'g', -1, 64)
 	}
@@ -121,9 +121,9 @@ func number(f float64) any {
 // without characters that can control a terminal or reorder a line. The encoders already
 // escape line breaks and NUL.
 func sanitize(text string) string {
-	if n := len(text); n > maxValue {
-		cut := maxValue
-		for cut > maxValue-utf8.UTFMax && !utf8.RuneStart(text[cut]) {
+	if n := len(text); n > maxValueBytes {
+		cut := maxValueBytes
+		for cut > maxValueBytes-utf8.UTFMax && !utf8.RuneStart(text[cut]) {
 			cut--
 		}
 		text = fmt.Sprintf("%s... (%d bytes)", text[:cut], n)

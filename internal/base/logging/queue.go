@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// stallTime is how long a write may block before the log's reader is considered stalled.
-	stallTime = 3 * time.Second
-	// stalledBacklog is the maximum number of queued bytes while the reader is stalled.
-	stalledBacklog = 256 << 10
+	// stallTimeout is how long a write may block before the log's reader is considered stalled.
+	stallTimeout = 3 * time.Second
+	// maxStalledBacklog is the maximum number of queued bytes while the reader is stalled.
+	maxStalledBacklog = 256 << 10
 	// maxBacklog is the maximum number of queued bytes while the reader is making progress. It is large so
 	// that a burst loses no lines.
 	maxBacklog = 16 << 20
@@ -33,29 +33,29 @@ type Queue struct {
 
 	to io.Writer
 
-	mu       sync.Mutex    // guards the fields below
-	lines    [][]byte      // queued lines; lines[0] is being written
-	backlog  int           // total size of lines, in bytes
-	finished uint64        // number of lines that have left the queue
-	movedAt  time.Time     // when the write of lines[0] began
-	moved    chan struct{} // closed and replaced when a line leaves the queue
-	gap      uint64        // dropped lines not yet reported to OnGap
-	lost     uint64        // lines that were dropped or could not be written
-	cause    error         // why the first line was lost
+	mu              sync.Mutex    // guards the fields below
+	lines           [][]byte      // queued lines; lines[0] is being written
+	backlog         int           // total size of lines, in bytes
+	finished        uint64        // number of lines that have left the queue
+	lastProgress    time.Time     // when the write of lines[0] began
+	progress        chan struct{} // closed and replaced when a line leaves the queue
+	unreportedDrops uint64        // dropped lines not yet reported to OnGap
+	lost            uint64        // lines that were dropped or could not be written
+	firstErr        error         // why the first line was lost
 }
 
 // NewQueue returns a Queue for a writer. Call Flush after the last line.
-func NewQueue(to io.Writer) *Queue { return &Queue{to: to, moved: make(chan struct{})} }
+func NewQueue(to io.Writer) *Queue { return &Queue{to: to, progress: make(chan struct{})} }
 
 // Write queues a line, or drops it if the queue is full. It never blocks or fails.
 func (q *Queue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
-	full := q.backlog >= maxBacklog || q.backlog >= stalledBacklog && q.stalled()
+	full := q.backlog >= maxBacklog || q.backlog >= maxStalledBacklog && q.stalled()
 	if full {
-		q.gap++
-		q.lose(errStalled)
+		q.unreportedDrops++
+		q.recordLoss(errStalled)
 	} else {
 		q.push(line)
 	}
@@ -108,7 +108,7 @@ func (q *Queue) Flush() error {
 	}
 
 	if lost := q.lost + uint64(len(q.lines)); lost > 0 {
-		return fmt.Errorf("%d log lines could not be written; the first error was: %w", lost, cmp.Or(q.cause, errStalled))
+		return fmt.Errorf("%d log lines could not be written; the first error was: %w", lost, cmp.Or(q.firstErr, errStalled))
 	}
 	return nil
 }
@@ -132,12 +132,12 @@ func (q *Queue) noteProgress(err error) (gap uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
-	q.movedAt = time.Now()
+	q.lastProgress = time.Now()
 	if err != nil {
-		q.lose(err)
+		q.recordLoss(err)
 	}
 	if len(q.lines) == 1 {
-		gap, q.gap = q.gap, 0
+		gap, q.unreportedDrops = q.unreportedDrops, 0
 	}
 	return gap
 }
@@ -152,8 +152,8 @@ func (q *Queue) pop() (next []byte, more bool) {
 	q.lines = q.lines[1:]
 	q.finished++
 
-	close(q.moved)
-	q.moved = make(chan struct{})
+	close(q.progress)
+	q.progress = make(chan struct{})
 
 	if len(q.lines) == 0 {
 		q.lines = nil
@@ -168,26 +168,26 @@ func (q *Queue) push(line []byte) {
 	q.backlog += len(line)
 
 	if len(q.lines) == 1 {
-		q.movedAt = time.Now()
+		q.lastProgress = time.Now()
 		go q.drain(q.lines[0])
 	}
 }
 
-func (q *Queue) lose(cause error) {
+func (q *Queue) recordLoss(cause error) {
 	q.lost++
-	q.cause = cmp.Or(q.cause, cause)
+	q.firstErr = cmp.Or(q.firstErr, cause)
 }
 
-func (q *Queue) stalled() bool { return time.Since(q.movedAt) >= stallTime }
+func (q *Queue) stalled() bool { return time.Since(q.lastProgress) >= stallTimeout }
 
-// awaitProgress releases mu until a line leaves the queue, for at most stallTime.
+// awaitProgress releases mu until a line leaves the queue, for at most stallTimeout.
 func (q *Queue) awaitProgress() {
-	moved := q.moved
+	moved := q.progress
 	q.mu.Unlock()
 	defer q.mu.Lock()
 
 	select {
 	case <-moved:
-	case <-time.After(stallTime):
+	case <-time.After(stallTimeout):
 	}
 }

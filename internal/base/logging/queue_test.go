@@ -34,7 +34,7 @@ func writeLines(w io.Writer, size int) string {
 	return all.String()
 }
 
-func TestSlowReaderLosesNothing(t *testing.T) {
+func TestQueueDropsNothingForSlowReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &slowReader{resumed: make(chan struct{})}
 		close(r.resumed)
@@ -46,7 +46,7 @@ func TestSlowReaderLosesNothing(t *testing.T) {
 		}
 
 		began := time.Now()
-		want += writeLines(q, 4*stalledBacklog)
+		want += writeLines(q, 4*maxStalledBacklog)
 		if took := time.Since(began); took > 0 {
 			t.Errorf("logging took %v", took)
 		}
@@ -56,13 +56,13 @@ func TestSlowReaderLosesNothing(t *testing.T) {
 	})
 }
 
-func TestStalledReaderLosesOnlyOrdinaryLines(t *testing.T) {
+func TestStalledQueueKeepsLosslessWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &slowReader{resumed: make(chan struct{})}
 		q := NewQueue(r)
 		q.OnGap = func(dropped uint64) { fmt.Fprintln(q, "dropped", dropped) }
-		kept := writeLines(q, stalledBacklog)
-		time.Sleep(stallTime)
+		kept := writeLines(q, maxStalledBacklog)
+		time.Sleep(stallTimeout)
 
 		began := time.Now()
 		writeLines(q, 7*lineSize)
@@ -97,7 +97,7 @@ func TestFullQueueDoesNotPreventExit(t *testing.T) {
 		defer cancel()
 		writeLines(q.Lossless(ctx), lineSize)
 		err := q.Flush()
-		if took := time.Since(began); took < time.Minute || took > time.Minute+2*stallTime || err == nil {
+		if took := time.Since(began); took < time.Minute || took > time.Minute+2*stallTimeout || err == nil {
 			t.Errorf("the exit took %v: %v", took, err)
 		}
 

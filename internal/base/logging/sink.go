@@ -11,8 +11,8 @@ import (
 	"github.com/go-kit/log"
 )
 
-// lineTime is the format of a line's timestamp: UTC, with milliseconds.
-const lineTime = "2006-01-02T15:04:05.000Z07:00"
+// timestampFormat is the format of a line's timestamp: UTC, with milliseconds.
+const timestampFormat = "2006-01-02T15:04:05.000Z07:00"
 
 // sink sits between slog-gokit, which passes a flat list of keys and slog values, and a
 // go-kit encoder. Without it, the JSON encoder would print every slog.Value as a string.
@@ -20,9 +20,9 @@ type sink struct {
 	next log.Logger
 	json bool // true if next encodes JSON, which keeps structured values
 
-	mu    sync.Mutex // guards the fields below
-	lost  int        // lines that could not be written
-	first error      // the first write error
+	mu       sync.Mutex // guards the fields below
+	lost     int        // lines that could not be written
+	firstErr error      // the first write error
 }
 
 // Log implements go-kit's Logger. The key-value pairs up to and including msg are built-in fields. The rest
@@ -33,11 +33,11 @@ func (s *sink) Log(kv ...any) error {
 		key, _ := kv[i].(string)
 		if own {
 			own = key != slog.MessageKey
-			kv[i+1] = ownValue(kv[i+1])
+			kv[i+1] = builtinValue(kv[i+1])
 			continue
 		}
 		key = attrKey(key)
-		kv[i], kv[i+1] = key, masked(key, s.plain(kv[i+1]))
+		kv[i], kv[i+1] = key, maskByKey(key, s.toPrintable(kv[i+1]))
 	}
 
 	err := s.next.Log(kv...)
@@ -45,7 +45,7 @@ func (s *sink) Log(kv ...any) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.lost++
-		s.first = cmp.Or(s.first, err)
+		s.firstErr = cmp.Or(s.firstErr, err)
 	}
 	return err
 }
@@ -57,15 +57,15 @@ func (s *sink) flush() error {
 	if s.lost == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d log lines could not be written; the first error was: %w", s.lost, s.first)
+	return fmt.Errorf("%d log lines could not be written; the first error was: %w", s.lost, s.firstErr)
 }
 
-// ownValue makes the value of a built-in field printable. Our messages are constant, but messages from
+// builtinValue makes the value of a built-in field printable. Our messages are constant, but messages from
 // net/http may contain anything.
-func ownValue(v any) any {
+func builtinValue(v any) any {
 	switch x := v.(type) {
 	case time.Time:
-		return x.UTC().Format(lineTime)
+		return x.UTC().Format(timestampFormat)
 	case string:
 		return sanitize(x)
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 // A fatal error in one of etcd's libraries must not end a process that monitors
 // clusters.
-func TestSilentZapSurvivesFatalErrors(t *testing.T) {
+func TestSilentZapPanicsInsteadOfExiting(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("no panic")

@@ -30,11 +30,11 @@ func NewDirectory(prefix string) string { return `"$(` + Call("mktemp -d", prefi
 
 // KeepCopy returns script lines that copy dir to a [NewDirectory], following symbolic links.
 func KeepCopy(dir, prefix string) []string {
-	return Writing(NewDirectory(prefix), Call("cp -a -L", dir)+` "$copy"`)
+	return RemoveOnFailure(NewDirectory(prefix), Call("cp -a -L", dir)+` "$copy"`)
 }
 
-// Writing wraps commands so that target is removed unless they all succeed. target must already be
+// RemoveOnFailure wraps commands so that target is removed unless they all succeed. target must already be
 // shell-quoted, and the commands can refer to it as $copy.
-func Writing(target string, commands ...string) []string {
+func RemoveOnFailure(target string, commands ...string) []string {
 	return slices.Concat([]string{"remove_on_failure " + target}, commands, []string{"trap - EXIT HUP INT TERM # The copy is complete."})
 }

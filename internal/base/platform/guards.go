@@ -25,12 +25,12 @@ func BelongsTo(dataDir string, member uint64) string {
 	return Call("holds_member", dataDir, hex.EncodeToString(binary.AppendUvarint(nil, member)))
 }
 
-// LogInPlace returns the lines of [RequireLogInPlace] wrapped in a [Script].
-func (s Site) LogInPlace() []string { return Script(RequireLogInPlace(s)...) }
+// LogInPlace returns the lines of [RequireNoExternalWAL] wrapped in a [Script].
+func (s Site) LogInPlace() []string { return Script(RequireNoExternalWAL(s)...) }
 
-// RequireLogInPlace returns script lines that fail if the member is known to have WAL files outside its data
+// RequireNoExternalWAL returns script lines that fail if the member is known to have WAL files outside its data
 // directory. etcd would replay that WAL on top of different data.
-func RequireLogInPlace(s Site) []string {
+func RequireNoExternalWAL(s Site) []string {
 	if s.WALDir == "" {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (b Backup) require(s Site, next string) []string {
 }
 
 // StopsInWords reports whether the operator must stop the member by hand because there is no command for it.
-func (s Site) StopsInWords() bool { return slices.ContainsFunc(s.Stop(), display.InWords) }
+func (s Site) StopsInWords() bool { return slices.ContainsFunc(s.Stop(), display.IsInstruction) }
 
 // Mark is the path of an empty marker directory, which records that a plan has already changed the data on a
 // machine. Running the plan again would discard everything written since.
@@ -87,8 +87,8 @@ func (m Mark) Absent() string {
 	return display.Require("[ ! -e "+quoted(string(m))+" ]", "This plan has already changed this machine. To start again, print a new plan.")
 }
 
-// Unless returns script lines that exit successfully if the marker exists, and otherwise run commands.
-func (m Mark) Unless(commands ...string) []string {
+// SkipIfSet returns script lines that exit successfully if the marker exists, and otherwise run commands.
+func (m Mark) SkipIfSet(commands ...string) []string {
 	skip := display.If("[ -e "+quoted(string(m))+" ]", "echo 'The step has succeeded: it has nothing to do on this machine.' >&2", "exit 0")
 	return append(skip, commands...)
 }

@@ -18,22 +18,22 @@ const onlyInBlock = "${in_block?} "
 // exits when a guard fails.
 const enterBlock = "case $- in *e*) in_block= ;; esac # Run the whole block, in a root shell (sudo -i)."
 
-// harmless matches the lines that need no [onlyInBlock]. Any other line is assumed to change something.
-var harmless = regexp.MustCompile(strings.Join([]string{
+// safeLinePattern matches the lines that need no [onlyInBlock]. Any other line is assumed to change something.
+var safeLinePattern = regexp.MustCompile(strings.Join([]string{
 	`^([#()]|(if|else|fi|case|esac)\b|\w+=)|;;$`,              // shell syntax
 	`^(require_|is_|read_back |fail )|\|\| fail '[^|]*'$|^! `, // guards and reads
 	`^etcd-monitor ctl `, // It has its own guards, and asks before it changes anything.
 }, "|"))
 
-// confine splits commands into lines and prefixes [onlyInBlock] to each line that may change something.
-func confine(commands []string) []string {
+// confineToBlock splits commands into lines and prefixes [onlyInBlock] to each line that may change something.
+func confineToBlock(commands []string) []string {
 	lines := strings.Split(escapeNewlines(strings.Join(commands, "\n")), "\n")
 
 	continued := false
 	for i, line := range lines {
 		// Guard loop conditions too: run on its own, a loop that waits for etcd to stop would never end.
 		command := strings.TrimPrefix(strings.TrimLeft(line, " "), "while ")
-		if !continued && !harmless.MatchString(command) {
+		if !continued && !safeLinePattern.MatchString(command) {
 			lines[i] = strings.TrimSuffix(line, command) + onlyInBlock + command
 		}
 		continued = strings.HasSuffix(line, `\`)
@@ -41,9 +41,9 @@ func confine(commands []string) []string {
 	return lines
 }
 
-// quotation matches quoted shell strings. It also matches escapes and comments, so that an apostrophe in them
+// quotedStringPattern matches quoted shell strings. It also matches escapes and comments, so that an apostrophe in them
 // is not mistaken for an opening quote.
-var quotation = regexp.MustCompile(`\\.|\$'(\\.|[^'\\])*'|'[^']*'|# .*`)
+var quotedStringPattern = regexp.MustCompile(`\\.|\$'(\\.|[^'\\])*'|'[^']*'|# .*`)
 
 const (
 	newline       = `"${newline?}"`
@@ -52,7 +52,7 @@ const (
 
 // escapeNewlines keeps each quoted string on one line, so that no part of it can be mistaken for a command.
 func escapeNewlines(script string) string {
-	return quotation.ReplaceAllStringFunc(script, func(name string) string {
+	return quotedStringPattern.ReplaceAllStringFunc(script, func(name string) string {
 		if strings.HasPrefix(name, "$") {
 			return strings.ReplaceAll(name, "\n", `\n`)
 		}

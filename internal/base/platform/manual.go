@@ -52,7 +52,7 @@ func ReadBack(ctl string) ManualStep {
 
 	return Manual(outline, text, func(site Site) []string {
 		seconds := readBackSeconds
-		if display.InWords(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
+		if display.IsInstruction(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
 			seconds = 0
 		}
 		with := func(client string) []string { return []string{fmt.Sprintf("read_back %d %s", seconds, client)} }

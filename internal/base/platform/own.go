@@ -7,16 +7,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// OwnRestore is like [Site.Restore], but also checks the backup's size and hash. Each script block runs the
+// NativeRestore is like [Site.Restore], but also checks the backup's size and hash. Each script block runs the
 // guard lines first.
-func OwnRestore(s Site, backup Backup, guard []string) (_ display.Step, ok bool) {
-	return s.own(s.Name.row().Restore, ownInput{Backup: backup, guard: guard})
+func NativeRestore(s Site, backup Backup, guard []string) (_ display.Step, ok bool) {
+	return s.expandProcedure(s.Name.row().Restore, procedureInput{Backup: backup, guard: guard})
 }
 
-// OwnRecovery is like [Site.Recover], but also takes the database size in bytes. Each script block runs the
+// NativeRecovery is like [Site.Recover], but also takes the database size in bytes. Each script block runs the
 // guard lines first.
-func OwnRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool) {
-	return s.own(s.Name.row().Recover, ownInput{Backup: Backup{Size: size}, guard: guard})
+func NativeRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool) {
+	return s.expandProcedure(s.Name.row().Recover, procedureInput{Backup: Backup{Size: size}, guard: guard})
 }
 
 // RecoversRemotely reports whether the platform's own recovery changes all members from one machine.
@@ -25,18 +25,18 @@ func RecoversRemotely(s Site) bool {
 	return p.Recover.Text != "" && p.Unit == "" && p.Manifest == ""
 }
 
-// ownInput holds the plan-specific values for a platform's own procedure.
-type ownInput struct {
+// procedureInput holds the plan-specific values for a platform's own procedure.
+type procedureInput struct {
 	Backup // A recovery sets only Size, as a lower bound.
 
 	guard []string
 }
 
-// own expands a platform's own procedure into script blocks, starting a new block after each written
+// expandProcedure expands a platform's own procedure into script blocks, starting a new block after each written
 // instruction such as "On the others:". It returns false if the platform has no such procedure.
-func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
+func (s Site) expandProcedure(step display.Step, in procedureInput) (display.Step, bool) {
 	if len(step.Commands) == 1 && len(in.guard) == 0 {
-		step.Commands = s.ownLines(step.Commands[0], in)
+		step.Commands = s.expandCommand(step.Commands[0], in)
 		return step, true
 	}
 
@@ -47,18 +47,18 @@ func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
 		}
 		block := Script(slices.Concat(in.guard, lines)...)[0]
 		if slices.ContainsFunc(commands, display.IsBlock) {
-			block = display.Following(block)
+			block = display.SkipIfLastFailed(block)
 		}
 		commands = append(commands, block)
 		lines = nil
 	}
 
 	for _, command := range step.Commands {
-		if display.InWords(command) {
+		if display.IsInstruction(command) {
 			endBlock()
 			commands = append(commands, command)
 		} else {
-			lines = append(lines, s.ownLines(command, in)...)
+			lines = append(lines, s.expandCommand(command, in)...)
 		}
 	}
 	endBlock()
@@ -67,9 +67,9 @@ func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
 	return step, step.Text != ""
 }
 
-// ownLines expands one command or placeholder from the platform table into script lines.
-func (s Site) ownLines(command string, in ownInput) []string {
-	if s.PlanID == "" && (command == once || command == done) {
+// expandCommand expands one command or placeholder from the platform table into script lines.
+func (s Site) expandCommand(command string, in procedureInput) []string {
+	if s.PlanID == "" && (command == requireNoMark || command == setMark) {
 		return nil
 	}
 
@@ -78,15 +78,15 @@ func (s Site) ownLines(command string, in ownInput) []string {
 	needed := in.Size + RestoreOverhead
 
 	switch command {
-	case once:
+	case requireNoMark:
 		return []string{MarkOf(db, s.PlanID).Absent()}
-	case done:
+	case setMark:
 		return []string{MarkOf(db, s.PlanID).Set()}
 	case moveDB:
 		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNew(db, db+".old")...)
-	case sameBackup:
+	case requireBackup:
 		return in.Require(s)
-	case noOtherBackup:
+	case verifyBackupIfPresent:
 		if in.SHA256 == "" || in.Live { // A live database differs on every server.
 			return nil
 		}
@@ -95,12 +95,12 @@ func (s Site) ownLines(command string, in ownInput) []string {
 		return display.If("[ -e "+quoted(in.File)+" ]", in.require(s, next)...)
 	case keepEarlierCopy:
 		return MoveToNew("db", "db.old")
-	case roomBeside:
+	case requireRestoreSpace:
 		return []string{fmt.Sprintf("require_room %s $((%d - $(%s)))", data, needed, Call("spare_bytes", s.Data()))}
-	case roomInstead:
+	case requireReplaceSpace:
 		return []string{fmt.Sprintf("require_room_to_replace %s %d", data, needed)}
-	case roomHere:
+	case requireSpaceInCwd:
 		return []string{fmt.Sprintf("require_room . %d", in.Size)}
 	}
-	return s.replace([]string{command}, "{file}", quoted(in.File))
+	return s.replacePlaceholders([]string{command}, "{file}", quoted(in.File))
 }

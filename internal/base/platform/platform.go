@@ -41,15 +41,15 @@ const (
 type Platform struct {
 	Name  Name
 	Title string
-	// Recognised describes how the platform's members are detected on their host. It is empty if they cannot
+	// DetectedBy describes how the platform's members are detected on their host. It is empty if they cannot
 	// be detected.
-	Recognised string
-	// sign matches paths, URLs and names that are specific to this platform. If other platforms have copied
-	// them, secondSign is set and must match one of the clues too.
-	sign, secondSign *regexp.Regexp
-	// WasRun is true if our tests run the steps on the real platform. Otherwise the steps were derived from
+	DetectedBy string
+	// signature matches paths, URLs and names that are specific to this platform. If other platforms have copied
+	// them, secondSignature is set and must match one of the clues too.
+	signature, secondSignature *regexp.Regexp
+	// Tested is true if our tests run the steps on the real platform. Otherwise the steps were derived from
 	// the platform's source code.
-	WasRun bool
+	Tested bool
 
 	Unit, Manifest, DataDir string // default values
 
@@ -87,7 +87,7 @@ func (n Name) row() *Platform {
 			return &table[i]
 		}
 	}
-	return &unknown
+	return &unknownPlatform
 }
 
 // Infer identifies the platform from clues such as paths, URLs and names. It returns "" if no platform or
@@ -97,7 +97,7 @@ func Infer(clues ...string) Name {
 
 	var found Name
 	for i := range table {
-		if p := &table[i]; p.sign != nil && seen(p.sign) && (p.secondSign == nil || seen(p.secondSign)) {
+		if p := &table[i]; p.signature != nil && seen(p.signature) && (p.secondSignature == nil || seen(p.secondSignature)) {
 			if found != "" {
 				return ""
 			}

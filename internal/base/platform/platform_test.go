@@ -49,14 +49,14 @@ func TestDocument(t *testing.T) {
 func overview() string {
 	text := "\n| `--platform` | found on its host by | data directory, by default | steps |\n|---|---|---|---|\n"
 	for _, p := range table {
-		found, dir, run := p.Recognised, "`"+p.DataDir+"`", "not run"
+		found, dir, run := p.DetectedBy, "`"+p.DataDir+"`", "not run"
 		if found == "" {
 			found = "its running process only, without the platform"
 		}
 		if p.DataDir == "" || p.Name == Pod || p.Name == Compose {
 			dir = "in its volume"
 		}
-		if p.WasRun {
+		if p.Tested {
 			run = "run by our tests"
 		}
 		text += fmt.Sprintf("| `%s` | %s | %s | %s |\n", p.Name, found, dir, run)
@@ -103,7 +103,7 @@ func outline(s Site, step display.Step) display.Step {
 		case command == moveDB:
 			commands = append(commands, "# Move `"+s.rancherRoot()+"/server/db` aside as `ctl` or `diagnose` prints it.")
 		case !strings.HasPrefix(command, "{"):
-			commands = append(commands, s.ownLines(command, ownInput{Backup: Backup{File: "FILE"}})...)
+			commands = append(commands, s.expandCommand(command, procedureInput{Backup: Backup{File: "FILE"}})...)
 		}
 	}
 	return display.Do(step.Text, commands...)
@@ -131,7 +131,7 @@ func TestInfer(t *testing.T) {
 	}
 }
 
-func TestFlagsBelongInAFileThatIsRead(t *testing.T) {
+func TestConfigureNamesActiveConfigFile(t *testing.T) {
 	for site, want := range map[Site]string{
 		{Name: Debian}: "/etc/default/etcd",
 		{Name: Debian, ConfigFile: "/etc/etcd.yml"}: "/etc/etcd.yml",
@@ -144,7 +144,7 @@ func TestFlagsBelongInAFileThatIsRead(t *testing.T) {
 	}
 }
 
-func TestNoCommandKeepsANameInBraces(t *testing.T) {
+func TestCommandsHaveNoUnfilledPlaceholders(t *testing.T) {
 	for _, name := range append(Names(), "") {
 		if text := stepsOf(Name(name)); regexp.MustCompile(`\{\w+\}|''`).MatchString(text) {
 			t.Error(text)
@@ -152,7 +152,7 @@ func TestNoCommandKeepsANameInBraces(t *testing.T) {
 	}
 }
 
-func TestOnlyTheDataOfK3sIsMoved(t *testing.T) {
+func TestK3sRestoreMovesOnlyK3sData(t *testing.T) {
 	for dir, want := range map[string]string{
 		"/data/my k3s/server/db/etcd": `mv '/data/my k3s/server/db' `,
 		"/var/lib/etcd":               "mv /var/lib/rancher/k3s/server/db ",
@@ -163,14 +163,14 @@ func TestOnlyTheDataOfK3sIsMoved(t *testing.T) {
 	}
 }
 
-func TestAnUnknownPlatformHasWordsInTextAndSystemdInJSON(t *testing.T) {
+func TestUnknownPlatformKeepsSystemdCommandsInJSON(t *testing.T) {
 	step := Site{}.Do("Restart it:", Site.Restart)
 	if step.AsReleased().String() != "Restart it: `systemctl restart etcd`." || step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
 		t.Errorf("%s, and as released %s", step, step.AsReleased())
 	}
 }
 
-func TestSettingsHaveTheFormOfTheHost(t *testing.T) {
+func TestSettingsMatchMemberConfigStyle(t *testing.T) {
 	for site, want := range map[Site]string{
 		{Name: Kubeadm}:                      "--wal-dir=a-b",
 		{Name: Debian}:                       "ETCD_WAL_DIR=a-b",

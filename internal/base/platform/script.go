@@ -13,21 +13,21 @@ import (
 var functions string
 
 var (
-	definedName  = regexp.MustCompile(`(?m)^(\w+)\(\) \{`)
-	isDefinition = regexp.MustCompile(`^\w+\(\) \{\n`)
+	functionNamePattern = regexp.MustCompile(`(?m)^(\w+)\(\) \{`)
+	functionDefPattern  = regexp.MustCompile(`^\w+\(\) \{\n`)
 )
 
 // Script combines a step's commands into one shell block, preceded by the functions that they call or define.
 // If commands contains only written instructions, it is returned unchanged.
 func Script(commands ...string) []string {
-	if !slices.ContainsFunc(commands, func(command string) bool { return !display.InWords(command) }) {
+	if !slices.ContainsFunc(commands, func(command string) bool { return !display.IsInstruction(command) }) {
 		return commands
 	}
 
 	var definitions, lines []string
 	for _, command := range commands {
 		switch {
-		case !isDefinition.MatchString(command):
+		case !functionDefPattern.MatchString(command):
 			lines = append(lines, command)
 		case !slices.Contains(definitions, command):
 			definitions = append(definitions, command)
@@ -35,7 +35,7 @@ func Script(commands ...string) []string {
 	}
 
 	for _, function := range slices.Backward(strings.Split(strings.TrimSpace(functions), "\n\n")[1:]) {
-		call := regexp.MustCompile(`\b` + definedName.FindStringSubmatch(function)[1] + `\b`)
+		call := regexp.MustCompile(`\b` + functionNamePattern.FindStringSubmatch(function)[1] + `\b`)
 		if slices.ContainsFunc(slices.Concat(definitions, lines), call.MatchString) {
 			definitions = slices.Insert(definitions, 0, function)
 		}
@@ -46,7 +46,7 @@ func Script(commands ...string) []string {
 	}
 	lines = append(lines, reportSuccess(commands))
 
-	body := strings.Join(slices.Concat(definitions, confine(lines)), "\n")
+	body := strings.Join(slices.Concat(definitions, confineToBlock(lines)), "\n")
 	if strings.Contains(body, newline) {
 		body = defineNewline + "\n" + body
 	}
@@ -87,5 +87,5 @@ func DefineIsStopped(s Site, dataDir string) string {
 	case s.Name == Compose:
 		ask = []string{"! docker compose ps -q --status running SERVICE | grep -q ."}
 	}
-	return display.Function("is_stopped", append([]string{Call("is_unused", dataDir) + " || return 1"}, s.fill(ask)...)...)
+	return display.Function("is_stopped", append([]string{Call("is_unused", dataDir) + " || return 1"}, s.fillPlaceholders(ask)...)...)
 }

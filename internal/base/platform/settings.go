@@ -21,7 +21,7 @@ const (
 
 // WithForm returns a copy of s that records how the member was observed to receive its settings.
 func WithForm(s Site, form Form) Site {
-	s.seenForm = form
+	s.observedForm = form
 	return s
 }
 
@@ -31,7 +31,7 @@ func FormOf(s Site) Form {
 	if s.ConfigFile != "" {
 		return Keys
 	}
-	return cmp.Or(s.seenForm, s.Name.row().form)
+	return cmp.Or(s.observedForm, s.Name.row().form)
 }
 
 // VariableFor returns the environment variable that corresponds to an etcd flag.
@@ -62,9 +62,9 @@ func Settings(s Site, settings ...string) string {
 	}
 }
 
-// HowToRejoin returns instructions for starting a member that a plan has stopped, after ctl has added it back
+// RejoinInstructions returns instructions for starting a member that a plan has stopped, after ctl has added it back
 // to the cluster.
-func HowToRejoin(s Site) string {
+func RejoinInstructions(s Site) string {
 	if s.Name.row().Manifest == "" {
 		return "start the member on its old machine or a new one, with the settings that the command prints."
 	}

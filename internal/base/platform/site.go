@@ -24,15 +24,15 @@ type Site struct {
 	// PlanID is the ID of the plan being printed, if any; see [Mark].
 	PlanID string
 
-	seenForm Form
+	observedForm Form
 }
 
-// Hint is printed with the steps when the platform is unknown.
-const Hint = "The platform that starts etcd is unknown. Pass --platform to get the commands for your platform: see " +
+// UnknownHint is printed with the steps when the platform is unknown.
+const UnknownHint = "The platform that starts etcd is unknown. Pass --platform to get the commands for your platform: see " +
 	"https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/platforms.md"
 
 // Known reports whether the platform is known.
-func (s Site) Known() bool { return s.Name.row() != &unknown }
+func (s Site) Known() bool { return s.Name.row() != &unknownPlatform }
 
 // Title returns the platform's display name, or "" if the platform is unknown.
 func (s Site) Title() string { return s.Name.row().Title }
@@ -41,8 +41,8 @@ func (s Site) Title() string { return s.Name.row().Title }
 func (s Site) Caveat() string {
 	switch p := s.Name.row(); {
 	case !s.Known():
-		return Hint
-	case !p.WasRun:
+		return UnknownHint
+	case !p.Tested:
 		return "The steps for " + p.Title + " are based on its source and manual but have never been run in our tests. " +
 			"Compare them with the manual for your version."
 	}
@@ -50,7 +50,7 @@ func (s Site) Caveat() string {
 }
 
 // Data returns the data directory.
-func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.row().DataDir, UsualDataDir) }
+func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.row().DataDir, DefaultDataDir) }
 
 // Configure returns a sentence that tells the user where to set etcd's flags, or "" if that is unknown.
 func (s Site) Configure() string {
@@ -61,20 +61,20 @@ func (s Site) Configure() string {
 }
 
 // Status returns the commands that show whether the member is running.
-func (s Site) Status() []string { return s.fill(s.Name.row().Status) }
+func (s Site) Status() []string { return s.fillPlaceholders(s.Name.row().Status) }
 
 // Log returns the commands that run etcd-monitor explain on the member's log.
-func (s Site) Log() []string { return s.fill(s.Name.row().Log) }
+func (s Site) Log() []string { return s.fillPlaceholders(s.Name.row().Log) }
 
 // Stop returns the commands that stop the member and keep it stopped. otherPods lists other static pods to
 // stop with it, by manifest name without .yaml.
 func (s Site) Stop(otherPods ...string) []string {
-	return slices.Concat(s.forPods(otherPods, park), s.fill(s.Name.row().Stop))
+	return slices.Concat(s.forPods(otherPods, parkManifest), s.fillPlaceholders(s.Name.row().Stop))
 }
 
 // Start returns the commands that undo Stop. They do not wait for the member.
 func (s Site) Start(otherPods ...string) []string {
-	return slices.Concat(s.fill(s.Name.row().Start), s.forPods(otherPods, "[ ! -e {parked} ] || "+unpark))
+	return slices.Concat(s.fillPlaceholders(s.Name.row().Start), s.forPods(otherPods, "[ ! -e {parked} ] || "+unparkManifest))
 }
 
 // forPods expands command once for each of the given static pods. It returns nil unless the member is itself
@@ -86,7 +86,7 @@ func (s Site) forPods(pods []string, command string) (commands []string) {
 
 	for _, pod := range pods {
 		other := Site{Name: s.Name, Manifest: path.Dir(s.manifest()) + "/" + pod + ".yaml"}
-		commands = append(commands, other.fill([]string{command})...)
+		commands = append(commands, other.fillPlaceholders([]string{command})...)
 	}
 	return commands
 }
@@ -106,22 +106,22 @@ func (s Site) StartAndWait() []string {
 // Resume returns the commands that restart a member that exited on its own.
 func (s Site) Resume() []string {
 	if p := s.Name.row(); p.Resume != nil {
-		return s.fill(p.Resume)
+		return s.fillPlaceholders(p.Resume)
 	}
 	return s.Start()
 }
 
 // Reload returns the commands that make a changed service definition take effect at the next start.
-func (s Site) Reload() []string { return s.fill(s.Name.row().Reload) }
+func (s Site) Reload() []string { return s.fillPlaceholders(s.Name.row().Reload) }
 
 // Renew returns the commands that replace the member's expired certificates, or nil if the platform has no
 // such commands.
-func (s Site) Renew() []string { return s.fill(s.Name.row().Renew) }
+func (s Site) Renew() []string { return s.fillPlaceholders(s.Name.row().Renew) }
 
 // Restart returns the commands that stop and start the member.
 func (s Site) Restart() []string {
-	if stop := s.Stop(); slices.Equal(stop, s.fill([]string{"systemctl stop {unit}"})) {
-		return s.fill([]string{"systemctl restart {unit}"})
+	if stop := s.Stop(); slices.Equal(stop, s.fillPlaceholders([]string{"systemctl stop {unit}"})) {
+		return s.fillPlaceholders([]string{"systemctl restart {unit}"})
 	}
 	return slices.Concat(s.Stop(), s.Start())
 }
@@ -135,15 +135,15 @@ func (s Site) StartForced() (start, afterwards []string) {
 // ForceNewCluster returns the commands that start the stopped member once with --force-new-cluster. They
 // remove the flag again even if the start fails. readyCheck is a command that succeeds once the member is
 // serving requests.
-func (s Site) ForceNewCluster(answers string) []string {
+func (s Site) ForceNewCluster(readyCheck string) []string {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	switch p := s.Name.row(); {
 	case p.Manifest != "":
 		// The kubelet does not report when etcd has started, and it restarts the pod once the flag is removed.
-		force := s.fill([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`})[0]
+		force := s.fillPlaceholders([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`})[0]
 		return []string{
-			s.fill([]string{`sed -i --follow-symlinks '/^ *- --force-new-cluster/d' {parked}`})[0],
-			finally(s.Start()[0], force, Await(answers)),
+			s.fillPlaceholders([]string{`sed -i --follow-symlinks '/^ *- --force-new-cluster/d' {parked}`})[0],
+			withCleanup(s.Start()[0], force, Await(readyCheck)),
 		}
 	case p.Unit != "" && s.ConfigFile != "":
 		// The file may already contain the key, either set to false or left by an earlier attempt. systemd
@@ -151,15 +151,15 @@ func (s Site) ForceNewCluster(answers string) []string {
 		file := quoted(s.ConfigFile)
 		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
 		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file
-		return []string{remove, finally(remove, force, s.StartAndWait()[0], Await(answers))}
+		return []string{remove, withCleanup(remove, force, s.StartAndWait()[0], Await(readyCheck))}
 	case p.Unit != "":
-		return []string{finally("systemctl unset-environment "+variable, "systemctl set-environment "+variable+"=true", s.StartAndWait()[0])}
+		return []string{withCleanup("systemctl unset-environment "+variable, "systemctl set-environment "+variable+"=true", s.StartAndWait()[0])}
 	}
 	return []string{"# Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."}
 }
 
-// finally returns a subshell that runs commands and then undo, even if the commands fail or are interrupted.
-func finally(undo string, commands ...string) string {
+// withCleanup returns a subshell that runs commands and then undo, even if the commands fail or are interrupted.
+func withCleanup(undo string, commands ...string) string {
 	lines := []string{"trap " + quoted(undo+" || exit 1") + " EXIT", "trap 'exit 1' HUP INT TERM"}
 	for _, command := range commands {
 		lines = append(lines, command+" || exit")
@@ -178,14 +178,16 @@ func Await(command string) string {
 // Restore returns the platform's own procedure for restoring a backup. ok is false if the generic etcd
 // commands apply.
 func (s Site) Restore(file string) (_ display.Step, ok bool) {
-	return OwnRestore(s, Backup{File: file}, nil)
+	return NativeRestore(s, Backup{File: file}, nil)
 }
 
 // Recover is like Restore, but for rebuilding the cluster from one member's data after the quorum is lost.
-func (s Site) Recover() (_ display.Step, ok bool) { return OwnRecovery(s, 0, nil) }
+func (s Site) Recover() (_ display.Step, ok bool) { return NativeRecovery(s, 0, nil) }
 
 // Replace is like Restore, for replacing a member while the others have a quorum.
-func (s Site) Replace() (_ display.Step, ok bool) { return s.own(s.Name.row().Replace, ownInput{}) }
+func (s Site) Replace() (_ display.Step, ok bool) {
+	return s.expandProcedure(s.Name.row().Replace, procedureInput{})
+}
 
 // Do returns a step with the commands for this site. If the platform is unknown, the step's Released field
 // holds the systemd commands, to keep the JSON output backward compatible.
@@ -197,16 +199,16 @@ func (s Site) Do(text string, commands func(Site) []string) display.Step {
 	return step
 }
 
-func (s Site) fill(commands []string) []string {
+func (s Site) fillPlaceholders(commands []string) []string {
 	manifest := s.manifest()
-	return s.replace(commands,
+	return s.replacePlaceholders(commands,
 		"{manifest}", quoted(manifest), "{parked}", quoted(Parked+"/"+path.Base(manifest)), "{manifests}", quoted(path.Dir(manifest)))
 }
 
-// replace fills in all placeholders in one pass, so that braces within a path are not expanded again.
-func (s Site) replace(commands []string, more ...string) (filled []string) {
+// replacePlaceholders fills in all placeholders in one pass, so that braces within a path are not expanded again.
+func (s Site) replacePlaceholders(commands []string, more ...string) (filled []string) {
 	rootFlag := ""
-	if root := s.rancherRoot(); root+inRancher != s.Name.row().DataDir {
+	if root := s.rancherRoot(); root+rancherEtcdSubdir != s.Name.row().DataDir {
 		rootFlag = " --data-dir=" + quoted(root)
 	}
 
@@ -221,10 +223,10 @@ func (s Site) replace(commands []string, more ...string) (filled []string) {
 // does not have the expected suffix, it returns the platform's default, so that an unrelated parent directory
 // is never moved.
 func (s Site) rancherRoot() string {
-	if root, ok := strings.CutSuffix(s.Data(), inRancher); ok {
+	if root, ok := strings.CutSuffix(s.Data(), rancherEtcdSubdir); ok {
 		return root
 	}
-	return strings.TrimSuffix(s.Name.row().DataDir, inRancher)
+	return strings.TrimSuffix(s.Name.row().DataDir, rancherEtcdSubdir)
 }
 
 func quoted(word string) string { return display.ShellQuote(word) }

@@ -15,7 +15,7 @@ import (
 )
 
 // A second reset would drop what was written since the first, and the step for the others would move the only data.
-func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
+func TestK3sResetRunsOnceIfPastedTwice(t *testing.T) {
 	bin := t.TempDir()
 	for name, prints := range map[string]string{"systemctl": "$1", "k3s": "reset", "mv": "mv"} {
 		if err := os.WriteFile(bin+"/"+name, []byte("#!/bin/sh\necho "+prints), 0o700); err != nil {
@@ -24,7 +24,7 @@ func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 
-	step, _ := OwnRestore(Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}, Backup{File: "FILE"}, nil)
+	step, _ := NativeRestore(Site{Name: K3s, DataDir: t.TempDir() + rancherEtcdSubdir, PlanID: "1"}, Backup{File: "FILE"}, nil)
 	text := strings.Join(step.Commands, "\n") + "\n"
 
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", text+text).Output()
@@ -33,7 +33,7 @@ func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
 	}
 }
 
-func TestAFailedStartTakesTheFlagAway(t *testing.T) {
+func TestForceNewClusterUnsetsFlagIfStartFails(t *testing.T) {
 	commands := Site{Name: Systemd}.ForceNewCluster("true")
 	const standIn = "systemctl() { echo $1; [ $1 != start ]; }\n"
 
@@ -43,7 +43,7 @@ func TestAFailedStartTakesTheFlagAway(t *testing.T) {
 	}
 }
 
-func TestAnOwnRestoreChecksRoomFirst(t *testing.T) {
+func TestNativeRestoreChecksFreeSpaceFirst(t *testing.T) {
 	bin := t.TempDir()
 	for _, name := range []string{"systemctl", "k3s", "rke2", "rke2-killall.sh", "k0s", "sudo"} {
 		if err := os.WriteFile(bin+"/"+name, []byte("#!/bin/sh\necho changed"), 0o700); err != nil {
@@ -54,7 +54,7 @@ func TestAnOwnRestoreChecksRoomFirst(t *testing.T) {
 
 	for _, name := range []Name{K3s, RKE2, K0s, OpenShift} {
 		for size, fits := range map[int64]bool{1: true, 1 << 60: false} {
-			step, _ := OwnRestore(Site{Name: name, DataDir: t.TempDir() + inRancher}, Backup{File: "FILE", Size: size}, nil)
+			step, _ := NativeRestore(Site{Name: name, DataDir: t.TempDir() + rancherEtcdSubdir}, Backup{File: "FILE", Size: size}, nil)
 			out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(step.Commands, "\n")).CombinedOutput()
 
 			changed, refused := strings.Contains(string(out), "changed"), strings.Contains(string(out), "bytes are needed")
@@ -65,7 +65,7 @@ func TestAnOwnRestoreChecksRoomFirst(t *testing.T) {
 	}
 }
 
-func TestAnOwnRestoreChecksTheBackupFirst(t *testing.T) {
+func TestNativeRestoreVerifiesBackupFirst(t *testing.T) {
 	const program = "#!/bin/sh\necho changed"
 	bin := t.TempDir()
 	for _, name := range []string{"systemctl", "k3s", "rke2", "rke2-killall.sh", "talosctl", "etcd-monitor", "backup"} {
@@ -78,7 +78,7 @@ func TestAnOwnRestoreChecksTheBackupFirst(t *testing.T) {
 	for _, name := range []Name{K3s, RKE2, Talos} {
 		for content, same := range map[string]bool{program: true, "another": false} {
 			backup := Backup{File: bin + "/backup", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content)))}
-			step, _ := OwnRestore(Site{Name: name, DataDir: t.TempDir() + inRancher}, backup, nil)
+			step, _ := NativeRestore(Site{Name: name, DataDir: t.TempDir() + rancherEtcdSubdir}, backup, nil)
 			out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(step.Commands, "\n")).CombinedOutput()
 
 			changed, refused := strings.Contains(string(out), "changed\n"), strings.Contains(string(out), "is not the backup")
@@ -90,7 +90,7 @@ func TestAnOwnRestoreChecksTheBackupFirst(t *testing.T) {
 }
 
 // This machine's own backup may be newer than the plan's.
-func TestARefusedBackupIsKeptBeforeItIsReplaced(t *testing.T) {
+func TestBackupMismatchAdviceKeepsExistingFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	step := Script(Backup{File: "it's.db", SHA256: "ab"}.Require(Site{})...)[0]
 
@@ -111,16 +111,16 @@ func TestARefusedBackupIsKeptBeforeItIsReplaced(t *testing.T) {
 }
 
 // A member in a crash loop changes its database faster than anybody can print a new plan.
-func TestAChangedDatabaseLeadsToTheStopCommand(t *testing.T) {
+func TestChangedLiveDatabaseSuggestsStopCommand(t *testing.T) {
 	live := Backup{File: os.DevNull, SHA256: "ab", Live: true}
-	k3s, _ := OwnRestore(Site{Name: K3s}, live, nil)
+	k3s, _ := NativeRestore(Site{Name: K3s}, live, nil)
 	if everyServer := k3s.Commands[1]; strings.Contains(everyServer, "require_backup") {
 		t.Errorf("the other servers are refused for their own databases: %s", everyServer)
 	}
 
 	for want, commands := range map[string][]string{
 		"run: systemctl stop etcd": Script(live.Require(Site{Name: Systemd})...),
-		"mv " + usualManifest:      Script(live.Require(Site{Name: Kubeadm})...),
+		"mv " + defaultManifest:    Script(live.Require(Site{Name: Kubeadm})...),
 		"run: systemctl stop k3s":  k3s.Commands[3:4],
 	} {
 		out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(commands, "\n")).CombinedOutput()
@@ -130,7 +130,7 @@ func TestAChangedDatabaseLeadsToTheStopCommand(t *testing.T) {
 	}
 }
 
-func TestARemoteRestoreKeepsTheCurrentData(t *testing.T) {
+func TestRemoteRestoreTriesToSaveCurrentDataFirst(t *testing.T) {
 	const standIn = `#!/bin/sh
 echo "$*"
 case "$*" in *"$FAILS"*) exit 1 ;; esac`
@@ -166,7 +166,7 @@ case "$*" in *"$FAILS"*) exit 1 ;; esac`
 }
 
 // The advice of repair corrupt is for a cluster that has worked. After a restore, it would spread the wrong backup.
-func TestAComparisonGivesOnlyItsOwnAdvice(t *testing.T) {
+func TestCompareMembersHidesRepairAdvice(t *testing.T) {
 	client := display.Function("client", `echo '"m3 has different data from m1 and m2"'`, "echo 'Run member replace.' >&2", "return 1")
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", Script(client, "compare_members client")[0]).CombinedOutput()
 
@@ -190,7 +190,7 @@ func asJSON(t *testing.T, commands ...string) []string {
 	return step.Commands
 }
 
-func TestCommandsInJSONChainWithOddPaths(t *testing.T) {
+func TestJSONCommandsCanBeChainedWithUnusualPaths(t *testing.T) {
 	for _, name := range []string{"it's \"$a\" # b", "a\n7\tb\n", `[a]*\{}`, "\x1b'\n"} {
 		for _, shell := range []string{"sh", "bash"} {
 			dir := t.TempDir() + "/" + name + "/" + name
@@ -222,7 +222,7 @@ func TestCommandsInJSONChainWithOddPaths(t *testing.T) {
 	}
 }
 
-func TestAWaitPrintsOnlyItsLastError(t *testing.T) {
+func TestAwaitPrintsOnlyLastError(t *testing.T) {
 	for attempts, want := range map[string]string{"3": "", "99": "The wait has timed out. error 60\n"} {
 		const standIns = `n=1; sleep() { n=$((n + 1)); }; try() { echo "error $n" >&2; [ $n = $1 ]; }; `
 		out, err := exec.CommandContext(t.Context(), "sh", "-ec", standIns+Await("try "+attempts)).CombinedOutput()
@@ -232,7 +232,7 @@ func TestAWaitPrintsOnlyItsLastError(t *testing.T) {
 	}
 }
 
-func TestReadingBackNeverFails(t *testing.T) {
+func TestReadBackAlwaysExitsZero(t *testing.T) {
 	for client, reads := range map[string]bool{"true": true, "false": false, "./absent": false} {
 		out, err := exec.CommandContext(t.Context(), "sh", "-c", ReadBack(client).At(Site{}).Commands[0]).CombinedOutput()
 

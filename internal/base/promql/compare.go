@@ -6,9 +6,9 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// Normal holds the normalised forms of a query. Queries are compared in these forms because each server
+// NormalForms holds the normalised forms of a query. Queries are compared in these forms because each server
 // formats them differently.
-type Normal struct {
+type NormalForms struct {
 	// Exact is the same for queries that differ only in formatting or label order.
 	Exact string
 	// Shape omits all labels, numbers and strings, so it stays the same when a query is adapted to another site.
@@ -16,10 +16,10 @@ type Normal struct {
 }
 
 // Normalize returns the normal forms of a query.
-func Normalize(query string) (Normal, error) {
+func Normalize(query string) (NormalForms, error) {
 	expr, err := parseQuery(query)
 	if err != nil {
-		return Normal{}, err
+		return NormalForms{}, err
 	}
 
 	walk(expr, func(node parser.Node) {
@@ -42,7 +42,7 @@ func Normalize(query string) (Normal, error) {
 			node.Val = ""
 		}
 	})
-	return Normal{Exact: exact, Shape: expr.String()}, nil
+	return NormalForms{Exact: exact, Shape: expr.String()}, nil
 }
 
 func labelLists(node parser.Node) []*[]string {

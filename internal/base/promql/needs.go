@@ -27,9 +27,9 @@ func (s Selector) String() string {
 	return (&parser.VectorSelector{Name: s.Name, LabelMatchers: s.matchers}).String()
 }
 
-// Admits reports whether the selector could match a series, given only some of the series' labels. Matchers
+// MayMatch reports whether the selector could match a series, given only some of the series' labels. Matchers
 // on other labels are ignored.
-func (s Selector) Admits(some map[string]string) bool {
+func (s Selector) MayMatch(some map[string]string) bool {
 	return !slices.ContainsFunc(s.matchers, func(m *labels.Matcher) bool {
 		value, known := some[m.Name]
 		return known && !m.Matches(value)
@@ -51,59 +51,61 @@ func (q Query) Selectors() (all []Selector) {
 	return all
 }
 
-// Supply describes whether an expression is always empty and, if so, which missing series are the cause.
-type Supply struct {
-	Empty bool
-	Lacks []string
+// Availability describes whether an expression is always empty and, if so, which missing series are the cause.
+type Availability struct {
+	Empty   bool
+	Missing []string
 }
 
 // Or combines two alternatives: the result is empty only if both s and other are empty.
-func (s Supply) Or(other Supply) Supply {
+func (s Availability) Or(other Availability) Availability {
 	if !s.Empty || !other.Empty {
-		return Supply{}
+		return Availability{}
 	}
 	return s.merge(other)
 }
 
 // and combines two operands that are both required. It lists no missing series if one operand would be empty
 // even with all series present, as when a rule reads its own earlier result.
-func (s Supply) and(other Supply) Supply {
-	if s.Empty && len(s.Lacks) == 0 || other.Empty && len(other.Lacks) == 0 {
-		return Supply{Empty: true}
+func (s Availability) and(other Availability) Availability {
+	if s.Empty && len(s.Missing) == 0 || other.Empty && len(other.Missing) == 0 {
+		return Availability{Empty: true}
 	}
 	return s.merge(other)
 }
 
-func (s Supply) merge(other Supply) Supply {
-	lacks := slices.Concat(s.Lacks, other.Lacks)
+func (s Availability) merge(other Availability) Availability {
+	lacks := slices.Concat(s.Missing, other.Missing)
 	slices.Sort(lacks)
-	return Supply{Empty: s.Empty || other.Empty, Lacks: slices.Compact(lacks)}
+	return Availability{Empty: s.Empty || other.Empty, Missing: slices.Compact(lacks)}
 }
 
-// Supply determines whether the query can ever return a result, whatever the sample values. The callback
+// Availability determines whether the query can ever return a result, whatever the sample values. The callback
 // provides the same information for each selector.
-func (q Query) Supply(of func(Selector) Supply) Supply { return supply(q.expr, of) }
+func (q Query) Availability(of func(Selector) Availability) Availability {
+	return availability(q.expr, of)
+}
 
-func supply(node parser.Node, of func(Selector) Supply) Supply {
+func availability(node parser.Node, of func(Selector) Availability) Availability {
 	switch node := node.(type) {
 	case *parser.VectorSelector:
 		return of(Selector{node.Name, node.LabelMatchers})
 	case *parser.BinaryExpr:
 		if node.Op == parser.LOR {
-			return supply(node.LHS, of).Or(supply(node.RHS, of))
+			return availability(node.LHS, of).Or(availability(node.RHS, of))
 		}
 		if node.Op == parser.LUNLESS {
-			return supply(node.LHS, of)
+			return availability(node.LHS, of)
 		}
 	case *parser.Call:
 		if isAbsent(node) {
-			return Supply{}
+			return Availability{}
 		}
 	}
 
-	var all Supply
+	var all Availability
 	for _, child := range parser.Children(node) {
-		all = all.and(supply(child, of))
+		all = all.and(availability(child, of))
 	}
 	return all
 }
@@ -112,9 +114,9 @@ func isAbsent(call *parser.Call) bool {
 	return call.Func.Name == "absent" || call.Func.Name == "absent_over_time"
 }
 
-// Keeps reports whether the query's result can carry the label. The callback reports whether a selector's
+// KeepsLabel reports whether the query's result can carry the label. The callback reports whether a selector's
 // series can carry it.
-func (q Query) Keeps(label string, has func(Selector) bool) bool {
+func (q Query) KeepsLabel(label string, has func(Selector) bool) bool {
 	var keeps func(parser.Node) bool
 	keeps = func(node parser.Node) bool {
 		if expr, ok := node.(parser.Expr); ok && expr.Type() == parser.ValueTypeScalar {

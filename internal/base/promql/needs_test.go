@@ -14,26 +14,26 @@ func mustParse(t *testing.T, query string) Query {
 	return q
 }
 
-func TestSupply(t *testing.T) {
+func TestAvailabilityListsMissingSeries(t *testing.T) {
 	t.Parallel()
-	onlyA := func(s Selector) Supply {
+	onlyA := func(s Selector) Availability {
 		if s.Name == "a" || s.Name == "never" {
-			return Supply{Empty: s.Name == "never"}
+			return Availability{Empty: s.Name == "never"}
 		}
-		return Supply{Empty: true, Lacks: []string{s.Name}}
+		return Availability{Empty: true, Missing: []string{s.Name}}
 	}
 	for query, want := range map[string]string{
 		"a or x": "", "x or a": "", "x or y": "x y", "a and x": "x", "x / y > a": "x y", "a unless x": "", "x unless y": "x",
 		"absent(x)": "", "a and absent_over_time(x[5m])": "", "vector(1)": "", "a > scalar(x)": "x",
 		"sum(max_over_time((-rate(x[5m]))[1h:]))": "x", "(a or x) * (y or y)": "y", "x or never and y": "x", "x or a and never": "x",
 	} {
-		if got := mustParse(t, query).Supply(onlyA); strings.Join(got.Lacks, " ") != want || got.Empty != (want != "") {
+		if got := mustParse(t, query).Availability(onlyA); strings.Join(got.Missing, " ") != want || got.Empty != (want != "") {
 			t.Errorf("%s: %+v, want %q", query, got, want)
 		}
 	}
 }
 
-func TestKeeps(t *testing.T) {
+func TestQueryKeepsLabel(t *testing.T) {
 	t.Parallel()
 	for query, want := range map[string]bool{
 		"rate(a[5m]) > 1": true, "1 < a": true, "sum(a)": false, "sum by (l) (a)": true, "sum without (l) (a)": false,
@@ -41,7 +41,7 @@ func TestKeeps(t *testing.T) {
 		"a / on (k) x": false, "a / on (l) x": true, "a / ignoring (l) x": false, "x * scalar(a)": false,
 		"a * on (k) group_left x": true, "a * on (k) group_right x": false, "x * on (k) group_left (l) a": true,
 	} {
-		if got := mustParse(t, query).Keeps("l", func(s Selector) bool { return s.Name == "a" }); got != want {
+		if got := mustParse(t, query).KeepsLabel("l", func(s Selector) bool { return s.Name == "a" }); got != want {
 			t.Errorf("%s: %t", query, got)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// masked makes a query parsable by substituting valid values for Grafana's duration variables and printf's
+// fillPlaceholders makes a query parsable by substituting valid values for Grafana's duration variables and printf's
 // %q. Each value is padded to the length of its placeholder, so that positions in the query do not shift.
-var masked = strings.NewReplacer(
+var fillPlaceholders = strings.NewReplacer(
 	"$__rate_interval", "5m              ",
 	"$__interval", "5m         ",
 	"$__range", "5m      ",
@@ -20,7 +20,7 @@ var masked = strings.NewReplacer(
 
 // parseQuery parses the query of a rule, an annotation or a dashboard.
 func parseQuery(query string) (parser.Expr, error) {
-	expr, err := parser.NewParser(parser.Options{}).ParseExpr(masked(query))
+	expr, err := parser.NewParser(parser.Options{}).ParseExpr(fillPlaceholders(query))
 	if err != nil {
 		return nil, fmt.Errorf("query %q: %w", query, err)
 	}

@@ -23,12 +23,12 @@ func TestQueryForm(t *testing.T) {
 		{query: `a and on () b and on (name) c and on (cluster) d`, want: `a and on () b and on (name) c and on (etcd, cluster, team) d`},
 		{query: `a and on (job, instance) up`, want: `a and on (job, instance) up`},
 		{query: `a:b and on (job) c:d`, options: native, want: `a:b and on (job, cluster, team) c:d`},
-		{query: `up{` + Guess + noCompanion + `, a="b"}`, options: native, want: `up{job="«keep:x»", a="b"}`},
+		{query: `up{` + DefaultJobMatcher + excludeCompanionJobs + `, a="b"}`, options: native, want: `up{job="«keep:x»", a="b"}`},
 		{query: `label_replace(a, "cluster", "cluster", 'cluster', "cluster")`, want: `label_replace(a, "etcd", "cluster", 'cluster', "cluster")`},
 		{query: `label_join(a, "b", "cluster", "job", "cluster")`, want: `label_join(a, "b", "cluster", "job", "etcd")`},
 		{query: `etcd_monitor_a{exported_cluster!=""} + b{exported_cluster!=""}`, want: `etcd_monitor_a{exported_etcd!=""} + b{exported_cluster!=""}`},
 		{
-			query: `rate(a{cluster=~"$cluster"}[$__rate_interval])`, options: Options{Pin: `,LABEL=~"$LABEL"`},
+			query: `rate(a{cluster=~"$cluster"}[$__rate_interval])`, options: Options{KeepMatcher: `,LABEL=~"$LABEL"`},
 			want: `rate(a{etcd=~"$cluster",cluster=~"$cluster",team=~"$team"}[$__rate_interval])`,
 		},
 		{query: `rate(a[5m] offset 1m) + b:c + ALERTS`, options: native, want: `rate(a{job="«keep:x»"}[5m] offset 1m) + b:c + ALERTS`},
@@ -48,7 +48,7 @@ func TestQueryForm(t *testing.T) {
 	}
 }
 
-func TestLimitMustStandOnce(t *testing.T) {
+func TestQueryFormRequiresLimitExactlyOnce(t *testing.T) {
 	for _, query := range []string{"a > 2", "a > 1 and b >= 1"} {
 		if form, err := QueryForm(query, Options{Limits: map[string]float64{"slow": 1}}); err == nil {
 			t.Errorf("%s became %s", query, form)
@@ -82,7 +82,7 @@ func TestTemplateForm(t *testing.T) {
 	}
 }
 
-func TestQueryThatCannotFollowIsRefused(t *testing.T) {
+func TestTemplateFormRejectsUnsupportedQueries(t *testing.T) {
 	for _, text := range []string{
 		`{{ query $value }}`, `{{ print "a" "b" | query }}`, `{{ query "a{" }}`, `{{ printf "a{cluster=%q}" $labels.job | query }}`,
 	} {
@@ -92,7 +92,7 @@ func TestQueryThatCannotFollowIsRefused(t *testing.T) {
 	}
 }
 
-func TestMetrics(t *testing.T) {
+func TestMetricsReturnsSortedUniqueNames(t *testing.T) {
 	got, err := Metrics(`sum by (x) (rate(b{y="z"}[$__range])) or max_over_time(a:c[1h:]) or b`)
 	if err != nil || !slices.Equal(got, []string{"a:c", "b"}) {
 		t.Errorf("got %v, %v", got, err)

@@ -8,21 +8,21 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// Guess is the default matcher that queries use to find etcd targets that have never been scraped
+// DefaultJobMatcher is the default matcher that queries use to find etcd targets that have never been scraped
 // successfully. If the site configures a selector, that selector replaces it.
-const Guess = `job=~".*etcd.*"`
+const DefaultJobMatcher = `job=~".*etcd.*"`
 
-// noCompanion is an optional matcher after [DefaultJobMatcher] that excludes other programs with etcd in
+// excludeCompanionJobs is an optional matcher after [DefaultJobMatcher] that excludes other programs with etcd in
 // their job name. A site's selector replaces both matchers.
-const noCompanion = `, job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"`
+const excludeCompanionJobs = `, job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"`
 
 // Options selects the slots that [QueryForm] inserts in addition to the slots for label names.
 type Options struct {
 	// Native marks a query on etcd's own metrics. Its scraped series are restricted to the site's etcd targets.
 	Native bool
-	// Pin is a matcher template such as `,LABEL=%q`. It is appended to each matcher on the cluster label,
+	// KeepMatcher is a matcher template such as `,LABEL=%q`. It is appended to each matcher on the cluster label,
 	// once per kept label.
-	Pin string
+	KeepMatcher string
 	// Limits maps each threshold name to its default value, which must appear exactly once on the right of >
 	// or >= in the query.
 	Limits map[string]float64
@@ -37,18 +37,18 @@ func QueryForm(query string, o Options) (string, error) {
 	}
 	f := queryForm{Options: o, text: query, tokens: tokensOf(query)}
 
-	f.groupings()
+	f.rewriteGroupings()
 	walk(expr, func(node parser.Node) {
 		switch node := node.(type) {
 		case *parser.VectorSelector:
-			f.selector(node)
+			f.rewriteSelector(node)
 		case *parser.Call:
-			f.labelArguments(node)
+			f.rewriteLabelArguments(node)
 		}
 	})
 
 	for name, usual := range o.Limits {
-		if found := f.limit(expr, name, usual); found != 1 {
+		if found := f.rewriteLimit(expr, name, usual); found != 1 {
 			return "", fmt.Errorf("query %q: expected exactly one comparison with the %s limit (%g), found %d", query, name, usual, found)
 		}
 	}
@@ -67,7 +67,7 @@ type queryForm struct {
 // tokensOf returns the tokens of a valid query. The last one is EOF.
 func tokensOf(query string) []parser.Item {
 	var tokens []parser.Item
-	for lexer := parser.Lex(masked(query)); ; {
+	for lexer := parser.Lex(fillPlaceholders(query)); ; {
 		var token parser.Item
 		lexer.NextItem(&token)
 		if token.Typ != parser.COMMENT {
@@ -79,22 +79,22 @@ func tokensOf(query string) []parser.Item {
 	}
 }
 
-// until returns the tokens from index from up to the next token of type end, and that token's position in the text.
-func (f *queryForm) until(from int, end parser.ItemType) ([]parser.Item, int) {
+// tokensUntil returns the tokens from index from up to the next token of type end, and that token's position in the text.
+func (f *queryForm) tokensUntil(from int, end parser.ItemType) ([]parser.Item, int) {
 	rest := f.tokens[from:]
 	n := slices.IndexFunc(rest, func(t parser.Item) bool { return t.Typ == end })
 	return rest[:n], int(rest[n].Pos)
 }
 
-// groupings inserts slots into the label lists after by, without, on, ignoring, group_left and group_right.
-func (f *queryForm) groupings() {
+// rewriteGroupings inserts slots into the label lists after by, without, on, ignoring, group_left and group_right.
+func (f *queryForm) rewriteGroupings() {
 	keywords := []parser.ItemType{parser.BY, parser.WITHOUT, parser.ON, parser.IGNORING, parser.GROUP_LEFT, parser.GROUP_RIGHT}
 	for i, keyword := range f.tokens {
 		if !slices.Contains(keywords, keyword.Typ) || f.tokens[i+1].Typ != parser.LEFT_PAREN {
 			continue
 		}
 
-		list, end := f.until(i+2, parser.RIGHT_PAREN)
+		list, end := f.tokensUntil(i+2, parser.RIGHT_PAREN)
 		has := map[string]bool{}
 		for _, label := range list {
 			has[label.Val] = true
@@ -113,7 +113,7 @@ func (f *queryForm) groupings() {
 	}
 }
 
-func (f *queryForm) selector(s *parser.VectorSelector) {
+func (f *queryForm) rewriteSelector(s *parser.VectorSelector) {
 	ours := strings.HasPrefix(s.Name, "etcd_monitor_")
 	selects := f.Native && !ours && !strings.Contains(s.Name, ":") && !strings.HasPrefix(s.Name, "ALERTS")
 
@@ -128,23 +128,23 @@ func (f *queryForm) selector(s *parser.VectorSelector) {
 		return
 	}
 
-	matchers, _ := f.until(brace+1, parser.RIGHT_BRACE)
+	matchers, _ := f.tokensUntil(brace+1, parser.RIGHT_BRACE)
 	for m := range slices.Chunk(matchers, 4) { // A matcher is a name, an operator, a value and a comma.
 		name, from, to := m[0].Val, int(m[0].Pos), int(m[2].Pos)+len(m[2].Val)
 		switch {
 		case name == Cluster:
 			f.replace(from, name, ClusterSlot)
-			if f.Pin != "" {
-				f.insert(to, KeepSlot(f.Pin))
+			if f.KeepMatcher != "" {
+				f.insert(to, KeepSlot(f.KeepMatcher))
 			}
 		case name == "exported_"+Cluster && ours:
 			f.replace(from, name, "exported_"+ClusterSlot)
-		case f.text[from:to] == Guess && selects:
-			guess := Guess
-			if strings.HasPrefix(f.text[to:], noCompanion) {
-				guess += noCompanion
+		case f.text[from:to] == DefaultJobMatcher && selects:
+			guess := DefaultJobMatcher
+			if strings.HasPrefix(f.text[to:], excludeCompanionJobs) {
+				guess += excludeCompanionJobs
 			}
-			f.replace(from, guess, guessSlot(guess))
+			f.replace(from, guess, jobMatcherSlot(guess))
 			selects = false
 		}
 	}
@@ -153,9 +153,9 @@ func (f *queryForm) selector(s *parser.VectorSelector) {
 	}
 }
 
-// labelArguments inserts slots into the label name arguments of label_replace and label_join. A single-quoted
+// rewriteLabelArguments inserts slots into the label name arguments of label_replace and label_join. A single-quoted
 // 'cluster' refers to another program's label and is left unchanged.
-func (f *queryForm) labelArguments(call *parser.Call) {
+func (f *queryForm) rewriteLabelArguments(call *parser.Call) {
 	var names parser.Expressions
 	switch call.Func.Name {
 	case "label_replace":
@@ -171,9 +171,9 @@ func (f *queryForm) labelArguments(call *parser.Call) {
 	}
 }
 
-// limit replaces the default threshold with a slot wherever it appears on the right of > or >=, and returns
+// rewriteLimit replaces the default threshold with a slot wherever it appears on the right of > or >=, and returns
 // the number of replacements.
-func (f *queryForm) limit(expr parser.Expr, name string, usual float64) int {
+func (f *queryForm) rewriteLimit(expr parser.Expr, name string, usual float64) int {
 	found := 0
 	walk(expr, func(node parser.Node) {
 		comparison, ok := node.(*parser.BinaryExpr)

@@ -20,7 +20,7 @@ func Unscope(query string) (rest string, scope Selector) {
 
 	walk(expr, func(node parser.Node) {
 		if s, ok := node.(*parser.VectorSelector); ok {
-			added := scopeOf(s.LabelMatchers)
+			added := scopeMatchers(s.LabelMatchers)
 			scope.matchers = append(scope.matchers, added...)
 			s.LabelMatchers = slices.DeleteFunc(s.LabelMatchers, func(m *labels.Matcher) bool { return slices.Contains(added, m) })
 		}
@@ -28,9 +28,9 @@ func Unscope(query string) (rest string, scope Selector) {
 	return expr.String(), scope
 }
 
-// scopeOf returns the matchers that the chart added. They select the release, its clusters (or series without
+// scopeMatchers returns the matchers that the chart added. They select the release, its clusters (or series without
 // a cluster), or its namespace and Service.
-func scopeOf(matchers []*labels.Matcher) []*labels.Matcher {
+func scopeMatchers(matchers []*labels.Matcher) []*labels.Matcher {
 	var added, target []*labels.Matcher
 	for _, m := range matchers {
 		switch {

@@ -48,20 +48,20 @@ func KeepSlot(text string) string { return "«keep:" + text + "»" }
 // nothing if the site has no selector.
 func selectorSlot(text string) string { return "«selector:" + text + "»" }
 
-// guessSlot returns a slot that expands to the site's selector, or to text if the site has no selector.
-func guessSlot(text string) string { return "«guess:" + text + "»" }
+// jobMatcherSlot returns a slot that expands to the site's selector, or to text if the site has no selector.
+func jobMatcherSlot(text string) string { return "«guess:" + text + "»" }
 
 // LimitSlot returns a slot that expands to the site's value for the named threshold, or to text if the site
 // does not override it.
 func LimitSlot(name, text string) string { return "«limit:" + name + "=" + text + "»" }
 
-var slot = regexp.MustCompile(`«(\w+):([^»]*)»`)
+var slotPattern = regexp.MustCompile(`«(\w+):([^»]*)»`)
 
 // Fill replaces every slot in form with its value for this site. If the slots are inside string literals, as
 // in JSON, the caller must escape s.Selector first. Label names never need escaping.
 func (s Site) Fill(form string) string {
-	return slot.ReplaceAllStringFunc(form, func(found string) string {
-		parts := slot.FindStringSubmatch(found)
+	return slotPattern.ReplaceAllStringFunc(form, func(found string) string {
+		parts := slotPattern.FindStringSubmatch(found)
 		return s.fill(parts[1], parts[2])
 	})
 }
@@ -71,7 +71,7 @@ func (s Site) fill(kind, text string) string {
 	case "cluster":
 		return s.Label()
 	case "keep":
-		return s.repeat(text)
+		return s.repeatPerKeptLabel(text)
 	case "guess":
 		return cmp.Or(s.Selector, text)
 	case "selector":
@@ -89,7 +89,7 @@ func (s Site) fill(kind, text string) string {
 	panic("promql: there is no slot " + kind) // Forms are built only from bundled files.
 }
 
-func (s Site) repeat(text string) string {
+func (s Site) repeatPerKeptLabel(text string) string {
 	var all strings.Builder
 	for _, label := range s.Keep {
 		all.WriteString(strings.ReplaceAll(text, "LABEL", label))

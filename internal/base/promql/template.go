@@ -71,14 +71,14 @@ func (f *templateForm) visit(nodes ...parse.Node) {
 		case *parse.WithNode:
 			f.visit(node.Pipe, node.List, node.ElseList)
 		case *parse.PipeNode:
-			f.pipe(node)
+			f.visitPipe(node)
 		case *parse.ChainNode:
 			f.visit(node.Node)
-			f.field(node, node.Field)
+			f.visitField(node, node.Field)
 		case *parse.FieldNode:
-			f.field(node, node.Ident)
+			f.visitField(node, node.Ident)
 		case *parse.VariableNode:
-			f.field(node, node.Ident)
+			f.visitField(node, node.Ident)
 		case *parse.StringNode:
 			if node.Text == Cluster {
 				f.replace(int(node.Pos)+1, Cluster, ClusterSlot)
@@ -87,20 +87,20 @@ func (f *templateForm) visit(nodes ...parse.Node) {
 	}
 }
 
-func (f *templateForm) field(node parse.Node, names []string) {
+func (f *templateForm) visitField(node parse.Node, names []string) {
 	if names[len(names)-1] == Cluster {
-		f.replace(f.clusterIn(node), Cluster, ClusterSlot)
+		f.replace(f.clusterOffset(node), Cluster, ClusterSlot)
 	}
 }
 
-// clusterIn returns the offset of "cluster" in a field chain such as .Labels.cluster. The parser only reports
+// clusterOffset returns the offset of "cluster" in a field chain such as .Labels.cluster. The parser only reports
 // the position of one of the dots.
-func (f *templateForm) clusterIn(node parse.Node) int {
+func (f *templateForm) clusterOffset(node parse.Node) int {
 	at := int(node.Position())
 	return at + strings.Index(f.text[at:], "."+Cluster) + 1
 }
 
-func (f *templateForm) pipe(pipe *parse.PipeNode) {
+func (f *templateForm) visitPipe(pipe *parse.PipeNode) {
 	if pipe == nil {
 		return
 	}
@@ -114,15 +114,15 @@ func (f *templateForm) pipe(pipe *parse.PipeNode) {
 		if i > 0 {
 			source = pipe.Cmds[i-1]
 		}
-		if err := f.query(source); err != nil {
+		if err := f.rewriteQuery(source); err != nil {
 			f.err = errors.Join(f.err, fmt.Errorf("%s: %w", pipe, err))
 		}
 	}
 }
 
-// query inserts slots into the query string that command contains. Wherever a printf query matches on the
+// rewriteQuery inserts slots into the query string that command contains. Wherever a printf query matches on the
 // alert's cluster, matchers and arguments for the kept labels are added too.
-func (f *templateForm) query(command *parse.CommandNode) error {
+func (f *templateForm) rewriteQuery(command *parse.CommandNode) error {
 	var text *parse.StringNode
 	if len(command.Args) > 1 && slices.Contains([]string{"query", "printf"}, command.Args[0].String()) {
 		text, _ = command.Args[1].(*parse.StringNode)
@@ -133,7 +133,7 @@ func (f *templateForm) query(command *parse.CommandNode) error {
 	f.queries = append(f.queries, text.Text)
 
 	const pin = ",LABEL=%q"
-	form, err := QueryForm(text.Text, Options{Pin: pin})
+	form, err := QueryForm(text.Text, Options{KeepMatcher: pin})
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (f *templateForm) query(command *parse.CommandNode) error {
 		if !strings.HasSuffix(part, "%q") || verbs > len(values) || values[verbs-1].String() != "$labels."+Cluster {
 			return errors.New("a matcher on the cluster label must take its value from $labels.cluster")
 		}
-		f.insert(f.clusterIn(values[verbs-1])+len(Cluster), KeepSlot(" $labels.LABEL"))
+		f.insert(f.clusterOffset(values[verbs-1])+len(Cluster), KeepSlot(" $labels.LABEL"))
 	}
 	return nil
 }

@@ -13,9 +13,9 @@ import (
 
 var errUTF32 = errors.New("the file is in UTF-32: save it as UTF-8")
 
-// unpackers maps the magic bytes of each compression format to the command that decompresses it. No text file
+// decompressCommands maps the magic bytes of each compression format to the command that decompresses it. No text file
 // begins with these bytes.
-var unpackers = map[string]string{
+var decompressCommands = map[string]string{
 	"\x1f\x8b\x08":     "gzip -dc",
 	"\x28\xb5\x2f\xfd": "zstd -dc",
 	"\xfd7zX":          "xz -dc",
@@ -31,7 +31,7 @@ func NewReader(r io.Reader) io.Reader {
 	var b [4]byte
 	copy(b[:], head)
 
-	for magic, command := range unpackers {
+	for magic, command := range decompressCommands {
 		if strings.HasPrefix(string(head), magic) {
 			return errorReader{fmt.Errorf("the file is compressed, but only plain text is supported: unpack it with %s", command)}
 		}

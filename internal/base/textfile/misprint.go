@@ -56,37 +56,37 @@ func Quoted(value string) bool {
 
 // Word processors substitute these characters for ASCII quotes and hyphens.
 const (
-	curly  = "“”„‟‘’‚‛"
-	dashes = "‐‑‒–—―−"
+	curlyQuotes = "“”„‟‘’‚‛"
+	dashes      = "‐‑‒–—―−"
 )
 
-// invisible reports whether r is a non-ASCII space or an invisible formatting character, which parsers do not
+// isInvisible reports whether r is a non-ASCII space or an invisible formatting character, which parsers do not
 // treat as white space.
-func invisible(r rune) bool {
+func isInvisible(r rune) bool {
 	return r > unicode.MaxASCII && (unicode.IsSpace(r) || unicode.Is(unicode.Cf, r))
 }
 
-// describe explains what is wrong with a lookalike or invisible character and how to fix it. It returns ""
+// describeLookalike explains what is wrong with a lookalike or invisible character and how to fix it. It returns ""
 // for any other character.
-func describe(r rune) string {
+func describeLookalike(r rune) string {
 	switch {
-	case strings.ContainsRune(curly, r):
+	case strings.ContainsRune(curlyQuotes, r):
 		return fmt.Sprintf("%c (%U) is a curly quote: write ' or \"", r, r)
 	case strings.ContainsRune(dashes, r):
 		return fmt.Sprintf("%c (%U) is a long dash: write -", r, r)
 	case unicode.Is(unicode.Cf, r):
 		return fmt.Sprintf("%U is invisible: delete it", r)
-	case invisible(r):
+	case isInvisible(r):
 		return fmt.Sprintf("%U looks like a space but is a different character: replace it with a normal space", r)
 	}
 	return ""
 }
 
-// Misprint finds a lookalike character that probably changes the meaning of word by accident: curly quotes
+// FindLookalike finds a lookalike character that probably changes the meaning of word by accident: curly quotes
 // around it, a long dash in place of a list item's hyphen, or a non-ASCII space or invisible character at
 // either end or after a colon. These characters are allowed elsewhere in the word. The offset is in runes.
 // The message is "" if nothing is found.
-func Misprint(word string) (offset int, message string) {
+func FindLookalike(word string) (offset int, message string) {
 	chars := []rune(word)
 	if len(chars) == 0 {
 		return 0, ""
@@ -94,28 +94,28 @@ func Misprint(word string) (offset int, message string) {
 
 	first, last := chars[0], chars[len(chars)-1]
 	switch {
-	case strings.ContainsRune(curly, first) && len(chars) > 1 && strings.ContainsRune(curly+`'"`, last):
-		return 0, describe(first)
+	case strings.ContainsRune(curlyQuotes, first) && len(chars) > 1 && strings.ContainsRune(curlyQuotes+`'"`, last):
+		return 0, describeLookalike(first)
 	case strings.ContainsRune(dashes, first) && len(chars) > 1 && unicode.IsSpace(chars[1]):
-		return 0, describe(first)
-	case invisible(first):
-		return 0, describe(first)
-	case invisible(last):
-		return len(chars) - 1, describe(last)
+		return 0, describeLookalike(first)
+	case isInvisible(first):
+		return 0, describeLookalike(first)
+	case isInvisible(last):
+		return len(chars) - 1, describeLookalike(last)
 	}
 
 	for i, r := range chars[1:] {
-		if chars[i] == ':' && invisible(r) {
-			return i + 1, describe(r)
+		if chars[i] == ':' && isInvisible(r) {
+			return i + 1, describeLookalike(r)
 		}
 	}
 	return 0, ""
 }
 
-// MisprintedCommand scans shell-quoted command lines for the first unquoted word that begins with a curly
+// FindLookalikeInCommands scans shell-quoted command lines for the first unquoted word that begins with a curly
 // quote or a long dash. An argument in curly quotes would be split at its spaces, and a flag with a long dash
 // would be taken for a name. Line and column start at 1. The message is "" if there is no such word.
-func MisprintedCommand(text string) (line, column int, message string) {
+func FindLookalikeInCommands(text string) (line, column int, message string) {
 	line = 1
 	var quote, before rune = 0, ' '
 	comment := false
@@ -126,8 +126,8 @@ func MisprintedCommand(text string) (line, column int, message string) {
 		switch {
 		case before == '\\' && quote != '\'':
 			r = 'x' // escaped
-		case begins && strings.ContainsRune(curly+dashes, r):
-			return line, column, describe(r)
+		case begins && strings.ContainsRune(curlyQuotes+dashes, r):
+			return line, column, describeLookalike(r)
 		case begins && r == '#':
 			comment = true
 		case quote == 0 && !comment && (r == '"' || r == '\''):
@@ -144,9 +144,9 @@ func MisprintedCommand(text string) (line, column int, message string) {
 	return 0, 0, ""
 }
 
-// Explain describes the character that probably caused a parse error at the given 1-based line, or returns ""
+// ExplainParseError describes the character that probably caused a parse error at the given 1-based line, or returns ""
 // if it finds none. It also checks the previous line, because parsers often report an error one line late.
-func Explain(text []byte, line int) string {
+func ExplainParseError(text []byte, line int) string {
 	lines := bytes.SplitN(text, []byte("\n"), line+1)
 	if line < 1 || line > len(lines) {
 		return ""
@@ -158,7 +158,7 @@ func Explain(text []byte, line int) string {
 			return fmt.Sprintf("line %d, column %d: the line is indented with a tab, but YAML allows only spaces", n, i+1)
 		}
 		for i, r := range []rune(text) {
-			if what := describe(r); what != "" && (n == line || invisible(r)) {
+			if what := describeLookalike(r); what != "" && (n == line || isInvisible(r)) {
 				return fmt.Sprintf("line %d, column %d: %s", n, i+1, what)
 			}
 		}

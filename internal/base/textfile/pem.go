@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// begin starts a PEM block.
-const begin = "-----BEGIN "
+// pemBeginMarker starts a PEM block.
+const pemBeginMarker = "-----BEGIN "
 
 // PEM returns the PEM blocks in text. Unlike pem.Decode, it fails on a malformed block instead of skipping
 // it, so that a bundle cannot silently lose a certificate. It also finds a block that directly follows the
@@ -23,7 +23,7 @@ func PEM(text []byte) ([]*pem.Block, error) {
 	var blocks []*pem.Block
 	line := 1
 	for {
-		i := bytes.Index(text, []byte(begin))
+		i := bytes.Index(text, []byte(pemBeginMarker))
 		if i < 0 {
 			return blocks, nil
 		}
@@ -32,10 +32,10 @@ func PEM(text []byte) ([]*pem.Block, error) {
 		before := text[bytes.LastIndexByte(text[:i], '\n')+1 : i]
 		text = text[i:]
 
-		next := bytes.Index(text[len(begin):], []byte(begin))
+		next := bytes.Index(text[len(pemBeginMarker):], []byte(pemBeginMarker))
 		part := text
 		if next >= 0 {
-			part = text[:len(begin)+next]
+			part = text[:len(pemBeginMarker)+next]
 		}
 
 		before = bytes.Trim(before, " \t\r\ufeff")
@@ -71,14 +71,14 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 		certs = append(certs, x)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("no certificate found" + cmp.Or(otherBlocks(blocks), otherForm(text)))
+		return nil, errors.New("no certificate found" + cmp.Or(unexpectedBlockHint(blocks), conversionHint(text)))
 	}
 	return certs, nil
 }
 
-// otherForm returns an error suffix that explains how to convert a non-PEM certificate or key to PEM. It
+// conversionHint returns an error suffix that explains how to convert a non-PEM certificate or key to PEM. It
 // returns "" if the format is not recognised.
-func otherForm(text []byte) string {
+func conversionHint(text []byte) string {
 	switch {
 	case bytes.HasPrefix(text, []byte("LS0tLS1")): // "-----"
 		return ": the file is base64-encoded, as in a Kubernetes Secret; decode it with base64 -d"
@@ -88,10 +88,10 @@ func otherForm(text []byte) string {
 
 	// The binary formats are all ASN.1 sequences, and differ in their first element.
 	const sequence, integer, identifier = "\x30", "\x02\x01", "\x06"
-	switch first := contentOf(string(text)); {
+	switch first := asn1SequenceBody(string(text)); {
 	case strings.HasPrefix(first, integer+"\x03"):
 		return ": the file is in PKCS #12 format (.pfx, .p12); convert it with openssl pkcs12 -nodes -in OLD -out NEW"
-	case strings.HasPrefix(first, integer), strings.HasPrefix(contentOf(first), identifier):
+	case strings.HasPrefix(first, integer), strings.HasPrefix(asn1SequenceBody(first), identifier):
 		return ": the file is a key in DER format; convert it with openssl pkey -inform der -in OLD -out NEW"
 	case strings.HasPrefix(first, identifier):
 		return ": the file is in PKCS #7 format (.p7b); convert it with openssl pkcs7 -print_certs -inform der -in OLD -out NEW"
@@ -101,10 +101,10 @@ func otherForm(text []byte) string {
 	return ""
 }
 
-// contentOf returns the bytes after the header of an ASN.1 sequence, or "" if der is not a sequence. It
+// asn1SequenceBody returns the bytes after the header of an ASN.1 sequence, or "" if der is not a sequence. It
 // avoids package asn1, which would reject input that Text has altered, and the indefinite lengths in some
 // PKCS #12 files.
-func contentOf(der string) string {
+func asn1SequenceBody(der string) string {
 	if len(der) < 2 || der[0] != 0x30 {
 		return ""
 	}
@@ -162,13 +162,13 @@ func ReadPEM(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if text, err = blocksOf(text); err != nil {
+	if text, err = normalisePEM(text); err != nil {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
 	}
 	return text, nil
 }
 
-func blocksOf(text []byte) ([]byte, error) {
+func normalisePEM(text []byte) ([]byte, error) {
 	blocks, err := PEM(text)
 	if err != nil {
 		return nil, err
@@ -183,31 +183,31 @@ func blocksOf(text []byte) ([]byte, error) {
 		}
 	}
 	if len(blocks) == 0 {
-		return nil, errors.New("no certificate or key found in PEM format" + otherForm(text))
+		return nil, errors.New("no certificate or key found in PEM format" + conversionHint(text))
 	}
 	return plain.Bytes(), nil
 }
 
 // KeyPair parses a PEM certificate chain and its private key.
 func KeyPair(cert, key []byte) (tls.Certificate, error) {
-	cert, err := blocksOf(cert)
+	cert, err := normalisePEM(cert)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	if key, err = blocksOf(key); err != nil {
+	if key, err = normalisePEM(key); err != nil {
 		return tls.Certificate{}, fmt.Errorf("invalid key file: %w", err)
 	}
-	return pair(cert, key)
+	return parseKeyPair(cert, key)
 }
 
-// pair calls tls.X509KeyPair on the output of blocksOf, and replaces its errors with messages that explain the fix.
-func pair(cert, key []byte) (tls.Certificate, error) {
+// parseKeyPair calls tls.X509KeyPair on the output of normalisePEM, and replaces its errors with messages that explain the fix.
+func parseKeyPair(cert, key []byte) (tls.Certificate, error) {
 	c, err := tls.X509KeyPair(cert, key)
 	if err == nil {
 		return c, nil
 	}
 
-	blocks, _ := PEM(key) // cannot fail: blocksOf encoded the key
+	blocks, _ := PEM(key) // cannot fail: normalisePEM encoded the key
 	_, noCert := Certificates(cert)
 	noKey := !bytes.Contains(key, []byte("PRIVATE KEY-----"))
 	switch {
@@ -216,7 +216,7 @@ func pair(cert, key []byte) (tls.Certificate, error) {
 	case noCert != nil:
 		return c, fmt.Errorf("invalid certificate file: %w", noCert)
 	case noKey:
-		return c, errors.New("invalid key file: no private key found" + otherBlocks(blocks))
+		return c, errors.New("invalid key file: no private key found" + unexpectedBlockHint(blocks))
 	case bytes.Contains(key, []byte("ENCRYPTED")):
 		return c, errors.New("the private key is encrypted: remove its passphrase with openssl pkey -in OLD -out NEW")
 	case bytes.Contains(key, []byte("OPENSSH")):
@@ -228,9 +228,9 @@ func pair(cert, key []byte) (tls.Certificate, error) {
 	return c, fmt.Errorf("the private key is damaged or of an unsupported type: expected RSA, Ed25519, or ECDSA on a named NIST curve (%w)", err)
 }
 
-// otherBlocks returns an error suffix that describes the unexpected PEM blocks in a file, or "" if there are
+// unexpectedBlockHint returns an error suffix that describes the unexpected PEM blocks in a file, or "" if there are
 // no blocks.
-func otherBlocks(blocks []*pem.Block) string {
+func unexpectedBlockHint(blocks []*pem.Block) string {
 	switch {
 	case len(blocks) == 0:
 		return ""
@@ -250,5 +250,5 @@ func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return pair(cert, key)
+	return parseKeyPair(cert, key)
 }

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestWrongKeyPairs: whatever is given instead of a certificate or a key, the error says what it
+// TestKeyPairErrorsExplainWrongInput: whatever is given instead of a certificate or a key, the error says what it
 // is, and not only that it cannot be parsed.
-func TestWrongKeyPairs(t *testing.T) {
+func TestKeyPairErrorsExplainWrongInput(t *testing.T) {
 	cert, key := certificate(t, "a")
 	_, otherKey := certificate(t, "b")
 	block := func(kind string) string {

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestNoReaderWaitsForAPipe covers the readers that are used for each handshake, login or request.
-func TestNoReaderWaitsForAPipe(t *testing.T) {
+// TestRepeatedReadsRejectNamedPipes covers the readers that are used for each handshake, login or request.
+func TestRepeatedReadsRejectNamedPipes(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
@@ -29,8 +29,8 @@ func TestNoReaderWaitsForAPipe(t *testing.T) {
 	}
 }
 
-// TestInheritedPipe: ctl accepts --cacert=<(...).
-func TestInheritedPipe(t *testing.T) {
+// TestReadPoolAcceptsInheritedPipe: ctl accepts --cacert=<(...).
+func TestReadPoolAcceptsInheritedPipe(t *testing.T) {
 	out, in, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

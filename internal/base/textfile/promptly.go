@@ -10,40 +10,40 @@ import (
 const (
 	// accessTimeout is the timeout for accessing a small file.
 	accessTimeout = 5 * time.Second
-	// maxStuck is the maximum number of timed-out accesses to one file that may still be blocked. Each holds
+	// maxBlockedAccesses is the maximum number of timed-out accesses to one file that may still be blocked. Each holds
 	// an OS thread, so further accesses fail immediately. A limit of one would prevent reading a new file
 	// that has replaced the blocked one.
-	maxStuck = 8
+	maxBlockedAccesses = 8
 )
 
 // ErrBlocked is the error that [WithTimeout] wraps when a file access times out.
 var ErrBlocked = errors.New("reading the file timed out after " + accessTimeout.String() + ": check that its file system is responding")
 
-// stuck counts, per file name, the accesses that have timed out and are still blocked.
-var stuck = counts{of: map[string]int{}}
+// blockedAccesses counts, per file name, the accesses that have timed out and are still blocked.
+var blockedAccesses = accessCounts{byName: map[string]int{}}
 
-type counts struct {
-	mu sync.Mutex // guards byName
-	of map[string]int
+type accessCounts struct {
+	mu     sync.Mutex // guards byName
+	byName map[string]int
 }
 
 // add adds n to the count for name and returns the new count.
-func (c *counts) add(name string, n int) int {
+func (c *accessCounts) add(name string, n int) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.of[name] += n
-	if c.of[name] == 0 {
-		delete(c.of, name)
+	c.byName[name] += n
+	if c.byName[name] == 0 {
+		delete(c.byName, name)
 	}
-	return c.of[name]
+	return c.byName[name]
 }
 
-// Promptly runs access on the named file and returns its result. If access blocks, as on a network file
+// WithTimeout runs access on the named file and returns its result. If access blocks, as on a network file
 // system whose server is down, it returns a *fs.PathError that wraps ErrBlocked. A blocked access cannot be
 // cancelled and keeps running in the background, so it must be read-only.
-func Promptly[T any](name string, access func() (T, error)) (T, error) {
+func WithTimeout[T any](name string, access func() (T, error)) (T, error) {
 	var none, value T
-	if stuck.add(name, 0) >= maxStuck {
+	if blockedAccesses.add(name, 0) >= maxBlockedAccesses {
 		return none, &fs.PathError{Op: "read", Path: name, Err: ErrBlocked}
 	}
 
@@ -59,10 +59,10 @@ func Promptly[T any](name string, access func() (T, error)) (T, error) {
 	case <-time.After(accessTimeout):
 	}
 
-	stuck.add(name, 1)
+	blockedAccesses.add(name, 1)
 	go func() {
 		<-done
-		stuck.add(name, -1)
+		blockedAccesses.add(name, -1)
 	}()
 	return none, &fs.PathError{Op: "read", Path: name, Err: ErrBlocked}
 }

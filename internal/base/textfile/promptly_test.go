@@ -8,37 +8,37 @@ import (
 	"time"
 )
 
-// TestPromptly: an access that blocks is given up, few of them stay behind, and the file can be
+// TestWithTimeoutAbandonsBlockedAccess: an access that blocks is given up, few of them stay behind, and the file can be
 // read again once its file system responds.
-func TestPromptly(t *testing.T) {
+func TestWithTimeoutAbandonsBlockedAccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		responds := make(chan struct{})
 		blocked := func() (int, error) { <-responds; return 1, nil }
 		works := func() (int, error) { return 2, nil }
 
-		if _, err := Promptly("a", blocked); !errors.Is(err, ErrBlocked) {
+		if _, err := WithTimeout("a", blocked); !errors.Is(err, ErrBlocked) {
 			t.Errorf("a blocked access: %v", err)
 		}
-		if n, err := Promptly("a", works); n != 2 || err != nil {
+		if n, err := WithTimeout("a", works); n != 2 || err != nil {
 			t.Errorf("the file that has replaced it: %d, %v", n, err)
 		}
 
 		var all sync.WaitGroup
-		for range maxStuck {
-			all.Go(func() { _, _ = Promptly("a", blocked) })
+		for range maxBlockedAccesses {
+			all.Go(func() { _, _ = WithTimeout("a", blocked) })
 		}
 		all.Wait()
 		began := time.Now()
-		if _, err := Promptly("a", blocked); !errors.Is(err, ErrBlocked) || time.Since(began) > 0 {
+		if _, err := WithTimeout("a", blocked); !errors.Is(err, ErrBlocked) || time.Since(began) > 0 {
 			t.Errorf("after many: %v after %s", err, time.Since(began))
 		}
-		if _, err := Promptly("b", works); err != nil {
+		if _, err := WithTimeout("b", works); err != nil {
 			t.Errorf("another file: %v", err)
 		}
 
 		close(responds)
 		synctest.Wait()
-		if n, err := Promptly("a", blocked); n != 1 || err != nil {
+		if n, err := WithTimeout("a", blocked); n != 1 || err != nil {
 			t.Errorf("after it has responded: %d, %v", n, err)
 		}
 	})

@@ -13,26 +13,26 @@ import (
 // Records is a reader for an unbounded stream of size-limited records. The input is decoded as by NewReader
 // and must then be valid UTF-8.
 type Records struct {
-	in          io.Reader
-	limit, left int
+	in               io.Reader
+	limit, remaining int
 }
 
 // NewRecords returns a reader for the records in r, each of which may be at most limit bytes long.
 func NewRecords(r io.Reader, limit int) *Records {
-	return &Records{in: transform.NewReader(NewReader(r), encoding.UTF8Validator), limit: limit, left: limit}
+	return &Records{in: transform.NewReader(NewReader(r), encoding.UTF8Validator), limit: limit, remaining: limit}
 }
 
 // Next resets the size limit for the next record. The caller may read ahead within that limit.
-func (r *Records) Next() { r.left = r.limit }
+func (r *Records) Next() { r.remaining = r.limit }
 
 // Read implements io.Reader. It returns an error in the middle of a record that is too
 // long.
 func (r *Records) Read(p []byte) (int, error) {
-	if r.left <= 0 {
-		return 0, fmt.Errorf("the record is larger than %s", size(int64(r.limit)))
+	if r.remaining <= 0 {
+		return 0, fmt.Errorf("the record is larger than %s", formatSize(int64(r.limit)))
 	}
-	n, err := r.in.Read(p[:min(len(p), r.left)])
-	r.left -= n
+	n, err := r.in.Read(p[:min(len(p), r.remaining)])
+	r.remaining -= n
 	if errors.Is(err, encoding.ErrInvalidUTF8) {
 		err = errors.New("invalid UTF-8: save the file as UTF-8")
 	}

@@ -26,7 +26,7 @@ func Read(name string, limit int64) ([]byte, error) {
 // pipe is empty on the second read and could block at any time. It times out if the file system is not
 // responding; see [WithTimeout].
 func ReadRegular(name string, limit int64) ([]byte, error) {
-	return Promptly(name, func() ([]byte, error) { return read(name, limit, true) })
+	return WithTimeout(name, func() ([]byte, error) { return read(name, limit, true) })
 }
 
 // Secret returns the password or token in a file, without trailing newlines. All other characters, including
@@ -48,7 +48,7 @@ func read(name string, limit int64, regular bool) ([]byte, error) {
 	case regular && !info.Mode().IsRegular():
 		return fail(errors.New("not a regular file"))
 	case info.Mode().IsRegular() && info.Size() > limit:
-		return fail(fmt.Errorf("the file is larger than %s (%d bytes)", size(limit), info.Size()))
+		return fail(fmt.Errorf("the file is larger than %s (%d bytes)", formatSize(limit), info.Size()))
 	}
 
 	f, err := os.Open(name)
@@ -62,7 +62,7 @@ func read(name string, limit int64, regular bool) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case int64(len(data)) > limit:
-		return fail(fmt.Errorf("the file is larger than %s", size(limit)))
+		return fail(fmt.Errorf("the file is larger than %s", formatSize(limit)))
 	}
 
 	if data, err = Text(data); err != nil {
@@ -71,8 +71,8 @@ func read(name string, limit int64, regular bool) ([]byte, error) {
 	return data, nil
 }
 
-// size formats a limit, which is a multiple of 1 KiB.
-func size(n int64) string {
+// formatSize formats a limit, which is a multiple of 1 KiB.
+func formatSize(n int64) string {
 	if n%(1<<20) == 0 {
 		return fmt.Sprintf("%d MiB", n>>20)
 	}
@@ -90,7 +90,7 @@ func Text(data []byte) ([]byte, error) {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
 	// Allow a code fence in PEM files, where text outside the blocks is ignored.
-	if first := bytes.TrimLeft(text, " \r\n"); bytes.HasPrefix(first, []byte("```")) && !bytes.Contains(text, []byte(begin)) {
+	if first := bytes.TrimLeft(text, " \r\n"); bytes.HasPrefix(first, []byte("```")) && !bytes.Contains(text, []byte(pemBeginMarker)) {
 		line := 1 + bytes.Count(text[:len(text)-len(first)], []byte("\n"))
 		return nil, fmt.Errorf("line %d, column 1: the text begins with a Markdown code fence (```): remove the opening and closing fences", line)
 	}

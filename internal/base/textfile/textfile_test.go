@@ -39,7 +39,7 @@ func utf16Of(text string, mark, bigEndian bool) string {
 	return string(out)
 }
 
-func TestText(t *testing.T) {
+func TestTextNormalisesEncodingAndLineEndings(t *testing.T) {
 	const want = "kind: ü\nname: 漢\n"
 	for name, data := range map[string]string{
 		"UTF-8": want, "with mark": "\ufeff" + want, "UTF-16": utf16Of(want, true, false), "UTF-16, big-endian": utf16Of(want, true, true),
@@ -66,7 +66,7 @@ func TestText(t *testing.T) {
 	}
 }
 
-func TestRead(t *testing.T) {
+func TestReadEnforcesSizeLimitAndFileType(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		file := filepath.Join(dir, name)
@@ -93,7 +93,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestAwait(t *testing.T) {
+func TestAwaitReturnsResultOrCancellationCause(t *testing.T) {
 	if n, err := Await(t.Context(), func() (int, error) { return 5, nil }); n != 5 || err != nil {
 		t.Error(n, err)
 	}
@@ -125,8 +125,8 @@ func certificate(t *testing.T, name string) (cert, key string) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 }
 
-// TestCertificates: a bundle never silently becomes smaller.
-func TestCertificates(t *testing.T) {
+// TestCertificatesParsesWholeBundleOrFails: a bundle never silently becomes smaller.
+func TestCertificatesParsesWholeBundleOrFails(t *testing.T) {
 	a, key := certificate(t, "a")
 	b, _ := certificate(t, "b")
 	der, _ := pem.Decode([]byte(a))
@@ -172,12 +172,12 @@ func TestCertificates(t *testing.T) {
 	}
 }
 
-func TestMisprint(t *testing.T) {
+func TestFindLookalike(t *testing.T) {
 	for word, want := range map[string]string{
 		"“prod”": "curly quote", "‘prod'": "curly quote", "– a:1": "long dash", "\u00a0a": "looks like a space", "a\u200b": "invisible", "name:\u00a0prod": "looks like a space",
 		"": "", "prod": "", "“Etcd” is down": "", "a – b": "", "–": "", "l’état": "", "-5": "", "👨\u200d🔬": "",
 	} {
-		if _, got := Misprint(word); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if _, got := FindLookalike(word); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%q: %q, want %q", word, got, want)
 		}
 	}
@@ -193,19 +193,19 @@ func TestMisprint(t *testing.T) {
 		{"a: 1\n", 7, ""},
 		{"a: 1\n", 0, ""},
 	} {
-		if got := Explain([]byte(c.text), c.line); (got == "") != (c.want == "") || !strings.HasPrefix(got, c.want) {
+		if got := ExplainParseError([]byte(c.text), c.line); (got == "") != (c.want == "") || !strings.HasPrefix(got, c.want) {
 			t.Errorf("%q: %q, want %q", c.text, got, c.want)
 		}
 	}
 }
 
-func TestMisprintedCommand(t *testing.T) {
+func TestFindLookalikeInCommands(t *testing.T) {
 	for text, want := range map[string]string{
 		"put /a 1\nput /a “b c”\n": "2:8 “", "get ––prefix /a": "1:5 –", "“put” a b": "1:1 “",
 		"put /a '“b”'": "", "put /a \"it’s – so\"": "", "put /a 'two\n“lines”'": "", "# so – so\nget /a": "", "put /a it’s": "", "put /a \\“b": "", "put /a \"\\\" “b”\"": "",
 	} {
 		got := ""
-		if line, column, why := MisprintedCommand(text); why != "" {
+		if line, column, why := FindLookalikeInCommands(text); why != "" {
 			got = fmt.Sprintf("%d:%d %s", line, column, strings.Fields(why)[0])
 		}
 		if got != want {
@@ -214,7 +214,7 @@ func TestMisprintedCommand(t *testing.T) {
 	}
 }
 
-func TestQuoted(t *testing.T) {
+func TestQuotedDetectsEnclosingQuotes(t *testing.T) {
 	for value, want := range map[string]bool{`"a"`: true, "'a b'": true, `""`: true, "": false, `"`: false, "a": false, `"a`: false, `"a","b"`: false, `"a'`: false} {
 		if Quoted(value) != want {
 			t.Errorf("%s: %t", value, !want)
@@ -239,14 +239,14 @@ func FuzzText(f *testing.F) {
 		if at, _ := InvalidUTF8(text); (at == 0) != utf8.Valid(text) {
 			t.Errorf("%q: invalid at line %d", text, at)
 		}
-		Explain(text, line)
-		Misprint(string(text))
+		ExplainParseError(text, line)
+		FindLookalike(string(text))
 		_, _ = Certificates(text)
 	})
 }
 
-// TestRecords: a record that is too long ends the reading early, and many short ones do not.
-func TestRecords(t *testing.T) {
+// TestRecordsRejectsOversizedOrInvalidRecord: a record that is too long ends the reading early, and many short ones do not.
+func TestRecordsRejectsOversizedOrInvalidRecord(t *testing.T) {
 	read := func(text string) (lines int, err error) {
 		records := NewRecords(strings.NewReader(text), 8<<10)
 		in := bufio.NewReader(records)
@@ -268,8 +268,8 @@ func TestRecords(t *testing.T) {
 	}
 }
 
-// TestUntil: a stream ends with its context, although nobody writes to its pipe.
-func TestUntil(t *testing.T) {
+// TestCancellableReaderStopsOnCancel: a stream ends with its context, although nobody writes to its pipe.
+func TestCancellableReaderStopsOnCancel(t *testing.T) {
 	idle, writer := io.Pipe()
 	defer func() { _ = writer.Close() }()
 	ctx, cancel := context.WithCancelCause(t.Context())

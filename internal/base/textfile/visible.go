@@ -13,7 +13,7 @@ import (
 // JSON, for example \u202e. Otherwise a name containing one could hide or reorder the text around it. Spaces,
 // tabs, newlines and right-to-left scripts are left unchanged.
 func Visible(text string) string {
-	if !strings.ContainsFunc(text, hidden) {
+	if !strings.ContainsFunc(text, needsEscape) {
 		return text
 	}
 	var b strings.Builder
@@ -21,7 +21,7 @@ func Visible(text string) string {
 		switch _, size := utf8.DecodeRuneInString(text[i:]); {
 		case r == utf8.RuneError && size == 1:
 			fmt.Fprintf(&b, `\x%02x`, text[i])
-		case hidden(r) && r != utf8.RuneError:
+		case needsEscape(r) && r != utf8.RuneError:
 			fmt.Fprintf(&b, `\u%04x`, r)
 		default:
 			b.WriteRune(r)
@@ -30,9 +30,9 @@ func Visible(text string) string {
 	return b.String()
 }
 
-// hidden reports whether Visible may have to escape r. It includes U+FFFD, because invalid UTF-8 decodes to
+// needsEscape reports whether Visible may have to escape r. It includes U+FFFD, because invalid UTF-8 decodes to
 // that rune.
-func hidden(r rune) bool {
+func needsEscape(r rune) bool {
 	return unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029' || r == utf8.RuneError
 }
 
@@ -40,8 +40,8 @@ func hidden(r rune) bool {
 type VisibleWriter struct {
 	To io.Writer
 
-	mu   sync.Mutex // guards rest, and the order of writes
-	rest []byte     // incomplete UTF-8 sequence from the previous write
+	mu          sync.Mutex // guards rest, and the order of writes
+	partialRune []byte     // incomplete UTF-8 sequence from the previous write
 }
 
 // Write implements io.Writer.
@@ -49,7 +49,7 @@ func (v *VisibleWriter) Write(p []byte) (int, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 
-	text := append(v.rest, p...)
+	text := append(v.partialRune, p...)
 	end := len(text)
 	for i := 1; i < utf8.UTFMax && i <= len(text); i++ {
 		if at := len(text) - i; utf8.RuneStart(text[at]) {
@@ -60,7 +60,7 @@ func (v *VisibleWriter) Write(p []byte) (int, error) {
 		}
 	}
 
-	v.rest = append([]byte(nil), text[end:]...)
+	v.partialRune = append([]byte(nil), text[end:]...)
 	if _, err := io.WriteString(v.To, Visible(string(text[:end]))); err != nil {
 		return 0, err
 	}

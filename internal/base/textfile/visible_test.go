@@ -7,7 +7,7 @@ import (
 )
 
 // What Visible returns is the same text in JSON, and has nothing that is invisible.
-func TestVisible(t *testing.T) {
+func TestVisibleEscapesControlCharacters(t *testing.T) {
 	for text, want := range map[string]string{
 		"plain\ttext\n": "plain\ttext\n", "שרת-1 خادم": "שרת-1 خادم", "👩\u200d💻 \u00a0é": "👩\u200d💻 \u00a0é",
 		"safe\u202egnp.exe": `safe\u202egnp.exe`, "\u061c\u200e\u200f\u202a\u2066\u2069": `\u061c\u200e\u200f\u202a\u2066\u2069`,

@@ -14,12 +14,12 @@ import (
 // New returns a client that follows redirects only on the same host, because the transport may add
 // credentials to every request. A response larger than maxBytes after decompression is an error. The timeout
 // includes reading the response.
-func New(transport http.RoundTripper, timeout time.Duration, most int64) *http.Client {
-	return &http.Client{Transport: bounded{transport, most}, Timeout: timeout, CheckRedirect: sameHost}
+func New(transport http.RoundTripper, timeout time.Duration, maxBytes int64) *http.Client {
+	return &http.Client{Transport: limitedTransport{transport, maxBytes}, Timeout: timeout, CheckRedirect: checkRedirect}
 }
 
-// sameHost allows up to two redirects on the same host. A redirect may upgrade to HTTPS but not downgrade to HTTP.
-func sameHost(r *http.Request, via []*http.Request) error {
+// checkRedirect allows up to two redirects on the same host. A redirect may upgrade to HTTPS but not downgrade to HTTP.
+func checkRedirect(r *http.Request, via []*http.Request) error {
 	from := via[len(via)-1].URL
 	if !strings.EqualFold(r.URL.Host, from.Host) || r.URL.Scheme != from.Scheme && r.URL.Scheme != "https" {
 		return errors.New("refusing to follow a redirect to another host or to plain http, " +
@@ -31,33 +31,33 @@ func sameHost(r *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// bounded limits the size of responses.
-type bounded struct {
-	next http.RoundTripper
-	most int64
+// limitedTransport limits the size of responses.
+type limitedTransport struct {
+	next     http.RoundTripper
+	maxBytes int64
 }
 
 // RoundTrip implements http.RoundTripper.
-func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
+func (b limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := b.next.RoundTrip(r)
 	if err == nil {
-		resp.Body = body{http.MaxBytesReader(nil, resp.Body, b.most)}
+		resp.Body = limitedBody{http.MaxBytesReader(nil, resp.Body, b.maxBytes)}
 	}
 	return resp, err
 }
 
 // CloseIdleConnections forwards http.Client.CloseIdleConnections to the wrapped transport.
-func (b bounded) CloseIdleConnections() {
+func (b limitedTransport) CloseIdleConnections() {
 	if c, ok := b.next.(interface{ CloseIdleConnections() }); ok {
 		c.CloseIdleConnections()
 	}
 }
 
-// body wraps a response body to reword the error from http.MaxBytesReader, whose message refers to a request body.
-type body struct{ io.ReadCloser }
+// limitedBody wraps a response body to reword the error from http.MaxBytesReader, whose message refers to a request body.
+type limitedBody struct{ io.ReadCloser }
 
 // Read implements io.Reader.
-func (b body) Read(p []byte) (int, error) {
+func (b limitedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		err = fmt.Errorf("the response has more than %d bytes", tooLarge.Limit)

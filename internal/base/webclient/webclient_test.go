@@ -18,7 +18,7 @@ func (withPassword) RoundTrip(r *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-func TestClient(t *testing.T) {
+func TestClientLimitsRedirectsAndResponseSize(t *testing.T) {
 	t.Parallel()
 	other := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		t.Errorf("another host got %s with %q", r.URL, r.Header.Get("Authorization"))

@@ -122,7 +122,7 @@ func (b *batch) read() ([]BatchLine, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 
-	if line, column, why := textfile.MisprintedCommand(string(text)); why != "" {
+	if line, column, why := textfile.FindLookalikeInCommands(string(text)); why != "" {
 		return nil, cli.UsageError(fmt.Errorf("%s:%d:%d: %s, or quote the word if it is intentional", name, line, column, why))
 	}
 

@@ -24,7 +24,7 @@ import (
 
 // This file contains helpers for the commands that print manual steps to run on a cluster's machines.
 
-const defaultDataDir = platform.UsualDataDir
+const defaultDataDir = platform.DefaultDataDir
 
 // parseDataDir validates and cleans the path of the members' data directory, so that appending a suffix gives
 // a sibling directory. The path refers to other machines, so a relative path stays relative unless its last
@@ -123,7 +123,7 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step)
 		for _, command := range commands {
 			isBlock := display.IsBlock(command)
 			if isBlock && follows {
-				command = display.Following(command)
+				command = display.SkipIfLastFailed(command)
 			}
 			follows = follows || isBlock
 			b.WriteString(command + "\n")

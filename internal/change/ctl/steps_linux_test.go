@@ -21,7 +21,7 @@ func TestPastedStepsStopAtFirstFailure(t *testing.T) {
 		display.Do("It's first.", record(name)),
 		display.Do("Only in words.", "# Stop etcd."),
 		display.Do("Another name.", record(unprintable)),
-		display.Do("It fails.", platform.Writing("half", "touch half", display.Require("! true", "No."), record("after the guard"))...),
+		display.Do("It fails.", platform.RemoveOnFailure("half", "touch half", display.Require("! true", "No."), record("after the guard"))...),
 		display.Do("It is skipped.", record("later")),
 		display.Do("This too.", record("last")),
 	})

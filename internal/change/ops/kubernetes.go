@@ -16,7 +16,7 @@ func (c *Cluster) findKubernetes(ctx context.Context) cluster.Opt[bool] {
 	defer cancel()
 
 	found := false
-	for _, key := range kubernetes.FixedKeys {
+	for _, key := range kubernetes.WellKnownKeys {
 		resp, err := c.read(ctx, &pb.RangeRequest{Key: []byte(key), CountOnly: true})
 		if err != nil {
 			return cluster.Opt[bool]{}

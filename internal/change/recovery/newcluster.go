@@ -69,7 +69,7 @@ func (p *planner) stopOthersStep() platform.ManualStep {
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		return slices.Concat(platform.RequireLogInPlace(site), []string{p.doneMarker().Absent(), isOther, hasRoom}, p.memberGuard(site), site.Stop(),
+		return slices.Concat(platform.RequireNoExternalWAL(site), []string{p.doneMarker().Absent(), isOther, hasRoom}, p.memberGuard(site), site.Stop(),
 			platform.MoveAside(p.DataDir), []string{p.doneMarker().Set()})
 	})
 }
@@ -111,7 +111,7 @@ func (p *planner) survivorStep(does, text string, change []string, start func(pl
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		return slices.Concat(platform.RequireLogInPlace(site), []string{p.doneMarker().Absent(), isHere}, p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
+		return slices.Concat(platform.RequireNoExternalWAL(site), []string{p.doneMarker().Absent(), isHere}, p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
 			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.doneMarker().Set()}, start(site))
 	})
 }
@@ -146,7 +146,7 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 	from, dir, member, copied := display.ShellQuote(p.chosen.dir.Path), p.quotedDataPath(""), p.quotedDataPath("/member"), p.quotedDataPath("/member.copying")
 	chain := slices.Concat(
 		[]string{"rm -rf " + copied},
-		platform.Writing(copied, "cp -a -L "+from+" "+copied, "chown -R --reference="+dir+" "+copied),
+		platform.RemoveOnFailure(copied, "cp -a -L "+from+" "+copied, "chown -R --reference="+dir+" "+copied),
 		platform.MoveAside(p.DataDir),
 		[]string{"mv -T " + copied + " " + member},
 	)

@@ -47,7 +47,7 @@ func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 	d.OldBytes += w.size
 
 	o := kubernetes.Parse(w.value)
-	if kubernetes.Wrote(w.key, o) {
+	if kubernetes.WroteRevision(w.key, o) {
 		c.hasKubernetes = true
 		d.recordType(o, w.key)
 	}
@@ -61,7 +61,7 @@ func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 	}
 	k.overhead = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
 	k.version = uint32(min(w.version, math.MaxUint32))
-	k.managed, k.encrypted, k.lastOccurred = uint32(o.Managed), o.Encrypted, uint32(o.Last)
+	k.managed, k.encrypted, k.lastOccurred = uint32(o.ManagedFieldsSize), o.Encrypted, uint32(o.Last)
 	c.newestCreation = max(c.newestCreation, o.Created)
 	return nil
 }

@@ -119,7 +119,7 @@ func FuzzObject(f *testing.F) {
 	f.Add([]byte(stored("v1", "Event", "a", "b", now, 30)))
 	f.Add([]byte(`{"apiVersion":"a/v1","kind":"K","metadata":{"name":"n","managedFields":[ {"a" : 1e5 } ]}}`))
 	f.Fuzz(func(t *testing.T, value []byte) {
-		if o := kubernetes.Parse(value); o.Managed < 0 || o.Managed > int64(len(value)) || len(o.Kind)+len(o.Name) > len(value) {
+		if o := kubernetes.Parse(value); o.ManagedFieldsSize < 0 || o.ManagedFieldsSize > int64(len(value)) || len(o.Kind)+len(o.Name) > len(value) {
 			t.Errorf("%+v of %d bytes", o, len(value))
 		}
 	})

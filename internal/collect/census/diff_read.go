@@ -77,7 +77,7 @@ func (d *Differ) recordWrite(w write, created int64) {
 	}
 
 	o := kubernetes.Parse(w.value)
-	if kubernetes.Wrote(w.key, o) {
+	if kubernetes.WroteRevision(w.key, o) {
 		at := d.tree.directory(w.key)
 		d.tree.directories[at].recordType(o, w.key)
 		if o.Encrypted {

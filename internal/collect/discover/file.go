@@ -12,7 +12,7 @@ import (
 // resolveFile returns the endpoints from the target file. It rereads the file only if it may have changed.
 func (s *Source) resolveFile() Result {
 	name := s.cluster.TargetsFile
-	info, err := textfile.Promptly(name, func() (os.FileInfo, error) { return os.Stat(name) })
+	info, err := textfile.WithTimeout(name, func() (os.FileInfo, error) { return os.Stat(name) })
 	if err == nil && s.unchanged(info) {
 		return s.last
 	}

@@ -113,7 +113,7 @@ func (c *Conn) greetAgain(ctx context.Context, open *link) (proven bool, err err
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	var pauses background.Pauses
-	pauses.Saw(time.Now())
+	pauses.RecordRunning(time.Now())
 	watching.Go(func() { pauses.Watch(ctx) })
 
 	answeredBefore := c.answersOn(ctx, open)

@@ -22,7 +22,7 @@ var movedAsideDir = regexp.MustCompile(`\.(old|before-[a-z]+)\.\w{4}$`)
 func findOtherDataDirs(ctx context.Context, m *host.Member, mayUse func(dir string) bool) (found []string) {
 	own := filepath.Clean(m.Data.OnHost)
 	above := filepath.Dir(own)
-	near := slices.Concat([]string{above, platform.UsualDataDir}, filesIn(own, ""), filesIn(platform.UsualDataDir, ""))
+	near := slices.Concat([]string{above, platform.DefaultDataDir}, filesIn(own, ""), filesIn(platform.DefaultDataDir, ""))
 	for _, dir := range filesIn(above, "") {
 		if strings.Contains(dir, "etcd") { // Any other directory could be a hung mount.
 			near = append(near, dir)

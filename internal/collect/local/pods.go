@@ -265,7 +265,7 @@ func (c *candidate) findPodLog(namespace, pod, container string) {
 func (m *machine) findParkedManifest() {
 	const manifest = defaultManifestDir + "/etcd.yaml"
 	defined := func(c *candidate) bool { // A member with a different port and data directory is not a replacement.
-		return !c.isSandboxed() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.UsualDataDir)
+		return !c.isSandboxed() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.DefaultDataDir)
 	}
 	if slices.ContainsFunc(m.found, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {
 		return

@@ -30,7 +30,7 @@ func (o *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
 
 	began, failed := time.Now(), map[requestKey]cluster.Failure{}
 	defer o.failures.replace(cluster.SubjectKubernetes, failed)
-	for _, key := range kubernetes.FixedKeys {
+	for _, key := range kubernetes.WellKnownKeys {
 		resp, err := etcd.Ask(ctx, e.Conn, e.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
 		if err = etcd.Identified(resp, err); err != nil {
 			failed[requestKey{subject: cluster.SubjectKubernetes, target: key}] = *e.Failure(err, began)

@@ -20,7 +20,7 @@ func (r *round) subtractProcessPause(f *cluster.Failure) {
 	}
 
 	now := time.Now()
-	if paused := r.pauses.Overlapping(now.Add(-background.Beat), now); paused >= minProcessPause {
+	if paused := r.pauses.Overlapping(now.Add(-background.PauseCheckInterval), now); paused >= minProcessPause {
 		f.After = max(f.After-paused, 0)
 	}
 }

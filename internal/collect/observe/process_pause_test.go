@@ -28,7 +28,7 @@ func TestADeadlineThatPassesInOurPauseProvesNothing(t *testing.T) {
 			scriptAll(f, fake.Script{Before: fake.Silent})
 
 			r, _ := c.startRound().(*round)
-			r.pauses.Saw(time.Now().Add(test.paused))
+			r.pauses.RecordRunning(time.Now().Add(test.paused))
 			ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
 			defer cancel()
 			r.run(ctx)

@@ -51,7 +51,7 @@ type query struct {
 func (o *Observer) startRound() startedRound {
 	o.roundsStarted.Add(1)
 	r := &round{observer: o, start: time.Now()}
-	r.pauses.Saw(r.start)
+	r.pauses.RecordRunning(r.start)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	r.prevLeader, r.prevMembers, r.conflictingIDs, r.mark = o.leader, o.list, o.conflictingIDs, o.mark

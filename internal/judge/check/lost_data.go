@@ -128,7 +128,7 @@ func (s *Situation) repairQuorum() (text, command string) {
 	command = s.ctl("repair quorum --data-dir=COPY")
 	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // The command only reads the directory.
 		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
-	} else if dir := s.Config.Site.DataDir; dir != "" && dir != platform.UsualDataDir {
+	} else if dir := s.Config.Site.DataDir; dir != "" && dir != platform.DefaultDataDir {
 		command += " --member-data-dir=" + display.ShellQuote(dir)
 	}
 
@@ -192,7 +192,7 @@ func (s *Situation) moveDataAside(label, add string) []string {
 	}
 
 	s.usedSite = true
-	checks := platform.RequireLogInPlace(m.Site)
+	checks := platform.RequireNoExternalWAL(m.Site)
 	if m.Process == nil { // If etcd is running there, it is the wrong machine or the member was already replaced.
 		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir),
 			"etcd is running here. If this is the member to replace, stop it first."))
@@ -208,7 +208,7 @@ func (s *Situation) moveDataAside(label, add string) []string {
 	)...)
 
 	const meanwhile = `# When that says "waiting for you", give etcd the settings that it has printed, and in another terminal:`
-	return append(commands, meanwhile, display.Following(platform.Script(m.Site.Start()...)[0]))
+	return append(commands, meanwhile, display.SkipIfLastFailed(platform.Script(m.Site.Start()...)[0]))
 }
 
 // hasLostData reports whether the member's data is unusable, so that restarting it would not help.

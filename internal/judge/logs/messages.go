@@ -114,7 +114,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 }
 
 // masked returns log text with recognisable secrets masked, truncated to maxTextBytes bytes.
-func masked(text []byte) string { return clip([]byte(logging.MaskedQuote(string(text)))) }
+func masked(text []byte) string { return clip([]byte(logging.MaskExternal(string(text)))) }
 
 func hasPrefix(line []byte, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return bytes.HasPrefix(line, []byte(prefix)) })

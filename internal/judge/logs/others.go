@@ -80,7 +80,7 @@ func (r *repeatedLine) addVariant(line, message []byte) {
 // quoteLine masks secrets in a line. It shortens a long line by cutting out the middle, because the error is
 // at the end.
 func quoteLine(line []byte) string {
-	text := strings.TrimSpace(logging.MaskedQuote(string(line)))
+	text := strings.TrimSpace(logging.MaskExternal(string(line)))
 	if len(text) > 2*maxTextBytes {
 		text = text[:maxTextBytes] + " ... " + text[len(text)-maxTextBytes:]
 	}

@@ -118,7 +118,7 @@ func (a *App) fileChanged() bool {
 	a.reloadMu.Lock()
 	defer a.reloadMu.Unlock()
 	if a.lastReloadError != "" {
-		_, err := textfile.Promptly(a.opts.Path, func() (os.FileInfo, error) { return os.Stat(a.opts.Path) })
+		_, err := textfile.WithTimeout(a.opts.Path, func() (os.FileInfo, error) { return os.Stat(a.opts.Path) })
 		return err == nil
 	}
 	return a.activeConfig.Load().Changed(a.opts.Path)

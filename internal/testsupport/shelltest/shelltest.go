@@ -25,7 +25,7 @@ func Check(t *testing.T, steps []display.Step) {
 	for _, step := range steps {
 		for _, command := range step.Commands {
 			if display.IsBlock(command) {
-				blocks[display.Following(command)] = true
+				blocks[display.SkipIfLastFailed(command)] = true
 			}
 		}
 	}

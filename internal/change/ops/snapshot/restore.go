@@ -83,7 +83,7 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 // PlatformSteps returns the restore steps for a platform that has its own restore mechanism, or nil for any other
 // platform. file must be an absolute path.
 func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
-	own, ok := platform.OwnRestore(site, r.backupAt(file), r.guard(site))
+	own, ok := platform.NativeRestore(site, r.backupAt(file), r.guard(site))
 	if !ok {
 		return nil
 	}
@@ -147,7 +147,7 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 	}
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		commands := slices.Concat(platform.RequireLogInPlace(site), []string{r.mark().Absent()}, r.requireBackup(site))
+		commands := slices.Concat(platform.RequireNoExternalWAL(site), []string{r.mark().Absent()}, r.requireBackup(site))
 		if site.StopsInWords() { // A pod's volume is accessible only after the member has stopped.
 			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
@@ -230,7 +230,7 @@ func (r Restore) retireStep() platform.ManualStep {
 		if site.StopsInWords() && r.Guard == nil {
 			return site.Stop()
 		}
-		return r.mark().Unless(slices.Concat(r.guard(site), site.Stop())...)
+		return r.mark().SkipIfSet(slices.Concat(r.guard(site), site.Stop())...)
 	})
 }
 
@@ -267,7 +267,7 @@ func (r Restore) cleanupCommand() string { return "rm -rf " + r.ticketFile() + "
 
 // stagingCommands returns the shell lines that restore a member into stageDir. name and peers must already be shell-quoted.
 func (r Restore) stagingCommands(name, peers string) []string {
-	return platform.Writing(r.stagePath(""),
+	return platform.RemoveOnFailure(r.stagePath(""),
 		platform.Call("etcdutl", "snapshot", "restore", r.File)+" --name "+name+" --initial-advertise-peer-urls "+peers+` \`,
 		platform.Call("  --initial-cluster", r.initialCluster())+` \`,
 		platform.Call("  --initial-cluster-token", r.Token)+" --data-dir "+r.stagePath("")+r.optionalFlags(),

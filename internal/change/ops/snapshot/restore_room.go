@@ -76,5 +76,5 @@ func (r Restore) guardedWrite(file, command string) []string {
 
 	besideMember := "! " + platform.Call("is_unused", r.DataDir) + " && " + platform.Call("same_disk", dir, r.DataDir)
 	lines := display.IfElse(besideMember, require(r.Size+min(r.Size, memberReserve)), require(r.Size))
-	return append(lines, platform.Writing(display.ShellQuote(file), command)...)
+	return append(lines, platform.RemoveOnFailure(display.ShellQuote(file), command)...)
 }

@@ -45,7 +45,7 @@ func openPostgres(c *config.PostgreSQL) (*sql.DB, error) {
 	}
 
 	// ParseConfig reads the certificate and password files named in the connection string or the environment.
-	parsed, err := textfile.Promptly("a certificate or password file", func() (*pgx.ConnConfig, error) { return pgx.ParseConfig(text) })
+	parsed, err := textfile.WithTimeout("a certificate or password file", func() (*pgx.ConnConfig, error) { return pgx.ParseConfig(text) })
 	if err != nil {
 		if c.DSNFile != "" && !errors.Is(err, textfile.ErrBlocked) {
 			return nil, fmt.Errorf("%s: not a valid PostgreSQL connection string", c.DSNFile) // the original error could reveal a secret
