@@ -1,5 +1,5 @@
-// Package docs holds the documents. Runbooks are also in the binary, for the
-// night on which nothing else can be reached.
+// Package docs contains the documentation. The runbooks are embedded in the binary, so that they are
+// available during an outage in which nothing else is reachable.
 package docs
 
 import (
@@ -11,14 +11,13 @@ import (
 	"strings"
 )
 
-// URL is where the manual is published. The name of a page follows.
+// URL is the base URL of the published manual. Append a page's file name to link to it.
 const URL = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/"
 
 //go:embed runbooks/*.md
 var runbooks embed.FS
 
-// Runbook is the page about an alert, in Markdown. The error is fs.ErrNotExist
-// for a name that has none.
+// Runbook returns an alert's runbook as Markdown, or fs.ErrNotExist if the alert has none.
 func Runbook(alert string) ([]byte, error) {
 	name := RunbookName(alert)
 	if name == "" {
@@ -27,8 +26,8 @@ func Runbook(alert string) ([]byte, error) {
 	return runbooks.ReadFile("runbooks/" + name + ".md")
 }
 
-// RunbookName is the name of the page about an alert, "" if there is none. Alerts
-// for the same fault share a page; the files of the others only link to it.
+// RunbookName returns the name of an alert's runbook, or "" if it has none. Alerts for the same fault share
+// one runbook, and the other alerts' files only link to it.
 func RunbookName(alert string) string {
 	if !slices.Contains(Runbooks(), alert) {
 		return ""
@@ -47,8 +46,8 @@ func RunbookName(alert string) string {
 // sectionStart matches a section's heading, or the anchor above a renamed heading.
 var sectionStart = regexp.MustCompile(`(?m)^(## |<a id=)`)
 
-// RunbookCommands is what the commands of all runbooks need, in Markdown: the
-// introduction to them without its title.
+// RunbookCommands returns the prerequisites for the commands in all runbooks, as Markdown. This is the
+// runbooks' README from its first section onwards.
 func RunbookCommands() []byte {
 	page, err := runbooks.ReadFile("runbooks/README.md")
 	if err != nil {
@@ -57,7 +56,7 @@ func RunbookCommands() []byte {
 	return page[sectionStart.FindIndex(page)[0]:]
 }
 
-// Runbooks are the names of the alerts that have a page, their own or a shared one.
+// Runbooks returns the names of all alerts that have a runbook, whether dedicated or shared.
 func Runbooks() []string {
 	names, err := fs.Glob(runbooks, "runbooks/Etcd*.md")
 	if err != nil {

@@ -7,32 +7,33 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Delivery is a configuration for Alertmanager, with the secrets it needs.
+// Delivery is a rendered Alertmanager configuration and the secrets that it needs.
 type Delivery = routing.Delivery
 
-// DeliveryOptions are settings that are not in the configuration.
+// DeliveryOptions holds the rendering settings that are not part of config.Alerts.
 type DeliveryOptions = routing.Options
 
-// ErrSecrets is the error for a configuration that contains secrets when no directory is given for them.
+// ErrSecrets is returned if etcd-monitor's configuration contains inline secrets and no directory is given to
+// write them to.
 var ErrSecrets = routing.ErrSecrets
 
-// Alertmanager returns a configuration for Alertmanager: our default one, limited to the enabled
-// channels, and with the addresses, files and intervals from a.
+// Alertmanager returns the bundled Alertmanager configuration, reduced to the enabled channels and filled in
+// with the addresses, files and intervals from a.
 func Alertmanager(a config.Alerts, o DeliveryOptions) (*Delivery, error) {
 	return routing.Render(files, a, o)
 }
 
-// Templates returns the templates for Alertmanager, by file name.
+// Templates returns the bundled Alertmanager templates, keyed by file name.
 func Templates() (map[string][]byte, error) { return routing.Templates(files) }
 
-// RenderTemplates is Templates for the labels of a site.
+// RenderTemplates is like Templates, but adapts the templates to the site's labels.
 func RenderTemplates(site promql.Site) (map[string][]byte, error) {
 	return routing.RenderTemplates(files, site)
 }
 
-// CheckAlertmanager reports the problems of an Alertmanager configuration, including missing secret files
-// and templates that fail. It needs Alertmanager's files, so run it where Alertmanager runs.
+// CheckAlertmanager checks an Alertmanager configuration for problems, including missing secret files and
+// failing templates. It reads the files that the configuration refers to, so run it on Alertmanager's host.
 func CheckAlertmanager(file string) error { return filecheck.Alertmanager(file) }
 
-// SlackWarnings reports channels that Slack ignores if the webhook belongs to an app.
+// SlackWarnings reports `channel` settings that Slack ignores if the webhook belongs to a Slack app.
 func SlackWarnings(file string) error { return filecheck.SlackWarnings(file) }

@@ -1,7 +1,6 @@
-// Package rules contains the alerts of etcd-monitor: rule files for Prometheus,
-// and a configuration with templates for Alertmanager. The files can be used
-// directly. The package embeds them, renders them with other settings, and
-// checks such files. The packages below internal/alerting do the work.
+// Package rules contains etcd-monitor's Prometheus rule files, and its Alertmanager configuration and
+// templates. The files can be used directly. The package embeds them, renders them with custom settings, and
+// checks files of both kinds. The implementation is in the packages under internal/alerting.
 package rules
 
 import (
@@ -14,8 +13,8 @@ import (
 //go:embed *.rules.yml alertmanager.yml templates/*.tmpl
 var files embed.FS
 
-// Names of the rule files. Exporter needs only the exporter's metrics, Native
-// only etcd's own, and APIServer only those of Kubernetes' API server, and Quotas.
+// Names of the rule files. Exporter needs only the exporter's metrics, and Native only etcd's own metrics.
+// APIServer needs only the Kubernetes API server's metrics, but must be rendered with Quotas.
 const (
 	Exporter  = rulefile.Exporter
 	Native    = rulefile.Native
@@ -25,25 +24,26 @@ const (
 // Names lists the rule files.
 var Names = rulefile.Names
 
-// RunbookBaseURL is the URL that runbook links in the rules start with.
+// RunbookBaseURL is the default prefix of the runbook links in the rules.
 const RunbookBaseURL = rulefile.RunbookBaseURL
 
 // WatchdogAlert is the name of the dead man's switch, the only alert of severity none that may have a receiver.
 const WatchdogAlert = rulefile.WatchdogAlert
 
-// Options are the settings of a rule file. The zero value gives the bundled file.
+// Options controls how a rule file is rendered. The zero value produces the bundled file unchanged.
 type Options = rulefile.Options
 
-// Links replaces the links to runbooks and dashboards in alerts. Empty fields change nothing.
+// Links overrides the base URLs of the runbook and dashboard links in alerts. An empty field keeps the default.
 type Links = rulefile.Links
 
-// Quotas are the database quotas in bytes, by the label cluster. The key "" stands for all other clusters.
+// Quotas maps each value of the cluster label to that cluster's database quota in bytes. The key "" holds the
+// default for all other clusters.
 type Quotas = rulefile.Quotas
 
 // ParseQuotas reads quotas that are written as SIZE or CLUSTER=SIZE.
 func ParseQuotas(values []string) (Quotas, error) { return rulefile.ParseQuotas(values) }
 
-// FileName returns the usual name of a rule file, "" if there is no such file.
+// FileName returns the conventional file name for a rule set, or "" if the set is unknown.
 func FileName(name string) string { return rulefile.FileName(name) }
 
 // Rules returns a rule file for Prometheus, with the default labels.
@@ -52,31 +52,30 @@ func Rules(name string, l Links) ([]byte, error) { return Render(name, Options{L
 // Render returns a rule file for Prometheus.
 func Render(name string, o Options) ([]byte, error) { return rulefile.Render(files, name, o) }
 
-// Form returns a rule file with a slot wherever sites differ, for the Helm chart to fill.
+// Form returns a rule file with placeholders for all site-specific values, which the Helm chart fills in.
 func Form(name string) ([]byte, error) { return rulefile.Form(files, name) }
 
 // Manifest is the metadata of a Kubernetes object.
 type Manifest struct {
-	Name      string // "": etcd-monitor, etcd-monitor-native or etcd-monitor-apiserver
-	Namespace string // "" for none
+	Name      string // defaults to etcd-monitor, etcd-monitor-native or etcd-monitor-apiserver
+	Namespace string // omitted if empty
 	Labels    map[string]string
 }
 
-// PrometheusRule returns a rule file as an object for prometheus-operator. It
-// contains the file itself, indented, so Prometheus gets the same rules either
-// way.
+// PrometheusRule wraps a rule file in a PrometheusRule object for the Prometheus Operator. The file is only
+// indented, so Prometheus gets the same rules in either form.
 func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
 	return m.Render(name, Options{Links: l})
 }
 
-// Render is PrometheusRule with all settings. If the exporter's rules are
-// too large for kubectl apply, it returns them as two objects.
+// Render is like PrometheusRule, but accepts all options. If the exporter's rules are too large for kubectl
+// apply, it returns them as two objects.
 func (m Manifest) Render(name string, o Options) ([]byte, error) {
 	return rulefile.Manifest(m).Render(files, name, o)
 }
 
-// CheckRules reports the problems that promtool does not find in a rule file, or in the PrometheusRule
-// objects of a file of manifests. metric reports whether a metric exists whose name starts with etcd_monitor_.
+// CheckRules checks a rule file, or the PrometheusRule objects in a manifest file, for problems that promtool
+// does not find. metric reports whether a given etcd_monitor_* metric exists.
 func CheckRules(file string, metric func(name string) bool) error {
 	return filecheck.Rules(file, metric)
 }

@@ -8,10 +8,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 )
 
-// longestSync is the upper end of the histogram. Only the maximum is exact above it.
+// longestSync is the histogram's upper bound. Longer durations are clamped to it in percentiles, but the
+// reported maximum stays exact.
 const longestSync = time.Hour
 
-// buckets are those of the other benchmarks, with their upper bounds. The last one has none.
+// buckets lists the same latency buckets as the other benchmarks use, with their upper bounds. The last
+// bucket is unbounded.
 var buckets = [...]struct {
 	name  string
 	below time.Duration
@@ -39,7 +41,7 @@ func newHistogram() *histogram {
 func (h *histogram) count() int64 { return h.values.TotalCount() }
 
 func (h *histogram) add(d time.Duration) {
-	_ = h.values.RecordValue(int64(min(d, longestSync))) // it only fails out of range
+	_ = h.values.RecordValue(int64(min(d, longestSync))) // fails only for out-of-range values
 	h.min, h.max, h.sum = min(h.min, d), max(h.max, d), h.sum+d
 
 	i := 0

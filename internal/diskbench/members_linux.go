@@ -11,21 +11,21 @@ import (
 	"strings"
 )
 
-// memberFile matches the files that a running member keeps locked: the segments of its log, which
-// may have a disk of their own, and its database. The name of the process would miss an etcd that
-// is part of another program, such as k3s.
+// memberFile matches the files that a running member keeps locked: its database, and its WAL segments, which
+// may be on a separate disk. Searching by process name would miss an etcd embedded in another program, such
+// as k3s.
 var memberFile = regexp.MustCompile(`/([0-9a-f]{16}-[0-9a-f]{16}\.wal|member/snap/db)$`)
 
-// lockLine matches a lock for writing on a whole file, in /proc/locks and in /proc/PID/fdinfo.
+// lockLine matches a whole-file write lock in /proc/locks or /proc/PID/fdinfo.
 var lockLine = regexp.MustCompile(`(?m)\d+: (OFDLCK|FLOCK) +ADVISORY +WRITE +\S+ ([0-9a-f]+):([0-9a-f]+):(\d+) 0 EOF$`)
 
-// minWALLocks is the number of open file description (OFD) locks that a member holds at least: on
-// the current segment of its log and on the next one.
+// minWALLocks is the minimum number of open file description (OFD) locks that a member holds: one on its
+// current WAL segment and one on the next.
 const minWALLocks = 2
 
-// lock is a lock on a file.
+// lock is a file lock as listed in /proc.
 type lock struct {
-	ofd    bool   // an open file description lock, and not one of flock
+	ofd    bool   // true for an OFD lock, false for flock
 	device string // major:minor, in decimal
 	inode  string
 }
@@ -55,9 +55,9 @@ func findMembers(dir string) neighbours {
 	return thisHost.findMembers(target)
 }
 
-// findMembers finds the members that use the disks of a mount. The open files of processes identify
-// them for certain. For processes of other users or outside of our container, /proc/locks still
-// lists the OFD locks, which few programs but etcd take.
+// findMembers finds the etcd members that use the same disks as the target mount. A process's open files
+// identify a member with certainty. For processes of other users or outside this container, it falls back on
+// the OFD locks in /proc/locks, which few programs other than etcd take.
 func (h host) findMembers(target mount) neighbours {
 	s := search{host: h, target: target, targetDisks: h.disks(target, maxLayers)}
 	listed, err := os.ReadFile(filepath.Join(h.proc, "locks"))
@@ -92,10 +92,10 @@ func (h host) findMembers(target mount) neighbours {
 	return s.neighbours
 }
 
-// sharedFileSystems are those that several hosts can mount.
+// sharedFileSystems lists the file system types that several hosts can mount at once.
 var sharedFileSystems = []string{"nfs", "nfs4", "cifs", "smb3", "ceph", "9p", "virtiofs", "gfs2", "ocfs2", "lustre"}
 
-// search collects the members on the disks of one mount.
+// search holds the state of a search for members that share a disk with the target mount.
 type search struct {
 	neighbours
 
@@ -104,10 +104,11 @@ type search struct {
 	targetDisks []string
 }
 
-// compare notes a member whose file is on a device, and reports whether it shares a disk with the target.
+// compare records a member that has a file on the given device, and reports whether that device shares a disk
+// with the target.
 func (s *search) compare(pid, device, description string) bool {
 	used := mount{device: device}
-	mounts, _ := s.host.mounts(pid) // without them, the number still identifies a block device
+	mounts, _ := s.host.mounts(pid) // on error, the device number still identifies a block device
 	if i := slices.IndexFunc(mounts, func(m mount) bool { return m.device == device }); i >= 0 {
 		used = mounts[i]
 	}
@@ -125,8 +126,8 @@ func (s *search) compare(pid, device, description string) bool {
 	return shared
 }
 
-// lockedFiles returns the locked files of all processes that we may inspect. Errors mean that a
-// process has ended or is not ours, and /proc/locks covers the latter.
+// lockedFiles returns the locked files of all processes that this user may inspect. It ignores errors, which
+// mean that a process has exited or belongs to another user. /proc/locks covers the latter case.
 func (h host) lockedFiles() []lockedFile {
 	var all []lockedFile
 	processes, _ := os.ReadDir(h.proc)

@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Schema identifies the JSON format of reports. A change that existing readers would
-// misunderstand gets the next number.
+// Schema identifies the JSON format of reports. Increment its number for any change that existing readers
+// would misinterpret.
 const Schema = "etcd-monitor.benchmark-disk/1"
 
 // The verdicts of a run.
@@ -25,7 +25,8 @@ const (
 	Unknown      = "unknown" // too few syncs, or the run was cut short
 )
 
-// electionTimeout is the default of etcd. A leader that waits so long for its disk may be replaced.
+// electionTimeout is etcd's default election timeout. A leader whose disk stalls for this long may lose its
+// leadership.
 const electionTimeout = time.Second
 
 // Report is the result of a run. Times are in seconds. Values that could not be measured are null.
@@ -43,8 +44,8 @@ type Report struct {
 	Stopped     string   `json:"stopped,omitempty"` // the error or signal that ended the run early
 	Warnings    []string `json:"warnings"`
 
-	Throughput   float64                `json:"throughput_ops_per_second"` // syncs
-	Sync         benchmark.Distribution `json:"latency"`                   // of the syncs that returned
+	Throughput   float64                `json:"throughput_ops_per_second"` // syncs per second
+	Sync         benchmark.Distribution `json:"latency"`                   // latency of completed syncs
 	LongestWrite *float64               `json:"longest_write_seconds"`
 	Unfinished   *Unfinished            `json:"unfinished"`
 
@@ -52,17 +53,18 @@ type Report struct {
 	Verdict string                `json:"verdict"`
 	Reason  string                `json:"reason"`
 
-	// Outcome is about the run, and Verdict about the disk, which can fail in an incomplete run.
+	// Outcome describes the run, whereas Verdict describes the disk. A disk can fail the test even if the run
+	// is incomplete.
 	Outcome benchmark.Outcome `json:"outcome"`
 }
 
-// Unfinished is a call that had not returned when the run ended.
+// Unfinished describes a system call that had not returned when the run ended.
 type Unfinished struct {
 	Call    string  `json:"call"`
 	Seconds float64 `json:"waited_seconds"`
 }
 
-// judge sets the verdict. A percentile hides rare stalls, so the longest call has a limit too.
+// judge sets the verdict. It also limits the duration of the slowest call, because a percentile hides rare stalls.
 func (r *Report) judge(p99 time.Duration) {
 	limit, stall := p99.Seconds(), max(electionTimeout, p99).Seconds()
 	longest := r.longestCall()
@@ -102,7 +104,7 @@ func (r *Report) conclude(ctx context.Context, failure error) {
 	r.Outcome = r.ForPush("", "").Conclude(ctx, failure).Outcome
 }
 
-// longestCall returns the longest time that a write or sync took, or that a call has taken so far.
+// longestCall returns the duration in seconds of the slowest write, sync or unfinished call.
 func (r *Report) longestCall() float64 {
 	var longest float64
 	if r.Unfinished != nil {
@@ -116,13 +118,13 @@ func (r *Report) longestCall() float64 {
 	return longest
 }
 
-// ForPush returns the results in the form that benchmark.Gateway pushes. Targets that were met in
-// memory are left out, because the metrics could not qualify them.
+// ForPush converts the report to the form that benchmark.Gateway pushes. It omits the SLOs if they were met
+// on an in-memory file system, because the metrics cannot express that caveat.
 func (r *Report) ForPush(cluster, kind string) benchmark.Report {
 	pushed := benchmark.Report{
 		Cluster: cluster, Type: kind, Throughput: r.Throughput, Latency: r.Sync, Operations: benchmark.Operations{Succeeded: r.Sync.Count},
 		Outcome: r.Outcome, Reason: r.Reason,
-		MaxErrors: 1, // A call that hangs is a missed objective.
+		MaxErrors: 1, // A hung call counts as a missed SLO.
 	}
 	if r.Unfinished != nil {
 		pushed.Operations.Failed = 1
@@ -140,7 +142,7 @@ func (r *Report) WriteJSON(to io.Writer) error {
 	return e.Encode(r)
 }
 
-// WriteText writes the report for people.
+// WriteText writes the report as human-readable text.
 func (r *Report) WriteText(to io.Writer) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "disk of %q (%s)\n", r.Directory, cmp.Or(r.FileSystem, "unknown file system"))
@@ -168,7 +170,7 @@ func (r *Report) WriteText(to io.Writer) error {
 	return err
 }
 
-// seconds prints a time with three significant digits, or a dash if it was not measured.
+// seconds formats a duration in seconds with three significant digits. It returns a dash if s is nil (not measured).
 func seconds(s *float64) string {
 	if s == nil {
 		return "-"

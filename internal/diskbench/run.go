@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// Defaults of a Config.
+// Default values for the fields of Config.
 const (
 	DefaultDuration = 30 * time.Second
 	DefaultTimeout  = 5 * time.Second
@@ -27,18 +27,18 @@ const (
 )
 
 const (
-	// pollInterval is how often the writer is checked for a call that hangs.
+	// pollInterval is how often the writer is checked for a hung system call.
 	pollInterval = 100 * time.Millisecond
 	// interruptGrace is how long the writer gets to remove its segment after an interrupt.
 	interruptGrace = time.Second
 )
 
-// Config describes a run. All durations must be positive.
+// Config holds the settings for a benchmark run. All durations must be positive.
 type Config struct {
 	Dir      string
 	Duration time.Duration
-	Timeout  time.Duration // of each call; one that takes longer ends the run
-	P99      time.Duration // the maximum 99th percentile of syncs that passes
+	Timeout  time.Duration // per system call; exceeding it ends the run
+	P99      time.Duration // highest p99 sync latency that still passes
 	Force    bool          // run even on the disk of a running member
 
 	Warn     func(text string)                        // is called before the first write
@@ -47,8 +47,8 @@ type Config struct {
 	sync func(*os.File) error // replaces fdatasync in tests
 }
 
-// Run measures the disk with c.Dir. If it is interrupted or a call fails, it returns the results
-// so far with the error. The report has no Schema if the measurement did not begin.
+// Run benchmarks the disk that holds c.Dir. If the run is interrupted or a system call fails, it returns the
+// partial results along with the error. The report's Schema is empty if the measurement never started.
 func Run(ctx context.Context, c Config) (Report, error) {
 	r, err := c.measure(ctx)
 	r.conclude(ctx, err)
@@ -100,10 +100,10 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	return r, err
 }
 
-// volume describes the file system with the directory.
+// volume describes the file system that holds the benchmark directory.
 type volume struct {
-	fileSystem string // its type; empty if unknown
-	inMemory   bool   // a sync reaches no disk
+	fileSystem string // file system type; empty if unknown
+	inMemory   bool   // true if syncs never reach a disk
 }
 
 // inspect checks that a benchmark can run in the directory.
@@ -118,21 +118,21 @@ func inspect(dir string) (volume, error) {
 		return volume{}, fmt.Errorf("%q is not a directory: specify a directory on the disk that you want to measure", dir)
 	}
 
-	// A user who cannot write there should not first be advised to add --force.
+	// Check write access first, so that a user who lacks it is not advised to add --force.
 	if err := disk.Writable(dir + "/.etcd-monitor-benchmark"); err != nil {
 		return volume{}, fmt.Errorf("cannot write to the directory: %w", err)
 	}
 	return volumeOf(dir), nil
 }
 
-// neighbours is the result of the search for members that use the same disk.
+// neighbours is the result of searching for running etcd members that use the benchmarked disk.
 type neighbours struct {
-	members   []string // a description of each
-	elsewhere []string // the members of this host that use other disks
-	unchecked []string // the reasons why there may be others
+	members   []string // descriptions of the members on the same disk
+	elsewhere []string // descriptions of this host's members on other disks
+	unchecked []string // reasons why the search may have missed members
 }
 
-// admit returns the warnings about a run, or an error if it could harm a member.
+// admit returns the warnings to show before a run, or an error if the run could harm an etcd member.
 func (c Config) admit(target volume, found neighbours) ([]string, error) {
 	const risk = "The benchmark would slow the member down and could cause elections. " +
 		"Stop the member first, or add --force if it is not the leader and the other members are healthy"
@@ -167,7 +167,7 @@ func (c Config) admit(target volume, found neighbours) ([]string, error) {
 	return warnings, nil
 }
 
-// walAround returns the log of the data directory that dir is or is in, or "".
+// walAround returns the WAL directory of the etcd data directory that is or contains dir, or "" if there is none.
 func walAround(dir string) string {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
@@ -184,7 +184,7 @@ func walAround(dir string) string {
 	}
 }
 
-// summary joins the first few texts.
+// summary joins the first three texts and appends a count of the rest.
 func summary(texts []string) string {
 	const shown = 3
 	if len(texts) <= shown {

@@ -19,8 +19,8 @@ import (
 
 const segmentPrefix = ".etcd-monitor-benchmark-"
 
-// syncUnnamed are the file systems that sync a file without a name like any other. Btrfs and ZFS
-// skip their log for such a file, and would look faster than they are.
+// syncUnnamed lists the file systems that sync an unnamed (O_TMPFILE) file like any other file. Btrfs and ZFS
+// skip their log for such files, and would appear faster than they are.
 var syncUnnamed = []string{"ext2", "ext3", "ext4", "xfs", "tmpfs", "ramfs"}
 
 // segments creates files that do not outlive the process, even if it is killed. If possible they
@@ -29,11 +29,12 @@ type segments struct {
 	path    string
 	unnamed bool
 
-	cleaner *exec.Cmd // nil if there is none
+	cleaner *exec.Cmd // nil if no cleanup process is running
 	alive   io.Closer // the cleaner waits until this pipe is closed
 }
 
-// newSegments returns a warning if a segment could stay behind.
+// newSegments prepares to create segment files in dir. It also returns a warning if a segment could be left
+// behind when the process is killed.
 func newSegments(dir string, target volume) (s *segments, warning string) {
 	// filepath.Join would resolve "link/.." to another directory than the kernel does.
 	s = &segments{path: dir + "/" + segmentPrefix + rand.Text(), unnamed: slices.Contains(syncUnnamed, target.fileSystem)}
@@ -46,8 +47,9 @@ func newSegments(dir string, target volume) (s *segments, warning string) {
 	return s, ""
 }
 
-// startCleaner starts a shell that removes the segment when this process ends. It has a session
-// of its own, so that signals to our process group do not reach it. It has no context, because it must outlive us.
+// startCleaner starts a shell that removes the segment when this process exits. The shell runs in its own
+// session, so that signals to our process group do not reach it. It is started without a context, because it
+// must outlive this process.
 func (s *segments) startCleaner() error {
 	cmd := exec.Command("/bin/sh", "-c", `read -r line; rm -f -- "$0"`, s.path)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -73,7 +75,7 @@ func (s *segments) create() (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) // without locks, removeAbandoned removes nothing
+	_ = unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) // if locking is unsupported, removeAbandoned removes nothing
 	return file, nil
 }
 
@@ -87,12 +89,13 @@ func (s *segments) remove(file *os.File) error {
 func (s *segments) close() {
 	if s.cleaner != nil {
 		_ = s.alive.Close()
-		_ = s.cleaner.Wait() // remove has reported it if the segment is still there
+		_ = s.cleaner.Wait() // remove has already reported any failure to delete the segment
 	}
 }
 
-// removeAbandoned removes the segments of runs that ended together with their cleaner, as in a
-// power failure. Those of running benchmarks are locked. The run does not depend on its success.
+// removeAbandoned removes segments left by runs whose cleanup process also died, for example in a power
+// failure. It skips the segments of running benchmarks, which are locked. Errors are ignored, because the run
+// does not depend on this cleanup.
 func removeAbandoned(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {

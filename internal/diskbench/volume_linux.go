@@ -12,13 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// host has the directories in which the kernel describes processes and devices.
+// host holds the mount points of procfs and sysfs.
 type host struct{ proc, sys string }
 
 var thisHost = host{proc: "/proc", sys: "/sys"}
 
-// maxLayers limits the descent through overlays and loop devices, whose paths may be those of
-// another mount namespace and lead in a circle.
+// maxLayers limits recursion through overlays and loop devices. Their backing paths may belong to another
+// mount namespace and form a cycle.
 const maxLayers = 8
 
 // mount is a line of /proc/PID/mountinfo.
@@ -27,7 +27,7 @@ type mount struct {
 	device     string // major:minor, in decimal
 	fileSystem string
 	source     string
-	options    []string // of the file system
+	options    []string // per-superblock options
 }
 
 func createUnnamed(dir string) (*os.File, error) {
@@ -37,7 +37,7 @@ func createUnnamed(dir string) (*os.File, error) {
 func volumeOf(dir string) volume {
 	m, err := thisHost.mountOf(dir)
 	if err != nil {
-		return volume{} // the caller warns that it is unknown
+		return volume{} // the caller warns that the file system is unknown
 	}
 	return thisHost.volume(m)
 }
@@ -72,8 +72,8 @@ func (h host) mounts(pid string) ([]mount, error) {
 	return all, nil
 }
 
-// mountOf returns the mount with a file. The device number from stat would not do: on Btrfs and
-// overlays it is not that of the mount.
+// mountOf returns the mount that contains path. It does not use the device number from stat, which differs
+// from the mount's device number on Btrfs and overlays.
 func (h host) mountOf(path string) (mount, error) {
 	file, err := os.OpenFile(path, unix.O_PATH, 0)
 	if err != nil {
@@ -94,7 +94,8 @@ func (h host) mountOf(path string) (mount, error) {
 	return mount{}, fmt.Errorf("the directory's mount point is not listed in %s", h.proc)
 }
 
-// disks returns names for what finally stores the data of a mount; none if that is unknown.
+// disks returns identifiers for the underlying storage of a mount, such as whole disks, a ZFS pool or memory.
+// It returns nil if the storage is unknown.
 func (h host) disks(m mount, layers int) []string {
 	switch m.fileSystem {
 	case "tmpfs", "ramfs", "devtmpfs", "rootfs":
@@ -110,7 +111,7 @@ func (h host) disks(m mount, layers int) []string {
 		}
 	}
 
-	// Btrfs has a device number of its own, but names a real device as its source.
+	// Btrfs uses an anonymous device number, but its mount source is a real device.
 	device := m.device
 	if strings.HasPrefix(device, "0:") && strings.HasPrefix(m.source, "/dev/") {
 		var source unix.Stat_t
@@ -145,7 +146,7 @@ func (h host) disksOfDevice(link string, layers int) []string {
 		return h.disksOfFile(strings.TrimSuffix(string(backing), "\n"), layers)
 	}
 
-	lower, _ := os.ReadDir(filepath.Join(dir, "slaves")) // a disk has none
+	lower, _ := os.ReadDir(filepath.Join(dir, "slaves")) // empty for a physical disk
 	if len(lower) == 0 {
 		return []string{filepath.Base(dir)}
 	}

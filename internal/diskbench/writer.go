@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// segmentSize is wal.SegmentSizeBytes of etcd.
+	// segmentSize is the size of a WAL segment in bytes. It equals etcd's wal.SegmentSizeBytes.
 	segmentSize = 64_000_000
-	// recordSize is the size of a write in the usual test with fio, so that results are comparable.
+	// recordSize is the size of each write in bytes. It matches the usual fio test for etcd, so that results
+	// are comparable.
 	recordSize = 2300
 )
 
-// The calls of the writer, as they are named in reports.
+// The names of the writer's file operations, as shown in reports.
 const (
 	callCreate      = "create"
 	callPreallocate = "preallocate"
@@ -32,7 +33,7 @@ const (
 	callRemove      = "remove"
 )
 
-// writer writes the log in a goroutine of its own, because nothing can interrupt a call that hangs.
+// writer writes the simulated WAL. It runs in a separate goroutine, because a hung system call cannot be interrupted.
 type writer struct {
 	config  Config
 	files   *segments
@@ -41,7 +42,7 @@ type writer struct {
 	mu           sync.Mutex // guards the fields below
 	syncs        *histogram
 	longestWrite time.Duration
-	call         string // the one in progress, or empty
+	call         string // the operation in progress, or ""
 	callStarted  time.Time
 	abandoned    bool
 }
@@ -50,8 +51,8 @@ func newWriter(c Config, files *segments) *writer {
 	return &writer{config: c, files: files, started: time.Now(), syncs: newHistogram()}
 }
 
-// supervise runs the writer until it is done, ctx ends, or one of its calls hangs. A call that
-// hangs is a result and no error.
+// supervise runs the writer until it finishes, ctx is done, or a call hangs. A hung call is reported as a
+// result rather than an error.
 func (w *writer) supervise(ctx context.Context) error {
 	writing, stop := context.WithTimeout(ctx, w.config.Duration)
 	defer stop()
@@ -82,8 +83,8 @@ func (w *writer) supervise(ctx context.Context) error {
 	}
 }
 
-// abandonIfHung freezes the results if the call in progress has exceeded the timeout, so that
-// the report names it even if it returns now. It also returns the number of syncs.
+// abandonIfHung freezes the results if the call in progress has exceeded the timeout, so that the report
+// lists the call even if it returns later. It also returns the number of completed syncs.
 func (w *writer) abandonIfHung() (syncs int64, abandoned bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -91,7 +92,7 @@ func (w *writer) abandonIfHung() (syncs int64, abandoned bool) {
 	return w.syncs.count(), w.abandoned
 }
 
-// writeLog fills segments until ctx ends. Only one exists at a time.
+// writeLog fills one segment after another until ctx is done. Only one segment exists at a time.
 func (w *writer) writeLog(ctx context.Context) (err error) {
 	defer w.files.close()
 	for err == nil && ctx.Err() == nil {
@@ -141,7 +142,8 @@ func (w *writer) fill(ctx context.Context, segment *os.File) error {
 	return nil
 }
 
-// checkSpace returns an error unless a segment leaves enough space for other programs.
+// checkSpace returns an error if the free space is unknown, or if a segment would leave too little for other
+// programs.
 func checkSpace(space disk.Space, known bool) error {
 	switch {
 	case !known:
@@ -153,7 +155,8 @@ func checkSpace(space disk.Space, known bool) error {
 	return nil
 }
 
-// timed makes a call and records how long it took, if a write to etcd would wait for it.
+// timed runs a file operation and tracks it as in progress. It records the duration of writes and syncs, the
+// only operations that a write to etcd waits for.
 func (w *writer) timed(call string, do func() error) error {
 	w.mu.Lock()
 	if !w.abandoned {

@@ -1,4 +1,4 @@
-// Package pushgateway pushes metrics to a Prometheus Pushgateway, in groups by cluster.
+// Package pushgateway pushes metrics to a Prometheus Pushgateway, grouped by cluster.
 package pushgateway
 
 import (
@@ -24,23 +24,23 @@ import (
 
 const (
 	defaultTimeout = 10 * time.Second
-	// maxReply is the maximum size of the response to a push, which is an error text, in bytes.
+	// maxReply is the maximum size in bytes of the response to a push, which contains at most an error message.
 	maxReply = 1 << 20
-	// maxGroups is the maximum size of the list of all groups, in bytes.
+	// maxGroups is the maximum size in bytes of the response that lists all metric groups.
 	maxGroups = 64 << 20
 )
 
-// Gateway is a Pushgateway with its credentials, and the job that is pushed to it.
+// Gateway holds the URL and credentials of a Pushgateway, and the job name under which metrics are pushed.
 type Gateway struct {
 	URL, Job                  string
 	Username, PasswordFile    string
 	CAFile, CertFile, KeyFile string
 	InsecureSkipVerify        bool
 	Timeout                   time.Duration  // per request; 10 s if it is not positive
-	Naming                    *config.Naming // has the labels of a cluster's groups; may be nil
+	Naming                    *config.Naming // provides each cluster's grouping labels; may be nil
 }
 
-// FromConfig returns the Pushgateway in a configuration.
+// FromConfig returns a Gateway with the configured Pushgateway settings.
 func FromConfig(p config.Pushgateway) Gateway {
 	return Gateway{
 		URL: p.URL, Job: p.Job, Username: p.Username, PasswordFile: p.PasswordFile,
@@ -48,14 +48,14 @@ func FromConfig(p config.Pushgateway) Gateway {
 	}
 }
 
-// Group has the labels that, together with the job, identify a group of metrics.
+// Group holds the labels that, together with the job, identify a group of metrics.
 type Group struct {
 	Cluster string
-	Type    string // empty for a group without this label
+	Type    string // if empty, the type label is omitted
 }
 
-// key returns the grouping key without the job. The kept labels are part of it, so that clusters of two
-// sites with equal names do not replace each other's metrics.
+// key returns the grouping key without the job. It includes the keep_labels, so that clusters with the same
+// name at different sites do not overwrite each other's metrics.
 func (g Gateway) key(group Group) map[string]string {
 	key := g.Naming.Identity(group.Cluster)
 	if group.Type != "" {
@@ -69,12 +69,12 @@ func (g Gateway) Replace(ctx context.Context, group Group, metrics prometheus.Ga
 	return g.send(ctx, group, func(p *push.Pusher) error { return p.Gatherer(metrics).PushContext(ctx) })
 }
 
-// Add replaces only the metrics of a group that have the same names.
+// Add pushes metrics to a group. It replaces existing metrics with the same names and keeps the rest.
 func (g Gateway) Add(ctx context.Context, group Group, metrics prometheus.Gatherer) error {
 	return g.send(ctx, group, func(p *push.Pusher) error { return p.Gatherer(metrics).AddContext(ctx) })
 }
 
-// Delete removes a group, which would otherwise stay forever.
+// Delete removes a group. The Pushgateway never expires groups by itself.
 func (g Gateway) Delete(ctx context.Context, group Group) error {
 	return g.send(ctx, group, (*push.Pusher).Delete)
 }
@@ -85,8 +85,8 @@ type Sample struct {
 	Value  float64           `json:"value,string"`
 }
 
-// Gauges returns those of the named gauges that a group has, by name. Servers that only accept
-// pushes cannot list their groups, which is an error.
+// Gauges returns the samples of the named gauges in a group, keyed by metric name. Missing gauges are
+// omitted. It returns an error if the server only accepts pushes and cannot list its groups.
 func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[string][]Sample, error) {
 	var list struct {
 		Data []map[string]json.RawMessage `json:"data"` // the labels of each group, and its metrics by name
@@ -139,7 +139,7 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 	return gauges, nil
 }
 
-// Destination returns the URL and the labels of a group, for messages.
+// Destination describes the URL and the group's labels, for use in messages.
 func (g Gateway) Destination(group Group) string {
 	labels := model.LabelSet{"job": model.LabelValue(g.Job)}
 	for name, value := range g.key(group) {
@@ -183,7 +183,8 @@ func (g Gateway) withClient(limit int64, use func(base string, client *http.Clie
 	return nil
 }
 
-// base returns the URL if it is safe to display, because errors contain it.
+// base returns the Pushgateway's URL. It rejects a URL that contains credentials, because the URL appears in
+// error messages.
 func (g Gateway) base() (string, error) {
 	base := g.URL
 	if !strings.Contains(base, "://") {
@@ -215,11 +216,11 @@ func (g Gateway) client() (*http.Client, error) {
 	return promconfig.NewClientFromConfig(c, "pushgateway")
 }
 
-// escaping corrects the path of a push. The client library escapes a space as +, which the
-// Pushgateway takes literally: the label would be "prod+eu" for the cluster "prod eu". A real
-// plus is escaped as %2B.
+// escaping is an HTTP client that fixes the URL path of a push. The client library escapes a space as +,
+// which the Pushgateway takes literally, so the cluster "prod eu" would get the label "prod+eu". A real plus
+// sign is unaffected, because it is escaped as %2B.
 type escaping struct {
-	ctx    context.Context // the library has none for a deletion
+	ctx    context.Context // needed because Pusher.Delete takes no context
 	client *http.Client
 }
 

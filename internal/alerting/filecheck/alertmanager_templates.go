@@ -23,9 +23,9 @@ import (
 // maxTemplateFiles is the maximum size of all template files together, in bytes.
 const maxTemplateFiles = 2 << 20
 
-// checkTemplates executes every template with realistic alerts. Alertmanager accepts patterns
-// that match no file, and kube-prometheus-stack sets one by default: they are reported only
-// if something else is wrong with the templates.
+// checkTemplates executes every template with realistic alerts. Glob patterns that match no file are reported
+// only if the templates have another problem, because Alertmanager accepts such patterns and
+// kube-prometheus-stack sets one by default.
 func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 	list, before := yamlnode.Get(top, "templates"), len(c.problems)
 	var globs, files []string
@@ -61,7 +61,7 @@ func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 	}
 }
 
-// checkTemplateFiles rejects what Alertmanager's parser would read without end.
+// checkTemplateFiles rejects non-regular and oversized files, which Alertmanager's parser might never finish reading.
 func checkTemplateFiles(files []string) error {
 	var size int64
 	for _, file := range files {
@@ -81,7 +81,8 @@ func checkTemplateFiles(files []string) error {
 	return nil
 }
 
-// execute executes the templates in the receivers, which use those in the files.
+// execute loads the template files that match globs, then runs every template in the receivers with sample
+// notifications.
 func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string) {
 	var parsed *texttemplate.Template
 	t, err := template.FromGlobs(globs, func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
@@ -119,7 +120,8 @@ func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string)
 	})
 }
 
-// short returns the error of a template without the repeated part.
+// short returns a template error's message without the redundant "template:" prefix and, for an unnamed
+// template, its position.
 func short(err error) string {
 	s := strings.TrimPrefix(err.Error(), "template: ")
 	if before, after, ok := strings.Cut(s, ": "); ok && strings.HasPrefix(before, ":") {
@@ -128,14 +130,14 @@ func short(err error) string {
 	return s
 }
 
-// sample is one possible input of a template.
+// sample is a sample notification with which templates are tested.
 type sample struct {
 	name string
 	data *template.Data
 }
 
-// samples returns notifications like those from Alertmanager: one alert,
-// several alerts with little in common, one without labels, and a resolved one.
+// samples returns realistic notifications: a single alert, several alerts with few common labels, an alert
+// with only a name, and a resolved alert.
 func samples(t *template.Template) []sample {
 	since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	full := model.Alert{

@@ -111,8 +111,8 @@ func TestCheckAlertmanager(t *testing.T) {
 	}
 }
 
-// What works in Alertmanager is no mistake: values of any form, and a pattern for templates
-// without a file, as in the default configuration of kube-prometheus-stack.
+// The check accepts what Alertmanager accepts: free-form values, and a template pattern that matches no file,
+// as in the default configuration of kube-prometheus-stack.
 func TestCheckAlertmanagerAccepts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
@@ -153,7 +153,7 @@ func TestKeysAreAlertmanagers(t *testing.T) {
 	}
 }
 
-// Webhooks of Slack apps ignore the channel; other addresses follow it.
+// Slack app webhooks ignore the channel setting, whereas other URLs honour it.
 func TestSlackWarnings(t *testing.T) {
 	for text, want := range map[string]string{
 		"global: {slack_api_url_file: /url}\nreceivers: [{name: a, slack_configs: [{channel: '#etcd'}]}]\n":                          ":2:49: receivers[0].slack_configs[0].channel: Slack ignores",

@@ -1,5 +1,5 @@
-// Package filecheck finds the mistakes in rule files and in configurations of Alertmanager that promtool
-// and amtool miss, for the commands check rules and check alertmanager.
+// Package filecheck finds mistakes in rule files and Alertmanager configurations that promtool and amtool
+// miss. It implements the `check rules` and `check alertmanager` commands.
 package filecheck
 
 import (
@@ -19,22 +19,22 @@ import (
 )
 
 const (
-	// maxDuration is for what no other limit counts, such as regular expressions and the analysis of
-	// HTML templates. Real files take a fraction of a second.
+	// maxDuration is the timeout for checking a file. It bounds work that no other limit covers, such as
+	// matching regular expressions and analysing HTML templates. Real files take a fraction of a second.
 	maxDuration = 10 * time.Second * slowdown
-	// maxProblems is needed because aliases repeat a mistake.
+	// maxProblems caps the number of reported problems, because YAML aliases can repeat one mistake many times.
 	maxProblems = 1000
 )
 
-// checker collects the problems of a file.
+// checker collects the problems found in one file.
 type checker struct {
 	file     string
 	problems config.Problems
-	trial    *trial // nil after a template has failed it
+	trial    *trial // set to nil once a template exceeds a limit
 }
 
-// finish runs the checks of a file that has been read, and returns its problems. If they take too
-// long, they are left behind, and the checker must not be used again.
+// finish runs the checks on a parsed file and returns the problems found. If the checks time out, their
+// goroutine is abandoned and the checker must not be used again.
 func (c *checker) finish(checks func(context.Context)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), maxDuration)
 	defer cancel()
@@ -51,8 +51,9 @@ func (c *checker) finish(checks func(context.Context)) error {
 	return err
 }
 
-// try reports whether the template of a node is known to stay within the limits. After one that
-// does not, no other is tried: many may call the same one, and each would use up the limits.
+// try runs a node's template in the sandbox and reports whether it stayed within the limits. After the first
+// failure it runs no more templates, because many may call the same faulty template and each would exhaust
+// the limits again.
 func (c *checker) try(n *yaml.Node, path, template string, data any) bool {
 	if c.trial == nil {
 		return false
@@ -80,8 +81,7 @@ func (c *checker) fail(n *yaml.Node, key, format string, args ...any) {
 	c.problems = append(c.problems, config.Problem{Origin: o, Key: key, Message: fmt.Sprintf(format, args...)})
 }
 
-// err returns all recorded problems, in the order of the file; nil if there are
-// none.
+// err returns all recorded problems sorted by position in the file, or nil if there are none.
 func (c *checker) err() error {
 	if len(c.problems) == 0 {
 		return nil
@@ -92,8 +92,9 @@ func (c *checker) err() error {
 	return slices.Compact(c.problems)
 }
 
-// documents returns the documents of a YAML file, without empty ones and with their merge keys
-// applied. It returns none if one of them is not YAML, or if their aliases expand too far.
+// documents parses the file and returns its non-empty YAML documents with merge keys expanded. It records a
+// problem and returns nil if the file is unreadable or invalid, or if its aliases exceed the expansion
+// limits.
 func (c *checker) documents() []*yaml.Node {
 	data, err := textfile.Read(c.file, config.MaxFile)
 	if err != nil {
@@ -101,7 +102,7 @@ func (c *checker) documents() []*yaml.Node {
 		return nil
 	}
 
-	// Prometheus and Alertmanager reject more of these characters than our parser.
+	// Prometheus and Alertmanager reject some unprintable characters that our YAML parser accepts.
 	if line, column, why := textfile.Unprintable(data); why != "" {
 		c.fail(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
 		return nil
@@ -129,8 +130,8 @@ func (c *checker) documents() []*yaml.Node {
 	return docs
 }
 
-// checkMapping reports whether a node is a mapping. It records keys that occur twice, and
-// characters that an editor or a web page replaced.
+// checkMapping reports whether a node is a mapping. It also records problems for duplicate keys, and for
+// typographic characters substituted by an editor or a web page.
 func (c *checker) checkMapping(n *yaml.Node, path string) bool {
 	if line, column, why := config.Misprint(n); why != "" {
 		c.fail(&yaml.Node{Line: line, Column: column}, "", "%s", why)

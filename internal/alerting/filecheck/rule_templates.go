@@ -9,24 +9,24 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// functions are the names of the template functions that Prometheus adds to those of Go.
+// functions lists the template functions that Prometheus adds to Go's built-in ones.
 var functions = strings.Fields(`args title toUpper toLower match reReplaceAll graphLink tableLink safeHtml externalURL
 	pathPrefix stripPort stripDomain humanize humanize1024 humanizeDuration humanizePercentage humanizeTimestamp
 	parseDuration toTime toDuration query first label value strvalue sortByLabel tmpl now`)
 
-// shorthands defines the same variables as Prometheus.
+// shorthands defines the variables that Prometheus provides in alert templates, such as $labels.
 const shorthands = `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}` +
 	`{{$externalURL := .ExternalURL}}{{$value := .Value}}`
 
-// series is the input of a rule's template, and the result of its queries.
+// series is the data passed to a rule's template. The stub for the query function also returns it.
 type series struct {
 	Labels, ExternalLabels map[string]string
 	ExternalURL            string
 	Value                  float64
 }
 
-// prepareTemplates sets up stand-ins for the functions of Prometheus. They are good enough to find
-// a template that does not end, but not to judge its result.
+// prepareTemplates sets up stubs for Prometheus's template functions. The stubs are enough to detect a
+// template that never finishes, but do not produce realistic output.
 func (c *ruleChecker) prepareTemplates(ctx context.Context) (err error) {
 	last := func(args ...any) any {
 		if len(args) == 0 {

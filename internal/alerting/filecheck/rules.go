@@ -14,11 +14,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 )
 
-// Rules reports the problems of rules that promtool does not find: missing parts that
-// our Alertmanager configuration and runbooks rely on, and unknown metrics of ours. It does
-// not check expressions as such; promtool does. The file is a rule file, or has manifests, of
-// which everything but PrometheusRule objects is skipped. metric reports whether a metric
-// exists whose name starts with etcd_monitor_. The error is a config.Problems.
+// Rules checks rules for problems that promtool does not find: unknown etcd-monitor metrics, and
+// missing labels or annotations that the bundled Alertmanager configuration and runbooks rely on.
+// It leaves PromQL validation to promtool.
+//
+// The file is either a rule file or a set of Kubernetes manifests, of which only the PrometheusRule
+// objects are checked. metric reports whether a given etcd_monitor_* metric exists. The returned
+// error is a config.Problems.
 func Rules(file string, metric func(name string) bool) error {
 	c := &ruleChecker{checker: checker{file: file}, metric: metric, recorded: map[string]bool{}}
 	docs := c.documents()
@@ -49,14 +51,14 @@ func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
 	}
 }
 
-// ruleSet is the list of groups of a rule file or a PrometheusRule.
+// ruleSet is the list of rule groups in one rule file or PrometheusRule object.
 type ruleSet struct {
 	groups *yaml.Node
 	path   string
 }
 
-// find adds the rules of a document or object to the sets. Objects can be in a List, as
-// kubectl prints them.
+// find adds the rule groups in a document or Kubernetes object to c.sets. It descends into List objects,
+// which kubectl prints.
 func (c *ruleChecker) find(n *yaml.Node, path string) {
 	kind, body := yamlnode.Text(n, "kind"), n
 	switch {
@@ -68,7 +70,7 @@ func (c *ruleChecker) find(n *yaml.Node, path string) {
 	case kind != "" && kind != "PrometheusRule", !c.checkMapping(n, path):
 		return
 	case kind == "":
-		c.checkKeys(n, path, "groups", "namespace") // mimirtool writes one
+		c.checkKeys(n, path, "groups", "namespace") // mimirtool adds the namespace key
 	default:
 		path, body = yamlnode.KeyPath(path, "spec"), yamlnode.Get(n, "spec")
 	}
@@ -80,7 +82,7 @@ func (c *ruleChecker) find(n *yaml.Node, path string) {
 	}
 }
 
-// groupKeys are the keys of groups in Prometheus, Thanos, Mimir and vmalert.
+// groupKeys lists the rule group keys that Prometheus, Thanos, Mimir or vmalert accept.
 var groupKeys = strings.Fields(`name interval limit query_offset labels rules partial_response_strategy
 	source_tenants evaluation_delay align_evaluation_time_on_interval
 	type tenant concurrency params headers notifier_headers eval_offset eval_delay eval_alignment debug`)
@@ -104,8 +106,8 @@ func (c *ruleChecker) checkGroups(s ruleSet) {
 	}
 }
 
-// checkKind reports a value of another kind, whose content would otherwise go unchecked. It may be
-// missing or empty.
+// checkKind records a problem if n is not of the expected YAML kind, because its content would otherwise go
+// unchecked. A missing or null value is accepted.
 func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what string) {
 	if n != nil && n.Kind != kind {
 		c.fail(n, path, "must be %s", what)
@@ -120,7 +122,7 @@ type ruleChecker struct {
 	recorded map[string]bool // names recorded by rules in this file
 }
 
-// checkKeys reports all keys except the given ones.
+// checkKeys records a problem for each key of n that is not in keys.
 func (c *ruleChecker) checkKeys(n *yaml.Node, path string, keys ...string) {
 	yamlnode.Each(n, path, func(k, _ *yaml.Node, path string) {
 		if !slices.Contains(keys, k.Value) {
@@ -137,12 +139,12 @@ func (c *ruleChecker) eachRule(s ruleSet, do func(r *yaml.Node, path string)) {
 	}
 }
 
-// ownMetricName matches our metrics and recorded series in an expression.
+// ownMetricName matches the names of etcd-monitor's metrics and recorded series in an expression.
 var ownMetricName = regexp.MustCompile(`\betcd_(?:monitor|apiserver:)[a-zA-Z0-9_:]*`)
 
 var histogramSuffix = regexp.MustCompile(`_(bucket|sum|count)$`)
 
-// quoted matches the strings of an expression, such as label values.
+// quoted matches the string literals in a PromQL expression, such as label values.
 var quoted = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`]*`")
 
 func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
@@ -164,7 +166,7 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 		return
 	}
 
-	// The native rules consult the exporter's records if those are loaded too, and work without.
+	// The native rules use the exporter's recorded series if they exist, but also work without them.
 	native := yamlnode.Text(yamlnode.Get(r, "labels"), "origin") == rulefile.Native ||
 		strings.HasPrefix(yamlnode.Text(r, "record"), "etcd_server:")
 	for _, name := range ownMetricName.FindAllString(quoted.ReplaceAllString(expr.Value, `""`), -1) {
@@ -187,7 +189,7 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 	}
 }
 
-// severities are those that our Alertmanager routes handle.
+// severities lists the severities that the bundled Alertmanager routes handle.
 var severities = []string{"critical", "warning", "info", "none"}
 
 func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
@@ -202,7 +204,7 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 	}
 
 	needed := []string{"summary"}
-	if yamlnode.Get(labels, "origin") != nil { // a bundled alert, perhaps changed
+	if yamlnode.Get(labels, "origin") != nil { // a bundled alert, possibly modified
 		needed = append(needed, "description", "runbook_url")
 	}
 	for _, key := range needed {

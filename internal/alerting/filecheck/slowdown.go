@@ -2,5 +2,5 @@
 
 package filecheck
 
-// slowdown is how many times longer the checks take than in a released program.
+// slowdown is the factor by which the check timeout is extended. It is 1 without the race detector.
 const slowdown = 1

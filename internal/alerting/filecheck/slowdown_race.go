@@ -2,6 +2,6 @@
 
 package filecheck
 
-// The race detector makes a program many times slower.
-// Without this factor, it would let valid files exceed maxDuration on a busy machine.
+// slowdown extends the check timeout, because the race detector makes the program many times slower. Without
+// it, valid files could exceed maxDuration on a busy machine.
 const slowdown = 20

@@ -7,11 +7,12 @@ import (
 	"text/template/parse"
 )
 
-// trial finds templates that expand without end. Package template has no limits and cannot be
-// interrupted, so a trial runs copies that report each value, iteration and call to a budget.
-// Their other errors would quote what was inserted, and are left to a run of the original.
+// trial detects templates that run or expand without limit. text/template has no limits and cannot be
+// interrupted, so the sandbox runs instrumented copies that charge each value, iteration and call to a
+// budget. It ignores other errors, which would quote the inserted code; running the original template reports
+// them.
 type trial struct {
-	base   *template.Template // has the functions, and the templates that can be called
+	base   *template.Template // holds the functions and the callable templates
 	budget *budget
 }
 
@@ -22,8 +23,8 @@ const (
 	leaveFunction = "_leave"
 )
 
-// newTrial returns a trial of texts that use the functions and call the templates, which stay as
-// they are. Its runs fail when ctx ends.
+// newTrial returns a sandbox for templates that use the given functions and call the given templates. It
+// instruments copies, so the callable templates are not modified. Runs fail once ctx is done.
 func newTrial(ctx context.Context, functions template.FuncMap, callable []*template.Template) (*trial, error) {
 	b := &budget{interrupted: ctx.Err}
 	base := template.New("").Option("missingkey=zero").Funcs(functions).Funcs(b.functions())
@@ -37,7 +38,8 @@ func newTrial(ctx context.Context, functions template.FuncMap, callable []*templ
 	return &trial{base: base, budget: b}, nil
 }
 
-// run returns an error if the text exceeds a limit with that data, or if that remains unknown.
+// run executes the template text with data. It returns an error if the template exceeds a limit or the run
+// cannot be completed.
 func (t *trial) run(text string, data any) error {
 	all, err := t.base.Clone()
 	if err != nil {
@@ -56,7 +58,7 @@ func (t *trial) run(text string, data any) error {
 	return t.budget.interrupted()
 }
 
-// instrumentNew instruments the templates that a text has added or replaced.
+// instrumentNew instruments the templates that the parsed text has defined or redefined.
 func (t *trial) instrumentNew(all []*template.Template) {
 	for _, one := range all {
 		if known := t.base.Lookup(one.Name()); known == nil || known.Tree != one.Tree {
@@ -65,13 +67,13 @@ func (t *trial) instrumentNew(all []*template.Template) {
 	}
 }
 
-// instrumentList inserts the calls of the budget. The list may be nil.
+// instrumentList inserts calls to the budget's functions into a list of nodes. The list may be nil.
 func instrumentList(list *parse.ListNode) {
 	if list == nil {
 		return
 	}
 
-	// The budget counts each write as a step, so this ends loops that do nothing.
+	// Start with an empty write. Each write counts as a step, so even a loop with an empty body reaches the limit.
 	nodes := []parse.Node{&parse.TextNode{NodeType: parse.NodeText}}
 	for _, node := range list.Nodes {
 		nests := false
@@ -116,7 +118,7 @@ func instrumentPipe(pipe *parse.PipeNode) {
 	for _, command := range pipe.Cmds {
 		for i, arg := range command.Args {
 			if chain, ok := arg.(*parse.ChainNode); ok {
-				chain.Node = chain.Node.Copy() // The copy of a tree shares this node with the original.
+				chain.Node = chain.Node.Copy() // Tree.Copy shares this node with the original tree.
 				arg = chain.Node
 			}
 			switch arg := arg.(type) {

@@ -13,23 +13,24 @@ import (
 // These limits apply to one run of one template.
 const (
 	maxSteps   = 200_000
-	maxNesting = 500      // of loops and calls
-	maxBytes   = 32 << 20 // of the output and all values together
+	maxNesting = 500      // depth of nested loops and template calls
+	maxBytes   = 32 << 20 // combined size of the output and all values
 )
 
-// These are the bytes that a value counts for beside its text. Templates cannot build structs,
-// so those stay as small as the samples.
+// These are the fixed sizes in bytes charged for each value, in addition to any text. Templates cannot create
+// structs, so no struct is larger than those in the sample data.
 const (
 	valueBytes  = 64
 	structBytes = 1 << 10
 )
 
-// limitError is the limit that a template has exceeded, with its unit.
+// limitError describes the limit that a template has exceeded, such as "200000 steps".
 type limitError string
 
 func (e limitError) Error() string { return "the template exceeds the limit of " + string(e) }
 
-// budget counts what a trial has used. As a writer, it discards the output.
+// budget tracks the resources used by one template run. It is also the io.Writer for the output, which it
+// counts and discards.
 type budget struct {
 	interrupted           func() error
 	steps, nesting, bytes int
@@ -38,14 +39,14 @@ type budget struct {
 // Write implements io.Writer.
 func (b *budget) Write(p []byte) (int, error) { return len(p), b.spend(len(p)) }
 
-// spend counts a step that has produced that many bytes.
+// spend charges one step and the given number of bytes to the budget.
 func (b *budget) spend(bytes int) error {
 	b.steps++
 	b.bytes += bytes
 	return b.check(0)
 }
 
-// check returns an error if a limit is exceeded, or would be with more bytes.
+// check returns an error if a limit has been exceeded, or would be exceeded by the given number of additional bytes.
 func (b *budget) check(more float64) error {
 	switch {
 	case b.steps > maxSteps:
@@ -58,8 +59,9 @@ func (b *budget) check(more float64) error {
 	return b.interrupted()
 }
 
-// functions returns those that a trial inserts, and those that it replaces. The latter multiply
-// the sizes of their arguments, so it would be too late to count their result.
+// functions returns the instrumentation functions, and guarded replacements for some template functions. The
+// replaced functions can multiply the size of their arguments, so they must check the budget before they
+// build a result.
 func (b *budget) functions() template.FuncMap {
 	return template.FuncMap{
 		countFunction: func(v reflect.Value) (reflect.Value, error) { return v, b.spend(sizeOf(v, 0)) },
@@ -80,7 +82,7 @@ func (b *budget) join(separator string, list []string) (string, error) {
 	return strings.Join(list, separator), nil
 }
 
-// compile assumes a struct for each byte of the pattern.
+// compile compiles a regular expression if the budget allows it, estimating structBytes for each byte of the pattern.
 func (b *budget) compile(pattern string) (*regexp.Regexp, error) {
 	if err := b.check(structBytes * float64(len(pattern))); err != nil {
 		return nil, err
@@ -104,10 +106,11 @@ func (b *budget) replaceAll(pattern, replacement, text string) (string, error) {
 	return expression.ReplaceAllString(text, replacement), nil
 }
 
-// verbOptions matches a verb of printf up to its letter.
+// verbOptions matches the flags, width, precision and argument indexes of a printf verb.
 var verbOptions = regexp.MustCompile(`%[-+# .*\d\[\]]*`)
 
-// printf assumes the worst: each verb prints the largest argument, and pads each of its elements.
+// printf calls fmt.Sprintf if the budget allows for the worst case, in which every verb prints the largest
+// argument and pads each of its elements.
 func (b *budget) printf(format string, args ...any) (string, error) {
 	var largest, star float64 // A star takes the width from an argument.
 	for _, arg := range args {
@@ -135,8 +138,8 @@ func (b *budget) printf(format string, args ...any) (string, error) {
 	return fmt.Sprintf(format, args...), nil
 }
 
-// sizeOf estimates the bytes that a value takes when it is printed. It stops above maxBytes,
-// because a list can contain another one many times, or itself.
+// sizeOf estimates the printed size of a value in bytes. It stops once the size exceeds maxBytes, because a
+// list can contain itself or many references to another list.
 func sizeOf(v reflect.Value, depth int) int {
 	if depth > maxNesting {
 		return maxBytes + 1

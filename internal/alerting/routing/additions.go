@@ -12,10 +12,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 )
 
-// ours matches the alerts of the bundled rules, and no others.
+// ours matches only the alerts from the bundled rules.
 var ours = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + strings.Join(rulefile.Names, "|") + `"`}
 
-// prefix keeps our receivers and anchors apart from those of the file that they are added to.
+// prefix is prepended to receiver names and YAML anchors, so that they do not clash with those in the user's file.
 const prefix = "etcd-"
 
 const additionsPreface = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
@@ -25,9 +25,9 @@ const additionsPreface = `# What an existing Alertmanager needs for etcd-monitor
 const inhibitionsPreface = `# Optional: add these to the inhibit_rules of your Alertmanager. They mute those warnings of
 # etcd-monitor that follow from another of its alerts, and never a page or other alerts.`
 
-// Additions returns the configuration as entries for the lists of an existing one: a route that takes
-// only our alerts, and the receivers, inhibition rules and templates that it needs. templates is the
-// pattern by which that Alertmanager finds them.
+// Additions returns the entries to add to an existing Alertmanager configuration: a route that matches only
+// the bundled alerts, and the receivers, inhibition rules and templates that it needs. templates is the glob
+// pattern with which that Alertmanager finds the template files.
 func (d *Delivery) Additions(templates string) ([]byte, error) {
 	top, err := d.read()
 	if err != nil {
@@ -37,7 +37,7 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 	route := yamlnode.Mapping("matchers", matchers(ours...))
 	route.Content = append(route.Content, yamlnode.Get(top, "route").Content...)
 	yamlnode.Descend(route, func(n *yaml.Node) {
-		n.HeadComment = "" // The comments speak of the top route of a whole file.
+		n.HeadComment = "" // These comments apply only to the root route of a complete file.
 		switch {
 		case n.Kind == yaml.AliasNode:
 			n.Value = prefix + n.Value
@@ -51,7 +51,7 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
 		yamlnode.Set(receiver, "name", prefix+yamlnode.Text(receiver, "name"))
 		for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
-			yamlnode.Set(email, "require_tls", true) // The other file may have changed this default.
+			yamlnode.Set(email, "require_tls", true) // The user's file may override this default.
 		}
 		inheritGlobal(yamlnode.Get(top, "global"), "smtp_", yamlnode.Get(receiver, "email_configs"))
 		inheritGlobal(yamlnode.Get(top, "global"), "slack_", yamlnode.Get(receiver, "slack_configs"))
@@ -63,8 +63,8 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 	return yamlnode.Dump(additions)
 }
 
-// Mutes is Additions for people whose own routes and receivers are to deliver our alerts. Its route takes
-// only those alerts that exist to mute others.
+// Mutes is like Additions, but for users who deliver the bundled alerts with their own routes and receivers.
+// Its route only discards the helper alerts, which exist to inhibit other alerts.
 func (d *Delivery) Mutes() ([]byte, error) {
 	top, err := d.read()
 	if err != nil {
@@ -78,7 +78,8 @@ func (d *Delivery) Mutes() ([]byte, error) {
 	return yamlnode.Dump(additions)
 }
 
-// Inhibitions is Mutes for rules without helper alerts, which need no route.
+// Inhibitions returns only the inhibition rules. It replaces Mutes for rules rendered without helper alerts,
+// which need no route.
 func (d *Delivery) Inhibitions() ([]byte, error) {
 	top, err := d.read()
 	if err != nil {
@@ -101,8 +102,8 @@ func (d *Delivery) read() (*yaml.Node, error) {
 	return doc.Content[0], nil
 }
 
-// inheritGlobal copies our global settings of a channel to where it is configured, because the section
-// global of the other file is not ours. There, each has the same name without the channel's.
+// inheritGlobal copies a channel's global settings into each of its receiver configs, because the global
+// section of the user's file is left unchanged. The keys lose the channel prefix, so smtp_from becomes from.
 func inheritGlobal(global *yaml.Node, channel string, configs *yaml.Node) {
 	for _, config := range yamlnode.Items(configs) {
 		yamlnode.Each(global, "", func(key, value *yaml.Node, _ string) {

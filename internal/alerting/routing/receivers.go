@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// receivers keeps the receivers of the enabled channels and fills in their
-// settings. In our default file, the webhook is etcd-monitor itself; in the
-// configuration, it is someone else's.
+// receivers removes the receivers of disabled channels and fills in the settings of the rest. In the bundled
+// file, "webhook" points to etcd-monitor itself, whereas alerts.webhook in the user's configuration points to
+// a third-party service.
 func (r *renderer) receivers() {
 	all := yamlnode.Get(r.top, "receivers")
 	var kept []*yaml.Node
@@ -59,8 +59,7 @@ func (r *renderer) receiver(name string, n *yaml.Node) {
 	}
 }
 
-// webhooks creates the receivers of both webhook channels from the one in the
-// default file.
+// webhooks creates the receivers for the webhook and console channels by copying the bundled webhook receiver.
 func (r *renderer) webhooks(shipped *yaml.Node) []*yaml.Node {
 	var made []*yaml.Node
 	if w := r.alerts.Webhook; w.Enabled {
@@ -90,13 +89,14 @@ func (r *renderer) webhooks(shipped *yaml.Node) []*yaml.Node {
 	return made
 }
 
-// authorization splits a header for which Alertmanager has the setting of that name.
+// authorization splits an Authorization header into the type and credentials for Alertmanager's authorization
+// setting. ok is false for other headers, and for a value without a type.
 func authorization(name string, value config.Secret) (kind, credentials string, ok bool) {
 	kind, credentials, ok = strings.Cut(value.Reveal(), " ")
 	return kind, credentials, ok && strings.EqualFold(name, "authorization")
 }
 
-// headers returns the HTTP headers for the webhook, nil if there are none.
+// headers returns the http_config that sets the webhook's HTTP headers, or nil if there are none.
 func (r *renderer) headers() *yaml.Node {
 	h := r.alerts.Webhook.Headers
 	if len(h) == 0 {

@@ -1,5 +1,5 @@
-// Package routing renders the bundled configuration of Alertmanager and its templates with the channels
-// and labels of a site. Package rules embeds those files, and passes them in.
+// Package routing renders the bundled Alertmanager configuration and templates with a site's notification
+// channels and labels. Package rules embeds the files and passes them in.
 package routing
 
 import (
@@ -21,36 +21,34 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Delivery is a configuration for Alertmanager, with the secrets it needs.
+// Delivery is a rendered Alertmanager configuration and the secrets that it needs.
 type Delivery struct {
 	Config []byte
-	// Secrets maps absolute file names to the secrets that have to be written
-	// there. Config refers to these files.
+	// Secrets maps absolute file paths to the secrets that the caller must write to them. Config refers to
+	// these files.
 	Secrets map[string]config.Secret
-	// Requirements has a sentence for each setting that needs a later Alertmanager than 0.25.
+	// Requirements contains a sentence for each setting that needs an Alertmanager version later than 0.25.
 	Requirements []string
 }
 
-// Options are settings that are not in the configuration.
+// Options holds the rendering settings that are not part of config.Alerts.
 type Options struct {
 	// ConsoleURL is the URL at which Alertmanager reaches etcd-monitor, without
 	// an API path.
 	ConsoleURL string
-	// SecretsDir is the directory for secrets that the configuration contains
-	// itself. If it is "", the configuration must not contain any.
+	// SecretsDir is the directory to which inline secrets from etcd-monitor's configuration are to be
+	// written. If it is "", inline secrets are an error.
 	SecretsDir string
-	// Site has the labels by which alerts are grouped and muted.
+	// Site provides the labels by which alerts are grouped and inhibited.
 	Site promql.Site
 }
 
-// ErrSecrets is the error for a configuration that contains secrets when no
-// directory is given for them. Alertmanager's configuration must not contain
-// secrets.
+// ErrSecrets is returned if etcd-monitor's configuration contains inline secrets and SecretsDir is empty.
+// Secrets are never written into the Alertmanager configuration.
 var ErrSecrets = errors.New("cannot embed secrets in the Alertmanager configuration: store them in files, or specify a directory to write them to")
 
-// Render returns a configuration for Alertmanager: our default one,
-// limited to the enabled channels, and with the addresses, files and intervals
-// from a.
+// Render returns the bundled Alertmanager configuration, reduced to the enabled channels and filled in with
+// the addresses, files and intervals from a.
 func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 	text, err := fs.ReadFile(files, "alertmanager.yml")
 	if err != nil {
@@ -86,17 +84,17 @@ const preface = `# Alertmanager configuration for etcd-monitor's alerts. Do not 
 # Requires Alertmanager 0.25; 0.34.1 or later is recommended. The directory
 # "templates" must be next to this file. Secrets are in the files named below.`
 
-// renderer modifies the default configuration.
+// renderer edits the YAML tree of the bundled Alertmanager configuration.
 type renderer struct {
 	top     *yaml.Node
 	alerts  config.Alerts
 	o       Options
 	secrets map[string]config.Secret
-	inline  []string // keys with a secret that has no file
+	inline  []string // configuration keys whose inline secret has no file
 }
 
-// file returns the file name for a secret: the given one, or a new one that is
-// to be written.
+// file returns the path of the file that holds a secret. If no path is given, it chooses one in SecretsDir
+// and records the secret to be written there. It returns "" if the secret or SecretsDir is empty.
 func (r *renderer) file(given, key, name string, secret config.Secret) string {
 	switch {
 	case given != "":
@@ -127,7 +125,7 @@ func (r *renderer) enabled(channel string) bool {
 	return r.alerts.Console.Enabled
 }
 
-// catchAll returns the channel for alerts that match no route for a severity.
+// catchAll returns the channel for alerts that match none of the per-severity routes.
 func (r *renderer) catchAll() string {
 	for _, channel := range []string{"slack", "email", "webhook", "pagerduty", "console"} {
 		if r.enabled(channel) {
@@ -196,7 +194,7 @@ func (r *renderer) routes() {
 	}
 }
 
-// watchdog returns the receiver of the dead man's switch.
+// watchdog returns the name of the receiver for the watchdog alert.
 func (r *renderer) watchdog() string {
 	switch {
 	case r.alerts.WatchdogFile != "":
@@ -207,7 +205,7 @@ func (r *renderer) watchdog() string {
 	return "nobody"
 }
 
-// severityOf returns the severity that a route handles, "" for other routes.
+// severityOf returns the severity that a route matches, or "" if it is not a per-severity route.
 func severityOf(route *yaml.Node) string {
 	for _, s := range config.Severities {
 		for _, m := range yamlnode.Items(yamlnode.Get(route, "matchers")) {
@@ -219,8 +217,7 @@ func severityOf(route *yaml.Node) string {
 	return ""
 }
 
-// channels sets the receivers for the routes of a severity to the enabled
-// channels. Without any, the catch-all receiver handles the severity.
+// channels makes a per-severity route deliver to the given channels, or to the catch-all receiver if there are none.
 func (r *renderer) channels(route *yaml.Node, channels []string) {
 	if len(channels) == 0 {
 		channels = []string{r.catchAll()}
@@ -240,7 +237,7 @@ func (r *renderer) channels(route *yaml.Node, channels []string) {
 	}
 }
 
-// duration formats a duration for Alertmanager.
+// duration formats d for Alertmanager, using the largest unit that divides it evenly.
 func duration(d time.Duration) string {
 	for _, u := range []struct {
 		unit time.Duration

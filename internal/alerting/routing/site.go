@@ -11,7 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// labelRoutes makes the bundled configuration of Alertmanager group, mute and name alerts by a site's labels.
+// labelRoutes replaces the cluster label with the site's labels in the group_by lists, inhibition rules and
+// templates of the bundled Alertmanager configuration.
 func labelRoutes(top *yaml.Node, site promql.Site) error {
 	var identity []*yaml.Node
 	for _, label := range site.Identity() {

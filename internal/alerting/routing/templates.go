@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// Templates returns the templates for Alertmanager, by file name.
+// Templates returns the bundled Alertmanager templates, keyed by file name.
 func Templates(files fs.FS) (map[string][]byte, error) {
 	entries, err := fs.ReadDir(files, "templates")
 	if err != nil {
@@ -23,7 +23,7 @@ func Templates(files fs.FS) (map[string][]byte, error) {
 	return all, nil
 }
 
-// RenderTemplates is Templates for the labels of a site.
+// RenderTemplates is like Templates, but adapts the templates to the site's labels.
 func RenderTemplates(files fs.FS, site promql.Site) (map[string][]byte, error) {
 	all, err := Templates(files)
 	if err != nil {

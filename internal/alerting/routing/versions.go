@@ -6,8 +6,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// requirements returns a sentence for each setting that Alertmanager 0.25, the oldest that the manual
-// names, cannot use. Writing a URL in place of its file would suit that version, but reveal a secret.
+// requirements returns a sentence for each setting that does not work in Alertmanager 0.25, the oldest
+// version in the manual. That version would accept an inline URL instead of url_file, but this would reveal a
+// secret.
 func requirements(a config.Alerts) []string {
 	const refused = ": earlier versions fail to start if the configuration contains "
 	var all []string

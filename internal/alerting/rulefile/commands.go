@@ -9,31 +9,33 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// packagedConfig is where the commands of the bundled alerts expect the exporter's configuration. Without
-// a file, a command that is run on the wrong host would report on whatever answers at the default endpoint.
+// packagedConfig is the exporter's configuration path in the commands that the bundled alerts suggest.
+// Without a configuration file, a command run on the wrong host would report on whatever is listening at the
+// default endpoint.
 const packagedConfig = "/etc/etcd-monitor/etcd-monitor.yml"
 
-// The bundled alerts ask the exporter for its events here.
+// The commands in the bundled alerts fetch the exporter's events from this URL and path.
 const (
 	defaultExporterURL = "http://localhost:8080"
 	eventsPath         = "/api/v1/events"
 )
 
-// notPlain matches what could mean something to YAML or to a template. A colon does so only
-// before a space, which follows the word unless it is escaped.
+// notPlain matches characters that may be special in YAML or in a template. A colon is special only before a
+// space, so only a trailing colon is matched: spaces inside the word are escaped.
 var notPlain = regexp.MustCompile(`[^\w/.:-]+|:$`)
 
-// withConfigFile returns a rule file whose commands name another configuration file.
+// withConfigFile replaces the configuration path in the commands that the alerts suggest.
 func withConfigFile(rules []byte, path string) []byte {
 	return replaceWord(rules, packagedConfig, path)
 }
 
-// withExporterURL returns a rule file whose commands reach the exporter at another URL.
+// withExporterURL replaces the exporter's URL in the commands that the alerts suggest.
 func withExporterURL(rules []byte, base string) []byte {
 	return replaceWord(rules, defaultExporterURL+eventsPath, strings.TrimSuffix(base, "/")+eventsPath)
 }
 
-// replaceWord replaces a word of the alerts' commands, and keeps the new one as text.
+// replaceWord replaces an argument in the alerts' commands. It escapes the replacement so that the shell,
+// YAML and templates all treat it as literal text.
 func replaceWord(rules []byte, old, replacement string) []byte {
 	word := notPlain.ReplaceAllStringFunc(display.ShellQuote(replacement), func(text string) string {
 		var escaped []byte

@@ -12,7 +12,7 @@ import (
 // WatchdogAlert is the name of the dead man's switch, the only alert of severity none that may have a receiver.
 const WatchdogAlert = "EtcdMonitorWatchdog"
 
-// withoutHelpers removes the alerts of severity none from a rule file, and the groups that have nothing else.
+// withoutHelpers removes the helper alerts (severity none) from a rule file, along with any groups that become empty.
 func withoutHelpers(file []byte, keepWatchdog bool) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(file, &doc); err != nil {
@@ -30,7 +30,8 @@ func withoutHelpers(file []byte, keepWatchdog bool) ([]byte, error) {
 	}
 	groups.Content = slices.DeleteFunc(groups.Content, func(group *yaml.Node) bool { return len(yamlnode.Items(yamlnode.Get(group, "rules"))) == 0 })
 
-	// The encoder adds line breaks to a folded text that has indented lines.
+	// Use literal style, because the encoder inserts extra line breaks into folded scalars that contain
+	// indented lines.
 	yamlnode.Descend(groups, func(n *yaml.Node) {
 		if n.Style == yaml.FoldedStyle {
 			n.Style = yaml.LiteralStyle

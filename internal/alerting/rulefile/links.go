@@ -9,18 +9,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// RunbookBaseURL is the URL that runbook links in the rules start with.
+// RunbookBaseURL is the default prefix of the runbook links in the rules.
 const RunbookBaseURL = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
 
-// Links replaces the links in alerts, for sites that cannot reach ours. Empty
-// fields change nothing: runbooks then link to our repository, and dashboard
-// links have no host, because we do not know the address of your Grafana.
+// Links overrides the base URLs of the links in alerts, for sites that cannot reach the defaults. An empty
+// field keeps the default: runbook links point to the project's repository, and dashboard links have no host
+// because Grafana's address is unknown.
 type Links struct {
 	Runbooks   string // URL of the directory of runbooks
 	Dashboards string // URL of Grafana
 }
 
-// replace puts the links into a rule file.
+// replace substitutes the base URLs into a rule file.
 func (l Links) replace(text []byte) ([]byte, error) {
 	var pairs []string
 	if l.Runbooks != "" {

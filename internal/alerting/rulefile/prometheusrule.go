@@ -16,13 +16,14 @@ import (
 
 // Manifest is the metadata of a Kubernetes object.
 type Manifest struct {
-	Name      string // "": etcd-monitor, etcd-monitor-native or etcd-monitor-apiserver
-	Namespace string // "" for none
+	Name      string // defaults to etcd-monitor, etcd-monitor-native or etcd-monitor-apiserver
+	Namespace string // omitted if empty
 	Labels    map[string]string
 }
 
 func (m Manifest) validate() error {
-	// Counted repetitions compile to large programs, which a server should not keep in memory.
+	// These patterns are not package variables, because counted repetitions compile to large programs that a
+	// server should not keep in memory.
 	objectName := regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
 	labelKey := regexp.MustCompile(`^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$`)
 	labelValue := regexp.MustCompile(`^([A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?)?$`)
@@ -40,13 +41,14 @@ func (m Manifest) validate() error {
 	return nil
 }
 
-// additionalGroups are the exporter's groups that go into a second object, without their common prefix. The list
-// is fixed, because a group that moves loses the state of its alerts. The chart's prometheusrule.yaml has it too.
+// additionalGroups lists the exporter's rule groups that go into a second object, without their common name
+// prefix. The list is fixed, because moving a group resets the state of its alerts. The chart's
+// prometheusrule.yaml contains the same list.
 var additionalGroups = []string{"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "members", "raft", "resources"}
 
-// maxAppliedSize is six sevenths of Kubernetes' TotalAnnotationSizeLimitB. kubectl apply stores an
-// object's JSON in an annotation, and the rest is left for the user's own changes. The limit must
-// keep a site's rules in one object if an earlier release did.
+// maxAppliedSize is the maximum JSON size of a single object, in bytes. kubectl apply stores that JSON in an
+// annotation, so the limit is six sevenths of Kubernetes' TotalAnnotationSizeLimitB, which leaves room for
+// the user's changes. Rules that fitted in one object in an earlier release must continue to fit.
 const maxAppliedSize = 262144 * 6 / 7
 
 // Render returns a rule file as a PrometheusRule object. If long labels and links make the
@@ -99,7 +101,8 @@ func sizeAsJSON(document string) (int, error) {
 	return len(encoded), err
 }
 
-// splitGroups divides the text of the exporter's groups. The comment above a group stays with it.
+// splitGroups divides the exporter's rule groups between the main and the additional object. Each group keeps
+// the comment above it.
 func splitGroups(groups string) (main, additional string) {
 	start := regexp.MustCompile(`(?m)^(?:  #.*\n+)*  - name: etcd-monitor-(\S+)`)
 	for _, match := range slices.Backward(start.FindAllStringSubmatchIndex(groups, -1)) {

@@ -11,14 +11,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// noQuota is the expression in the rules for API servers that the quotas replace.
+// noQuota is the placeholder expression in the apiserver rules that Quotas.Apply replaces.
 const noQuota = "vector(0)"
 
-// minQuota is less than any real quota, and more than a number whose unit was forgotten.
+// minQuota is the smallest accepted quota, in bytes. It is below any real quota, but high enough to catch a
+// size given without a unit.
 const minQuota = 1 << 20
 
-// Quotas are the database quotas in bytes, by the label cluster. The key "" stands for all
-// other clusters.
+// Quotas maps each value of the cluster label to that cluster's database quota in bytes. The key "" holds the
+// default for all other clusters.
 type Quotas map[string]int64
 
 // ParseQuotas reads quotas that are written as SIZE or CLUSTER=SIZE.
@@ -44,7 +45,7 @@ func ParseQuotas(values []string) (Quotas, error) {
 	return quotas, nil
 }
 
-// Apply puts the quotas into the rules for API servers, which may be a rule file or a PrometheusRule.
+// Apply inserts the quotas into the apiserver rules. text may be a rule file or a PrometheusRule.
 func (q Quotas) Apply(text []byte) ([]byte, error) {
 	if len(q) == 0 {
 		return nil, errors.New("no quota was specified")
@@ -64,10 +65,11 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 	return bytes.Replace(text, []byte(" "+noQuota+"\n"), []byte(" "+strings.Join(series, " or ")+"\n"), 1), nil
 }
 
-// ofCluster gives a quota the label name. It also gets the label cluster, by which released versions named it, but
-// only if the targets have that label: otherwise it would hide an external label of that name.
+// ofCluster wraps a quota expression so that its `name` label holds the cluster's name. It also sets the
+// `cluster` label, which released versions used for this, but only if the targets have that label. Otherwise
+// it would override an external label with the same name.
 func ofCluster(quota, cluster string) string {
-	// In the replacement of label_replace, $ would refer to a group.
+	// Escape $, which label_replace would treat as a reference to a capture group.
 	named := fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, quota, strings.ReplaceAll(cluster, "$", "$$"))
 	labelled := fmt.Sprintf(`label_replace(%s, "cluster", "$1", "name", "(.+)")`, named)
 	return fmt.Sprintf("(%s and on (cluster) etcd_apiserver:scraped or on (name) %s)", labelled, named)

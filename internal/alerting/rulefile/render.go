@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// Names of the rule files. Exporter needs only the exporter's metrics, Native
-// only etcd's own, and APIServer only those of Kubernetes' API server, and Quotas.
+// Names of the rule files. Exporter needs only the exporter's metrics, and Native only etcd's own metrics.
+// APIServer needs only the Kubernetes API server's metrics, but must be rendered with Quotas.
 const (
 	Exporter  = "exporter"
 	Native    = "native"
@@ -21,21 +21,22 @@ const (
 // Names lists the rule files.
 var Names = []string{Exporter, Native, APIServer}
 
-// Options are the settings of a rule file. The zero value gives the bundled file.
+// Options controls how a rule file is rendered. The zero value produces the bundled file unchanged.
 type Options struct {
 	Links Links
 	Site  promql.Site
-	// Quotas are for the rule file APIServer, and an error for the others.
+	// Quotas applies only to the APIServer rule file. Setting it for another file is an error.
 	Quotas Quotas
-	// StatusPage is the URL at which people reach etcd-monitor, "" if it is unknown.
+	// StatusPage is the URL at which users reach etcd-monitor, or "" if it is unknown.
 	StatusPage string
-	// ConfigFile is the path of the exporter's configuration on its host, for the commands of alerts.
+	// ConfigFile is the path of the exporter's configuration on its host. It appears in the commands that
+	// alerts suggest.
 	ConfigFile string
-	// ExporterURL is where those commands reach the exporter, "" for its default address.
+	// ExporterURL is the exporter's URL in the commands that alerts suggest, or "" for the default address.
 	ExporterURL string
-	// NoHelpers leaves out the alerts of severity none, for an Alertmanager that has no route to discard them.
+	// NoHelpers omits the helper alerts (severity none). Use it if Alertmanager has no route that discards them.
 	NoHelpers bool
-	// Watchdog keeps the dead man's switch in spite of NoHelpers, because it has a receiver.
+	// Watchdog keeps the watchdog alert even if NoHelpers is set. Use it if that alert has a receiver.
 	Watchdog bool
 }
 
@@ -65,7 +66,7 @@ func Render(files fs.FS, name string, o Options) ([]byte, error) {
 	return o.Quotas.Apply(text)
 }
 
-// FileName returns the usual name of a rule file, "" if there is no such file.
+// FileName returns the conventional file name for a rule set, or "" if the set is unknown.
 func FileName(name string) string {
 	return map[string]string{
 		Exporter: "etcd-monitor.rules.yml", Native: "etcd-native.rules.yml", APIServer: "etcd-apiserver.rules.yml",

@@ -14,7 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// limited names the native rules in which each limit stands: recorded series, or alerts with their severity.
+// limited maps each configurable limit to the native rules that use it. A rule is identified by its recorded
+// series, or by its alert name and severity.
 var limited = map[string][]string{
 	config.ThresholdMaxLeaderChangesPerHour: {"EtcdServerLeaderFlapping warning"},
 	config.ThresholdMaxPendingProposals:     {"EtcdServerProposalsPending warning"},
@@ -31,10 +32,10 @@ var limited = map[string][]string{
 	config.LimitRequestDuration:             {"EtcdServerGRPCRequestsSlow warning"},
 }
 
-// statusURL is the annotation that links to the status page. In a form, it lacks the page's address.
+// statusURL is the annotation that links to the status page. In the output of Form, it contains only the path.
 const statusURL = "status_url"
 
-// Form returns a rule file with a slot wherever sites differ, for the Helm chart to fill.
+// Form returns a rule file with placeholders for all site-specific values, which the Helm chart fills in.
 func Form(files fs.FS, name string) ([]byte, error) {
 	top, err := readForm(files, name)
 	if err != nil {
@@ -125,8 +126,9 @@ func formAnnotations(name string, rule *yaml.Node) (err error) {
 	return nil
 }
 
-// statusPath returns the page that an alert links to. Only an alert on what the exporter has observed is
-// sure to have a name of a cluster that the exporter knows.
+// statusPath returns the path of the status page that an alert links to. Only alerts based on the exporter's
+// observations link to a cluster's page, because other alerts may use a cluster name that the exporter does
+// not know.
 func statusPath(name string, rule *yaml.Node) string {
 	if subject := yamlnode.Text(yamlnode.Get(rule, "labels"), "type"); name != Exporter || subject == "monitoring" || subject == "benchmark" {
 		return "/"

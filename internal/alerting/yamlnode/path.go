@@ -7,10 +7,10 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// maxKey is how many characters of a key the paths below it repeat.
+// maxKey is the maximum number of characters of a key that are included in a path.
 const maxKey = 100
 
-// Each calls do for the keys of a mapping, with their paths.
+// Each calls do with every key of a mapping, its value and its path.
 func Each(n *yaml.Node, path string, do func(k, v *yaml.Node, path string)) {
 	if n = Follow(n); n == nil || n.Kind != yaml.MappingNode {
 		return
@@ -20,8 +20,8 @@ func Each(n *yaml.Node, path string, do func(k, v *yaml.Node, path string)) {
 	}
 }
 
-// Walk calls do for every node of a kind, from n down, except null. It visits the target of an
-// alias only where the target is defined.
+// Walk calls do for every non-null node of the given kind in the tree rooted at n. It does not follow
+// aliases, so an anchored node is visited only where it is defined.
 func Walk(n *yaml.Node, kind yaml.Kind, path, key string, do func(n *yaml.Node, path, key string)) {
 	if n.Kind == kind && !IsNull(n) {
 		do(n, path, key)
@@ -38,7 +38,7 @@ func Walk(n *yaml.Node, kind yaml.Kind, path, key string, do func(n *yaml.Node, 
 	}
 }
 
-// KeyPath returns the path of a key below path.
+// KeyPath appends key to a dotted path, truncating the key if it is very long.
 func KeyPath(path, key string) string {
 	if len(key) > maxKey {
 		key = fmt.Sprintf("%.*s...", maxKey, key)

@@ -9,8 +9,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// Get returns the value of a key in a mapping, nil if there is none or it is null. It
-// follows an alias.
+// Get returns the value of a key in a mapping, or nil if the key is missing or its value is null. It follows aliases.
 func Get(n *yaml.Node, key string) *yaml.Node {
 	if n = Follow(n); n == nil || n.Kind != yaml.MappingNode {
 		return nil
@@ -21,7 +20,8 @@ func Get(n *yaml.Node, key string) *yaml.Node {
 	return nil
 }
 
-// Index returns the position of a key in a mapping, -1 if it is missing. Its value follows it.
+// Index returns the index of a key in a mapping's Content, or -1 if the key is missing. The value is at the
+// next index.
 func Index(n *yaml.Node, key string) int {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		if n.Content[i].Value == key {
@@ -51,7 +51,7 @@ func Items(n *yaml.Node) []*yaml.Node {
 	return list
 }
 
-// Present returns the elements of a list that are not null, with their positions.
+// Present iterates over the non-null elements of a list and their indexes.
 func Present(n *yaml.Node) iter.Seq2[int, *yaml.Node] {
 	return func(yield func(int, *yaml.Node) bool) {
 		for i, e := range Items(n) {
@@ -62,11 +62,12 @@ func Present(n *yaml.Node) iter.Seq2[int, *yaml.Node] {
 	}
 }
 
-// IsNull reports whether a value is null, which is how programs write that there is none.
+// IsNull reports whether a node is null, which generated YAML often uses for unset values.
 func IsNull(n *yaml.Node) bool { return Follow(n).Tag == "!!null" }
 
-// ApplyMerges replaces the merge keys (<<) from n down by the keys that they stand for. An anchor
-// precedes its aliases, so what is merged has none left. An invalid one stays, as an unknown key.
+// ApplyMerges expands all merge keys (<<) in the tree rooted at n. Anchors precede their aliases, so a
+// mapping has already been expanded by the time it is merged. An invalid merge key is left in place as an
+// unknown key.
 func ApplyMerges(n *yaml.Node) {
 	for _, child := range n.Content {
 		ApplyMerges(child)
@@ -98,7 +99,7 @@ func ApplyMerges(n *yaml.Node) {
 	}
 }
 
-// Text returns a scalar in a mapping, "" if there is none.
+// Text returns the scalar value of a key in a mapping, or "" if there is none.
 func Text(n *yaml.Node, key string) string {
 	if v := Get(n, key); v != nil && v.Kind == yaml.ScalarNode {
 		return v.Value
@@ -117,7 +118,7 @@ func Set(n *yaml.Node, key string, value any) {
 	n.Content = append(n.Content, Of(key), v)
 }
 
-// Of returns a node for a string or a bool, and a node as it is.
+// Of converts a string or a bool to a scalar node. If value is already a node, it is returned unchanged.
 func Of(value any) *yaml.Node {
 	switch v := value.(type) {
 	case *yaml.Node:
@@ -137,13 +138,12 @@ func Drop(n *yaml.Node, keys ...string) {
 	}
 }
 
-// List returns a list of one string, on one line.
+// List returns a flow-style list that contains a single string.
 func List(value string) *yaml.Node {
 	return &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle, Content: []*yaml.Node{Of(value)}}
 }
 
-// Mapping returns a mapping with the given keys and values: key, value, key,
-// value.
+// Mapping builds a mapping from alternating keys and values.
 func Mapping(pairs ...any) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -162,7 +162,7 @@ func Clone(n *yaml.Node) *yaml.Node {
 	return &c
 }
 
-// Descend calls visit for n and all nodes below it. What an alias stands for is visited only once.
+// Descend calls visit for n and all its descendants. It does not follow aliases, so each node is visited once.
 func Descend(n *yaml.Node, visit func(*yaml.Node)) {
 	visit(n)
 	for _, child := range n.Content {
@@ -170,7 +170,7 @@ func Descend(n *yaml.Node, visit func(*yaml.Node)) {
 	}
 }
 
-// Dump writes YAML in the layout of the bundled files.
+// Dump encodes v as YAML, formatted like the bundled files.
 func Dump(v any) ([]byte, error) {
 	return yaml.Dump(v, yaml.WithIndent(2), yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(-1))
 }
