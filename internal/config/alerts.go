@@ -11,9 +11,10 @@ import (
 type Alerts struct {
 	DedupWindow    time.Duration `key:"dedup_window"`
 	RepeatInterval time.Duration `key:"repeat_interval"`            // 0 for the default of each severity
-	WatchdogFile   string        `key:"watchdog_url_file,absolute"` // file with the URL of the dead man's switch; "" for none
+	WatchdogFile   string        `key:"watchdog_url_file,absolute"` // file containing the dead man's switch URL; "" for none
 
-	// DedupIsDefault is true if the user has not set DedupWindow, which then does not apply to pages.
+	// DedupIsDefault is true if the user has not set DedupWindow. The default window does not apply to alerts
+	// that page someone.
 	DedupIsDefault bool
 
 	Email     Email     `key:"email"`
@@ -21,7 +22,7 @@ type Alerts struct {
 	PagerDuty PagerDuty `key:"pagerduty"`
 	Webhook   Webhook   `key:"webhook"`
 	Console   Console   `key:"console"`
-	// Routes are the enabled channels of each severity.
+	// Routes maps each severity to the enabled channels that receive its alerts.
 	Routes map[string][]string
 }
 
@@ -64,7 +65,7 @@ type Webhook struct {
 	Headers map[string]Secret `key:"headers"`
 }
 
-// Console configures alerts in our own log.
+// Console configures the channel that writes alerts to etcd-monitor's own log.
 type Console struct {
 	Enabled   bool   `key:"enabled"`
 	TokenFile string // file with the token that Alertmanager must send; "" for none
@@ -73,17 +74,17 @@ type Console struct {
 // Channels are the notification channels, most urgent first.
 var Channels = []string{"pagerduty", "slack", "email", "webhook", "console"}
 
-// Severities are the severities that alerts are routed by.
+// Severities lists the values of the severity label that have a route.
 var Severities = []string{"critical", "warning", "info"}
 
-// defaultRoutes are the channels of each severity if the configuration has none.
+// defaultRoutes maps each severity to the channels that are used if no route is configured for it.
 var defaultRoutes = map[string][]string{
 	"critical": Channels,
 	"warning":  {"slack", "email", "webhook", "console"},
 	"info":     {"email", "webhook", "console"},
 }
 
-// Alerts returns the configuration of notifications.
+// Alerts returns the notification settings.
 func (f *File) Alerts() Alerts {
 	d := f.c.doc
 	a := decode[Alerts](d, "alerts")
@@ -96,7 +97,7 @@ func (f *File) Alerts() Alerts {
 			channels = defaultRoutes[severity]
 		}
 		if !configured && severity == "info" && !a.Email.Enabled {
-			// Some of these alerts wait for a person, such as a remedy that needs approval.
+			// Some info alerts need a person to act, for example to approve a remedy.
 			channels = append([]string{"slack"}, channels...)
 		}
 		a.Routes[severity] = slices.DeleteFunc(slices.Clone(channels), func(c string) bool { return !d.channelEnabled(c) })
@@ -104,7 +105,7 @@ func (f *File) Alerts() Alerts {
 	return a
 }
 
-// KeptAlerts is how many alert state changes are kept in memory.
+// KeptAlerts returns the number of alert state changes to keep in memory.
 func (f *File) KeptAlerts() int { return int(get[int64](f.c.doc, "monitoring.history.alerts")) }
 
 func (d *document) channelEnabled(channel string) bool {
@@ -112,8 +113,8 @@ func (d *document) channelEnabled(channel string) bool {
 	return byPath[path] != nil && get[bool](d, path) // The name comes from the file, and may not be a channel.
 }
 
-// absolute returns the file that a key names as an absolute path, because the program
-// that opens it has a different working directory.
+// absolute returns the absolute path of the file that is configured at path. A relative name would not work,
+// because the program that opens the file has a different working directory.
 func (d *document) absolute(path string) string {
 	name := d.filename(path)
 	if name == "" {
@@ -125,8 +126,8 @@ func (d *document) absolute(path string) string {
 	return name
 }
 
-// requiredKeys are the keys that a channel cannot do without. Each element lists
-// alternatives, of which one is enough.
+// requiredKeys maps each channel to the keys that it requires. Each inner list contains alternatives, of
+// which one must be set.
 var requiredKeys = map[string][][]string{
 	"email":     {{"smtp_server"}, {"from"}, {"to"}},
 	"slack":     {{"webhook_url", "webhook_url_file"}},
@@ -169,9 +170,9 @@ func (d *document) checkAlerts() {
 	}
 }
 
-// warnOfSlackApp warns about what Slack ignores if the webhook belongs to an app, as all new ones do:
-// https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks. Only the old custom
-// integrations, and other programs with such webhooks, follow these settings.
+// warnOfSlackApp warns about the settings that Slack ignores if the webhook belongs to a Slack app,
+// as all new webhooks do: https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks.
+// Only legacy custom integrations and other Slack-compatible services honour these settings.
 func (d *document) warnOfSlackApp() {
 	address := get[Secret](d, "alerts.slack.webhook_url").Reveal()
 	if !d.channelEnabled("slack") || address != "" && !strings.HasPrefix(address, "https://hooks.slack.com/") {

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// API configures the API.
+// API holds the limits and feature switches of the HTTP API.
 type API struct {
 	Admin         bool          `key:"enable_admin"` // allow requests that modify clusters or put load on them
 	Pprof         bool          `key:"enable_pprof"` // serve /debug/pprof/
 	Timeout       time.Duration `key:"timeout"`
 	MaxConcurrent int           `key:"max_concurrent"`
-	Rate          float64       // requests per second and client; 0 for no limit
+	Rate          float64       // requests per second for each client; 0 for no limit
 	Burst         int
 	CORS          CORS
 	// MaxBenchmark is the maximum number of operations of a benchmark started by the API.
@@ -22,13 +22,13 @@ type API struct {
 
 // CORS configures cross-origin requests.
 type CORS struct {
-	Origins     []string `key:"allowed_origins"` // no origins: CORS is disabled; "*": any origin
+	Origins     []string `key:"allowed_origins"` // empty disables CORS; "*" allows any origin
 	Methods     []string `key:"allowed_methods"`
 	Headers     []string `key:"allowed_headers"`
 	Credentials bool     `key:"allow_credentials"`
 }
 
-// API returns the configuration of the API.
+// API returns the settings of the HTTP API.
 func (f *File) API() API {
 	d := f.c.doc
 	a := decode[API](d, "api")
@@ -42,8 +42,8 @@ func (f *File) API() API {
 	return a
 }
 
-// checkAllowedOrigins finds origins that no browser sends, and that therefore allow nobody. The header
-// Origin has a scheme and a host in lower case, and a port unless it is that of the scheme (RFC 6454).
+// checkAllowedOrigins warns about allowed origins that can never match a request. Browsers send the Origin
+// header with a lower-case scheme and host, and omit the port if it is the scheme's default (RFC 6454).
 func (d *document) checkAllowedOrigins() {
 	const path = "api.cors.allowed_origins"
 	for i, origin := range get[[]string](d, path) {
@@ -59,7 +59,7 @@ func (d *document) checkAllowedOrigins() {
 	}
 }
 
-// DefaultCluster is the cluster for requests that do not name one.
+// DefaultCluster returns the name of the cluster that is used if a request does not specify one.
 func (f *File) DefaultCluster() string {
 	if name := get[string](f.c.doc, "default_cluster"); name != "" {
 		return name
@@ -70,20 +70,20 @@ func (f *File) DefaultCluster() string {
 	return f.c.clusters[0].Name
 }
 
-// Alertmanagers are the URLs of a single Alertmanager or of all instances of a cluster.
+// Alertmanagers returns the URL of a single Alertmanager, or the URLs of all instances of an Alertmanager cluster.
 func (f *File) Alertmanagers() []string { return get[[]string](f.c.doc, "alertmanager.urls") }
 
-// KeptEvents is how many events are kept in memory.
+// KeptEvents returns the number of events to keep in memory.
 func (f *File) KeptEvents() int { return int(get[int64](f.c.doc, "monitoring.history.events")) }
 
-// AuditLog reports whether to log who changed what.
+// AuditLog reports whether changes are recorded in the audit log.
 func (f *File) AuditLog() bool { return get[bool](f.c.doc, "features.audit_logs") }
 
-// Export reports whether metrics are served.
+// Export reports whether Prometheus metrics are served.
 func (f *File) Export() bool { return get[bool](f.c.doc, "features.prometheus_export") }
 
-// ThresholdOrigins says where each threshold of a cluster was set, by its name in
-// etcd_monitor_threshold.
+// ThresholdOrigins returns where each threshold of a cluster was set. The map is keyed by the threshold's
+// name in the etcd_monitor_threshold metric.
 func (f *File) ThresholdOrigins(cluster string) map[string]Origin {
 	d := f.c.doc
 	origins := map[string]Origin{}

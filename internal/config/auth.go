@@ -13,17 +13,17 @@ import (
 	"time"
 )
 
-// The values of Access.Reading: who may read.
+// These are the values of Access.Reading, which determines who has read access.
 const (
 	Everybody     = "everybody"
 	Authenticated = "authenticated"
 	Bound         = "bound"
 )
 
-// Role is a set of permissions. Each role includes the one before it.
+// Role is a set of permissions. Each role includes the permissions of the roles before it in Roles.
 type Role string
 
-// The roles.
+// These are the roles that a Binding can grant.
 const (
 	Viewer   Role = "viewer"   // can read
 	Operator Role = "operator" // can modify clusters
@@ -44,14 +44,14 @@ type Access struct {
 	Bindings []Binding
 }
 
-// Binding grants a role to users and groups. None takes a permission away: otherwise, leaving a
-// group could add some.
+// Binding grants a role to users and groups. Bindings never deny a permission, because a user could otherwise
+// gain permissions by leaving a group.
 type Binding struct {
 	Role   Role     `key:"role"`
 	Users  []string `key:"users"` // such as oidc:ann
 	Groups []string `key:"groups"`
-	// Clusters selects clusters by name, Labels by label; at most one of them is set. If
-	// neither is, the binding applies to all clusters.
+	// Clusters selects clusters by name, and Labels selects them by label. At most one of the two is set. If
+	// both are empty, the binding applies to all clusters.
 	Clusters []string          `key:"clusters"`
 	Labels   map[string]string `key:"labels"`
 }
@@ -59,8 +59,7 @@ type Binding struct {
 // All reports whether the binding applies to all clusters.
 func (b *Binding) All() bool { return len(b.Clusters) == 0 && len(b.Labels) == 0 }
 
-// Covers reports whether the binding applies to a cluster with that name and those
-// labels.
+// Covers reports whether the binding applies to the cluster with the given name and labels.
 func (b *Binding) Covers(name string, labels map[string]string) bool {
 	if len(b.Clusters) > 0 {
 		return slices.Contains(b.Clusters, name)
@@ -68,10 +67,10 @@ func (b *Binding) Covers(name string, labels map[string]string) bool {
 	return includes(labels, b.Labels)
 }
 
-// Identity configures authentication, in addition to the passwords and client
-// certificates of the web configuration.
+// Identity configures the authentication methods other than passwords and client certificates, which are set
+// in the web configuration file.
 type Identity struct {
-	TokensFile    string        `key:"tokens_file,file"` // "" if not configured, like all files and URLs here
+	TokensFile    string        `key:"tokens_file,file"` // "" if not configured, as for the other files and URLs
 	UserClaim     string        `key:"username_claim"`
 	GroupsClaim   string        `key:"groups_claim"`
 	Leeway        time.Duration `key:"leeway"`
@@ -79,7 +78,7 @@ type Identity struct {
 	OIDC          OIDC          `key:"oidc"`
 	JWT           JWT           `key:"jwt"`
 	Introspection Introspection `key:"introspection"`
-	ExternalURL   *url.URL      // URL for access from outside; nil if not known
+	ExternalURL   *url.URL      // public URL of etcd-monitor; nil if unknown
 }
 
 // OIDC configures an OpenID Connect provider.
@@ -94,7 +93,7 @@ type OIDC struct {
 	Session          time.Duration `key:"session"`
 }
 
-// JWT configures tokens that are signed with a key of the operator.
+// JWT configures the verification of tokens that the operator signs with a private key.
 type JWT struct {
 	PublicKeyFile string   `key:"public_key_file,file"`
 	Issuer        string   `key:"issuer"`
@@ -123,7 +122,7 @@ func (d *document) bindings() []Binding {
 	return list
 }
 
-// Identity returns the configuration of authentication.
+// Identity returns the authentication settings.
 func (f *File) Identity() Identity {
 	i := decode[Identity](f.c.doc, "api.auth")
 	i.OIDC.Audience = cmp.Or(i.OIDC.Audience, i.OIDC.ClientID)
@@ -131,12 +130,12 @@ func (f *File) Identity() Identity {
 	return i
 }
 
-// Ways are the authentication methods, by their prefix in bindings.
+// Ways lists the authentication methods. In a binding, each user and group is prefixed with one of these names.
 var Ways = []string{"password", "certificate", "token", "oidc", "jwt", "introspection"}
 
-// subject checks a user or group of a binding. The prefix with the method is required:
-// otherwise someone who can choose a name at one provider would get the permissions of
-// the user with that name at another.
+// subject validates a user or group in a binding. The prefix that names the authentication method is
+// required. Without it, a user who can choose a name at one provider could get the permissions of the user
+// with the same name at another provider.
 func subject(v any) error {
 	method, name, ok := strings.Cut(v.(string), ":")
 	if !ok || name == "" || !slices.Contains(Ways, method) {
@@ -160,7 +159,7 @@ func localHost(host string) bool {
 	return host == "localhost" || host == "127.0.0.1" || host == "::1"
 }
 
-// checkAuth checks the keys below api.auth against each other, and the files they name.
+// checkAuth checks that the keys under api.auth are consistent and that the files they refer to are valid.
 func (d *document) checkAuth(clusters []Cluster) {
 	const at = "api.auth."
 	d.requires(at, "oidc.issuer_url", "oidc.client_id")
@@ -192,7 +191,7 @@ func (d *document) checkAuth(clusters []Cluster) {
 	}
 }
 
-// requires reports a key that is given without others of its section.
+// requires records an error if key is set but one of the other keys is not. All keys are relative to section.
 func (d *document) requires(section, key string, others ...string) {
 	for _, other := range others {
 		if d.hasValue(section+key) && !d.hasValue(section+other) {
@@ -247,7 +246,8 @@ func (d *document) checkBinding(path string, clusters []Cluster) {
 	d.warnOfSubjects(path + ".groups")
 }
 
-// methodKeys are the keys that turn the authentication methods on. The others are in the web configuration.
+// methodKeys maps each authentication method to the key that enables it. Passwords and certificates are
+// absent because they are enabled in the web configuration file.
 var methodKeys = map[string]string{
 	"token":         "api.auth.tokens_file",
 	"oidc":          "api.auth.oidc.issuer_url",
@@ -255,7 +255,7 @@ var methodKeys = map[string]string{
 	"introspection": "api.auth.introspection.url",
 }
 
-// warnOfSubjects warns about the users or groups of a binding whose authentication method is off.
+// warnOfSubjects warns about each user or group in a binding that refers to a disabled authentication method.
 func (d *document) warnOfSubjects(path string) {
 	for i, s := range get[[]string](d, path) {
 		method, _, _ := strings.Cut(s, ":")
@@ -265,7 +265,7 @@ func (d *document) warnOfSubjects(path string) {
 	}
 }
 
-// ParsePublicKeys reads a PEM file of public keys or certificates, at least one.
+// ParsePublicKeys parses PEM data, which must contain at least one public key or certificate.
 func ParsePublicKeys(data []byte) ([]crypto.PublicKey, error) {
 	var keys []crypto.PublicKey
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {

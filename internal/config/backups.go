@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// Backups say where a cluster's backups are and what is expected of them. The zero value means that
-// none are configured.
+// Backups configures the location and monitoring of a cluster's backups. The zero value means that no backups
+// are configured.
 type Backups struct {
-	// Place is a directory, a pattern that matches files, or an address in an object store.
+	// Place is the location of the backups: a directory, a glob pattern, or an address in an object store.
 	Place string
-	Store ObjectStore // how to reach that
-	// Watched says whether serve monitors the backups.
+	Store ObjectStore // connection settings, used if Place is in an object store
+	// Watched is true if the serve command monitors the backups.
 	Watched bool
-	// Proven says whether to warn if no backup has been verified by a test restore recently.
+	// Proven enables the warning that no backup has passed a test restore recently.
 	Proven bool
 }
 
@@ -31,13 +31,13 @@ var backupKeys = []key{
 	},
 }
 
-// backups reads the location of the backups of the cluster at path.
+// backups returns the backup settings of the cluster at path.
 func (d *document) backups(path string) Backups {
 	location, all := d.filename(path+".backups"), d.filename("backup.directory")
 	switch {
 	case location != "":
 	case all == "":
-		return Backups{Store: d.objectStore()} // for addresses that are given to ctl
+		return Backups{Store: d.objectStore()} // ctl needs Store for addresses on its command line
 	case d.hasClusterList() && IsObjectAddress(all):
 		location = strings.TrimSuffix(all, "/") + "/" + get[string](d, path+".name")
 	case d.hasClusterList():
@@ -48,7 +48,8 @@ func (d *document) backups(path string) Backups {
 	return Backups{Place: location, Store: d.objectStore(), Watched: get[bool](d, "features.backup_monitoring"), Proven: get[bool](d, "backup.verify")}
 }
 
-// applyBackupMaxAge copies backup.max_age to the threshold that it is an alternative to.
+// applyBackupMaxAge copies backup.max_age to the snapshot_max_age_seconds threshold. The two keys are
+// alternative ways to set the same limit.
 func (d *document) applyBackupMaxAge() {
 	const own, threshold = "backup.max_age", "monitoring.thresholds.snapshot_max_age_seconds"
 	d.resolveAlternatives(threshold, own)

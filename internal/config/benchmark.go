@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Benchmark holds the defaults of benchmarks, which flags can override.
+// Benchmark holds the default benchmark settings, which flags can override.
 type Benchmark struct {
 	Enabled  bool          `key:"enabled"` // serve runs benchmarks on a schedule
 	Interval time.Duration `key:"interval"`
@@ -18,7 +18,7 @@ type Benchmark struct {
 	KeySize         int           `key:"default.key_size"`   // bytes
 	ValueSize       int           `key:"default.value_size"` // bytes
 	Operations      int64         `key:"default.total_operations"`
-	Duration        time.Duration `key:"default.duration"` // instead of Operations; 0 if not set
+	Duration        time.Duration `key:"default.duration"` // overrides Operations; 0 if not set
 	KeyPrefix       string        `key:"default.key_prefix"`
 	TargetLeader    bool          `key:"default.target_leader"`
 	Rate            float64       `key:"default.rate_limit"` // operations per second; 0 for as fast as possible
@@ -27,12 +27,12 @@ type Benchmark struct {
 	TxnOps          int           `key:"default.txn_ops"`
 	ReadThroughput  float64       `key:"slo.read_throughput"`  // target, per second
 	WriteThroughput float64       `key:"slo.write_throughput"` // target, per second
-	P99Seconds      float64       // target
+	P99Seconds      float64       // target for the 99th percentile latency
 	MaxErrorRate    float64       `key:"slo.max_error_rate"`
 	EnforceSLO      bool          `key:"slo.enforce"`
 }
 
-// Pushgateway configures where results are pushed to.
+// Pushgateway configures the Prometheus Pushgateway that receives benchmark results.
 type Pushgateway struct {
 	URL                string `key:"url"` // without a URL, results are not pushed
 	Job                string `key:"job"`
@@ -44,10 +44,10 @@ type Pushgateway struct {
 	InsecureSkipVerify bool   `key:"insecure_skip_verify"`
 }
 
-// TransactionAlias is accepted for the workload type txn. Reports and metrics always use txn.
+// TransactionAlias is an alias for the txn workload type. Reports and metrics always use txn.
 const TransactionAlias = "transaction"
 
-// BenchmarkType returns the workload type for a name that a user gave, which may be an alias.
+// BenchmarkType returns the canonical name of a workload type, resolving any alias.
 func BenchmarkType(name string) string {
 	if name == TransactionAlias {
 		return "txn"
@@ -55,7 +55,7 @@ func BenchmarkType(name string) string {
 	return name
 }
 
-// Benchmark returns the defaults of benchmarks.
+// Benchmark returns the default benchmark settings.
 func (f *File) Benchmark() Benchmark {
 	b := decode[Benchmark](f.c.doc, "benchmark")
 	b.Type = BenchmarkType(b.Type)
@@ -64,8 +64,8 @@ func (f *File) Benchmark() Benchmark {
 	return b
 }
 
-// checkGatewayFiles checks the files of the Pushgateway, so that errors show up before a
-// benchmark and not after it.
+// checkGatewayFiles checks the Pushgateway's password and TLS files, so that errors are reported before a
+// benchmark runs rather than after it.
 func (d *document) checkGatewayFiles() {
 	const at = "benchmark.pushgateway."
 	for _, name := range []string{"password_file", "ca_file", "cert_file", "key_file"} {

@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// objectiveBounds are the buckets of the probes' histogram from which the rules choose one for the latency
-// objective, in seconds. They record it as etcd_monitor:latency_bound.
+// objectiveBounds are the bucket bounds of the probe latency histogram, in seconds. The rules choose one of
+// these bounds for the latency SLO and record it as etcd_monitor:latency_bound.
 var objectiveBounds = []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5}
 
-// bucketedLimit describes a native limit that its alert compares with the lower bound of a bucket.
+// bucketedLimit describes a limit of the native rules whose alert compares it with the lower bound of a
+// histogram bucket.
 type bucketedLimit struct {
 	alert string
 	// highest is the lower bound of the last finite bucket, in seconds. Each bound is twice the one before it.
 	highest float64
-	// readsMean is true if a mean that reaches the limit is enough too.
+	// readsMean is true if the alert also fires when the mean reaches the limit.
 	readsMean bool
 }
 
@@ -53,7 +54,8 @@ func RoundedLimits(f *File) []Warning {
 	return notes
 }
 
-// objectiveNote says how the latency objective treats a limit in seconds, "" if it applies exactly.
+// objectiveNote explains how the latency SLO rounds limit, which is in seconds. It returns "" if the limit
+// applies exactly.
 func objectiveNote(limit float64) string {
 	next, exact := slices.BinarySearch(objectiveBounds, limit)
 	if exact {
@@ -62,7 +64,7 @@ func objectiveNote(limit float64) string {
 	return actsLike(limit, objectiveBounds[min(next, len(objectiveBounds)-1)], "EtcdLatencySLOBurn")
 }
 
-// note says how the alert treats a limit in seconds, "" if it applies exactly.
+// note explains how the alert rounds limit, which is in seconds. It returns "" if the limit applies exactly.
 func (b bucketedLimit) note(limit float64) string {
 	if limit > b.highest {
 		return fmt.Sprintf("is above %s, the highest value that %s can derive from etcd's histogram buckets, so the alert may never fire",

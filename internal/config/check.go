@@ -17,10 +17,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// check validates a value. The error text follows the value: "is not ...".
+// check validates a value. Its error message is a phrase such as "is not ...", which the caller appends to the value.
 type check func(v any) error
 
-// all combines checks. It returns the first error.
+// all returns a check that runs the given checks in order and stops at the first error.
 func all(checks ...check) check {
 	return func(v any) error {
 		for _, c := range checks {
@@ -86,7 +86,7 @@ func durationWithin(low, high time.Duration) check {
 	}
 }
 
-// oneOf checks that a value is one of the words.
+// oneOf returns a check that accepts only the given words.
 func oneOf(words ...string) check {
 	return func(v any) error {
 		if slices.Contains(words, v.(string)) {
@@ -108,8 +108,8 @@ func each(c check) check {
 	}
 }
 
-// unquoted rejects text that is still in quotes which were meant for a shell, a template or
-// an env file: with them, a file has another name and a password is wrong.
+// unquoted rejects a value that still includes quotes intended for a shell, a template or an env file. The
+// quotes would become part of the file name or password.
 func unquoted(v any) error {
 	err := errors.New("includes literal quotes: remove them")
 	switch v := v.(type) {
@@ -187,9 +187,9 @@ func webURL(v any) error {
 	return nil
 }
 
-// externalURL checks a URL whose path becomes the prefix of all routes. http.ServeMux
-// cleans the paths of requests, so others could never be reached; braces and spaces have
-// a meaning in its patterns.
+// externalURL validates a URL whose path becomes the prefix of all routes. The path must be clean, because
+// http.ServeMux cleans request paths and would never match it otherwise. Braces and spaces are rejected
+// because they are special in ServeMux patterns.
 func externalURL(v any) error {
 	if err := webURL(v); err != nil || v == "" {
 		return err
@@ -226,10 +226,10 @@ func emailAddress(v any) error {
 
 var labelForm = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
-// reservedLabels are the labels that service discovery sets itself, beside that for the cluster.
+// reservedLabels are the labels that service discovery sets itself, in addition to the cluster label.
 var reservedLabels = map[string]bool{"member": true, "member_id": true, "instance": true, "job": true, "via": true}
 
-// labelPairs checks Prometheus labels.
+// labelPairs checks that all label names in a map are valid in Prometheus and are not reserved.
 func labelPairs(v any) error {
 	for l := range v.(map[string]string) {
 		switch {

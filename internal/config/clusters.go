@@ -70,7 +70,7 @@ func (d *document) urls(path string, parse func(string) (string, error)) []strin
 	return out
 }
 
-// warnOfPlainEndpoints warns about http endpoints in a cluster that has certificates.
+// warnOfPlainEndpoints warns about plain HTTP endpoints in a cluster for which certificates are configured.
 func (d *document) warnOfPlainEndpoints(path string, c Cluster) {
 	file := "ca_file"
 	if c.TLS.CAFile == "" {
@@ -94,7 +94,7 @@ func (d *document) warnOfPlainEndpoints(path string, c Cluster) {
 	}
 }
 
-// parseOne reads one endpoint.
+// parseOne parses a single endpoint and rejects a comma-separated list.
 func parseOne(e string, secure bool) (string, error) {
 	list, err := ParseEndpoints([]string{e}, secure)
 	switch {
@@ -111,7 +111,7 @@ func metricsURL(e string) (string, error) {
 	return parseOne(strings.TrimSuffix(strings.TrimSuffix(e, "/"), "/metrics"), false)
 }
 
-// thresholds returns the thresholds of a cluster.
+// thresholds returns the thresholds of the cluster at path in base units, including inherited ones.
 func (d *document) thresholds(path string) Thresholds {
 	t := Thresholds{}
 	for _, l := range thresholdSpecs {
@@ -122,8 +122,9 @@ func (d *document) thresholds(path string) Thresholds {
 	return t
 }
 
-// inherited returns the path of the setting that applies at path. For a threshold of a cluster,
-// flags take precedence, then the cluster's own, then that of monitoring.
+// inherited returns the path of the setting that takes effect for path. It differs from path only for a
+// cluster's thresholds. For those, flags and environment variables take precedence, followed by the cluster's
+// own value and then by monitoring.thresholds.
 func (d *document) inherited(path string) string {
 	_, name, is := strings.Cut(path, ".thresholds.")
 	shared := "monitoring.thresholds." + name
@@ -150,7 +151,7 @@ func (d *document) contradicts(path string, c Cluster) bool {
 	return false
 }
 
-// hasProblem reports whether there is a problem at path or below it.
+// hasProblem reports whether an error has been recorded for path or for a key under it.
 func (d *document) hasProblem(path string) bool {
 	return slices.ContainsFunc(d.problems, func(p Problem) bool { return strings.HasPrefix(p.Key, path) })
 }

@@ -14,13 +14,13 @@ import (
 type Cluster struct {
 	Name      string   `key:"name"`
 	Endpoints []string // canonical URLs, see ParseEndpoints
-	// DNSSRV and TargetsFile are alternatives to Endpoints: the domain of SRV records, or
-	// a file that is reloaded when it changes, see ParseTargets. At most one of the three
-	// is set.
+	// DNSSRV and TargetsFile are alternatives to Endpoints, and at most one of the three is set. DNSSRV is
+	// the domain in which to look up SRV records. TargetsFile is a file that is reloaded when it changes (see
+	// ParseTargets).
 	DNSSRV      string `key:"dns_srv"`
 	TargetsFile string `key:"file,file"`
-	// DNSSRVName is appended to the service names of the SRV records, as by etcd's
-	// --discovery-srv-name. It cannot be set in a configuration file.
+	// DNSSRVName is appended to the service names of the SRV records, like etcd's --discovery-srv-name. It
+	// cannot be set in a configuration file.
 	DNSSRVName string
 	// Labels are added to the cluster's targets in service discovery.
 	Labels map[string]string `key:"labels"`
@@ -30,27 +30,29 @@ type Cluster struct {
 	Operations Operations
 	// DialTimeout limits the time to establish a connection.
 	DialTimeout time.Duration `key:"dial_timeout"`
-	// Network leads to the members; nil means that of the operating system.
+	// Network is used to connect to the members. If it is nil, the operating system's network is used.
 	Network Network `json:"-"`
-	// DiscoverMembers adds the members that are in the member list, but not reached
-	// through any endpoint.
+	// DiscoverMembers enables monitoring of members that appear in etcd's member list but are not reached
+	// through any configured endpoint.
 	DiscoverMembers bool
-	// MetricsURLs are the canonical URLs where members serve their own metrics, if not on
-	// the client port. The metrics themselves identify the member.
+	// MetricsURLs are the canonical URLs at which members serve their own metrics, if they do not use the
+	// client port. Each URL is matched to its member by the metrics that it returns.
 	MetricsURLs []string
-	// NoMemberMetrics means that the members cannot offer their own metrics, so there is no digest.
+	// NoMemberMetrics is true if the members do not expose their own metrics, in which case the digest
+	// collector has no data.
 	NoMemberMetrics bool
-	// QuotaBytes is the --quota-backend-bytes of members that do not report it; 0 if not
-	// known.
+	// QuotaBytes is the --quota-backend-bytes to assume for members that do not report their quota, or 0 if
+	// it is unknown.
 	QuotaBytes int64 `key:"db_quota_bytes"`
 	Thresholds Thresholds
 	Backups    Backups
-	// Site is what starts the members. It has their paths only if they were found on this host.
+	// Site describes the platform that runs the members. It includes their file paths only if the members
+	// were discovered on this host.
 	Site platform.Site
 }
 
-// SiteOf returns the site of the members. If its platform was not given, that is inferred from how we
-// connect and from further paths, URLs and names.
+// SiteOf returns the cluster's Site. If no platform is configured, it is inferred from the endpoints, the TLS
+// file names and clues, which are additional paths, URLs or names.
 func (c Cluster) SiteOf(clues ...string) platform.Site {
 	if c.Site.Name == "" {
 		c.Site.Name = platform.Infer(slices.Concat(clues, c.Endpoints, []string{c.TLS.CAFile, c.TLS.CertFile})...)
@@ -75,8 +77,8 @@ type Auth struct {
 	Password Secret `key:"password"`
 	// PasswordFile is read again when it changes. It cannot be combined with Password.
 	PasswordFile string `key:"password_file,file"`
-	// Token replaces user and password. It is never renewed, and cannot be set in a
-	// configuration file.
+	// Token is an etcd auth token to use instead of a user name and password. It is never renewed and cannot
+	// be set in a configuration file.
 	Token Secret
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Ctl returns the start of a command line of `etcd-monitor ctl` that reaches the cluster without
-// a configuration file, quoted for a shell. It never contains the password.
+// Ctl returns the `etcd-monitor ctl` command with the flags needed to connect to the cluster without a
+// configuration file. The result is quoted for a shell and never contains the password.
 func (c Cluster) Ctl() string {
 	words := []string{"etcd-monitor", "ctl"}
 	for _, f := range []struct{ name, value string }{

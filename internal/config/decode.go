@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// get returns the value at path, or the zero value if the key is not set. It panics if there is
-// no such key, or if its values have another type: no input can cause that, only our code.
+// get returns the value at path, or the zero value if the key is not set. It panics if the key does not exist
+// or its type is not T. Both are programming errors that no input can cause.
 func get[T any](d *document, path string) T {
 	value := d.settings[path].value
 	if value == nil && d.rows[listIndex.ReplaceAllLiteralString(path, "[]")] == nil {
@@ -24,12 +24,12 @@ func get[T any](d *document, path string) T {
 	return v
 }
 
-// listIndex matches what tells the elements of a list apart in a path.
+// listIndex matches a list index in a path, such as the [0] in clusters[0].name.
 var listIndex = regexp.MustCompile(`\[\d+\]`)
 
-// decode returns the section at path as a struct. The tag of a field names its key, or its
-// subsection, and may end with ",file" (see filename) or ",absolute" (see absolute). Fields
-// without a tag, and those whose key has no value, are zero.
+// decode returns the section at path as a struct. Each field's "key" tag names a key or a subsection, and may
+// end with ",file" (see filename) or ",absolute" (see absolutePath). Fields that have no tag, or whose key is
+// not set, keep their zero value.
 func decode[T any](d *document, path string) T {
 	var section T
 	d.fill(reflect.ValueOf(&section).Elem(), path)

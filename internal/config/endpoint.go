@@ -13,12 +13,13 @@ import (
 	"unicode"
 )
 
-// ParseEndpoints parses a list of endpoints: host:port, a URL with scheme http or https, or
-// a Unix socket, see Socket. :port is a port of this host. Endpoints without a scheme become
-// https if secure is set, otherwise http. The result is canonical (scheme://host:port, or
-// unix:// with an absolute path) and has no duplicates. Credentials, paths and
-// invalid ports are errors: secrets do not belong on a command line, and a typo should not
-// look like a cluster that is down.
+// ParseEndpoints parses a list of endpoints. Each is a host:port, an http or https URL, or a Unix
+// socket (see Socket). A bare :port refers to localhost. Endpoints without a scheme use https if
+// secure is set, and http otherwise.
+//
+// The results are canonical (scheme://host:port, or unix:// with an absolute path) and have no
+// duplicates. Credentials, paths and invalid ports are errors: secrets do not belong on a command
+// line, and a typo should not look like a cluster that is down.
 func ParseEndpoints(list []string, secure bool) ([]string, error) {
 	var out []string
 	var errs []error
@@ -54,8 +55,7 @@ func ParseEndpoints(list []string, secure bool) ([]string, error) {
 	return out, nil
 }
 
-// Socket returns the path of the Unix socket that a canonical URL leads to, "" if it leads
-// to a host.
+// Socket returns the socket path in a canonical unix or unixs URL. It returns "" for any other URL.
 func Socket(canonical string) string {
 	scheme, path, _ := strings.Cut(canonical, "://")
 	if scheme != "unix" && scheme != "unixs" {
@@ -103,7 +103,7 @@ func parseEndpoint(e string, secure bool) (string, error) {
 	}
 	host, ok := canonicalHost(u.Hostname())
 	if strings.HasPrefix(u.Host, ":") && u.Port() != "" {
-		host = "localhost" // as for etcdctl
+		host = "localhost" // same behaviour as etcdctl
 	}
 
 	switch {
@@ -122,13 +122,13 @@ func parseEndpoint(e string, secure bool) (string, error) {
 		return "", fmt.Errorf("endpoint %s: port %q is not between 1 and 65535 (etcd's client port is usually 2379)", Quote(raw), u.Port())
 	}
 
-	host = strings.ReplaceAll(host, "%", "%25") // before the zone of an IPv6 address
+	host = strings.ReplaceAll(host, "%", "%25") // escape the % before an IPv6 zone
 	return u.Scheme + "://" + net.JoinHostPort(host, strconv.FormatUint(port, 10)), nil
 }
 
-// withoutBrackets returns the address and port of an endpoint with an IPv6 address that is
-// not in brackets, "" if it is anything else. Its last part may be the port or belong to the
-// address: it is the port if it is one of etcd's, or if there would be too many parts.
+// withoutBrackets splits an endpoint whose IPv6 address lacks brackets into address and port. It returns
+// empty strings for any other endpoint. The last group is ambiguous: it is treated as the port if it is a
+// well-known etcd port or if the address would otherwise have too many groups.
 func withoutBrackets(e string) (address, port string) {
 	if _, rest, ok := strings.Cut(e, "://"); ok {
 		e = rest
@@ -161,9 +161,9 @@ func canonicalHost(host string) (canonical string, ok bool) {
 	})
 }
 
-// sameAddress returns a key that is equal for canonical URLs with the same host and port,
-// even if they are spelled differently: localhost and its two IP addresses, or a host name
-// with a trailing dot.
+// sameAddress returns a map key that is equal for canonical URLs with the same host and port, even if they
+// are spelled differently. It treats localhost, 127.0.0.1 and ::1 as the same host, and ignores a trailing
+// dot.
 func sameAddress(canonical string) string {
 	_, address, _ := strings.Cut(canonical, "://")
 	host, port, err := net.SplitHostPort(address)

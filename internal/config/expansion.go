@@ -6,16 +6,17 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// These limits apply to YAML in the formats of other programs, which allow aliases and merge keys.
-// A few lines of those can stand for billions of values, or contain themselves.
+// These limits apply to YAML files of other programs, whose formats allow aliases and merge keys. A few lines
+// of aliases can expand to billions of values or form a cycle.
 const (
 	maxExpandedValues = 500_000
 	maxExpandedText   = 16 << 20 // bytes
 	maxExpandedDepth  = 100
 )
 
-// ExpansionProblem returns where and why the documents of a file are too large if every alias is
-// replaced by its value. If the message is "", aliases can be followed without further checks.
+// ExpansionProblem checks whether docs would exceed a size limit once all aliases are expanded. If so, it
+// returns the position and a description. An empty message means that aliases can be followed without further
+// checks.
 func ExpansionProblem(docs []*yaml.Node) (line, column int, message string) {
 	var e expansion
 	for _, doc := range docs {
@@ -26,20 +27,20 @@ func ExpansionProblem(docs []*yaml.Node) (line, column int, message string) {
 	return 0, 0, ""
 }
 
-// CheckExpansion is ExpansionProblem for a text that another parser is about to read.
+// CheckExpansion applies ExpansionProblem to YAML text before it is passed to another parser.
 func CheckExpansion(text []byte) error {
-	docs, _ := Documents(text, 1) // That parser reports invalid YAML.
+	docs, _ := Documents(text, 1) // The caller's parser reports invalid YAML.
 	if line, column, why := ExpansionProblem(docs); why != "" {
 		return fmt.Errorf("line %d, column %d: %s", line, column, why)
 	}
 	return nil
 }
 
-// expansion is the size of what has been visited so far.
+// expansion accumulates the size of a YAML document as its aliases are expanded.
 type expansion struct{ values, bytes int }
 
-// add counts n and all that it stands for, until a limit is exceeded. It then returns the
-// outermost alias that it was following, or the node itself.
+// add counts n and its descendants, following aliases, and stops when a limit is exceeded. In that case it
+// returns the limit and the outermost alias being expanded, or the offending node if there is no such alias.
 func (e *expansion) add(n *yaml.Node, depth int) (at *yaml.Node, limit string) {
 	e.values++
 	e.bytes += len(n.Value)

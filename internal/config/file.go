@@ -16,7 +16,7 @@ import (
 // File is a complete, valid configuration: the file combined with flags, environment
 // variables and defaults. It is immutable and may be shared.
 type File struct {
-	// A pointer, so that printing a struct that contains a File does not print secrets.
+	// c is a pointer so that printing a struct that contains a File does not reveal secrets.
 	c *content
 }
 
@@ -24,7 +24,7 @@ type content struct {
 	doc      *document
 	clusters []Cluster
 	sum      [sha256.Size]byte // checksum of the file
-	found    bool              // the clusters are not those of the document
+	found    bool              // WithClusters has replaced the configured clusters
 }
 
 // String describes the configuration without revealing its content.
@@ -36,10 +36,10 @@ func (f File) String() string {
 	return fmt.Sprintf("configuration of %s with %d cluster(s)", name, len(f.c.clusters))
 }
 
-// GoString is String.
+// GoString returns the same text as String, so that %#v does not reveal secrets.
 func (f File) GoString() string { return f.String() }
 
-// MarshalText is String, for JSON and logs.
+// MarshalText returns the same text as String, so that JSON and logs do not reveal secrets.
 func (f File) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
 
 // Clusters returns the clusters to monitor, in file order.
@@ -53,8 +53,8 @@ func (f *File) Clusters() []Cluster {
 	return list
 }
 
-// ListenAddress returns the address to listen on, and where it was set: the source of the
-// host or of the port, whichever takes precedence.
+// ListenAddress returns the address to listen on and its source. If the host and the port come from different
+// sources, the source with the higher precedence is returned.
 func (f *File) ListenAddress() (address string, source Source) {
 	d := f.c.doc
 	host, port := d.settings["api.host"], d.settings["api.port"]
@@ -62,16 +62,16 @@ func (f *File) ListenAddress() (address string, source Source) {
 		max(host.origin.Source, port.origin.Source)
 }
 
-// ExternalURL is the URL for access from outside; nil if not known.
+// ExternalURL returns the public URL of etcd-monitor, or nil if none is configured.
 func (f *File) ExternalURL() *url.URL {
 	u, err := url.Parse(get[string](f.c.doc, "api.external_url"))
-	if err != nil || u.Host == "" { // no error can happen: the key has been validated
+	if err != nil || u.Host == "" { // err is always nil, because Load has validated the key
 		return nil
 	}
 	return u
 }
 
-// HealthInterval is the time between checks of a cluster if nothing scrapes it.
+// HealthInterval returns the interval at which a cluster is checked while it is not being scraped.
 func (f *File) HealthInterval() time.Duration {
 	interval := get[time.Duration](f.c.doc, "monitoring.health_check_interval")
 	if watch := get[time.Duration](f.c.doc, "monitoring.watch_interval"); watch > 0 {
@@ -80,22 +80,22 @@ func (f *File) HealthInterval() time.Duration {
 	return interval
 }
 
-// MetricsInterval is the time between history points.
+// MetricsInterval returns the interval at which points are added to the history.
 func (f *File) MetricsInterval() time.Duration {
 	return get[time.Duration](f.c.doc, "monitoring.metrics_interval")
 }
 
-// HashInterval is the time between comparisons of the members' hashes, if enabled.
+// HashInterval returns the interval at which the members' hashes are compared, if that check is enabled.
 func (f *File) HashInterval() time.Duration {
 	return get[time.Duration](f.c.doc, "monitoring.hash_interval")
 }
 
-// WatchPrefixes are the prefixes of the keys whose changes become events.
+// WatchPrefixes returns the etcd key prefixes to watch. Changes under these prefixes are reported as events.
 func (f *File) WatchPrefixes() []string {
 	return get[[]string](f.c.doc, "monitoring.watch.prefixes")
 }
 
-// CollectorTimeout is the maximum duration of a scrape; 0 for no limit.
+// CollectorTimeout returns the maximum duration of a scrape, or 0 for no limit.
 func (f *File) CollectorTimeout() time.Duration {
 	return get[time.Duration](f.c.doc, "monitoring.collector_timeout")
 }
@@ -106,10 +106,10 @@ func (f *File) Dashboards() bool { return get[bool](f.c.doc, "features.grafana_d
 // Probe configures latency probes.
 type Probe struct {
 	Enabled   bool   `key:"enabled"`
-	Samples   int    `key:"samples"` // of each kind per member and metrics interval; 0 leaves it to the size of the fleet
+	Samples   int    `key:"samples"` // probes of each kind per member and metrics interval; 0 derives it from the fleet size
 	Write     bool   `key:"write"`
 	KeyPrefix string `key:"key_prefix"` // prefix of the key that is written, without a trailing slash
-	// ConfiguredOnly keeps the probes away from members that are not in the endpoints.
+	// ConfiguredOnly restricts probes to the configured endpoints, so that discovered members are not probed.
 	ConfiguredOnly bool
 }
 
@@ -138,7 +138,7 @@ type Logging struct {
 	File   LogFile `key:"file"`
 }
 
-// LogFile is a log file with rotation.
+// LogFile configures the log file and its rotation.
 type LogFile struct {
 	Path       string `key:"path,file"`
 	MaxSize    int    `key:"max_size_mb"`  // MiB
@@ -150,10 +150,10 @@ type LogFile struct {
 // Logging configures the log.
 func (f *File) Logging() Logging { return decode[Logging](f.c.doc, "logging") }
 
-// Value is a setting in readable form.
+// Value is the effective value of a key, formatted for display.
 type Value struct {
 	Key    string
-	Text   string // as YAML in one line, with secrets masked
+	Text   string // single-line YAML, with secrets masked
 	Origin Origin
 }
 
@@ -169,7 +169,7 @@ func (f *File) Values() []Value {
 	return list
 }
 
-// visit calls do for every value below n, which is located at path.
+// visit calls do with the path of every leaf key under n. The path argument is the path of n itself.
 func (d *document) visit(n *node, path string, do func(path string)) {
 	if n.leaf() {
 		do(path)
@@ -189,14 +189,16 @@ func (d *document) visit(n *node, path string, do func(path string)) {
 	}
 }
 
-// NamesEndpoints reports whether a flag, a variable or the file says where etcd is.
+// NamesEndpoints reports whether the endpoints were specified by a flag, an environment variable, the file or
+// WithClusters, rather than left at their default.
 func (f *File) NamesEndpoints() bool {
 	d := f.c.doc
 	given := func(key string) bool { return d.settings["etcd."+key].origin.Source > Default }
 	return f.c.found || d.hasClusterList() || given("endpoints") || given("dns_srv") || given("file")
 }
 
-// WithClusters returns the configuration with other clusters, such as those that were found on this host.
+// WithClusters returns a copy of the configuration with its clusters replaced, for example by clusters that
+// were discovered on this host.
 func (f *File) WithClusters(clusters []Cluster) *File {
 	replaced := *f.c
 	replaced.clusters, replaced.found = clusters, true

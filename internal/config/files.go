@@ -11,15 +11,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// readFile reads a file that a key names. Its errors do not name the file, because the
-// caller does.
+// readFile reads a file that the configuration refers to. Its errors omit the file name, because the caller adds it.
 func readFile(name string) ([]byte, error) {
 	data, err := textfile.ReadRegular(name, MaxFile)
 	return data, textfile.Reason(err)
 }
 
-// filename returns the file that a key names. Relative names in the configuration file are
-// relative to its directory.
+// filename returns the file name that is configured at path. A relative name in the configuration file is
+// resolved against that file's directory.
 func (d *document) filename(path string) string {
 	name := get[string](d, path)
 	if name == "" || d.settings[path].origin.Source != InFile || filepath.IsAbs(name) || IsObjectAddress(name) {
@@ -28,8 +27,8 @@ func (d *document) filename(path string) string {
 	return filepath.Join(filepath.Dir(d.file), name)
 }
 
-// checkFiles checks the files that a cluster names, so that errors show up now and not at the
-// first handshake.
+// checkFiles checks the files that the cluster at path refers to, so that errors are reported on load rather
+// than at the first handshake.
 func (d *document) checkFiles(path string) {
 	d.checkCAFile(path + ".tls.ca_file")
 	d.checkKeyPair(path+".tls.cert_file", path+".tls.key_file")
@@ -44,8 +43,8 @@ func (d *document) checkFiles(path string) {
 	}
 }
 
-// secretFiles lists the keys, by their last part, that name a file with a secret, and the
-// maximum plausible size of that file in bytes.
+// secretFiles lists the keys that refer to a file containing a secret. It maps the last segment of each key
+// to the maximum plausible file size in bytes.
 var secretFiles = map[string]int{
 	"key_file":           MaxFile,
 	"credentials_file":   MaxFile,
@@ -56,7 +55,7 @@ var secretFiles = map[string]int{
 	"dsn_file":           textfile.MaxSecret,
 }
 
-// read reads the file that a key names, if it names one.
+// read reads and checks the file configured at key. It returns false if the key is not set or an error was recorded.
 func (d *document) read(key string) ([]byte, bool) {
 	name := d.filename(key)
 	if name == "" {
@@ -80,19 +79,19 @@ func (d *document) read(key string) ([]byte, bool) {
 	return data, true
 }
 
-// checkNotBlank checks the file that a key names, and reports message if it has no text.
+// checkNotBlank records message as an error if the file configured at key is empty or contains only white space.
 func (d *document) checkNotBlank(key, message string) {
 	if data, ok := d.read(key); ok && len(bytes.TrimSpace(data)) == 0 {
 		d.failFile(key, message)
 	}
 }
 
-// failFile reports a problem of the file that a key names.
+// failFile records an error about the file configured at key.
 func (d *document) failFile(key, message string) {
 	d.fail(d.settings[key].origin, key, "%s: %s", Masked(d.filename(key)), message)
 }
 
-// checkCAFile checks the file of CA certificates that a key names.
+// checkCAFile checks that the file configured at key contains valid certificates, and warns about expired ones.
 func (d *document) checkCAFile(key string) {
 	data, ok := d.read(key)
 	if !ok {
@@ -107,7 +106,8 @@ func (d *document) checkCAFile(key string) {
 	}
 }
 
-// checkKeyPair checks one of our certificates and its private key, by the keys that name their files.
+// checkKeyPair checks that a client certificate and its private key form a valid pair. The arguments are the
+// configuration keys of the two files.
 func (d *document) checkKeyPair(certFile, keyFile string) {
 	if !d.hasValue(certFile) || !d.hasValue(keyFile) {
 		return

@@ -6,26 +6,27 @@ import (
 	"sync"
 )
 
-// key is a row of the table that defines the configuration: validation, documentation,
-// flags, environment variables and the output of check config all come from it.
+// key is a row in the table of configuration keys. Validation, documentation, flags, environment variables
+// and the output of `check config` are all derived from this table.
 type key struct {
-	path string // from the root; "[]" after a name stands for each element of a list
+	path string // dotted path; "[]" after a name stands for each element of a list
 	kind *kind
-	def  string // default, in the notation of a flag
+	def  string // default value, written as it would be in a flag
 	// derived documents a default that depends on other settings.
 	derived string
 	check   check
-	// needs is what the key, or each key of the section, needs to have an effect; nil for nothing.
+	// needs is the precondition for the key to have an effect, or nil if there is none. For a section, it
+	// applies to every key in the section.
 	needs need
-	// flag is the corresponding flag, without dashes; the name of the environment variable
-	// is derived from it. etcdctl is the corresponding variable of etcdctl.
+	// flag is the name of the corresponding flag, without leading dashes. The name of the environment
+	// variable is derived from it. etcdctl is the corresponding ETCDCTL_* environment variable.
 	flag, etcdctl string
 	// atStart means that a change takes effect only after a restart, not after a reload.
 	atStart bool
 	doc     string
 }
 
-// env is the environment variable of a key, "" if it has no flag.
+// env returns the name of the key's environment variable, or "" if the key has no flag.
 func (k *key) env() string {
 	if k.flag == "" {
 		return ""
@@ -39,21 +40,21 @@ var underscores = strings.NewReplacer("-", "_", ".", "_")
 type node struct {
 	key      *key // nil for the root
 	children map[string]*node
-	order    []string // of the children, as in the table
+	order    []string // names of the children, in table order
 }
 
 // repeated reports whether the node is a list of sections.
 func (n *node) repeated() bool { return n.key != nil && n.key.kind == kindSectionList }
 
-// leaf reports whether the node is a value.
+// leaf reports whether the node holds a value rather than a section.
 func (n *node) leaf() bool { return n.children == nil && n.key != nil }
 
 var (
-	// keys is the whole table, in documentation order.
+	// keys is the table of all configuration keys, in documentation order.
 	keys = buildKeys()
 	// root is the tree of keys.
 	root = buildTree(keys)
-	// byPath finds a row by its path, with "[]" for the elements of lists.
+	// byPath indexes the keys by path, with "[]" in place of list indexes.
 	byPath = buildIndex(keys)
 )
 
@@ -91,8 +92,8 @@ func buildKeys() []*key {
 	return all
 }
 
-// withoutFlags is for the keys of list elements: a flag could not say which element it is
-// for. Names and endpoints have no default there.
+// withoutFlags adapts keys for use in list elements. It removes their flags, because a flag cannot select an
+// element, and it removes the defaults of name and endpoints.
 func withoutFlags(rows []key) []key {
 	return mapped(rows, func(k key) key {
 		k.flag, k.etcdctl = "", ""
@@ -135,11 +136,11 @@ func buildIndex(all []*key) map[string]*key {
 
 // Flag is a setting that can be given on the command line.
 type Flag struct {
-	Name     string // without dashes
-	Key      string // in the file
-	Variable string // of the environment
+	Name     string // without leading dashes
+	Key      string // path of the key in the configuration file
+	Variable string // name of the environment variable
 	Default  string
-	Derived  string // in place of Default, in words, if that depends on other keys
+	Derived  string // describes the default if it depends on other keys
 	Help     string
 	Switch   bool // a boolean without a value: --name, --no-name
 }
@@ -147,7 +148,7 @@ type Flag struct {
 // Flags lists the flags that correspond to configuration keys, in documentation order.
 func Flags() []Flag { return slices.Clone(flags()) }
 
-// flags is computed once, because each command of the program declares its share of them.
+// flags caches the list of flags, because every subcommand reads it to declare its own subset.
 var flags = sync.OnceValue(func() []Flag {
 	var all []Flag
 	for _, k := range keys {
@@ -161,9 +162,9 @@ var flags = sync.OnceValue(func() []Flag {
 	return all
 })
 
-// help is the help text of the flag.
+// help returns the help text of the key's flag.
 func (k *key) help() string {
-	text := strings.ReplaceAll(k.doc, "`", "") // without markup
+	text := strings.ReplaceAll(k.doc, "`", "") // strip the Markdown backticks
 	if k.etcdctl != "" {
 		text += " Falls back to " + k.etcdctl + "."
 	}

@@ -2,8 +2,8 @@ package config
 
 import "time"
 
-// signatures are the allowed signature algorithms of tokens. Algorithms with a shared
-// secret are excluded: an attacker could use our public key as that secret.
+// signatures checks that a token signature algorithm is allowed. Algorithms with a shared secret are
+// excluded, because an attacker could use the configured public key as that secret.
 var signatures = oneOf("RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA")
 
 // authKeys configure authentication and authorization.

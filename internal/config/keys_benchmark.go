@@ -2,7 +2,7 @@ package config
 
 import "time"
 
-// benchmarkKeys are the defaults of benchmarks. Flags override them.
+// benchmarkKeys configure the default benchmark settings, which flags can override.
 var benchmarkKeys = []key{
 	{path: "benchmark", kind: kindSection, doc: "Benchmarks, which write to etcd."},
 	{path: "benchmark.enabled", kind: kindBool, def: "false", flag: "benchmark-enabled", doc: "Run scheduled benchmarks in `serve`, one cluster at a time. They write to etcd."},

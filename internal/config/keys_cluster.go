@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
-// clusterKeys are the keys of one cluster: below etcd, and in each element of clusters.
+// clusterKeys configure one cluster. They appear under etcd and in each element of clusters.
 var clusterKeys = []key{
 	{
 		path: "name", kind: kindText, def: "default", check: clusterName, flag: "cluster.name",
@@ -93,13 +93,13 @@ var clusterKeys = []key{
 	{path: "thresholds", kind: kindSection, doc: "Thresholds for this cluster. They override `monitoring.thresholds` and have the same keys."},
 }
 
-// ownThresholds are the thresholds of a single cluster. They have no defaults of their
-// own and no flags, because a threshold flag applies to all clusters.
+// ownThresholds returns the keys of the per-cluster thresholds. These keys have no defaults and no flags,
+// because a threshold flag applies to all clusters.
 func ownThresholds() []key {
 	return mapped(thresholdSpecs, func(l thresholdSpec) key {
 		return key{path: l.key, kind: l.kind, derived: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
 	})
 }
 
-// DefaultEndpoint is the endpoint if nothing names one.
+// DefaultEndpoint is the endpoint to use if none is configured.
 const DefaultEndpoint = "localhost:2379"

@@ -1,6 +1,6 @@
 package config
 
-// featureKeys switch whole features.
+// featureKeys enable or disable entire features.
 var featureKeys = []key{
 	{path: "features", kind: kindSection, doc: "Feature switches."},
 	{path: "features.multi_cluster", kind: kindWord, def: "auto", check: oneOf("auto", "true", "false"), doc: "If false, a configuration with more than one cluster is rejected."},

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// remediationKeys are the keys of remediation.
+// remediationKeys configure automatic remediation and its policies.
 var remediationKeys = []key{
 	{path: "remediation", kind: kindSection, doc: "Remedies for common problems."},
 	{path: "remediation.enabled", kind: kindBool, def: "false", doc: "Apply the policies. If false, all policies are disabled."},
@@ -49,7 +49,7 @@ var remediationKeys = []key{
 	},
 }
 
-// wordsOf lists words for the documentation.
+// wordsOf formats the names of the elements as a list for the documentation.
 func wordsOf[T any](list []T, word func(T) string) string {
 	return "`" + strings.Join(mapped(list, word), "`, `") + "`"
 }

@@ -6,8 +6,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// replaced lists keys that earlier versions accepted without using them, and what to use
-// instead. They still have no effect, and cause a warning.
+// replaced maps obsolete keys to their replacements. Released versions accept these keys without using them,
+// so they cause only a warning and have no effect.
 var replaced = map[string]string{
 	"api.auth.mode":            "the keys of each authentication method, such as api.auth.oidc.issuer_url",
 	"api.auth.protect_metrics": "api.auth.reading",
@@ -21,12 +21,13 @@ var replaced = map[string]string{
 	"api.auth.jwt.leeway":      "api.auth.leeway",
 }
 
-// unused reports whether the key at path has no effect, whatever its value v, and warns
-// about it. section contains the key.
+// unused reports whether the key at path is obsolete and must be skipped. If so, it records a warning, or an
+// error for an unsupported api.auth.mode. The node v is the key's value, and section is the mapping that
+// contains the key.
 func (d *document) unused(section *yaml.Node, path string, v *yaml.Node, at Origin) bool {
 	instead, old := replaced[path]
 	switch {
-	case path == "api.auth.mode" && v.Value != "none": // was never accepted; it must not leave the server open
+	case path == "api.auth.mode" && v.Value != "none": // ignoring another mode would leave the server unprotected
 		d.fail(at, path, "no longer supports any value but \"none\": use %s", instead)
 	case old:
 		d.ignore(at, path, "has no effect: use %s", instead)

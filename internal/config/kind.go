@@ -14,14 +14,14 @@ import (
 
 // kind is a type of value: how it is written, parsed and displayed.
 type kind struct {
-	name  string    // in the documentation
-	wants string    // in errors: "expected ..."
-	shape yaml.Kind // of its node
+	name  string    // type name shown in the documentation
+	wants string    // phrase that follows "expected" in error messages
+	shape yaml.Kind // kind of YAML node: scalar, sequence or mapping
 	// tags are the accepted YAML tags. A YAML number is not accepted as a string, because
 	// parsing it may drop leading zeros or signs.
 	tags  []string
 	parse func(text string) (any, error)
-	// secret values are never shown, not even if they are invalid.
+	// secret is true if values must never be displayed, even if they are invalid.
 	secret bool
 }
 
@@ -42,7 +42,7 @@ var (
 		parse: func(s string) (any, error) { n, err := parseSize(s); return size(n), err },
 	}
 	kindSeconds = &kind{name: "seconds", wants: "seconds or a duration like 26h", shape: yaml.ScalarNode, tags: []string{"!!str", "!!int", "!!float"}, parse: parseSeconds}
-	// kindWord is true, false or another word.
+	// kindWord accepts a boolean or a keyword such as "auto", and stores it as a lower-case string.
 	kindWord        = &kind{name: "word", wants: "a word", shape: yaml.ScalarNode, tags: []string{"!!str", "!!bool"}, parse: parseWord}
 	kindList        = &kind{name: "list of texts", wants: "a list of strings", shape: yaml.SequenceNode, tags: []string{"!!str"}, parse: parseList}
 	kindMap         = &kind{name: "mapping of texts", wants: "a mapping of strings", shape: yaml.MappingNode, tags: []string{"!!str"}}
@@ -53,7 +53,7 @@ var (
 
 type (
 	size    int64   // bytes
-	seconds float64 // may come from a plain number
+	seconds float64 // written as a duration or as a plain number
 )
 
 func parseText(s string) (any, error)   { return s, nil }
@@ -105,7 +105,7 @@ func parseSeconds(s string) (any, error) {
 func parseList(s string) (any, error) {
 	list := []string{}
 	if Masked(s) != s {
-		return append(list, s), nil // do not split a password at a comma: its parts could no longer be masked
+		return append(list, s), nil // splitting a password at a comma would prevent it from being masked
 	}
 	for e := range strings.SplitSeq(s, ",") {
 		if e = strings.TrimSpace(e); e != "" {
@@ -127,13 +127,13 @@ func (k *kind) read(text string, check check) (any, error) {
 	switch {
 	case err == nil:
 		return v, nil
-	case k.secret, k.shape == yaml.SequenceNode: // the check of a list names the element
+	case k.secret, k.shape == yaml.SequenceNode: // for a list, the error already quotes the element
 		return nil, err
 	}
 	return nil, fmt.Errorf("%s %w", Quote(text), err)
 }
 
-// show formats a value as YAML in one line.
+// show formats a value as single-line YAML, with secrets masked.
 func show(v any) string {
 	switch v := v.(type) {
 	case string:
@@ -170,7 +170,7 @@ func showMap[V string | Secret](m map[string]V) string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// mapped returns what a function makes of each element.
+// mapped returns the results of applying a function to each element of list.
 func mapped[T, U any](list []T, of func(T) U) []U {
 	out := make([]U, len(list))
 	for i, e := range list {

@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-// CheckListenAddress checks an address to listen on, such as :8080 or localhost:8080.
-// net.Listen accepts one without a port, and then selects a random one, on all interfaces
-// if the address is empty. For that, port 0 must be given. Nothing is resolved or opened.
+// CheckListenAddress validates a listen address such as :8080 or localhost:8080, without resolving the host
+// or opening a socket. The port is required: without one, net.Listen would pick a random port, on all
+// interfaces if the address is empty. To get a random port, specify port 0.
 func CheckListenAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	if err == nil && port == "" {
 		err = errors.New("the port is missing")
 	}
 	if err == nil {
-		_, err = net.LookupPort("tcp", port) // may be a name, such as http
+		_, err = net.LookupPort("tcp", port) // the port may be a service name, such as http
 	}
 	if err == nil {
 		err = listenHost(host)
@@ -32,7 +32,7 @@ func CheckListenAddress(address string) error {
 
 var numeric = regexp.MustCompile(`^(.*\.)?[0-9]+\.?$`)
 
-// listenHost checks the host of an address to listen on, which is empty for all interfaces.
+// listenHost validates the host part of a listen address. An empty host means all interfaces.
 func listenHost(v any) error {
 	host := v.(string)
 	if _, err := netip.ParseAddr(host); err == nil || host == "" {

@@ -15,15 +15,15 @@ func Load(path string, o Overrides) (*File, []Warning, error) {
 	return loadWith(textfile.Read, path, o)
 }
 
-// Reload is Load for a process that is already running: it does not wait for a pipe, or for a
-// file system that does not respond.
+// Reload is like Load, but is meant for a process that is already running. It does not block on a pipe or on
+// an unresponsive file system.
 func Reload(path string, o Overrides) (*File, []Warning, error) {
 	return loadWith(textfile.ReadRegular, path, o)
 }
 
 func loadWith(read func(name string, maxBytes int64) ([]byte, error), path string, o Overrides) (*File, []Warning, error) {
 	name := path
-	if strings.Contains(path, "://") { // not a file, but it will appear in an error
+	if strings.Contains(path, "://") { // a URL may contain secrets and will appear in the error
 		name = Masked(path)
 	}
 	d := newDocument(name)
@@ -77,7 +77,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	return &File{f}, d.warnings, nil
 }
 
-// crossCheck checks clusters and sections against each other.
+// crossCheck checks for inconsistencies between clusters and between sections.
 func (d *document) crossCheck(clusters []Cluster) {
 	d.warnOfSharedEndpoints(clusters)
 

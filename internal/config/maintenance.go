@@ -7,13 +7,12 @@ import (
 	"time"
 )
 
-// Defragment says when it is worthwhile to defragment a member. Flags and API requests can override
-// it.
+// Defragment holds the conditions under which a member is defragmented. Flags and API requests can override them.
 type Defragment struct {
 	MinGain       int64   `key:"min_gain"`        // bytes that the database file must shrink by
 	MinQuotaShare float64 `key:"min_quota_share"` // minimum size of the file, as a fraction of the quota from 0 to 1
 	Hours         Hours
-	Pause         time.Duration `key:"pause"` // between two members
+	Pause         time.Duration `key:"pause"` // delay between one member and the next
 }
 
 // Defragment returns the defaults for defragmentation.
@@ -25,7 +24,7 @@ func (d *document) defragment() Defragment {
 	return c
 }
 
-// maintenanceKeys are the defaults of operations on clusters.
+// maintenanceKeys configure the defaults for maintenance operations.
 var maintenanceKeys = []key{
 	{path: "maintenance", kind: kindSection, doc: "Defaults for operations on clusters. Flags and API requests can override them."},
 	{
@@ -43,7 +42,7 @@ var maintenanceKeys = []key{
 }
 
 // Hours is a time range within the day. The zero value is the whole day.
-type Hours struct{ from, to time.Duration } // since midnight; to is before from if the range spans midnight
+type Hours struct{ from, to time.Duration } // offsets from midnight; to < from if the range spans midnight
 
 // ParseHours parses a range such as "22:00-05:30"; empty means the whole day.
 func ParseHours(s string) (Hours, error) {
@@ -80,7 +79,7 @@ func sinceMidnight(t time.Time) time.Duration {
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute
 }
 
-// Contains reports whether the time of day of t lies within the hours.
+// Contains reports whether t's time of day is within the range.
 func (h Hours) Contains(t time.Time) bool {
 	at := sinceMidnight(t)
 	switch {
@@ -92,7 +91,7 @@ func (h Hours) Contains(t time.Time) bool {
 	return at >= h.from || at < h.to
 }
 
-// Next returns when the hours next begin after t, in the time zone of t.
+// Next returns the first time after t at which the range starts, in t's time zone.
 func (h Hours) Next(t time.Time) time.Time {
 	year, month, day := t.Date()
 	begin := time.Date(year, month, day, 0, int(h.from.Minutes()), 0, 0, t.Location())
@@ -102,13 +101,13 @@ func (h Hours) Next(t time.Time) time.Time {
 	return time.Date(year, month, day+1, 0, int(h.from.Minutes()), 0, 0, t.Location())
 }
 
-// overlaps reports whether a time of the day lies within both hours.
+// overlaps reports whether the two ranges have any time of day in common.
 func (h Hours) overlaps(other Hours) bool {
 	var midnight time.Time
 	return h.Contains(midnight.Add(other.from)) || other.Contains(midnight.Add(h.from))
 }
 
-// String formats the hours as ParseHours reads them.
+// String formats the range in the syntax that ParseHours accepts.
 func (h Hours) String() string {
 	if h == (Hours{}) {
 		return ""

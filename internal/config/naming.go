@@ -9,19 +9,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// Naming translates between the name of a cluster and the labels that identify it in Prometheus: the
-// label for the name, and those of its own labels that are kept. A nil Naming has the default settings.
+// Naming translates between a cluster's name and the labels that identify the cluster in Prometheus. These
+// are the cluster label and those of the cluster's configured labels that are listed in
+// prometheus.keep_labels. A nil Naming uses the default settings.
 type Naming struct {
 	Site promql.Site
-	// LabelsOf returns the labels that are now configured for a cluster, and nil for an unknown one. Without
-	// it, no cluster has labels.
+	// LabelsOf returns the labels that are currently configured for a cluster, or nil for an unknown cluster.
+	// If LabelsOf is nil, clusters have no labels.
 	LabelsOf func(cluster string) map[string]string
 }
 
 // Naming returns the Naming of the clusters in this file.
 func (f *File) Naming() *Naming { return (&Naming{Site: f.Prometheus()}).For(f.c.clusters...) }
 
-// For returns a Naming of the same site for only these clusters, with the labels that they have here.
+// For returns a Naming that has the same Site but takes its labels only from the given clusters.
 func (n *Naming) For(clusters ...Cluster) *Naming {
 	if n == nil {
 		return nil
@@ -34,7 +35,7 @@ func (n *Naming) For(clusters ...Cluster) *Naming {
 	return &Naming{Site: n.Site, LabelsOf: func(cluster string) map[string]string { return labels[cluster] }}
 }
 
-// Label returns the label that has the name of a cluster.
+// Label returns the name of the label whose value is the cluster name.
 func (n *Naming) Label() string {
 	if n == nil {
 		return promql.Cluster
@@ -42,7 +43,7 @@ func (n *Naming) Label() string {
 	return n.Site.Label()
 }
 
-// Identity returns a new map of the labels that every series of a cluster has.
+// Identity returns a new map of the labels that are common to all series of a cluster.
 func (n *Naming) Identity(cluster string) map[string]string {
 	identity := map[string]string{n.Label(): cluster}
 	if n != nil && n.LabelsOf != nil {
@@ -51,7 +52,7 @@ func (n *Naming) Identity(cluster string) map[string]string {
 	return identity
 }
 
-// Selector returns the matchers of PromQL for the series of a cluster, in braces.
+// Selector returns a PromQL label selector, including the braces, that matches the series of a cluster.
 func (n *Naming) Selector(cluster string) string {
 	var matchers []string
 	for name, value := range n.Identity(cluster) {
@@ -61,9 +62,10 @@ func (n *Naming) Selector(cluster string) string {
 	return "{" + strings.Join(matchers, ",") + "}"
 }
 
-// Cluster returns the cluster that an alert with these labels is about. It returns "" if they name none,
-// or a cluster of another site that has the same name as one of ours. A kept label may be missing,
-// because the alerts of the native rules have only the labels of etcd's own targets.
+// Cluster returns the name of the cluster that an alert's labels refer to. It returns "" if the labels name
+// no cluster, or if a kept label shows that they refer to a cluster of the same name at another site. Missing
+// kept labels are tolerated, because alerts from the native rules have only the labels of etcd's own scrape
+// targets.
 func (n *Naming) Cluster(labels map[string]string) string {
 	cluster := labels[n.Label()]
 	for name, ours := range n.Identity(cluster) {

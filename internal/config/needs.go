@@ -6,30 +6,32 @@ import (
 	"time"
 )
 
-// need is what a key needs to have an effect. It returns what is lacking, in words that follow
-// "has no effect: ", or "" if nothing is. path is that of the key that was given, so the need of a
-// section is asked for each of its keys.
+// need is a precondition for a key to have an effect. It returns "" if the precondition is met, and otherwise
+// the reason, phrased to follow "has no effect: ". The path argument is the key that the user set, so a
+// section's precondition is evaluated once for each of its keys.
 type need func(d *document, path string) (lack string)
 
-// ignore warns about input that has no effect.
+// ignore records a warning about a setting that has no effect.
 func (d *document) ignore(o Origin, path, format string, args ...any) {
 	d.warn(o, path, format, args...)
 	d.ignored = append(d.ignored, d.warnings[len(d.warnings)-1])
 }
 
-// Ignored returns those warnings of [Load] that are about input without an effect.
+// Ignored returns the warnings from [Load] about settings that have no effect.
 func (f *File) Ignored() []Warning { return slices.Clone(f.c.doc.ignored) }
 
-// neverWorked warns about a value that cannot work. It is no error, because released versions start with it.
+// neverWorked records a warning about a value that can never work. It is not an error, because released
+// versions accept the value at startup.
 func (d *document) neverWorked(o Origin, path, format string, args ...any) {
 	d.ignore(o, path, format, args...)
 	d.unusable = append(d.unusable, Problem(d.ignored[len(d.ignored)-1]))
 }
 
-// Unusable returns those warnings of [Load] that are about values which cannot work, whatever else is set.
+// Unusable returns the warnings from [Load] about values that cannot work regardless of other settings.
 func (f *File) Unusable() Problems { return slices.Clone(f.c.doc.unusable) }
 
-// warnOfUnmetNeeds warns about each key below n whose need is not met, or that of a section around it.
+// warnOfUnmetNeeds warns about each customised key under n that has an unmet precondition, including the
+// preconditions of its enclosing sections.
 func (d *document) warnOfUnmetNeeds(n *node, path string, needs []need) {
 	if n.key != nil && n.key.needs != nil {
 		needs = append(slices.Clip(needs), n.key.needs)
@@ -55,8 +57,8 @@ func (d *document) warnOfUnmetNeeds(n *node, path string, needs []need) {
 	}
 }
 
-// customized reports whether the user expects something of a key. A file that spells out a default,
-// as the example does for all keys, asks for nothing.
+// customized reports whether the user has set a key and expects it to have an effect. Empty values do not
+// count. Neither does repeating the default other than in a flag, as the example file does for every key.
 func (d *document) customized(k *key, path string) bool {
 	s := d.settings[path]
 	switch {
@@ -70,7 +72,7 @@ func (d *document) customized(k *key, path string) bool {
 	return err != nil || show(def) != show(s.value)
 }
 
-// every needs all of them, and names the first that is lacking.
+// every combines preconditions and reports the first one that is not met.
 func every(needs ...need) need {
 	return func(d *document, path string) string {
 		for _, n := range needs {
@@ -82,7 +84,8 @@ func every(needs ...need) need {
 	}
 }
 
-// siblingPath returns the path of a key that a need names. A name without a dot is in the same section as path.
+// siblingPath resolves a key name used in a precondition. A name without a dot is relative to the section
+// that contains path.
 func siblingPath(path, name string) string {
 	if strings.Contains(name, ".") {
 		return name
@@ -90,7 +93,7 @@ func siblingPath(path, name string) string {
 	return strings.TrimSuffix(path, lastSegment(path)) + name
 }
 
-// on needs a switch to be on.
+// on requires the named boolean key to be true.
 func on(name string) need {
 	return func(d *document, path string) string {
 		if key := siblingPath(path, name); key != path && !get[bool](d, key) {
@@ -100,7 +103,7 @@ func on(name string) need {
 	}
 }
 
-// off needs a switch to be off.
+// off requires the named boolean key to be false.
 func off(name string) need {
 	return func(d *document, path string) string {
 		if key := siblingPath(path, name); get[bool](d, key) {
@@ -110,8 +113,8 @@ func off(name string) need {
 	}
 }
 
-// decided is met also if the file spells out the switch, whatever its value. It is for sections
-// that people fill in before they turn them on.
+// decided waives the precondition n if the file sets the named boolean key explicitly, to either value. This
+// lets users fill in a section before they enable it.
 func decided(name string, n need) need {
 	return func(d *document, path string) string {
 		if d.settings[siblingPath(path, name)].origin.Source == InFile {
@@ -121,7 +124,7 @@ func decided(name string, n need) need {
 	}
 }
 
-// with needs one of the keys to be set.
+// with requires at least one of the named keys to be set.
 func with(names ...string) need {
 	return func(d *document, path string) string {
 		keys := mapped(names, func(name string) string { return siblingPath(path, name) })
@@ -132,7 +135,7 @@ func with(names ...string) need {
 	}
 }
 
-// without needs a key that would replace this one not to be set.
+// without requires the named key to be unset, because it would override the key being checked.
 func without(name string) need {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
@@ -143,7 +146,7 @@ func without(name string) need {
 	}
 }
 
-// among needs a key to have one of the values.
+// among requires the named key to have one of the given values.
 func among(name string, values ...string) need {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
@@ -154,7 +157,7 @@ func among(name string, values ...string) need {
 	}
 }
 
-// unlessScheme needs the URL in a key not to have that scheme.
+// unlessScheme requires that the URL in the named key does not use the given scheme.
 func unlessScheme(name, scheme string) need {
 	return func(d *document, path string) string {
 		if key := siblingPath(path, name); strings.HasPrefix(strings.ToLower(get[string](d, key)), scheme+"://") {
@@ -164,7 +167,7 @@ func unlessScheme(name, scheme string) need {
 	}
 }
 
-// notAbove needs an interval not to be longer than another one, as only the shorter one counts.
+// notAbove requires an interval to be no longer than the named interval, because the shorter of the two takes effect.
 func notAbove(name string) need {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
@@ -175,7 +178,8 @@ func notAbove(name string) need {
 	}
 }
 
-// collecting needs a collector of serve. Other commands do not know which ones serve has.
+// collecting requires the named collector to be enabled. The precondition is always met for commands other
+// than serve, which do not have the list of enabled collectors.
 func collecting(name string) need {
 	return func(d *document, _ string) string {
 		if is, listed := d.collectors[name]; listed && !is {
@@ -185,7 +189,8 @@ func collecting(name string) need {
 	}
 }
 
-// encrypted needs a connection of the cluster that uses TLS. The key is in a section of the cluster.
+// encrypted requires at least one of the cluster's endpoints or metrics URLs to use TLS. The key at path must
+// be in a subsection of the cluster.
 func encrypted(d *document, path string) string {
 	section := strings.TrimSuffix(path, "."+lastSegment(path))
 	cluster := strings.TrimSuffix(section, lastSegment(section))
@@ -196,7 +201,7 @@ func encrypted(d *document, path string) string {
 	return "all endpoints are http"
 }
 
-// origins needs an origin to allow, if the switch of CORS is on.
+// origins requires allowed_origins to be set if the CORS option at path is enabled.
 func origins(d *document, path string) string {
 	if !get[bool](d, path) {
 		return ""
@@ -204,7 +209,7 @@ func origins(d *document, path string) string {
 	return with("allowed_origins")(d, path)
 }
 
-// database needs a file or PostgreSQL for the history.
+// database requires history to be stored in an SQLite file or in PostgreSQL.
 func database(d *document, _ string) string {
 	if d.hasValue("storage.path") || get[bool](d, "storage.enabled") {
 		return ""
@@ -212,7 +217,7 @@ func database(d *document, _ string) string {
 	return "it needs storage.path or storage.enabled"
 }
 
-// lackingBackups needs a cluster that has no location for backups of its own.
+// lackingBackups requires at least one cluster that does not set its own backup location.
 func lackingBackups(d *document, _ string) string {
 	paths := d.clusterPaths()
 	if len(paths) == 0 || slices.ContainsFunc(paths, func(c string) bool { return !d.hasValue(c + ".backups") }) {
@@ -221,7 +226,7 @@ func lackingBackups(d *document, _ string) string {
 	return "every cluster overrides it with its backups key"
 }
 
-// someBackups needs a cluster with a location for backups.
+// someBackups requires at least one cluster to have a backup location.
 func someBackups(d *document, _ string) string {
 	if len(d.clusters) == 0 || slices.ContainsFunc(d.clusters, func(c Cluster) bool { return c.Backups.Place != "" }) {
 		return ""
@@ -229,8 +234,8 @@ func someBackups(d *document, _ string) string {
 	return "no cluster has a backup location"
 }
 
-// storedAsObjects needs backups in an object store. Without any location, the section can only be
-// meant for the addresses that ctl is given.
+// storedAsObjects requires at least one cluster to keep its backups in an object store. It is also met if no
+// cluster has a backup location, because the section must then be intended for addresses passed to ctl.
 func storedAsObjects(d *document, _ string) string {
 	onDisk := false
 	for _, c := range d.clusters {
@@ -246,7 +251,7 @@ func storedAsObjects(d *document, _ string) string {
 	return "the backups are in a directory, so this setting applies only when ctl is given an address like s3://bucket/prefix"
 }
 
-// acting applies a need to the mode of a policy that may change a cluster.
+// acting applies the precondition n only if the policy mode at path allows changes to a cluster.
 func acting(n need) need {
 	return func(d *document, path string) string {
 		if p := (Policy{Mode: get[string](d, path)}); !p.Acts() {
@@ -256,7 +261,7 @@ func acting(n need) need {
 	}
 }
 
-// notDry needs remediation not to be a dry run, unless it is off altogether.
+// notDry requires remediation.dry_run to be false, unless remediation is disabled.
 func notDry(d *document, path string) string {
 	if !get[bool](d, "remediation.enabled") {
 		return ""
@@ -264,10 +269,11 @@ func notDry(d *document, path string) string {
 	return off("remediation.dry_run")(d, path)
 }
 
-// onlyInRules are the thresholds, by their keys, that nothing but the alerting rules compares with.
+// onlyInRules lists the keys of the thresholds that only the alerting rules use.
 var onlyInRules = []string{"max_leader_changes_per_hour", "max_error_rate", "max_pending_proposals", "watchers", "leases", "memory_bytes"}
 
-// withExportNeeds adds what those thresholds need: the rules get them from /metrics.
+// withExportNeeds makes the thresholds in onlyInRules require the Prometheus export and the thresholds
+// collector, because the rules read them from /metrics.
 func withExportNeeds(thresholds []key) []key {
 	return mapped(thresholds, func(k key) key {
 		if slices.Contains(onlyInRules, k.path) {

@@ -5,9 +5,9 @@ import (
 	"net"
 )
 
-// Network opens the connections to members in place of the operating system. Tests on simulated
-// time need one in memory. It is an interface because a reload compares clusters, and functions
-// cannot be compared.
+// Network replaces the operating system's network for connections to members. Tests that use simulated time
+// need an in-memory implementation. It is an interface rather than a function so that a reload can compare
+// Cluster values.
 type Network interface {
 	// Dial is like d.DialContext.
 	Dial(ctx context.Context, d *net.Dialer, network, address string) (net.Conn, error)

@@ -10,21 +10,22 @@ import (
 	"strings"
 )
 
-// ObjectStore says how to reach an S3-compatible store. Where a field is zero, the AWS_
-// variable of that name counts, then the profile of the AWS CLI, and then the default of Amazon S3.
+// ObjectStore holds the connection settings for an S3-compatible store. A field that is not set falls back to
+// the corresponding AWS_* environment variable, then to the AWS CLI profile, and then to the Amazon S3
+// default.
 type ObjectStore struct {
 	Endpoint string `key:"endpoint"` // URL without a path
-	Region   string `key:"region"`   // empty: ask the store
-	// PathStyle is "true" if the bucket is part of the path, "false" if it is part of the host
-	// name, and empty for what the endpoint is known to need.
+	Region   string `key:"region"`   // if empty, the store is queried for its region
+	// PathStyle is "true" if the bucket is part of the path and "false" if it is part of the host name. If it
+	// is empty, the style is chosen based on the endpoint.
 	PathStyle       string `key:"path_style"`
 	CAFile          string `key:"ca_file,file"`
 	CredentialsFile string `key:"credentials_file,file"` // in the format of ~/.aws/credentials
-	Profile         string `key:"profile"`               // in that file
-	// InstanceRole gets credentials from the metadata service of the cloud. It is never
-	// asked otherwise.
+	Profile         string `key:"profile"`               // profile to use from the credentials file
+	// InstanceRole enables fetching credentials from the cloud provider's instance metadata service. If it is
+	// false, the service is used only if the AWS CLI profile asks for it.
 	InstanceRole bool `key:"instance_role"`
-	// AllowHTTP allows http to other hosts than this one.
+	// AllowHTTP allows plain HTTP for endpoints that are not on this host.
 	AllowHTTP bool `key:"allow_http"`
 }
 
@@ -65,7 +66,7 @@ var objectStoreKeys = []key{
 	{path: "backup.s3.allow_http", kind: kindBool, def: "false", needs: unlessScheme("endpoint", "https"), doc: "Allow an http endpoint that is not on this host. Anyone who can see the network traffic can then read the backups, which on Kubernetes contain all Secrets."},
 }
 
-// objectStore reads the section backup.s3.
+// objectStore decodes the backup.s3 section.
 func (d *document) objectStore() ObjectStore {
 	s := decode[ObjectStore](d, "backup.s3")
 	if s.PathStyle == "auto" {
@@ -74,7 +75,7 @@ func (d *document) objectStore() ObjectStore {
 	return s
 }
 
-// checkObjectStore checks the section's endpoint, and the files that it names.
+// checkObjectStore checks the endpoint and the files that are configured in backup.s3.
 func (d *document) checkObjectStore() {
 	const at = "backup.s3."
 	c := d.objectStore()
@@ -87,13 +88,13 @@ func (d *document) checkObjectStore() {
 	d.read(at + "credentials_file")
 }
 
-// objectScheme begins the address of a location in an object store.
+// objectScheme is the prefix of object store addresses.
 const objectScheme = "s3://"
 
 // IsObjectAddress reports whether a location is in an object store, and not a file.
 func IsObjectAddress(location string) bool { return strings.HasPrefix(location, objectScheme) }
 
-// bucketName has the rules that all stores have in common.
+// bucketName matches bucket names that follow the rules common to all S3-compatible stores.
 var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 
 // ParseObjectAddress splits s3://bucket/key. The key may be empty, end with a slash, or
@@ -131,11 +132,11 @@ func parseLocation(s string) (any, error) {
 	return s, nil
 }
 
-// storeURL checks the form of the key; checkObjectStore checks whether http is allowed.
+// storeURL checks only the syntax of backup.s3.endpoint. Whether plain HTTP is allowed is left to checkObjectStore.
 func storeURL(v any) error { return CheckStoreURL(v.(string), true) }
 
-// CheckStoreURL checks the URL of an object store. It may use http without allowHTTP only
-// on this host.
+// CheckStoreURL validates the URL of an object store. Plain HTTP is accepted only for a loopback host, unless
+// allowHTTP is set.
 func CheckStoreURL(text string, allowHTTP bool) error {
 	u, err := url.Parse(text)
 	switch {

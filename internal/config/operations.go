@@ -10,8 +10,8 @@ type Operations struct {
 	PasswordFile string `key:"password_file,file"`
 }
 
-// ForOperations returns the cluster with the credentials for modifying it; false if that
-// is not allowed.
+// ForOperations returns a copy of the cluster that uses the operations credentials. It returns false if
+// operations are disabled.
 func (c Cluster) ForOperations() (Cluster, bool) {
 	o := c.Operations
 	if !o.Enabled {
@@ -22,7 +22,7 @@ func (c Cluster) ForOperations() (Cluster, bool) {
 	return c, true
 }
 
-// operations reads the credentials at path.
+// operations decodes the operations credentials at path.
 func (d *document) operations(path string) Operations {
 	o := decode[Operations](d, path)
 	o.Enabled = d.boolOrDefault(path+".enabled", o != Operations{})

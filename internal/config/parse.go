@@ -15,15 +15,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// MaxFile is the maximum size of a file, in bytes.
+// MaxFile is the maximum size in bytes of a configuration file, or of a file that it refers to.
 const MaxFile = 1 << 20
 
-// MaxClusters is the maximum number of clusters in it.
+// MaxClusters is the maximum number of clusters in a configuration file.
 const MaxClusters = maxSections
 
-// Limits for parsing, so that a file that is not a configuration cannot use much memory or
-// time. Real configurations have 5 levels, and one with a thousand clusters needs less than
-// half of maxNodes.
+// These limits bound the memory and time spent on parsing a file that is not really a configuration. Real
+// configurations are 5 levels deep, and one with a thousand clusters needs less than half of maxNodes.
 const (
 	maxNodes = 50_000
 	maxDepth = 32
@@ -73,7 +72,8 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	return top, nil
 }
 
-// InvalidYAML returns where and why Documents has failed for data. The line is 0 if it is unknown.
+// InvalidYAML returns the position and a description of err, an error that Documents returned for data. The
+// line is 0 if it is unknown.
 func InvalidYAML(data []byte, err error) (line, column int, message string) {
 	bad, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
@@ -83,8 +83,8 @@ func InvalidYAML(data []byte, err error) (line, column int, message string) {
 		return line, column, why
 	}
 
-	// For an unterminated part, its beginning is more helpful than the place where the parser
-	// noticed.
+	// For an unterminated construct, the line where it begins is more helpful than the line where the parser
+	// detected the error.
 	message = bad.Message
 	if bad.ContextMark.Line > 0 && bad.ContextMark.Line < bad.Mark.Line {
 		message += fmt.Sprintf(" (%s that begins at line %d)", strings.TrimPrefix(bad.ContextMsg, "while "), bad.ContextMark.Line)
@@ -95,8 +95,8 @@ func InvalidYAML(data []byte, err error) (line, column int, message string) {
 	return bad.Mark.Line, bad.Mark.Column, message
 }
 
-// SyntaxError returns an error with line and column if a text is not YAML. It is for texts that
-// another parser has rejected, perhaps without naming the place.
+// SyntaxError returns an error with a line and column if text is not valid YAML. Use it when another parser
+// has rejected the text, possibly without giving a position.
 func SyntaxError(text []byte) error {
 	line, column, why := textfile.Unprintable(text)
 	if _, err := Documents(text, 1); err != nil && why == "" {
@@ -108,9 +108,9 @@ func SyntaxError(text []byte) error {
 	return fmt.Errorf("line %d, column %d: invalid YAML: %s", line, column, why)
 }
 
-// Misprint finds the first key or value below n that probably means something else than its
-// author believes, see textfile.Misprint. Values in quotes are as their author wants them.
-// The message is "" if there is none.
+// Misprint finds the first key or value under n that contains a misleading character, such as a curly quote
+// or a no-break space (see textfile.Misprint). Quoted values are skipped, because their content is assumed to
+// be intentional. The message is "" if nothing is found.
 func Misprint(n *yaml.Node) (line, column int, message string) {
 	const quoted = yaml.DoubleQuotedStyle | yaml.SingleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle
 	if n.Kind == yaml.ScalarNode && n.Style&quoted == 0 {
@@ -126,8 +126,8 @@ func Misprint(n *yaml.Node) (line, column int, message string) {
 	return 0, 0, ""
 }
 
-// FindMisprint returns an error about the first Misprint in a YAML text, or about the character
-// that makes it invalid, if there is one.
+// FindMisprint returns an error for the first misleading character in a YAML text (see Misprint), or for a
+// character that makes the text invalid. It returns nil if there is neither.
 func FindMisprint(text []byte) error {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
@@ -144,7 +144,7 @@ func FindMisprint(text []byte) error {
 	return nil
 }
 
-// Documents parses the documents of a YAML text, but no more than limit.
+// Documents parses up to limit documents from a YAML stream.
 func Documents(data []byte, limit int, options ...yaml.Option) ([]*yaml.Node, error) {
 	loader, err := yaml.NewLoader(bytes.NewReader(data), options...)
 	if err != nil {
@@ -181,12 +181,13 @@ func estimateNodes(data []byte) int {
 	return n
 }
 
-// Anchors and aliases make small files expensive, and errors hard to locate.
+// noAliases is the error message for anchors and aliases. They are rejected because they can make a small
+// file expensive to process, and errors hard to locate.
 const noAliases = "anchors and aliases are not supported: repeat the value, or quote it if it begins with & or *"
 
 var anchorName = regexp.MustCompile(`^unknown anchor .* referenced`)
 
-// redact removes quotations of the file from a parser's message.
+// redact removes excerpts of the file, which may contain secrets, from a parser error message.
 func redact(message string) string {
 	if anchorName.MatchString(message) {
 		return noAliases

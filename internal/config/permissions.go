@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// fileMode returns the permissions of a regular file. ok is false on Windows, where
-// they do not say who has access.
+// fileMode returns the permission bits of a regular file. It returns false if they are unavailable, and on
+// Windows, where they do not reflect who has access.
 func fileMode(name string) (fs.FileMode, bool) {
 	info, err := os.Stat(name)
 	if err != nil || !info.Mode().IsRegular() || runtime.GOOS == "windows" {
@@ -18,9 +18,9 @@ func fileMode(name string) (fs.FileMode, bool) {
 	return info.Mode().Perm(), true
 }
 
-// checkPermissions warns if other users can write to a file, or if everybody can read a file with
-// a secret; once per file. It is only a warning because a container may mount files with
-// any permissions, and has no other users.
+// checkPermissions warns, once per file, if other users can write to the file or if it contains a secret and
+// is world-readable. This is not an error, because a container has no other users and may mount files with
+// any permissions.
 func (d *document) checkPermissions(at Origin, key, name string, secret bool) {
 	mode, ok := d.mode(name)
 	if !ok || d.permissionWarned[name] {
@@ -53,8 +53,7 @@ func (d *document) checkOwnPermissions() {
 	d.checkPermissions(at, key, d.file, key != "")
 }
 
-// hasSecret reports whether a value is a secret, or a mapping with one. Placeholders from the
-// examples do not count.
+// hasSecret reports whether v is a secret or a map that contains one. Placeholders from the examples do not count.
 func hasSecret(v any) bool {
 	if secrets, ok := v.(map[string]Secret); ok {
 		return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), func(s Secret) bool { return hasSecret(s) })

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// examples are the values that examples use in place of secrets.
+// examples are the dummy values that the example configurations use in place of secrets.
 var examples = []string{
 	"your-password", "https://hooks.slack.com/services/YOUR/WEBHOOK/URL", "your-integration-key",
 	"https://your-webhook-endpoint.com/alerts", "Bearer your-token",
@@ -16,16 +16,16 @@ const unfilled = "has a placeholder like ${NAME}, but etcd-monitor does not expa
 	"substitute it first (for example with envsubst), or put the secret in a file"
 
 var (
-	// wholePlaceholder matches values that are nothing but a placeholder: ${NAME}, $(NAME),
-	// {{ .Name }}, $ETCD_PASSWORD, <password>, and what SOPS or Ansible should have decrypted.
-	// The names after a dollar sign or in angle brackets must be about secrets, because some
-	// real passwords look similar.
+	// wholePlaceholder matches a value that consists entirely of a placeholder: ${NAME}, $(NAME), {{ .Name
+	// }}, $ETCD_PASSWORD, <password>, or text that SOPS or Ansible Vault should have decrypted. A name after
+	// a bare dollar sign or in angle brackets must contain a word such as PASS or TOKEN, because some real
+	// passwords look similar.
 	wholePlaceholder = regexp.MustCompile(`^(\$?\{\{.+\}\}|\$\{[A-Za-z_][^{}]*\}|\$\([A-Za-z_][\w.-]*\)` +
 		`|\$[A-Z0-9_]*(PASS|PWD|_PW|SECRET|TOKEN|KEY|URL|DSN|CREDENTIAL)[A-Z0-9_]*` +
 		`|<[\w .-]*(?i:pass|pwd|secret|token|key|url|dsn|credential|your|redacted)[\w .-]*>` +
 		`|ENC\[AES256_GCM,.*|\$ANSIBLE_VAULT;(?s:.*))$`)
-	// partPlaceholder matches placeholders within a longer text. It is stricter, because random
-	// passwords contain all of these characters.
+	// partPlaceholder matches a placeholder within a longer value. It is stricter than wholePlaceholder,
+	// because random passwords can contain the same special characters.
 	partPlaceholder = regexp.MustCompile(`\$\{[A-Z][A-Z0-9_]{2,}(:?[-?+=][^{}]*)?\}|\$\([A-Z][A-Z0-9_]{2,}\)|\{\{-? *[.$]?[A-Za-z][^{}]* *-?\}\}`)
 	// compound matches URLs, database connection strings and HTTP credentials. Each of their
 	// parts can be a placeholder.
@@ -33,15 +33,15 @@ var (
 	separator = regexp.MustCompile(`[\s/:@=&?]+`)
 )
 
-// isPlaceholder reports whether a secret still has a placeholder that a deployment tool
-// should have replaced. A password that merely contains a dollar sign has none.
+// isPlaceholder reports whether a secret still contains a placeholder that a deployment tool should have
+// replaced. A dollar sign alone does not make a password a placeholder.
 func isPlaceholder(secret string) bool {
 	secret = strings.TrimSpace(secret)
 	return wholePlaceholder.MatchString(secret) || partPlaceholder.MatchString(secret) ||
 		compound.MatchString(secret) && slices.ContainsFunc(separator.Split(secret, -1), wholePlaceholder.MatchString)
 }
 
-// checkPlaceholders finds secrets that are placeholders, except in sections that are not in use.
+// checkPlaceholders records an error for each secret that is still a placeholder. It skips disabled sections.
 func (d *document) checkPlaceholders() {
 	for path, s := range d.settings {
 		parts := strings.Split(path, ".")

@@ -7,15 +7,15 @@ import (
 	"slices"
 )
 
-// reporter records a problem or a warning.
+// reporter is a function that records an error or a warning.
 type reporter func(at Origin, path, format string, args ...any)
 
-// PolicyMistakes returns the errors in policies that are only warnings, because remediation is off
-// or because a release has accepted them. [File.Remediation] may lack these policies.
+// PolicyMistakes returns the policy errors that were downgraded to warnings, either because remediation is
+// disabled or because a released version accepted them. [File.Remediation] may omit the affected policies.
 func (f *File) PolicyMistakes() Problems { return slices.Clone(f.c.doc.mistakes) }
 
-// mistake reports an error in a policy. Earlier versions accepted any words in policies as long as
-// remediation was off, so it is only a warning then.
+// mistake records an error in a policy. While remediation is disabled, it records only a warning, because
+// released versions accept arbitrary values in policies in that case.
 func (d *document) mistake(at Origin, path, format string, args ...any) {
 	if get[bool](d, "remediation.enabled") {
 		d.fail(at, path, format, args...)
@@ -29,7 +29,7 @@ func (d *document) warnOfMistake(at Origin, path, format string, args ...any) {
 	d.mistakes = append(d.mistakes, Problem(d.warnings[len(d.warnings)-1]))
 }
 
-// checkPolicies reports the errors in policies.
+// checkPolicies validates the remediation policies.
 func (d *document) checkPolicies(clusters []Cluster) {
 	seen := map[string]Origin{}
 	for _, path := range d.elements("remediation.policies") {
@@ -68,7 +68,8 @@ func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 		return
 	}
 
-	// A missing login does not keep the policy from being tested on history.
+	// While remediation is disabled, missing credentials are only a warning, because the policy can still be
+	// replayed against history.
 	report := d.warn
 	if get[bool](d, "remediation.enabled") {
 		report = d.fail
@@ -80,7 +81,7 @@ func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 	}
 }
 
-// checkClustersExist checks that the clusters of a policy or a binding exist.
+// checkClustersExist reports each unknown cluster name in the policy or binding at path.
 func (d *document) checkClustersExist(path string, clusters []Cluster, report reporter) {
 	s := d.settings[path+".clusters"]
 	for i, name := range get[[]string](d, path+".clusters") {
@@ -90,10 +91,10 @@ func (d *document) checkClustersExist(path string, clusters []Cluster, report re
 	}
 }
 
-// warnOfPolicies warns about valid policies that cannot do what they say.
+// warnOfPolicies warns about policies that are valid but cannot work as configured.
 func (d *document) warnOfPolicies() {
 	if len(d.mistakes) > 0 || len(d.clusters) == 0 {
-		return // Which policy applies is not known until the mistakes are corrected.
+		return // Which policy applies is unknown until the errors are fixed.
 	}
 
 	r, paths := d.remediation(), d.elements("remediation.policies")
@@ -110,7 +111,8 @@ func (d *document) warnOfPolicies() {
 	}
 }
 
-// warnOfSelection warns if the policy at index i applies to no cluster, or not to one that it names.
+// warnOfSelection warns if the policy at index i applies to no cluster, or if it does not apply to a cluster
+// that it lists by name.
 func (d *document) warnOfSelection(path string, r Remediation, i int) {
 	p := r.Policies[i]
 	selected := slices.DeleteFunc(slices.Clone(d.clusters), func(c Cluster) bool { return !p.selects(c.Name, c.Labels) })
@@ -119,7 +121,8 @@ func (d *document) warnOfSelection(path string, r Remediation, i int) {
 		return
 	}
 
-	// A policy that is off has an effect as well: it keeps later ones from applying.
+	// Check the policy as if it were in plan mode. A policy that is off still has an effect, because it
+	// prevents later policies from applying.
 	r.Policies = slices.Clone(r.Policies)
 	r.Policies[i].Mode = Plan
 	skips := func(c Cluster) string { return r.Skips(i, c.Name, c.Labels) }
@@ -140,8 +143,8 @@ func (d *document) warnOfSelection(path string, r Remediation, i int) {
 	}
 }
 
-// unmatched names the first of the labels that no cluster has, to follow a message; "" if each of
-// them is on some cluster.
+// unmatched describes the first wanted label that no cluster has, as a clause to append to a message. It
+// returns "" if every wanted label is present on some cluster.
 func (d *document) unmatched(wanted map[string]string) string {
 	values := map[string][]string{}
 	for _, c := range d.clusters {
@@ -161,7 +164,7 @@ func (d *document) unmatched(wanted map[string]string) string {
 	return ""
 }
 
-// warnOfDailyLimit warns if the user has chosen a limit that the cooldown does not let a policy reach.
+// warnOfDailyLimit warns if the user has set max_per_day higher than the cooldown allows the policy to reach.
 func (d *document) warnOfDailyLimit(path string, r Remediation, p Policy) {
 	reachable := int((day + r.Cooldown - 1) / r.Cooldown)
 	if p.Acts() && p.PerDay > reachable && d.customized(d.rows["remediation.policies[].max_per_day"], path) {
@@ -170,8 +173,8 @@ func (d *document) warnOfDailyLimit(path string, r Remediation, p Policy) {
 	}
 }
 
-// warnOfObstacles gives one warning for each obstacle of a policy, with the clusters that have it.
-// path is "" for a bundled policy.
+// warnOfObstacles records one warning for each obstacle to a policy, naming the affected clusters. The path
+// is "" for a bundled policy.
 func (d *document) warnOfObstacles(path string, r Remediation, p Policy, clusters []Cluster) {
 	var found []Obstacle
 	names := map[Obstacle][]string{}
@@ -196,7 +199,7 @@ func (d *document) warnOfObstacles(path string, r Remediation, p Policy, cluster
 	}
 }
 
-// someClusters names the first of the clusters, and counts the others.
+// someClusters formats cluster names for a message. It lists the first two and counts the rest.
 func someClusters(names []string) string {
 	switch len(names) {
 	case 1:

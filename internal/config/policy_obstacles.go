@@ -10,11 +10,12 @@ import (
 const (
 	// defaultQuota is etcd's quota if none is set, in bytes.
 	defaultQuota = 2 << 30
-	// minMembers is the size of the smallest cluster that can lose a member, as every remedy requires.
+	// minMembers is the size of the smallest cluster that keeps its quorum when a member is down. Every
+	// remedy requires at least this size.
 	minMembers = 3
 )
 
-// The effects of an obstacle on a policy.
+// These phrases describe how an obstacle affects a policy.
 const (
 	neverActs     = "can never act"
 	neverProposes = "can never propose anything"
@@ -23,18 +24,18 @@ const (
 	proposesLate  = "will propose remedies later than its condition specifies"
 )
 
-// Obstacle is a setting that keeps a policy from doing what it says on a cluster.
+// Obstacle is a setting that prevents a policy from working as configured on a cluster.
 type Obstacle struct {
 	Why string
 
 	effect string
-	key    string // of the policy, at which it is reported
+	key    string // policy key at which the warning is reported
 }
 
-// Certain reports whether the policy does nothing at all, whatever happens in the cluster.
+// Certain reports whether the obstacle always blocks the policy, regardless of the cluster's state.
 func (o Obstacle) Certain() bool { return o.effect == neverActs || o.effect == neverProposes }
 
-// Obstacles returns what the configuration puts in the way of a policy on a cluster.
+// Obstacles returns the settings that prevent policy p from working as configured on cluster c.
 func (f *File) Obstacles(p Policy, c Cluster) []Obstacle {
 	return f.c.doc.obstacles(f.Remediation(), p, c)
 }
@@ -54,7 +55,8 @@ func (d *document) obstacles(r Remediation, p Policy, c Cluster) []Obstacle {
 	return list
 }
 
-// nameCollision finds a bundled policy with the same name. Durations and limits are kept by name.
+// nameCollision returns an obstacle if a bundled policy for another trigger has the same name as p. Names
+// must be unique because durations and limits are tracked by policy name.
 func nameCollision(r Remediation, p Policy, c Cluster) []Obstacle {
 	r.Enabled = true
 	same := func(other Policy) bool { return other.Name == p.Name && other.Trigger != p.Trigger }
@@ -65,7 +67,7 @@ func nameCollision(r Remediation, p Policy, c Cluster) []Obstacle {
 	return []Obstacle{{Why: why, effect: neverProposes, key: "name"}}
 }
 
-// withoutMetrics returns why the members' own metrics are not read, or "" if they are.
+// withoutMetrics returns the reason why the members' own metrics are not collected, or "" if they are collected.
 func (d *document) withoutMetrics(c Cluster) string {
 	if digest, listed := d.collectors["digest"]; listed && !digest {
 		return "--collector.digest is off"
@@ -76,7 +78,7 @@ func (d *document) withoutMetrics(c Cluster) string {
 	return ""
 }
 
-// unmeasured finds metrics that are never known.
+// unmeasured returns an obstacle if the policy depends on a metric that is not collected for the cluster.
 func (d *document) unmeasured(p Policy, c Cluster) []Obstacle {
 	why := d.withoutMetrics(c)
 	needsFsync := p.Trigger == "slow_leader" || slices.ContainsFunc(p.When.All, func(c Comparison) bool { return !c.OfQuota() })
@@ -93,8 +95,8 @@ func (d *document) unmeasured(p Policy, c Cluster) []Obstacle {
 	return nil
 }
 
-// insufficientGain finds conditions that leave too little of the quota, or under which a defragmentation
-// leaves every member out.
+// insufficientGain returns an obstacle if the policy's condition requires an impossibly large database, or
+// matches members that the maintenance.defragment limits would skip.
 func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
 	used, _ := p.When.bounds(figureInUse)
 	minGain, maxGain := p.When.bounds(figureReclaimable)
@@ -115,7 +117,7 @@ func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
 		return []Obstacle{{Why: why, effect: neverProposes, key: "when"}}
 	}
 
-	// The members may have a larger quota than the default, so only a configured one is certain.
+	// The actual quota may be larger than the default, so the result is certain only if the quota is configured.
 	quota := float64(cmp.Or(c.QuotaBytes, defaultQuota))
 	of, never := "the quota of "+formatSize(c.QuotaBytes), neverProposes
 	if c.QuotaBytes == 0 {
@@ -136,12 +138,12 @@ func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
 	return nil
 }
 
-// alwaysBlocked finds the settings with which a guard of package remedy blocks every remedy.
+// alwaysBlocked returns the settings that make a safety check in the remedy package block every remedy.
 func (d *document) alwaysBlocked(p Policy, c Cluster) []Obstacle {
 	var list []Obstacle
 	add := func(effect, why string) { list = append(list, Obstacle{Why: why, effect: effect, key: "mode"}) }
 
-	// Outside a dry run, that is an error.
+	// Outside a dry run, checkMode reports missing credentials as an error.
 	if !c.Operations.Enabled {
 		add(neverActs, "no operations credentials are configured")
 	}
@@ -170,7 +172,7 @@ func (d *document) alwaysBlocked(p Policy, c Cluster) []Obstacle {
 	return list
 }
 
-// unapproved finds the settings with which nobody can approve a proposal.
+// unapproved returns the settings that make it impossible for anyone to approve a proposal.
 func (d *document) unapproved(p Policy, c Cluster) []Obstacle {
 	if p.Mode != Approve {
 		return nil
@@ -190,8 +192,8 @@ func (d *document) unapproved(p Policy, c Cluster) []Obstacle {
 	return list
 }
 
-// canLogIn reports whether the authentication method of a user or group is on. Those of the web
-// configuration are assumed to be.
+// canLogIn reports whether the authentication method of a user or group is enabled. Passwords and
+// certificates are assumed to be enabled, because they are set in the web configuration file.
 func (d *document) canLogIn(subject string) bool {
 	method, _, _ := strings.Cut(subject, ":")
 	return methodKeys[method] == "" || d.hasValue(methodKeys[method])

@@ -8,14 +8,13 @@ import (
 	"strings"
 )
 
-// Source is the kind of place that a value comes from. A later source overrides an earlier
-// one.
+// Source is the kind of input that a value comes from. A higher Source overrides a lower one.
 type Source int
 
-// The sources, lowest precedence first.
+// The sources are listed in order of increasing precedence.
 const (
 	Default     Source = iota
-	Etcdctl            // an environment variable of etcdctl, if no cluster is configured otherwise
+	Etcdctl            // an ETCDCTL_* variable, used only if the file defines no cluster
 	InFile             // the configuration file
 	Environment        // an ETCD_MONITOR_* variable
 	CommandLine        // a flag
@@ -42,7 +41,7 @@ func (o Origin) String() string {
 	return o.Name + ":" + strconv.Itoa(o.Line) + ":" + strconv.Itoa(o.Column)
 }
 
-// at refers to the place from a message about another place in the same file.
+// at describes the origin as "at line 3" or "by --flag", for use in a message about another setting.
 func (o Origin) at() string {
 	if o.Source == InFile {
 		return "at line " + strconv.Itoa(o.Line)
@@ -89,12 +88,12 @@ func (p Problems) Unwrap() []error {
 	return mapped(p, func(p Problem) error { return p })
 }
 
-// maxProblems limits the number of reported problems. A file that is not a configuration at
-// all has one on every line.
+// maxProblems limits the number of reported problems, because loading an unrelated file can produce an error
+// on every line.
 const maxProblems = 100
 
-// sorted sorts the problems by their position in the file and removes duplicates. Problems
-// of flags and variables come last.
+// sorted sorts the problems by position, removes duplicates and truncates the list after maxProblems.
+// Problems with flags and environment variables come last.
 func sorted(list []Problem) Problems {
 	slices.SortStableFunc(list, func(a, b Problem) int {
 		return cmp.Or(

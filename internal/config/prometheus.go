@@ -8,7 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// prometheusKeys describe the Prometheus that we stand in. The exporter and all that is rendered follow them.
+// prometheusKeys describe the label conventions of the user's Prometheus. The exporter and all rendered files
+// follow these conventions.
 var prometheusKeys = []key{
 	{
 		path: "prometheus", kind: kindSection,
@@ -49,14 +50,14 @@ const (
 	nativeLimits = "prometheus.native_limits"
 )
 
-// The limits that only the native rules have. The others are named like thresholds.
+// These limits exist only in the native rules. The other native limits share their names with thresholds.
 const (
 	LimitPeerRoundTrip   = "peer_round_trip_p99_seconds"
 	LimitRequestDuration = "request_p99_seconds"
 	LimitLeasesPerHour   = "leases_per_hour"
 )
 
-// nativeLimitSpecs lists the limits of the native rules. Their names are their keys.
+// nativeLimitSpecs lists the limits of the native rules. Each limit's name is also its configuration key.
 var nativeLimitSpecs = append(
 	specsOf(ThresholdMaxLeaderChangesPerHour, ThresholdMaxPendingProposals, ThresholdDBQuotaRatioWarning,
 		ThresholdDBQuotaRatioCritical, ThresholdWALFsyncWarning, ThresholdWALFsyncCritical, ThresholdBackendCommit,
@@ -91,7 +92,7 @@ func NativeLimits() []Threshold {
 	return mapped(nativeLimitSpecs, func(s thresholdSpec) Threshold { return s.Threshold })
 }
 
-// Prometheus returns how the site labels etcd's series.
+// Prometheus returns the label conventions and native rule limits from the prometheus section.
 func (f *File) Prometheus() promql.Site {
 	d := f.c.doc
 	site := promql.Site{
@@ -117,14 +118,16 @@ func (f *File) Prometheus() promql.Site {
 // HelperAlerts reports whether rendered rules include all alerts of severity none.
 func (f *File) HelperAlerts() bool { return get[string](f.c.doc, helperAlerts) == "true" }
 
-// WatchdogHasReceiver reports whether our routes or those of the site deliver the dead man's switch.
+// WatchdogHasReceiver reports whether the dead man's switch alert is delivered anywhere, either by the
+// rendered routes or by the user's own routes.
 func (f *File) WatchdogHasReceiver() bool {
 	a := f.Alerts()
 	return a.WatchdogFile != "" || a.Webhook.Enabled || get[string](f.c.doc, helperAlerts) == "watchdog"
 }
 
-// TakenLabels are those to which our metrics, rules or their input give a meaning of their own. A join
-// on one of them would match nothing, and disarm its alert.
+// TakenLabels lists the label names that are already used by etcd-monitor's metrics, by its rules or by the
+// series that the rules read. If one of them were configured as an identifying label, joins on it would match
+// nothing and their alerts would never fire.
 var TakenLabels = strings.Fields(`
 	alarm alarm_type alertname alertstate benchmark branch bucket cause client_version cluster_id code collector
 	dry_run either endpoint exported_cluster exported_endpoint exported_service fault_severity field file goarch goos
@@ -133,7 +136,7 @@ var TakenLabels = strings.Fields(`
 	server_id server_version service severity slo source status storage storage_cluster_id storage_version subject
 	subresource success tags To type use verb version via`)
 
-// freeLabel checks the name of a label that a site wants in all queries.
+// freeLabel validates the name of a label that the user wants added to all queries.
 func freeLabel(v any) error {
 	switch name := v.(string); {
 	case !labelForm.MatchString(name) || strings.HasPrefix(name, "__"):
@@ -152,7 +155,8 @@ func selector(v any) error {
 	return err
 }
 
-// checkPrometheus checks the keys of the section against each other, and against the labels of clusters.
+// checkPrometheus checks that the keys in the prometheus section are consistent with each other and with the
+// clusters' labels.
 func (d *document) checkPrometheus(clusters []Cluster) {
 	if d.hasProblem("prometheus") {
 		return

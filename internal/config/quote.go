@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// userinfo matches everything before the last @ of a URL or of user:password@host. The last
-// one counts because a password may contain any character.
+// userinfo matches everything up to the last @ in a URL or in user:password@host. It uses the last @ because
+// the password itself may contain one.
 var userinfo = regexp.MustCompile(`(?s)^([a-zA-Z][a-zA-Z0-9+.-]*://)(.*)@|^[^@:]*:.*@`)
 
 // Masked returns a value in a form that is safe to display. In URLs it masks credentials and

@@ -15,10 +15,10 @@ func (f *File) Changed(path string) bool {
 	return err == nil && sha256.Sum256(data) != f.c.sum
 }
 
-// Hash identifies the content of the file that f was loaded from.
+// Hash returns a short hexadecimal hash of the file content that f was loaded from.
 func (f *File) Hash() string { return hex.EncodeToString(f.c.sum[:hashLength]) }
 
-// HashOf returns the Hash that a file with this content has.
+// HashOf returns the value that [File.Hash] would return for a file with the given content.
 func HashOf(content []byte) string {
 	sum := sha256.Sum256(content)
 	return hex.EncodeToString(sum[:hashLength])
@@ -26,7 +26,7 @@ func HashOf(content []byte) string {
 
 const hashLength = 8
 
-// AtStart lists the keys that differ in next, but only take effect after a restart.
+// AtStart lists the keys whose values differ in next and whose change takes effect only after a restart.
 func (f *File) AtStart(next *File) []string {
 	var changed []string
 	for _, k := range keys {

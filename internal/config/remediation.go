@@ -9,38 +9,38 @@ import (
 	"time"
 )
 
-// Remediation says which problems to repair, and how.
+// Remediation configures which problems are repaired automatically, and how.
 type Remediation struct {
 	Enabled  bool          `key:"enabled"`
-	DryRun   bool          `key:"dry_run"`  // no policy may do more than plan
-	Cooldown time.Duration `key:"cooldown"` // between two remedies on a cluster
-	// Policies are those of the configuration, followed by the bundled ones. The first
-	// one for a problem that selects a cluster applies to it.
+	DryRun   bool          `key:"dry_run"`  // limit all policies to plan mode
+	Cooldown time.Duration `key:"cooldown"` // minimum time between remedies on a cluster
+	// Policies lists the configured policies, followed by the bundled ones. For each trigger, the first
+	// policy that selects a cluster applies to that cluster.
 	Policies []Policy
 }
 
-// Policy says what to do about a problem.
+// Policy defines the action to take when a trigger fires.
 type Policy struct {
 	Name     string
-	Trigger  string // the problem, one of Triggers
-	Action   string // one of those of the trigger
+	Trigger  string // name of an entry in Triggers
+	Action   string // one of the trigger's Actions
 	When     When
-	Mode     string // one of Modes
+	Mode     string // Off, Plan, Approve or Act
 	Hours    Hours
-	PerDay   int               // how often it may act on a cluster within 24 hours
-	Clusters []string          // names; empty means any
-	Labels   map[string]string // of the clusters; empty means any
+	PerDay   int               // maximum number of remedies per cluster in 24 hours
+	Clusters []string          // names of the selected clusters; empty selects all
+	Labels   map[string]string // labels that a cluster must have; empty selects all
 }
 
-// The modes of a policy.
+// These are the values of Policy.Mode.
 const (
 	Off     = "off"
-	Plan    = "plan"    // say what would be done
-	Approve = "approve" // do it if a user approves
-	Act     = "act"     // do it
+	Plan    = "plan"    // only report what would be done
+	Approve = "approve" // run the remedy after a user approves it
+	Act     = "act"     // run the remedy without approval
 )
 
-// Triggers are the problems that policies can be about, in documentation order.
+// Triggers lists the problems that a policy can respond to, in documentation order.
 var Triggers = []Trigger{
 	{
 		Name: "nospace", Actions: []string{"repair_nospace"}, When: "for 1m", Bundled: true,
@@ -64,23 +64,23 @@ var Triggers = []Trigger{
 	},
 }
 
-// Trigger is a problem with the defaults of its policies.
+// Trigger describes a problem that a policy can respond to, and the defaults for such a policy.
 type Trigger struct {
 	Name    string
-	Actions []string // that help, the default first
+	Actions []string // allowed actions; the first is the default
 	When    string
-	Bundled bool // it has a policy without any configuration
+	Bundled bool // whether a bundled policy exists for the trigger
 	Doc     string
 }
 
-// Remediation returns which problems to repair, and how.
+// Remediation returns the remediation settings, including the bundled policies.
 func (f *File) Remediation() Remediation { return f.c.doc.remediation() }
 
 func (d *document) remediation() Remediation {
 	r := decode[Remediation](d, "remediation")
 	for _, path := range d.elements("remediation.policies") {
 		p, _, err := d.policy(path)
-		// With any other error, remediation is off, and PolicyMistakes reports the policy.
+		// Any other error implies that remediation is disabled. The policy is skipped, and PolicyMistakes reports it.
 		if _, tolerated := errors.AsType[toleratedError](err); err == nil || tolerated {
 			r.Policies = append(r.Policies, p)
 		}
@@ -89,7 +89,7 @@ func (d *document) remediation() Remediation {
 	return r
 }
 
-// Bundled returns the policies that need no configuration.
+// Bundled returns the built-in policies, which exist without being configured.
 func Bundled() []Policy {
 	var list []Policy
 	for _, t := range Triggers {
@@ -100,16 +100,16 @@ func Bundled() []Policy {
 	return list
 }
 
-// policy returns the policy that applies to the problem without any configuration.
+// policy returns the default policy for the trigger.
 func (t Trigger) policy() Policy {
 	when, err := ParseWhen(t.When)
 	if err != nil {
-		panic(t.Name + ": " + err.Error()) // cannot happen: a test reads all of them
+		panic(t.Name + ": " + err.Error()) // cannot happen: a test parses every default condition
 	}
 	return Policy{Name: t.Name, Trigger: t.Name, Action: t.Actions[0], When: when, Mode: Plan, PerDay: 2}
 }
 
-// policy reads the policy at path. With an error, key is the one whose value is wrong.
+// policy decodes the policy at path. If it returns an error, key is the key that has the invalid value.
 func (d *document) policy(path string) (p Policy, key string, err error) {
 	text := func(name string) string { return get[string](d, path+"."+name) }
 	trigger, key := text("trigger"), "trigger"
@@ -157,15 +157,15 @@ func (p *Policy) Irreversible() bool {
 	return slices.Contains([]string{"repair_nospace", "defragment", "compact"}, p.Action)
 }
 
-// Acts reports whether the policy may change a cluster, if only after an approval.
+// Acts reports whether the policy may change a cluster, with or without approval.
 func (p *Policy) Acts() bool { return p.Mode == Approve || p.Mode == Act }
 
 func (p *Policy) selects(cluster string, labels map[string]string) bool {
 	return (len(p.Clusters) == 0 || slices.Contains(p.Clusters, cluster)) && includes(labels, p.Labels)
 }
 
-// For returns the policies that apply to a cluster: for each problem, the first one that
-// selects it, unless that is off. In a dry run, all of them only plan.
+// For returns the policies that apply to a cluster. For each trigger, that is the first policy that selects
+// the cluster, unless its mode is Off. In a dry run, all returned policies are in Plan mode.
 func (r Remediation) For(cluster string, labels map[string]string) []Policy {
 	if !r.Enabled {
 		return nil
@@ -204,13 +204,13 @@ func (r Remediation) Skips(i int, cluster string, labels map[string]string) stri
 	return ""
 }
 
-// Own returns the policies of the configuration, without the bundled ones.
+// Own returns the user-defined policies, without the bundled ones.
 func (r Remediation) Own() []Policy {
 	return r.Policies[:max(len(r.Policies)-len(Bundled()), 0)]
 }
 
-// includes reports whether labels has all the wanted ones. A label with an empty value differs
-// from one that is missing.
+// includes reports whether labels contains every name and value in wanted. A label with an empty value is
+// different from a missing label.
 func includes(labels, wanted map[string]string) bool {
 	for name, value := range wanted {
 		if got, has := labels[name]; !has || got != value {

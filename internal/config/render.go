@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Render returns a file with the clusters of a configuration, and the place of its history.
+// Render generates a configuration file that contains the clusters of f and its storage.path.
 func Render(f *File) []byte {
 	var b strings.Builder
 	b.WriteString("# Members on other hosts are discovered automatically. List them too, so that they can be found while this member is down.\n")
@@ -18,7 +18,7 @@ func Render(f *File) []byte {
 		indent = "    "
 	}
 
-	// JSON is YAML, and quotes whatever a path or a name has in it.
+	// JSON is valid YAML, and the encoder escapes any special characters in paths and names.
 	line := func(prefix, key string, value any) {
 		if text, err := json.Marshal(value); err == nil && string(text) != `""` && string(text) != "null" {
 			fmt.Fprintf(&b, "%s%s: %s\n", prefix, key, text)

@@ -6,19 +6,20 @@ import (
 	"strings"
 )
 
-// Overrides are the settings from outside the file.
+// Overrides holds the settings that come from flags and environment variables rather than from the file.
 type Overrides struct {
-	// Flags are the flags given on the command line, by name without dashes. Flags that are
-	// not in Flags() are ignored.
+	// Flags maps the name of each flag given on the command line, without leading dashes, to its value. Flags
+	// that are not in Flags() are ignored.
 	Flags map[string]string
 	// LookupEnv looks up an environment variable; nil for an empty environment.
 	LookupEnv func(string) (string, bool)
-	// Collectors says which collectors are on, for the keys that need one; nil if that is not known.
+	// Collectors records whether each collector is enabled, for checking keys that depend on a collector. It
+	// is nil if this is unknown.
 	Collectors map[string]bool
 }
 
-// env looks up an environment variable. Empty variables are ignored: they come from
-// manifests whose value was not filled in.
+// env looks up an environment variable. An empty variable counts as unset, because it usually comes from a
+// manifest whose value was not filled in.
 func (o Overrides) env(name string) (string, bool) {
 	if o.LookupEnv == nil || name == "" {
 		return "", false
@@ -27,7 +28,7 @@ func (o Overrides) env(name string) (string, bool) {
 	return v, ok && v != ""
 }
 
-// resolve gives every key its value. Until then, the settings are those of the file.
+// resolve computes the final value of every key. Before it runs, d.settings contains only the values from the file.
 func (d *document) resolve(o Overrides) {
 	if one, ok := d.sections["etcd"]; ok && d.hasClusterList() {
 		d.fail(one, "etcd", `use either "etcd" or "clusters", not both (clusters is set %s)`, d.sections["clusters"].at())
@@ -37,7 +38,7 @@ func (d *document) resolve(o Overrides) {
 	d.derive()
 }
 
-// dropDisabledTLS ignores what the file sets for a cluster whose TLS it turns off.
+// dropDisabledTLS discards the file's TLS settings for each cluster that has tls.enabled set to false.
 func (d *document) dropDisabledTLS() {
 	for _, c := range d.clusterPaths() {
 		for _, name := range tlsKeys {
@@ -48,13 +49,12 @@ func (d *document) dropDisabledTLS() {
 	}
 }
 
-// merge gives each key the value of the source with the highest precedence. No key depends on
-// the result for another.
+// merge sets each key from the source with the highest precedence. Each key is merged independently of the others.
 func (d *document) merge(o Overrides) {
 	for _, k := range keys {
 		text, origin := d.valueOutsideFile(k, o)
 		switch {
-		case origin.Source > InFile && d.hasClusterList() && k.path == "etcd.platform": // Several clusters can share one.
+		case origin.Source > InFile && d.hasClusterList() && k.path == "etcd.platform": // The platform applies to all clusters.
 			d.set(byPath["clusters[].platform"], text, origin)
 		case origin.Source > InFile && d.hasClusterList() && strings.HasPrefix(k.path, "etcd."):
 			d.fail(origin, k.path, "applies to a single cluster, but %s has a list of clusters", d.file)
@@ -64,7 +64,7 @@ func (d *document) merge(o Overrides) {
 	}
 }
 
-// derive decides what depends on several merged keys: alternatives, and defaults.
+// derive resolves alternative keys and computes the defaults that depend on other keys. It runs after merge.
 func (d *document) derive() {
 	for _, c := range d.clusterPaths() {
 		d.resolveAlternatives(c+".endpoints", c+".dns_srv", c+".file")
@@ -78,7 +78,8 @@ func (d *document) derive() {
 	d.applyBackupMaxAge()
 }
 
-// valueOutsideFile returns the value that a key would have without the file, and where that comes from.
+// valueOutsideFile returns the value that a key gets from a flag, an environment variable or its default,
+// together with the origin of that value.
 func (d *document) valueOutsideFile(k *key, o Overrides) (string, Origin) {
 	if text, ok := o.Flags[k.flag]; ok {
 		return text, Origin{Source: CommandLine, Name: "--" + k.flag}
@@ -92,8 +93,8 @@ func (d *document) valueOutsideFile(k *key, o Overrides) (string, Origin) {
 	return k.def, Origin{}
 }
 
-// etcdctl returns the value of a key from the variables of etcdctl, and the name of the variable. They
-// apply if the file has no cluster. The name is "" if there is no value.
+// etcdctl returns the value of a key from etcdctl's environment variables, and the name of the variable.
+// These variables apply only if the file defines no cluster. The name is "" if there is no value.
 func (d *document) etcdctl(k *key, o Overrides) (text, name string) {
 	text, ok := o.env(k.etcdctl)
 	if _, one := d.sections["etcd"]; one || d.hasClusterList() {
@@ -109,7 +110,7 @@ func (d *document) etcdctl(k *key, o Overrides) (text, name string) {
 		if both && from.Source == Etcdctl {
 			return password, "ETCDCTL_USER"
 		}
-		ok = ok && from.Source > Default // without a user, it is not meant for us
+		ok = ok && from.Source > Default // ignore ETCDCTL_PASSWORD if no user name is set
 	}
 	if !ok {
 		return "", ""
@@ -117,12 +118,12 @@ func (d *document) etcdctl(k *key, o Overrides) (text, name string) {
 	return text, k.etcdctl
 }
 
-// set sets a key, wherever the file does not take precedence.
+// set parses text and stores it for every path of k, except where the file's value takes precedence.
 func (d *document) set(k *key, text string, origin Origin) {
 	v, err := k.kind.read(text, k.check)
 	if err != nil {
 		d.fail(origin, k.path, "%s", err)
-		delete(d.settings, k.path) // do not use the value that it would have replaced
+		delete(d.settings, k.path) // do not fall back to the file's value
 		return
 	}
 	for _, path := range d.expand(k.path) {
@@ -132,11 +133,11 @@ func (d *document) set(k *key, text string, origin Origin) {
 	}
 }
 
-// tlsKeys are the keys below tls that tls.enabled turns on and off. If it is false, those of the file
-// are ignored, but not flags.
+// tlsKeys are the keys under tls that depend on tls.enabled. If that is false, their values in the file are
+// ignored, but flags still apply.
 var tlsKeys = []string{"ca_file", "cert_file", "key_file", "server_name", "insecure_skip_verify"}
 
-// impliedTLS turns TLS on if another key of the section is given.
+// impliedTLS enables TLS if any other key in the tls section is set.
 func (d *document) impliedTLS(section string) {
 	given := slices.ContainsFunc(tlsKeys, func(name string) bool {
 		v := d.settings[section+name].value
@@ -148,7 +149,8 @@ func (d *document) impliedTLS(section string) {
 	}
 }
 
-// boolOrDefault returns the value of a switch whose default depends on other settings.
+// boolOrDefault returns the value of a boolean key whose default depends on other settings. If the key is not
+// set, it stores and returns def.
 func (d *document) boolOrDefault(path string, def bool) bool {
 	if _, ok := d.settings[path]; !ok {
 		d.settings[path] = setting{value: def}
@@ -156,8 +158,8 @@ func (d *document) boolOrDefault(path string, def bool) bool {
 	return get[bool](d, path)
 }
 
-// resolveAlternatives handles alternative keys: it keeps the one whose source has the highest
-// precedence. Two keys from the same source are an error.
+// resolveAlternatives takes mutually exclusive keys and keeps only the key whose source has the highest
+// precedence. It records an error if that source sets more than one of them.
 func (d *document) resolveAlternatives(paths ...string) {
 	var strongest Source
 	for _, p := range paths {
@@ -178,7 +180,8 @@ func (d *document) resolveAlternatives(paths ...string) {
 	}
 }
 
-// failConflict reports that two keys cannot be combined, at the later of the two.
+// failConflict records an error that two keys cannot be combined, at the position of whichever comes later in
+// the file.
 func (d *document) failConflict(a, b string) {
 	x, y := d.settings[a].origin, d.settings[b].origin
 	if y.Line < x.Line || y.Line == x.Line && y.Column < x.Column {
@@ -209,7 +212,7 @@ func (d *document) elements(list string) []string {
 	return paths
 }
 
-// expand returns the paths that a row of the table applies to.
+// expand returns the concrete paths for a path in the key table, replacing "[]" with each list index.
 func (d *document) expand(path string) []string {
 	if d.hasClusterList() && strings.HasPrefix(path, "etcd.") {
 		return nil
@@ -225,5 +228,5 @@ func (d *document) expand(path string) []string {
 	return paths
 }
 
-// lastSegment returns the last name of a path.
+// lastSegment returns the part of path after the last dot.
 func lastSegment(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }

@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// Secret is a string that is masked however it is printed. Only Reveal returns it.
+// Secret is a string that is masked whenever it is printed or marshalled. Use Reveal to get its value.
 type Secret string
 
 const mask = "<secret>"

@@ -10,9 +10,9 @@ import (
 type Storage struct {
 	Path       string      `key:"path,file"` // SQLite database file; "" for none
 	PostgreSQL *PostgreSQL // nil for none; cannot be combined with Path
-	Prometheus *Prometheus // source of the measurements, which are then not stored elsewhere; nil for none
+	Prometheus *Prometheus // if set, metrics are read from Prometheus instead of being stored
 
-	// Retention periods.
+	// These fields are the retention periods for each kind of record.
 	Metrics    time.Duration `key:"retention.metrics"`
 	Alerts     time.Duration `key:"retention.alerts"`
 	Events     time.Duration `key:"retention.events"`
@@ -20,14 +20,14 @@ type Storage struct {
 	Benchmarks time.Duration `key:"retention.benchmarks"`
 	Backups    time.Duration `key:"retention.backups"`
 
-	Rollups []time.Duration // intervals of the summaries, ascending
+	Rollups []time.Duration // rollup intervals, in ascending order
 	Batch   int             `key:"batch.size"`           // maximum number of rows per write
 	Flush   time.Duration   `key:"batch.flush_interval"` // maximum time before a row is written
 }
 
 // PostgreSQL configures the connection to the database.
 type PostgreSQL struct {
-	Timescale      bool   // TimescaleDB is required
+	Timescale      bool   // require the TimescaleDB extension
 	Host           string `key:"host"`
 	Port           int    `key:"port"`
 	Database       string `key:"database"`
@@ -36,11 +36,11 @@ type PostgreSQL struct {
 	PasswordFile   string `key:"password_file,file"` // read again for each connection
 	SSLMode        string `key:"ssl_mode"`
 	SSLRootCert    string `key:"ssl_root_cert,file"`
-	DSNFile        string `key:"dsn_file,file"` // file with a connection string, instead of the other fields; "" for none
+	DSNFile        string `key:"dsn_file,file"` // file with a connection string that overrides the other fields; "" for none
 	MaxConnections int    `key:"max_connections"`
 }
 
-// Prometheus configures a Prometheus, or another server with the same API.
+// Prometheus configures the connection to Prometheus or to a server with a compatible API.
 type Prometheus struct {
 	URL          string `key:"url"`
 	Tenant       string `key:"tenant"` // "" for none
@@ -68,7 +68,8 @@ func (f *File) Storage() Storage {
 	return s
 }
 
-// checkStorage checks the keys of the section against each other, and the files they name.
+// checkStorage checks that the keys in the storage section are consistent and that the files they refer to
+// are readable.
 func (d *document) checkStorage() {
 	path, enabled := d.settings["storage.path"], d.settings["storage.enabled"]
 	if path.value != nil && path.value != "" && enabled.value == true {
@@ -81,7 +82,7 @@ func (d *document) checkStorage() {
 	} {
 		before := len(d.problems)
 		d.read("storage." + name)
-		if enabled.value != true && strings.HasPrefix(name, "postgresql.") { // the file is not needed yet
+		if enabled.value != true && strings.HasPrefix(name, "postgresql.") { // PostgreSQL is disabled, so only warn
 			for _, p := range d.problems[before:] {
 				d.warn(p.Origin, p.Key, "%s", p.Message)
 			}
@@ -98,11 +99,11 @@ func (d *document) checkStorage() {
 	}
 }
 
-// rollups returns the intervals of the summaries, ascending.
+// rollups returns the rollup intervals in ascending order, without duplicates.
 func (d *document) rollups() []time.Duration {
 	var steps []time.Duration
 	for _, text := range get[[]string](d, "storage.rollups") {
-		if step, err := ParseDuration(text); err == nil { // otherwise it is reported already
+		if step, err := ParseDuration(text); err == nil { // an invalid interval has already been reported
 			steps = append(steps, step)
 		}
 	}
@@ -110,8 +111,8 @@ func (d *document) rollups() []time.Duration {
 	return slices.Compact(steps)
 }
 
-// checkRollups checks that each interval can be summed up from the next shorter one. They
-// are stored as seconds.
+// checkRollups checks that each rollup interval is a multiple of the next shorter one, from which it is
+// aggregated. The shortest must be a whole number of seconds, because intervals are stored in seconds.
 func (d *document) checkRollups() {
 	const key = "storage.rollups"
 	at, before := d.settings[key].origin, time.Second

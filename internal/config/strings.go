@@ -55,8 +55,8 @@ func (d *document) checkString(n *yaml.Node, path string, secret bool) bool {
 	return true
 }
 
-// describe says what n is, for an error about an unexpected type. For a possible secret, it
-// returns only the type.
+// describe describes n for an error message about an unexpected type. If n may be a secret, the description
+// includes only its type.
 func describe(n *yaml.Node, secret bool) string {
 	switch {
 	case hasKind(n, yaml.SequenceNode):
@@ -79,13 +79,13 @@ func describe(n *yaml.Node, secret bool) string {
 	return Quote(n.Value) + " without quotes"
 }
 
-// types are the names of scalar types other than string.
+// types maps the YAML tags of non-string scalars to their descriptions in error messages.
 var types = map[string]string{"!!int": "a number", "!!float": "a number", "!!bool": "a boolean", "!!timestamp": "a date"}
 
-// suggest returns the key that was probably meant: one with that name in a subsection, one
-// with a similar name in the same section, or one with that name elsewhere.
+// suggest returns the key that the user probably meant by an unknown name. In order, it looks for the same
+// name in a subsection, a similar name in the same section, and the same name anywhere else.
 func (d *document) suggest(name string, s *node) string {
-	if len(d.problems) > maxProblems { // it will not be reported
+	if len(d.problems) > maxProblems { // the error will not be shown anyway
 		return ""
 	}
 

@@ -24,7 +24,7 @@ func Nearest(s string, words []string) string {
 	return best
 }
 
-// distance is the edit distance: how many characters to insert, delete or replace.
+// distance returns the Levenshtein distance between a and b.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

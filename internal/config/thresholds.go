@@ -2,11 +2,11 @@ package config
 
 // Threshold is a limit used by the bundled alerting rules, in base units.
 type Threshold struct {
-	Name  string // value of the label name of etcd_monitor_threshold
+	Name  string // value of the "name" label of etcd_monitor_threshold
 	Value float64
 }
 
-// The names of the thresholds.
+// These are the values of Threshold.Name.
 const (
 	ThresholdMaxLatency              = "max_latency_seconds"
 	ThresholdMaxDBSize               = "max_db_size_bytes"
@@ -33,11 +33,11 @@ const (
 // Thresholds holds the thresholds of one cluster, by name.
 type Thresholds map[string]float64
 
-// thresholdSpec is a threshold and its representation in the file, which may use other units, such as
-// milliseconds.
+// thresholdSpec defines a threshold and how it is written in the configuration file, which may use other
+// units such as milliseconds.
 type thresholdSpec struct {
-	Threshold        // its default, in base units
-	key       string // in the file
+	Threshold        // name and default value, in base units
+	key       string // key in the configuration file
 	flag      string
 	kind      *kind
 	def       string // the default as written in the file, empty for none
@@ -203,15 +203,14 @@ func thresholdKeys() []key {
 	})
 }
 
-// ThresholdNames lists the names in documentation order.
+// ThresholdNames lists the names of all thresholds, in documentation order.
 func ThresholdNames() []string {
 	return mapped(thresholdSpecs, func(l thresholdSpec) string { return l.Name })
 }
 
-// Effective lists the thresholds of a cluster with that many voters, in documentation order.
-// Thresholds that are not set and have no default are left out. If the number of voters is
-// known, min_available_nodes is capped at it, so that a cluster with one member can satisfy
-// it.
+// Effective lists the thresholds that apply to a cluster, in documentation order. It omits thresholds that
+// are not set and have no default. If the number of voters is known, min_available_nodes is capped at that
+// number, so that a single-member cluster can satisfy it.
 func (t Thresholds) Effective(voters int, votersKnown bool) []Threshold {
 	list := make([]Threshold, 0, len(thresholdSpecs))
 	for _, d := range thresholdSpecs {
@@ -227,8 +226,8 @@ func (t Thresholds) Effective(voters int, votersKnown bool) []Threshold {
 	return list
 }
 
-// orderedThresholds lists pairs of thresholds, whose names are also their keys. The first must not be
-// greater than the second.
+// orderedThresholds lists pairs of thresholds in which the first must not exceed the second. The names of
+// these thresholds are also their configuration keys.
 var orderedThresholds = [][2]string{
 	{ThresholdDBQuotaRatioWarning, ThresholdDBQuotaRatioCritical},
 	{ThresholdWALFsyncWarning, ThresholdWALFsyncCritical},
@@ -237,7 +236,7 @@ var orderedThresholds = [][2]string{
 
 func (d *document) validateThresholds(path string, t Thresholds) {
 	for _, l := range thresholdSpecs {
-		if v := t[l.Name]; !(v >= 0 && v < 1e18) { // also refuses NaN
+		if v := t[l.Name]; !(v >= 0 && v < 1e18) { // also rejects NaN
 			d.fault(path, fault{key: "thresholds." + l.key, format: show(v) + " is not a valid threshold"})
 		}
 	}

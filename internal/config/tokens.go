@@ -10,15 +10,15 @@ import (
 	"unicode"
 )
 
-// Token is a static token as stored in the tokens file: a line with its name, hash and
-// groups, but not the token itself.
+// Token is an entry in the tokens file. It holds the name, hash and groups of a static token, but not the
+// token itself.
 type Token struct {
 	Name   string
 	Hash   [sha256.Size]byte
 	Groups []string
 }
 
-// tokenPrefix makes our tokens recognizable, in particular for secret scanners.
+// tokenPrefix makes etcd-monitor's tokens recognisable, in particular to secret scanners.
 const tokenPrefix = "etcdmon_"
 
 // NewToken creates a token and its line for the tokens file. A token has 130 random bits, so

@@ -88,7 +88,8 @@ var sizeUnits = []struct {
 	{name: "KiB", bytes: 1 << 10},
 }
 
-// maxSize is larger than any database, but still exact as a float64.
+// maxSize is the largest accepted size in bytes. It exceeds any real database, but is still exactly
+// representable as a float64.
 const maxSize = 1 << 50
 
 // parseSize parses a number of bytes, or of KiB, MiB, GiB or TiB.

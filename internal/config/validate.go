@@ -6,25 +6,24 @@ import (
 	"strings"
 )
 
-// fault is a problem of a cluster, at one of its keys. The message may refer to another key.
+// fault is a validation error in one of a cluster's keys. Its message may refer to a second key.
 type fault struct {
 	key    string // such as tls.key_file
-	format string // the message, with a %s for other, if there is one
+	format string // message, with %s in place of the other key if there is one
 	other  string
-	// reverse is the message for reporting the problem at the other key instead; "" if it
-	// always belongs to key.
+	// reverse is the message to use if the error is reported at the other key instead. If it is "", the error
+	// is always reported at key.
 	reverse string
 }
 
-// fault reports a problem of the cluster at path, at the place where the setting was
-// made.
+// fault records f as an error for the cluster at path, at the position where the offending key was set.
 func (d *document) fault(path string, f fault) {
 	key, other := d.inherited(path+"."+f.key), d.inherited(path+"."+f.other)
 	if d.hasProblem(key) {
 		return
 	}
-	// Blame the more specific setting: an explicit value rather than a default, a
-	// cluster's own threshold rather than that of all clusters.
+	// Report the error at the more specific setting: an explicit value rather than a default, and a cluster's
+	// own threshold rather than the global one.
 	if f.reverse != "" && d.given(other) && (!d.given(key) || strings.HasPrefix(other, path) && !strings.HasPrefix(key, path)) {
 		key, other, f.format = other, key, f.reverse
 	}
@@ -36,10 +35,10 @@ func (d *document) fault(path string, f fault) {
 	d.fail(at, key, "%s", strings.Replace(f.format, "%s", name, 1))
 }
 
-// given reports whether a key has a value other than by default.
+// given reports whether a key was set explicitly, rather than by default.
 func (d *document) given(path string) bool { return d.settings[path].origin.Source != Default }
 
-// validate checks the keys of the cluster at path against each other.
+// validate checks that the keys of the cluster at path are complete and consistent.
 func (d *document) validate(path string, c Cluster) {
 	if c.Name == "" {
 		d.fault(path, fault{key: "name", format: "the cluster has no name"})
@@ -65,7 +64,7 @@ func (d *document) validateTLS(path string, c Cluster) {
 	}
 	switch {
 	case len(c.Endpoints) == 0, slices.ContainsFunc(c.Endpoints, secure):
-	case c.DiscoverMembers: // a member with an http port for its own host advertises the https one
+	case c.DiscoverMembers: // a member with a local http port may advertise an https URL
 	case t.CAFile != "":
 		d.fault(path, fault{key: "tls.ca_file", format: "would be ignored, because all endpoints are http"})
 	case t.CertFile != "":

@@ -17,7 +17,7 @@ type setting struct {
 	items  []Origin // origins of the elements, for a list in the file
 }
 
-// item is the origin of element i of a list.
+// item returns the origin of element i of a list.
 func (s setting) item(i int) Origin {
 	if i < len(s.items) {
 		return s.items[i]
@@ -28,25 +28,25 @@ func (s setting) item(i int) Origin {
 // document is a configuration while it is being loaded and validated.
 type document struct {
 	file     string
-	rows     map[string]*key    // byPath, to which the needs in the table cannot refer: that would be an initialization cycle
+	rows     map[string]*key    // same as byPath, which preconditions cannot use without an initialisation cycle
 	settings map[string]setting // by path
 	sections map[string]Origin  // sections and lists of sections, by path
 	counts   map[string]int     // lengths of lists of sections, by path
 	problems []Problem
 	warnings []Warning
-	ignored  []Warning // those of the warnings that are about input without an effect
-	unusable Problems  // those of them that can never have one
-	mistakes Problems  // in policies; they are among the warnings while remediation is off
+	ignored  []Warning // subset of warnings: settings that have no effect
+	unusable Problems  // subset of ignored: values that can never work
+	mistakes Problems  // policy errors that were downgraded to warnings
 
-	// What the needs of keys depend on, beside other keys.
+	// Preconditions can depend on these fields as well as on other keys.
 	clusters   []Cluster
 	collectors map[string]bool
 
 	permissionWarned map[string]bool // files with a warning about their permissions
 
-	// Access to the system, replaced in tests.
+	// These functions access the file system and the clock. Tests replace them.
 	open func(name string) ([]byte, error)
-	mode func(name string) (mode fs.FileMode, ok bool) // permissions of a file; not ok if unknown
+	mode func(name string) (mode fs.FileMode, ok bool) // returns a file's permissions; ok is false if unknown
 	now  func() time.Time
 }
 
@@ -61,7 +61,7 @@ func (d *document) origin(n *yaml.Node) Origin {
 	return Origin{Source: InFile, Name: d.file, Line: n.Line, Column: n.Column}
 }
 
-// fail records a problem. It stops recording if there are far too many.
+// fail records an error. It drops the error if the list is already far longer than maxProblems.
 func (d *document) fail(o Origin, path, format string, args ...any) {
 	if len(d.problems) > 10*maxProblems {
 		return
@@ -156,7 +156,7 @@ func (d *document) sectionList(n *yaml.Node, s *node, path string, pos Origin) {
 	}
 }
 
-// leaf reads a value.
+// leaf parses and validates the value of key k, and stores it in d.settings.
 func (d *document) leaf(n *yaml.Node, k *key, path string, pos Origin) {
 	if !hasKind(n, k.kind.shape) || n.Kind == yaml.ScalarNode && !slices.Contains(k.kind.tags, n.Tag) {
 		d.fail(pos, path, "expected %s, got %s", k.kind.wants, describe(n, k.kind.secret))
@@ -181,7 +181,8 @@ func (d *document) leaf(n *yaml.Node, k *key, path string, pos Origin) {
 	d.settings[path] = got
 }
 
-// checkElements checks a list element by element, to report the position of an invalid one.
+// checkElements validates a list or a mapping. List elements are checked individually, so that an error
+// points to the invalid element.
 func (d *document) checkElements(k *key, path string, s setting) {
 	valid := check(unquoted)
 	if k.check != nil {

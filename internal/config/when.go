@@ -11,30 +11,30 @@ import (
 	"time"
 )
 
-// The figures that conditions can compare.
+// These are the metrics that a policy condition can compare with a limit.
 const (
 	figureDatabase    = "database"    // size of the largest database, as a fraction of its quota
-	figureInUse       = "in_use"      // part of the quota that keys and their history use
-	figureReclaimable = "reclaimable" // part of the quota that a defragmentation would free
+	figureInUse       = "in_use"      // fraction of the quota used by keys and their history
+	figureReclaimable = "reclaimable" // fraction of the quota that a defragmentation would free
 	figureFsync       = "wal_fsync"   // 99th percentile WAL fsync duration of the leader
 )
 
-// Figures are the values that conditions can compare.
+// Figures lists the names of the metrics that a policy condition can use.
 var Figures = []string{figureDatabase, figureInUse, figureReclaimable, figureFsync}
 
-// slowestFsync is the bound of the last bucket of etcd's histogram of WAL fsyncs, in seconds.
+// slowestFsync is the highest finite bucket bound of etcd's WAL fsync histogram, in seconds.
 const slowestFsync = 8.192
 
-// When is a condition: all comparisons must hold, for that long.
+// When is the condition of a policy. It is met when every comparison in All has been true for the duration For.
 type When struct {
 	All []Comparison
 	For time.Duration
 }
 
-// Comparison compares a figure with a limit, which is a fraction or a number of seconds.
+// Comparison compares a metric with a limit, which is a fraction of the quota or a number of seconds.
 type Comparison struct {
 	Figure string
-	Below  bool // instead of above
+	Below  bool // true for <, false for >
 	Limit  float64
 }
 
@@ -47,22 +47,23 @@ func (c Comparison) String() string {
 	return c.Figure + sign + strconv.FormatFloat(c.Limit, 'g', -1, 64)
 }
 
-// OfQuota reports whether the figure is a part of the quota. Otherwise it is a duration.
+// OfQuota reports whether the metric is a fraction of the quota rather than a duration.
 func (c Comparison) OfQuota() bool { return c.Figure != figureFsync }
 
 var (
 	errNoCondition = errors.New("is not a condition such as reclaimable > 30% and database > 50% for 30m")
 
-	// signs matches also those that are not supported, so that the error can name them.
+	// signs matches comparison and logical operators. It includes unsupported ones, so that the error message
+	// can name them.
 	signs = regexp.MustCompile(`[<>=!≥≤]+|[&|]+`)
 	// amount splits a limit into its number and its unit.
 	amount = regexp.MustCompile(`^([-+]?[0-9.,]+)(.*)$`)
-	// byteUnit matches what people write for sizes.
+	// byteUnit matches common spellings of size units, such as MB or GiB.
 	byteUnit = regexp.MustCompile(`(?i)^([kmgt]i?b|[kmgt]i|(?-i:[KMGT])|b|bytes?)$`)
 )
 
-// ParseWhen parses a condition. Parts that are missing are zero. The text of an error follows the
-// condition.
+// ParseWhen parses a policy condition. Omitted parts are left at their zero value. Error messages are phrased
+// to follow the quoted condition.
 func ParseWhen(s string) (When, error) {
 	words := strings.Fields(signs.ReplaceAllString(s, " $0 "))
 	if err := checkConjunctions(words); err != nil {
@@ -97,7 +98,7 @@ func ParseWhen(s string) (When, error) {
 	return w, nil
 }
 
-// checkConjunctions rejects the ways in which other languages join comparisons.
+// checkConjunctions rejects logical operators from other languages, such as "or", "&&" and "AND".
 func checkConjunctions(words []string) error {
 	for _, word := range words {
 		switch lower := strings.ToLower(word); {
@@ -132,8 +133,8 @@ func parseFor(words []string) (time.Duration, error) {
 	return d, nil
 }
 
-// separateUnits reports whether the words are one word, or a number and its unit. Joining any others
-// would turn "1 5m" into 15m.
+// separateUnits reports whether words is a single word, or a number followed by its unit. Only then is it
+// safe to join the words: "1 5m" must not become 15m.
 func separateUnits(words []string) bool {
 	return len(words) == 1 || len(words) == 2 && !strings.ContainsAny(words[1], "0123456789")
 }
@@ -170,7 +171,7 @@ func parseComparison(words []string) (Comparison, error) {
 	return c, nil
 }
 
-// signFor returns the supported sign that is closest to another one.
+// signFor returns the supported operator to suggest in place of an unsupported one.
 func signFor(sign string) string {
 	above, below := strings.ContainsAny(sign, ">≥"), strings.ContainsAny(sign, "<≤")
 	switch {
@@ -182,7 +183,7 @@ func signFor(sign string) string {
 	return "> or <"
 }
 
-// parseFraction parses a part of the quota, such as 30% or 0.3.
+// parseFraction parses a fraction of the quota, such as 30% or 0.3.
 func parseFraction(s string) (float64, error) {
 	const want = "write a fraction of the quota, such as 30% or 0.3"
 
@@ -228,7 +229,8 @@ func parseFsync(s string, below bool) (float64, error) {
 	}
 }
 
-// mistakenUnit says what a limit is, if it is not what its figure needs.
+// mistakenUnit describes what is wrong with a limit that could not be parsed, such as "is a size" or "is not
+// a number".
 func mistakenUnit(s string) string {
 	parts := amount.FindStringSubmatch(s)
 	_, notDuration := ParseDuration(s)
@@ -248,7 +250,7 @@ func mistakenUnit(s string) string {
 	return "cannot be parsed"
 }
 
-// bounds returns between which values a figure fulfils the condition; both are excluded.
+// bounds returns the exclusive lower and upper bounds that the condition places on a metric.
 func (w When) bounds(figure string) (above, below float64) {
 	below = math.Inf(1)
 	for _, c := range w.All {
@@ -263,7 +265,7 @@ func (w When) bounds(figure string) (above, below float64) {
 	return above, below
 }
 
-// contradiction returns an error if no cluster can fulfil all comparisons.
+// contradiction returns an error if the comparisons can never all be true at once.
 func (w When) contradiction() error {
 	for _, figure := range Figures {
 		if above, below := w.bounds(figure); above >= below {

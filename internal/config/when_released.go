@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// toleratedError is a mistake in a condition that release 0.1.0 has accepted. The policy applies as
-// it did then, with a warning, so that an upgrade does not keep etcd-monitor from starting.
+// toleratedError marks an invalid condition that release 0.1.0 accepts. The policy keeps its 0.1.0 meaning
+// and causes a warning, so that an upgrade does not prevent etcd-monitor from starting.
 type toleratedError struct{ error }
 
-// releasedWhen parses a condition as release 0.1.0 did. That took any limit as a number of seconds,
-// and did not look for contradictions.
+// releasedWhen parses a condition with the rules of release 0.1.0, which reads every limit as a number of
+// seconds and does not check for contradictions.
 func releasedWhen(s string) (w When, ok bool) {
 	compared, duration, lasts := strings.Cut(" "+s, " for ")
 	if lasts {
