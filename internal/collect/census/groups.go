@@ -44,8 +44,8 @@ func (c *counter) prefixes(least int64) []Group {
 	return found
 }
 
-// collectPrefixes appends a group for prefix, which all the sorted directories share, and recurses into longer
-// prefixes. It skips prefixes with fewer than least bytes.
+// collectPrefixes appends a group for prefix, which all the sorted directories share, and recurses into
+// longer prefixes. It skips prefixes that are smaller than the minimum size least, in bytes.
 func collectPrefixes(sorted []directory, prefix string, least int64, to *[]Group) {
 	g := Group{Name: prefix}
 	for i := range sorted {

@@ -40,7 +40,7 @@ type database struct {
 	pages    int64 // total page count, including free pages
 	used     int64 // pages used by the trees read so far
 	root     uint64
-	// window caches the most recent read, which started at file offset from.
+	// window caches the most recent read, which started at windowOffset in the file.
 	window       []byte
 	windowOffset int64
 }

@@ -208,7 +208,8 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)
 }
 
-// regroupedPrefixes returns the API server prefixes in one whose keys may have been grouped differently in other.
+// regroupedPrefixes returns the first census's API server prefixes whose keys the second census may have
+// grouped differently.
 func regroupedPrefixes(one, other *Census) (prefixes []string) {
 	if one.Kubernetes == nil {
 		return nil

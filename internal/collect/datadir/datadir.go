@@ -138,8 +138,8 @@ func memberDirectory(dir string) (string, error) {
 	return "", errNoLog
 }
 
-// resolveAbsolute returns the absolute path of dir, joined with below. It resolves symlinks before cleaning the
-// path, because ".." after a symlink refers to the parent of its target.
+// resolveAbsolute makes dir absolute and appends the given subdirectory. It resolves symlinks before cleaning
+// the path, because ".." after a symlink refers to the parent of its target.
 func resolveAbsolute(dir, below string) (string, error) {
 	if !filepath.IsAbs(dir) {
 		current, err := os.Getwd()

@@ -78,9 +78,9 @@ func Runs(m *host.Member) bool {
 	return m.Process != nil && (&process{pid: m.Process.PID}).readProcFile("cmdline") != ""
 }
 
-// RefreshIfExited inspects the host again if m's process has exited, and returns the member's current state. Otherwise
-// it returns m. It also updates that member's listeners in here. The listeners of other members are left
-// unchanged, so that they still match the processes from the first inspection.
+// RefreshIfExited inspects the host again if m's process has exited, and returns the member's current state.
+// Otherwise it returns m. It also replaces that member's entries in here.Listeners. The listeners of other
+// members are left unchanged, so that they still match the processes from the first inspection.
 func RefreshIfExited(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
 	if m.Process == nil || m.Definition == "" || Runs(m) {
 		return m

@@ -151,8 +151,8 @@ func (m *machine) endpoint(c *candidate, r networkInfo, chain []*x509.Certificat
 	return listen[0], "", true
 }
 
-// guessClientURLs returns URLs for the process's listening sockets, except those that are for peers, metrics or plain
-// HTTP requests.
+// guessClientURLs returns URLs for the process's listening sockets, except the ports for peers, metrics and
+// --listen-client-http-urls.
 func guessClientURLs(s host.Settings, r networkInfo, encrypted bool) (urls []host.URL) {
 	taken := slices.Concat(s.URLs("listen-peer-urls"), s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))
 	for _, socket := range r.sockets {

@@ -231,7 +231,7 @@ func wasRecentlyWritten(file string) bool {
 	return err == nil && time.Since(info.ModTime()) < recentExitWindow
 }
 
-// readJSON reports whether a file could be read and decoded.
+// readJSON decodes a JSON file and reports whether it succeeded.
 func readJSON(file string, into any) bool {
 	text, err := readFile(file)
 	return err == nil && json.Unmarshal(text, into) == nil

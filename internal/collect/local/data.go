@@ -44,7 +44,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	entries := slices.DeleteFunc(filesIn(d.OnHost, ""), func(file string) bool { return filepath.Base(file) == "lost+found" })
 	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
 
-	above, _ := filepath.EvalSymlinks(nearestExistingPath(d.OnHost)) // It exists.
+	above, _ := filepath.EvalSymlinks(nearestExistingPath(d.OnHost)) // The path is known to exist.
 	if disk, readOnly, err := spaceAt(above, c.userOrRoot().ID == 0); err == nil {
 		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
 		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, findMissingMount(d.OnHost, above, disk.MountPoint)

@@ -30,7 +30,7 @@ func findOtherDataDirs(ctx context.Context, m *host.Member, mayUse func(dir stri
 	}
 	slices.Sort(near)
 
-	self, _ := os.Stat(own) // It may be missing.
+	self, _ := os.Stat(own) // The member's own directory may not exist.
 	for _, dir := range slices.Compact(near) {
 		info, err := os.Stat(dir)
 		if err != nil || os.SameFile(self, info) || movedAsideDir.MatchString(dir) || lockedBy(filepath.Join(dir, "member/snap/db")) != 0 {

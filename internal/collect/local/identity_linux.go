@@ -13,11 +13,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// asUser runs do with a user's credentials, so that the kernel enforces that user's permissions. If root is
-// not empty, do runs chrooted to root, with dir as its working directory.
+// asUser calls the function do with a user's credentials, so that the kernel enforces that user's
+// permissions. If root is not empty, the function runs chrooted to root, with dir as its working directory.
 //
-// Linux tracks credentials and the root directory per thread. do runs on a dedicated thread that exits
-// afterwards, so it must not start goroutines, directly or indirectly.
+// Linux tracks credentials and the root directory per thread. The function runs on a dedicated thread that
+// exits afterwards, so it must not start goroutines, directly or indirectly.
 func asUser(user host.User, root, dir string, do func()) error {
 	done := make(chan error)
 	go func() {

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// LogLimit limits how many lines and bytes are read from the end of a log.
+// LogLimit is the maximum number of lines and bytes to read from the end of a log.
 type LogLimit struct {
 	lines, bytes int64
 }

@@ -27,7 +27,7 @@ func (m *machine) readNetwork() {
 		}
 	}
 	for _, family := range []string{"ipv4", "ipv6"} {
-		allowed, _ := readFile("/proc/sys/net/" + family + "/ip_nonlocal_bind") // It is off by default.
+		allowed, _ := readFile("/proc/sys/net/" + family + "/ip_nonlocal_bind") // If unreadable, assume the default (off).
 		m.AnyAddress = m.AnyAddress || strings.TrimSpace(string(allowed)) == "1"
 	}
 

@@ -126,7 +126,7 @@ func (m *machine) firstDeniedAccess(user host.User, base string, needed []requir
 	}
 	defer release()
 	denied := func(path string, permissions uint32) bool {
-		rest, _ := filepath.Rel(base, path) // Both are absolute.
+		rest, _ := filepath.Rel(base, path) // Rel cannot fail, because both paths are absolute.
 		return errors.Is(mayUse(filepath.Join(start, rest), permissions), fs.ErrPermission)
 	}
 

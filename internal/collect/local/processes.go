@@ -125,7 +125,7 @@ func (p *process) startTime() time.Time {
 		return time.Time{}
 	}
 
-	up, _ := time.ParseDuration(uptime[0][0] + "s") // The kernel writes a number.
+	up, _ := time.ParseDuration(uptime[0][0] + "s") // The kernel always writes a valid number.
 	return time.Now().Add(time.Duration(parseNumber(fields[19]))*10*time.Millisecond - up)
 }
 
@@ -203,7 +203,7 @@ func (m *machine) findProcesses() {
 	slices.SortStableFunc(members, func(a, b *process) int { return cmp.Compare(min(a.user.ID, 1), min(b.user.ID, 1)) })
 	strangers := 0
 	for _, p := range slices.DeleteFunc(members, func(p *process) bool { return p.matched }) {
-		if _, err := os.Readlink(p.path("ns/mnt")); errors.Is(err, fs.ErrPermission) { // Its paths may be those of a container.
+		if _, err := os.Readlink(p.path("ns/mnt")); errors.Is(err, fs.ErrPermission) { // The process may be in a container, where its paths mean different files.
 			m.recordReadError(p.path("root"), err)
 			continue
 		}

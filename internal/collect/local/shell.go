@@ -140,7 +140,7 @@ func (s *script) takeUntil(end string) string {
 	return before
 }
 
-// takeWhile consumes and returns the leading bytes that occur in among.
+// takeWhile consumes and returns the leading bytes that belong to the given set.
 func (s *script) takeWhile(among string) string {
 	return s.take(len(s.rest) - len(strings.TrimLeft(s.rest, among)))
 }

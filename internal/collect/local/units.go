@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// runs reports whether the unit's ExecStart= line, before variable expansion, contains a program name that
-// satisfies is.
+// runs reports whether the given predicate accepts any program name in the unit's ExecStart= line, before
+// variable expansion.
 func (u *unit) runs(is func(name string) bool) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(u.last("ExecStart").Text, func(r rune) bool { return strings.ContainsRune(" \t\n\"'", r) }),
 		func(word string) bool { return is(filepath.Base(word)) })
