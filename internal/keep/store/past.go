@@ -64,8 +64,8 @@ func PointsOf(rows []Row) []Point {
 type Span struct {
 	Cluster  string
 	From, To time.Time // To is excluded
-	// Step is the requested resolution. If it is 0, a step is chosen that yields roughly MaxPoints points or
-	// fewer per metric.
+	// Step is the requested resolution. If it is 0, a step is chosen so that the number of points per metric
+	// is roughly limited to the value of Most.
 	Step time.Duration
 	Most int
 	// Aggregate is the function that the caller will apply to the sums. An archive that cannot return sums
