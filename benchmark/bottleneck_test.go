@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestBottleneck(t *testing.T) {
+func TestBottleneckIsIdentifiedFromMetrics(t *testing.T) {
 	v := func(x float64) *float64 { return &x }
 	take := func(r *Report, seconds float64) {
 		r.Latency = Distribution{Mean: v(seconds), P50: v(seconds), Max: v(2 * seconds)}
@@ -115,7 +115,7 @@ func TestBottleneck(t *testing.T) {
 	}
 }
 
-func TestTooFewOperationsAreNotJudged(t *testing.T) {
+func TestSLOIsUnknownWithTooFewOperations(t *testing.T) {
 	r := Report{Operations: Operations{Succeeded: 50}, Latency: Distribution{Count: 50}}
 	r.SLOs = SLO{P99Seconds: 0.1}.evaluate(r, SLO{})
 
@@ -128,7 +128,7 @@ func TestTooFewOperationsAreNotJudged(t *testing.T) {
 	}
 }
 
-func TestRemote(t *testing.T) {
+func TestRecorderDetectsRemoteEndpoints(t *testing.T) {
 	for endpoint, want := range map[string]bool{
 		"http://127.0.0.2:2379": false, "https://localhost:2379": false, "http://[::1]:2379": false,
 		"http://127.etcd.example.com:2379": true, "http://10.0.0.1:2379": true,

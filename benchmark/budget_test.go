@@ -29,7 +29,7 @@ func sizes(applied, index uint64, sizes ...int64) (cluster.Verdict, map[cluster.
 	return v, quotas
 }
 
-func TestRoom(t *testing.T) {
+func TestQuotaBudgetLimitsWrites(t *testing.T) {
 	request := make([]byte, 1<<20)
 	start := time.Now()
 	// begin returns a room with 100 MiB, for writes that cost 1.5 MiB each,

@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestCleanOfFullDigits: keys are removed even if their numbers use all digits.
-func TestCleanOfFullDigits(t *testing.T) {
+// TestCleanupDeletesHighestNumberedKeys: keys are removed even if their numbers use all digits.
+func TestCleanupDeletesHighestNumberedKeys(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := configFor(t, c)

@@ -65,7 +65,7 @@ func readRecordedRun(t *testing.T, file string) Report {
 
 // The machine's speed drifted between the runs. Most of the equal pairs that are rejected differ as much as a
 // staged loss does, and the staged losses that pass follow a baseline that was as slow.
-func TestRejectionsOfRecordedRuns(t *testing.T) {
+func TestCompareRejectionCountsOnRecordedRuns(t *testing.T) {
 	for half, want := range map[string]map[string]int{
 		tuningHalf:    {"equal": 4, "slow-tail": 12, "less-throughput": 10, "errors": 12},
 		reportingHalf: {"equal": 3, "slow-tail": 12, "less-throughput": 11, "errors": 12},
@@ -106,7 +106,7 @@ func scaled(r Report, from, to int, tail, operations float64) Report {
 }
 
 // Both runs of these pairs come from the same recording, so the machine's drift between runs plays no part.
-func TestNoSecondOfARecordedBaselineExcusesALastingLoss(t *testing.T) {
+func TestBaselineOutlierDoesNotHideRegression(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(corpusDir, "*", "*", "unchanged-*.json"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no runs: %v", err)
@@ -133,7 +133,7 @@ func TestNoSecondOfARecordedBaselineExcusesALastingLoss(t *testing.T) {
 	}
 }
 
-func TestOneStallInTheBaselineExcusesNoSlowPeriodAndNoLongerStalls(t *testing.T) {
+func TestBaselineStallDoesNotHideRegression(t *testing.T) {
 	baseline := scaled(steadyReport(), 10, 11, 300, 1) // a stall of three seconds
 	for name, after := range map[string]Report{
 		"slow period":   scaled(steadyReport(), 30, 35, 8, 1),

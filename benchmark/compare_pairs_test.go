@@ -103,8 +103,8 @@ func (s simulatedRun) report(rng *rand.Rand) Report {
 	return r
 }
 
-// TestComparePairs counts the answers for pairs of simulated runs. Run it with -v to see the rates.
-func TestComparePairs(t *testing.T) {
+// TestCompareAccuracyOnSimulatedRuns counts the answers for pairs of simulated runs. Run it with -v to see the rates.
+func TestCompareAccuracyOnSimulatedRuns(t *testing.T) {
 	suite.Rules(t)
 
 	const pairs = 200

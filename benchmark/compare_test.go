@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
-func TestCompare(t *testing.T) {
+func TestCompareDetectsRegressions(t *testing.T) {
 	run := func(rate, p99, noise float64) Report {
 		r := Report{Type: Write, Duration: 30, Engine: "h2", Throughput: rate, Latency: Distribution{P50: new(p99 / 3), P99: &p99}}
 		rng := rand.New(rand.NewPCG(uint64(rate), 5))
@@ -81,7 +81,7 @@ func steadyReport() Report {
 	return r
 }
 
-func TestCompareAnswers(t *testing.T) {
+func TestComparePrintsVerdictAndDifferences(t *testing.T) {
 	const (
 		worse = "result: WORSE"
 		fine  = "result: not worse"
@@ -151,7 +151,7 @@ func TestCompareAnswers(t *testing.T) {
 }
 
 // A pipeline that rejected a steady loss with 1.2.0 must still reject it.
-func TestCompareFindsSteadyLosses(t *testing.T) {
+func TestCompareDetectsSteadyThroughputLoss(t *testing.T) {
 	for name, test := range map[string]struct {
 		loss, allowed         float64
 		busyBefore, busyAfter float64
@@ -181,7 +181,7 @@ func TestCompareFindsSteadyLosses(t *testing.T) {
 }
 
 // Programs written for 1.2.0 index the figures and encode them as JSON, which has no NaN.
-func TestComparisonKeepsItsShape(t *testing.T) {
+func TestComparisonFiguresStayCompatible(t *testing.T) {
 	c, _ := mustCompare(t, steadyReport(), steadyReport())
 
 	var names []string
@@ -196,7 +196,7 @@ func TestComparisonKeepsItsShape(t *testing.T) {
 	etcdtest.OK(t, err)
 }
 
-func TestCompareReleasedReports(t *testing.T) {
+func TestCompareAcceptsReportsOfPastReleases(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(promise.Dir(t), "released", "*", "benchmark-result.json"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no reports: %v", err)
@@ -216,7 +216,7 @@ func TestCompareReleasedReports(t *testing.T) {
 }
 
 // Results that were appended to one file must not be taken for the first of them.
-func TestReadReportRefusesTwo(t *testing.T) {
+func TestReadReportRejectsConcatenatedReports(t *testing.T) {
 	one := `{"schema": "` + Schema + `"}`
 	if _, err := ReadReport(strings.NewReader(one + "\nall objectives were met\n")); err != nil {
 		t.Error(err)
@@ -227,14 +227,14 @@ func TestReadReportRefusesTwo(t *testing.T) {
 }
 
 // A damaged report must not decide how much memory a comparison takes.
-func TestCompareWithAnAbsurdSlice(t *testing.T) {
+func TestSplitIntoTenthsBoundsItsOutput(t *testing.T) {
 	if n := len(splitIntoTenths([]Point{{Seconds: 1e15, Ops: 1}})); n > 100 {
 		t.Errorf("one slice became %d", n)
 	}
 }
 
 // These are the p99s, in milliseconds, of two equal runs on one real member.
-func TestSpikesOfTheFirstRunAreNoise(t *testing.T) {
+func TestCompareIsInconclusiveWithSpikyBaseline(t *testing.T) {
 	run := func(whole float64, seconds ...float64) Report {
 		r := steadyReport()
 		r.Duration, r.Series, r.Latency.P99 = float64(len(seconds)), r.Series[:len(seconds)], new(whole/1000)

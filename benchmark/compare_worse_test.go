@@ -92,7 +92,7 @@ func (s slicedRun) report() Report {
 	return r
 }
 
-func TestWorseIsNeverBetter(t *testing.T) {
+func TestRejectedRunStaysRejectedWhenSlower(t *testing.T) {
 	rng := suite.Random(t)
 	checked := 0
 	for range 600 {
@@ -119,7 +119,7 @@ func TestWorseIsNeverBetter(t *testing.T) {
 	}
 }
 
-func TestOneBriefPausePasses(t *testing.T) {
+func TestCompareToleratesOneBriefPause(t *testing.T) {
 	rng := suite.Random(t)
 	for _, fullPace := range []bool{false, true} {
 		for second := range 20 {
@@ -135,7 +135,7 @@ func TestOneBriefPausePasses(t *testing.T) {
 }
 
 // If one member stalls, the others keep every slice busy. Beyond the timeout, no latency shows the stall.
-func TestLongerStallThatTimesOut(t *testing.T) {
+func TestCompareDetectsStallBeyondTimeout(t *testing.T) {
 	answered, timedOut := steadyReport(), steadyReport()
 	answered.Series[30].Max = 4.9
 	timedOut.Settings.Timeout = 5
@@ -150,7 +150,7 @@ func TestLongerStallThatTimesOut(t *testing.T) {
 }
 
 // With a fixed number of operations, a slower run outlasts the ten seconds for which a report has tenths.
-func TestSlownessAfterTheTenths(t *testing.T) {
+func TestCompareDetectsSlowdownAfterTenSeconds(t *testing.T) {
 	rng := suite.Random(t)
 	before := slicedRun{width: 0.1}.withNoise(rng, 98, 0).report()
 	after := slicedRun{width: 0.1}.withNoise(rng, 100, 0).report()

@@ -8,9 +8,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 )
 
-// TestReleasedNames tests names that programs of other modules use, although this one no
+// TestReleasedAPIRemainsUsable tests names that programs of other modules use, although this one no
 // longer does.
-func TestReleasedNames(t *testing.T) {
+func TestReleasedAPIRemainsUsable(t *testing.T) {
 	c := benchmark.Default()
 	c.Engine, c.EngineNote = benchmark.GRPC(), "chosen by hand"
 	if err := c.Validate(); err != nil && strings.Contains(err.Error(), "Engine") {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestValidate(t *testing.T) {
+func TestValidateRejectsInvalidConfig(t *testing.T) {
 	for _, c := range []struct {
 		says   string
 		change func(c *Config)

@@ -9,10 +9,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSlowDisk: if the disk is slow, the report names it as the bottleneck,
+// TestSlowDiskIsReportedAsBottleneck: if the disk is slow, the report names it as the bottleneck,
 // with the member's own metrics as evidence. (Only Linux can slow down the
 // disk.)
-func TestSlowDisk(t *testing.T) {
+func TestSlowDiskIsReportedAsBottleneck(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	// Writes also wait for commits of the backend, whose syncs would take the share of the WAL's.

@@ -45,8 +45,8 @@ func (c faultyConn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 	return done, err
 }
 
-// TestSelfCheck: only the results matter, not how long they take.
-func TestSelfCheck(t *testing.T) {
+// TestSelfCheckDetectsFaultyEngine: only the results matter, not how long they take.
+func TestSelfCheckDetectsFaultyEngine(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -97,8 +97,8 @@ func TestSelfCheck(t *testing.T) {
 	}
 }
 
-// TestEngineIsTheSame: the engine depends only on the configuration.
-func TestEngineIsTheSame(t *testing.T) {
+// TestSelectEngineFollowsConfig: the engine depends only on the configuration.
+func TestSelectEngineFollowsConfig(t *testing.T) {
 	for name, want := range map[string]struct {
 		engine string
 		check  bool
@@ -110,9 +110,9 @@ func TestEngineIsTheSame(t *testing.T) {
 	}
 }
 
-// TestSelfCheckOfCluster: if etcd rejects the calls of every engine, the engine
+// TestPermissionErrorIsNotBlamedOnEngine: if etcd rejects the calls of every engine, the engine
 // is not blamed.
-func TestSelfCheckOfCluster(t *testing.T) {
+func TestPermissionErrorIsNotBlamedOnEngine(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error", Auth: etcdtest.Auth{
 		RootPassword: "root",

@@ -29,7 +29,7 @@ func onceUnderLoad(f func()) func(Progress) {
 	}
 }
 
-func TestDeadEndpoint(t *testing.T) {
+func TestRunFailsAndNamesDeadEndpoint(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -72,7 +72,7 @@ func leaderOf(t *testing.T, c *etcdtest.Cluster) (leader, follower int) {
 	return leader, (leader + 1) % len(c.Members())
 }
 
-func TestNoQuorum(t *testing.T) {
+func TestRunDoesNotStartWithoutQuorum(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -90,9 +90,9 @@ func TestNoQuorum(t *testing.T) {
 	}
 }
 
-// TestInterrupt: an interrupted run says so, keeps its results, and leaves
+// TestInterruptedRunKeepsResultsAndCleansUp: an interrupted run says so, keeps its results, and leaves
 // nothing behind.
-func TestInterrupt(t *testing.T) {
+func TestInterruptedRunKeepsResultsAndCleansUp(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	for _, rate := range []float64{0, 500} {
@@ -111,9 +111,9 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
-// TestFollowsTheLeader: all connections go to the leader, and after an election
+// TestLeaderOnlyRunFollowsNewLeader: all connections go to the leader, and after an election
 // to the new one.
-func TestFollowsTheLeader(t *testing.T) {
+func TestLeaderOnlyRunFollowsNewLeader(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	leader, _ := leaderOf(t, c)
@@ -178,10 +178,10 @@ func testFuse(t *testing.T, binary string) {
 	}
 }
 
-// TestNeverFull: no load raises the alarm NOSPACE, which would block everyone's
+// TestRunNeverRaisesNoSpaceAlarm: no load raises the alarm NOSPACE, which would block everyone's
 // writes, whatever the size of its values and the quota. Without a fuse on the
 // quota, this tests the estimated cost of writes.
-func TestNeverFull(t *testing.T) {
+func TestRunNeverRaisesNoSpaceAlarm(t *testing.T) {
 	suite.Alone(t) // The estimate matters only if writes come faster than the observations.
 	for _, test := range []struct {
 		release        string
@@ -235,9 +235,9 @@ func TestNeverFull(t *testing.T) {
 	}
 }
 
-// TestErrors: requests that etcd rejects are counted by code, and are not part
+// TestRejectedRequestsAreCountedByCode: requests that etcd rejects are counted by code, and are not part
 // of the latency.
-func TestErrors(t *testing.T) {
+func TestRejectedRequestsAreCountedByCode(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20, LogLevel: "error"})
 	etcdtest.OK(t, c.RaiseNoSpace(t.Context()))
@@ -255,9 +255,9 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// TestTokenInvalidated: a restart of etcd invalidates tokens. The run logs in
+// TestRunLogsInAgainAfterEtcdRestart: a restart of etcd invalidates tokens. The run logs in
 // again, and only operations in the meantime fail.
-func TestTokenInvalidated(t *testing.T) {
+func TestRunLogsInAgainAfterEtcdRestart(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: "secret"}, LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -292,7 +292,7 @@ func TestTokenInvalidated(t *testing.T) {
 
 // If the server stalls for longer than the timeout, waiting operations fail
 // too, and all clients continue afterwards.
-func TestRunOverStall(t *testing.T) {
+func TestRunContinuesAfterServerStall(t *testing.T) {
 	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{
 		Members: 1, ClientProxied: true, LogLevel: "error", ExtraFlags: []string{"--max-concurrent-streams=8"},

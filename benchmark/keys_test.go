@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestKeys: each distribution has the properties that its name promises.
-func TestKeys(t *testing.T) {
+// TestKeyChooserFollowsDistribution: each distribution has the properties that its name promises.
+func TestKeyChooserFollowsDistribution(t *testing.T) {
 	const space, draws = 10_000, 200_000
 	share := func(kind string, hottest int) float64 {
 		c := newKeyChooser(kind, space, 7)
@@ -50,7 +50,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-func TestKeysBefore(t *testing.T) {
+func TestKeyspaceRangeEndAt(t *testing.T) {
 	k := keyspace{"/p/", 6}
 	for n, want := range map[int64]string{0: "/p/000000", 500: "/p/000500", 999_999: "/p/999999", 1_000_000: "/p0", 1_000_499: "/p0"} {
 		if got := string(k.rangeEndAt(n)); got != want {

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-func TestSurvivorsMeetNoObjective(t *testing.T) {
+func TestLatencySLOIsNotMetIfManyOperationsFail(t *testing.T) {
 	for name, c := range map[string]struct {
 		report  Report
 		failure error
@@ -38,7 +38,7 @@ func TestSurvivorsMeetNoObjective(t *testing.T) {
 	}
 }
 
-func TestRateIsNotComparedWithDefaultThroughput(t *testing.T) {
+func TestFixedRateRunOmitsDefaultThroughputSLO(t *testing.T) {
 	r := Report{Schedule: &Schedule{Offered: 50}, Kinds: []KindReport{{Read: true, Throughput: 25}, {Throughput: 25}}}
 	r.SLOs = SLO{WriteThroughput: 20}.evaluate(r, SeedSLO())
 
@@ -50,7 +50,7 @@ func TestRateIsNotComparedWithDefaultThroughput(t *testing.T) {
 	assertPrints(t, r, "write_throughput: PASS", "SLO p99_latency")
 }
 
-func TestRunWithoutTargetIsCompletedOnlyInTheText(t *testing.T) {
+func TestRunWithoutSLOPrintsCompletedNotPassed(t *testing.T) {
 	r := Report{Operations: Operations{Succeeded: 1000}, Latency: Distribution{Count: 1000, P99: new(3.0)}}
 	r.SLOs = SLO{}.evaluate(r, SeedSLO())
 	r = r.Conclude(t.Context(), nil)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// TestSchedule: operations are due at even intervals, or at shorter and shorter
+// TestPacerSchedulesSteadyRateAndRamp: operations are due at even intervals, or at shorter and shorter
 // ones in a ramp, and their number fits the duration.
-func TestSchedule(t *testing.T) {
+func TestPacerSchedulesSteadyRateAndRamp(t *testing.T) {
 	steady := pacer{rate: 200}
 	if steady.due(0) != 0 || steady.due(1) != 5e6 || steady.due(200) != 1e9 || steady.count(time.Second) != 200 {
 		t.Errorf("steady: %d, %d, %d; %d", steady.due(0), steady.due(1), steady.due(200), steady.count(time.Second))

@@ -85,7 +85,7 @@ func TestPreparationFailsAtOnceIfNoWriteSucceeds(t *testing.T) {
 }
 
 // Deleting each key once proves that the preparation has written all of them.
-func TestPreparationOnRealEtcd(t *testing.T) {
+func TestPreparationWritesAllKeysOnRealEtcd(t *testing.T) {
 	suite.MainJob(t)
 	for _, flag := range []string{"--max-txn-ops=16", "--max-txn-ops=15", "--max-request-bytes=2000"} {
 		c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error", ExtraFlags: []string{flag}})
@@ -108,7 +108,7 @@ func confirmDeletions(kind string) *fake.Fault {
 	return &fake.Fault{Answer: func(context.Context) ([]byte, error) { return encode(&pb.DeleteRangeResponse{Deleted: 1}), nil }}
 }
 
-func TestPacedDeletePreparesOnlyWhatItCanUse(t *testing.T) {
+func TestPacedDeletePreparesOnlyNeededKeys(t *testing.T) {
 	for name, test := range map[string]struct {
 		change             func(*Config)
 		prepared, keySpace int64
@@ -135,7 +135,7 @@ func TestPacedDeletePreparesOnlyWhatItCanUse(t *testing.T) {
 	}
 }
 
-func TestWarmUpOfDeleteWritesOnlyPreparedKeys(t *testing.T) {
+func TestDeleteWarmUpWritesOnlyPreparedKeys(t *testing.T) {
 	suite.MainJob(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -150,7 +150,7 @@ func TestWarmUpOfDeleteWritesOnlyPreparedKeys(t *testing.T) {
 }
 
 // Ten clients whose calls take 100 ms send 100 requests a second, whatever the rate.
-func TestPreparationEstimatesItsEnd(t *testing.T) {
+func TestPreparationEstimatesRemainingTime(t *testing.T) {
 	for name, test := range map[string]struct {
 		rate float64
 		keys int64
@@ -205,7 +205,7 @@ func TestPreparationOfHugeKeySpaceNeedsLittleMemory(t *testing.T) {
 	})
 }
 
-func TestPreparationWritesEveryRound(t *testing.T) {
+func TestPreparationWritesAllBatches(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(fake.Script{Range: findsEveryKey})
 		cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Read, 10, 0, 5000
@@ -218,7 +218,7 @@ func TestPreparationWritesEveryRound(t *testing.T) {
 	})
 }
 
-func TestReportIsReadAfterAnAnnouncement(t *testing.T) {
+func TestReadReportSkipsLeadingText(t *testing.T) {
 	text := "etcd-monitor: writing 10,000 keys\n" + `{"schema": "` + Schema + `", "type": "read"}`
 	if r, err := ReadReport(strings.NewReader(text)); err != nil || r.Type != Read {
 		t.Errorf("%+v, %v", r.Type, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestFuseBlown(t *testing.T) {
+func TestFuseTripsAboveQuotaFraction(t *testing.T) {
 	full := cluster.Member{ID: 7, Label: "full", Status: &cluster.Status{DBSize: cluster.Known(int64(90))}}
 	for _, test := range []struct {
 		name   string
@@ -35,9 +35,9 @@ func TestFuseBlown(t *testing.T) {
 	}
 }
 
-// TestFuseConfigured: if neither Status nor the metrics have the quota, the
+// TestFuseFallsBackToConfiguredQuota: if neither Status nor the metrics have the quota, the
 // configured one is used, without a warning.
-func TestFuseConfigured(t *testing.T) {
+func TestFuseFallsBackToConfiguredQuota(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Binary: etcdtest.Binary(t, "3.5"), LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -57,9 +57,9 @@ func TestFuseConfigured(t *testing.T) {
 	}
 }
 
-// TestFuseByMetrics: a run does not start before the quotas from the metrics
+// TestFuseReadsQuotaFromMetrics: a run does not start before the quotas from the metrics
 // are known.
-func TestFuseByMetrics(t *testing.T) {
+func TestFuseReadsQuotaFromMetrics(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{
 		Members: 1, Binary: etcdtest.Binary(t, "3.5"), MetricsListener: true, LogLevel: "error",
@@ -74,9 +74,9 @@ func TestFuseByMetrics(t *testing.T) {
 	}
 }
 
-// TestNoEndpoints: without endpoints, the error says where they were expected,
+// TestNoEndpointsErrorNamesTheSource: without endpoints, the error says where they were expected,
 // and does not mention the quorum.
-func TestNoEndpoints(t *testing.T) {
+func TestNoEndpointsErrorNamesTheSource(t *testing.T) {
 	for want, c := range map[string]config.Cluster{
 		"no endpoints were found in the targets file t.yml": {TargetsFile: "t.yml"},
 		"no endpoints were found at example.com (dns_srv)":  {DNSSRV: "example.com"},

@@ -23,8 +23,8 @@ func TestPromise(t *testing.T) {
 	promise.Check(t, "benchmark", results)
 }
 
-// TestPromiseOfReports: "benchmark compare" reads the reports of released versions.
-func TestPromiseOfReports(t *testing.T) {
+// TestPromiseOldReportsRemainReadable: "benchmark compare" reads the reports of released versions.
+func TestPromiseOldReportsRemainReadable(t *testing.T) {
 	reread := func(file string) (before, after []byte) {
 		before, err := os.ReadFile(file)
 		if err != nil {

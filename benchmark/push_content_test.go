@@ -64,7 +64,7 @@ func distinctReport() Report {
 	return r
 }
 
-func TestWholePush(t *testing.T) {
+func TestPushMatchesGoldenFile(t *testing.T) {
 	began := time.Now().Unix()
 	gauges := pushed(t, distinctReport())
 
@@ -95,7 +95,7 @@ const missedEarlier = `{"data": [{
 }]}`
 
 // PUT replaces a group, and POST adds to it.
-func TestPushAfterAnEarlierOne(t *testing.T) {
+func TestPushReplacesOrKeepsEarlierResults(t *testing.T) {
 	for name, test := range map[string]struct {
 		groups      string
 		outcome     Outcome

@@ -94,7 +94,7 @@ func sampleReport() Report {
 	return r
 }
 
-func TestPush(t *testing.T) {
+func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	suite.Integration(t)
 	g, read := gateway(t)
 	g.Interval = time.Hour
@@ -235,8 +235,8 @@ func TestPrometheusScrapesResults(t *testing.T) {
 	}
 }
 
-// TestGatewaySecret: no error reveals a password in the URL.
-func TestGatewaySecret(t *testing.T) {
+// TestGatewayErrorsHidePassword: no error reveals a password in the URL.
+func TestGatewayErrorsHidePassword(t *testing.T) {
 	for _, url := range []string{"http://u:s3cret@127.0.0.1:1", "u:s3cret@127.0.0.1:1", "http://u:s3cret@127.0.0.1:port"} {
 		g := Gateway{URL: url}
 		for _, err := range []error{g.Push(t.Context(), Report{}, true), g.Delete(t.Context(), "prod", Write)} {

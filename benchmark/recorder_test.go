@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestQuantiles: accurate to three digits, exact at both ends, and missing if
+// TestHistogramQuantilesAreAccurate: accurate to three digits, exact at both ends, and missing if
 // there are too few samples.
-func TestQuantiles(t *testing.T) {
+func TestHistogramQuantilesAreAccurate(t *testing.T) {
 	s := newHistogram(fineDigits)
 	exact := make([]float64, 0, 5000)
 	r := suite.Random(t)

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRunAndPush runs each workload briefly on a real member, and checks what a Pushgateway receives.
-func TestRunAndPush(t *testing.T) {
+// TestEveryWorkloadRunsAndPushesResults runs each workload briefly on a real member, and checks what a Pushgateway receives.
+func TestEveryWorkloadRunsAndPushesResults(t *testing.T) {
 	suite.MainJob(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -65,9 +65,9 @@ func pushed(t *testing.T, r Report) map[string]float64 {
 	return gauges
 }
 
-// TestCounts: the report matches exactly what the members served, and no keys
+// TestReportMatchesServerRequestCounts: the report matches exactly what the members served, and no keys
 // are left.
-func TestCounts(t *testing.T) {
+func TestReportMatchesServerRequestCounts(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	for _, test := range []struct {

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
 
-// TestFindRate: ten clients whose calls take 20 ms achieve 500 operations per second.
-func TestFindRate(t *testing.T) {
+// TestFindRateFindsHighestSustainableRate: ten clients whose calls take 20 ms achieve 500 operations per second.
+func TestFindRateFindsHighestSustainableRate(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(withLatency(20 * time.Millisecond))
 		cfg.SLO.P99Seconds = 0.5
@@ -41,7 +41,7 @@ func TestFindRate(t *testing.T) {
 }
 
 // If the first rate is not achieved, there is no lower one to try, however good the latency is.
-func TestFindRateEndsIfTheFirstStepIsLate(t *testing.T) {
+func TestFindRateStopsIfFirstRateIsMissed(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(withLatency(100 * time.Millisecond))
 		cfg.Clients, cfg.SLO.P99Seconds = 4, 60 // Eight clients manage 80 operations a second.
@@ -79,7 +79,7 @@ func TestFindRateWritesOnlyMissingKeys(t *testing.T) {
 	}
 }
 
-func TestFindRateReportsOnlyTheLeaderChangesOfItsStep(t *testing.T) {
+func TestFindRateCountsLeaderChangesPerStep(t *testing.T) {
 	onFakes(t, 3, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		for _, s := range c.Servers() {
 			s.Tell(fake.Script{Range: findsEveryKey})

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestTLS: connections present our certificate and verify etcd's.
-func TestTLS(t *testing.T) {
+// TestRunUsesMutualTLS: connections present our certificate and verify etcd's.
+func TestRunUsesMutualTLS(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{TLS: etcdtest.TLS{Client: true, ClientAuth: true}, LogLevel: "error"})
 	cfg := configFor(t, c)
@@ -36,9 +36,9 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// TestPassword: all connections to an endpoint share one login, and the user
+// TestConnectionsShareOneLoginPerEndpoint: all connections to an endpoint share one login, and the user
 // only needs permission for the prefix.
-func TestPassword(t *testing.T) {
+func TestConnectionsShareOneLoginPerEndpoint(t *testing.T) {
 	suite.Integration(t)
 	const user, password = "bench", "correct horse"
 	c := etcdtest.New(t, etcdtest.Options{Auth: etcdtest.Auth{
@@ -70,8 +70,8 @@ func TestPassword(t *testing.T) {
 	}
 }
 
-// TestStaleTokens: a changed role makes all JWTs stale. The load and the clean-up log in again.
-func TestStaleTokens(t *testing.T) {
+// TestRunRenewsStaleJWTs: a changed role makes all JWTs stale. The load and the clean-up log in again.
+func TestRunRenewsStaleJWTs(t *testing.T) {
 	suite.Integration(t)
 	key := filepath.Join(t.TempDir(), "key")
 	etcdtest.OK(t, os.WriteFile(key, []byte("a key that signs the tokens"), 0o600))
@@ -96,9 +96,9 @@ func TestStaleTokens(t *testing.T) {
 	}
 }
 
-// TestWithoutPermission: with every engine and workload, the error names what the user lacks,
+// TestRunErrorNamesMissingPermission: with every engine and workload, the error names what the user lacks,
 // and nothing is written that could not be removed.
-func TestWithoutPermission(t *testing.T) {
+func TestRunErrorNamesMissingPermission(t *testing.T) {
 	suite.Integration(t)
 	auth := etcdtest.Auth{RootPassword: "root"}
 	lacks := map[string]string{"elsewhere": "read and write", "reader": "write", "writer": "read"}

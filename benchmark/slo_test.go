@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
 
-func TestSLO(t *testing.T) {
+func TestSLOEvaluateDetectsMissedTargets(t *testing.T) {
 	p99 := 0.2
 	r := Report{
 		Kinds:      []KindReport{{Name: "read", Read: true, Throughput: 900}, {Name: "write", Throughput: 100}, {Name: "delivery", Aside: true, Read: true, Throughput: 1e6}},
@@ -50,7 +50,7 @@ func TestSLO(t *testing.T) {
 	}
 }
 
-func TestTargetEqualsRate(t *testing.T) {
+func TestThroughputSLOAtOfferedRate(t *testing.T) {
 	for name, test := range map[string]struct {
 		latency time.Duration
 		clients int // on each of two connections
@@ -76,7 +76,7 @@ func TestTargetEqualsRate(t *testing.T) {
 }
 
 // With enough clients, every operation starts on time, and the backlog is inside etcd.
-func TestBacklogInTheServerMissesTheRate(t *testing.T) {
+func TestServerBacklogFailsThroughputSLO(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		cfg.Clients, cfg.SLO.WriteThroughput = 50, 100
 		cfg.Ready = func() {
@@ -91,7 +91,7 @@ func TestBacklogInTheServerMissesTheRate(t *testing.T) {
 	})
 }
 
-func TestMixedRunMeetsItsShares(t *testing.T) {
+func TestMixedRunMeetsReadAndWriteSLOs(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(fake.Script{Delay: 25 * time.Millisecond, Range: findsEveryKey})
 		cfg.Type, cfg.SLO = Mixed, SLO{ReadThroughput: 70, WriteThroughput: 30}
@@ -100,7 +100,7 @@ func TestMixedRunMeetsItsShares(t *testing.T) {
 	})
 }
 
-func TestVerdictsTellNumbersApart(t *testing.T) {
+func TestSLOSummaryAddsDigitsForCloseValues(t *testing.T) {
 	for want, s := range map[string]SLOResult{
 		"149.97/s, the target is at least 150.00/s": {Name: "write_throughput", Target: 150, Actual: new(149.97)},
 		"120/s, the target is at least 150/s":       {Name: "write_throughput", Target: 150, Actual: new(120.3)},

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
 
-func TestLongSyncsOfTheMeasurementAreNamed(t *testing.T) {
+func TestReportListsLongSyncsDuringRun(t *testing.T) {
 	const ms = time.Millisecond
 	fast := slices.Repeat([]time.Duration{ms / 10}, 2000)
 	earlier := []time.Duration{5000 * ms}

@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// TestSeconds tests that times have no exponent, also if they are long or rounded up.
-func TestSeconds(t *testing.T) {
+// TestPreciseSecondsHasNoExponent tests that times have no exponent, also if they are long or rounded up.
+func TestPreciseSecondsHasNoExponent(t *testing.T) {
 	t.Parallel()
 	for s, want := range map[float64]string{
 		0: "0 ns", 0.0009994: "999 µs", 0.0009996: "1 ms", 0.01234: "12.3 ms", 0.9996: "1 s", 99.94: "99.9 s", 999.6: "1000 s", 3600: "3600 s",
@@ -20,7 +20,7 @@ func TestSeconds(t *testing.T) {
 	}
 }
 
-func TestTextIsRounded(t *testing.T) {
+func TestTextReportRoundsNumbers(t *testing.T) {
 	t.Parallel()
 	for want, r := range map[string]Report{
 		"offered 50/s, achieved 50/s;":           {Schedule: &Schedule{Offered: 50, Achieved: 50.0128}},
@@ -36,7 +36,7 @@ func TestTextIsRounded(t *testing.T) {
 	}
 }
 
-func TestJSONIsNotRounded(t *testing.T) {
+func TestJSONReportDoesNotRoundNumbers(t *testing.T) {
 	t.Parallel()
 	var text strings.Builder
 	err := Report{Schedule: &Schedule{Achieved: 50.0128}}.WriteJSON(&text)
@@ -45,7 +45,7 @@ func TestJSONIsNotRounded(t *testing.T) {
 	}
 }
 
-func TestSettingsHaveNoExponent(t *testing.T) {
+func TestSettingsDiffPrintsNoExponent(t *testing.T) {
 	t.Parallel()
 	before := Report{Settings: Settings{KeySpace: 1_000_000}}
 	after := Report{Settings: Settings{KeySpace: 1_000_001}}
@@ -54,7 +54,7 @@ func TestSettingsHaveNoExponent(t *testing.T) {
 	}
 }
 
-func TestMissedTargetLooksDifferent(t *testing.T) {
+func TestMissedSLONeverPrintsEqualValues(t *testing.T) {
 	t.Parallel()
 	for name, direction := range map[string]float64{"write_throughput": -1, "p99_latency": 1, "error_rate": 1} {
 		for _, target := range []float64{0.001, 0.05, 0.5, 1, 10, 50, 100, 1000, 20_000} {

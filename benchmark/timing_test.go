@@ -84,8 +84,8 @@ func assertPrints(t *testing.T, r Report, parts ...string) {
 	}
 }
 
-// TestPacing: each operation starts when it is due, and those of the ramp and the warm-up are not measured.
-func TestPacing(t *testing.T) {
+// TestPacedRunStartsOperationsOnTime: each operation starts when it is due, and those of the ramp and the warm-up are not measured.
+func TestPacedRunStartsOperationsOnTime(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		cfg.Ramp, cfg.Warmup = 2*time.Second, time.Second
 		r := mustComplete(t, cfg, Operations{Succeeded: 300})
@@ -101,8 +101,8 @@ func TestPacing(t *testing.T) {
 	})
 }
 
-// TestClosedLoop: without a rate, the throughput is the number of clients divided by the latency.
-func TestClosedLoop(t *testing.T) {
+// TestClosedLoopThroughputFollowsLatency: without a rate, the throughput is the number of clients divided by the latency.
+func TestClosedLoopThroughputFollowsLatency(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(withLatency(80 * time.Millisecond))
 		cfg.Rate, cfg.Ramp = 0, time.Second
@@ -114,9 +114,9 @@ func TestClosedLoop(t *testing.T) {
 	})
 }
 
-// TestStall: if the server stalls for a second, the report shows a second, although
+// TestLatencyIncludesQueueingDuringStall: if the server stalls for a second, the report shows a second, although
 // fewer than one in a hundred operations were in flight.
-func TestStall(t *testing.T) {
+func TestLatencyIncludesQueueingDuringStall(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		cfg.Duration = 15 * time.Second
 		cfg.Ready = after(2*time.Second, func() { stall(c.Server(0), time.Second) })
@@ -129,8 +129,8 @@ func TestStall(t *testing.T) {
 	})
 }
 
-// TestTimeout: a stall fails the call of each client only if it is longer than the timeout, and costs no connection.
-func TestTimeout(t *testing.T) {
+// TestStallFailsCallsOnlyBeyondTimeout: a stall fails the call of each client only if it is longer than the timeout, and costs no connection.
+func TestStallFailsCallsOnlyBeyondTimeout(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		cfg.Ready = after(time.Second, func() { stall(c.Server(0), cfg.Timeout-simulated.RoundTrip) })
 		mustComplete(t, cfg, Operations{Succeeded: 300})
@@ -144,8 +144,8 @@ func TestTimeout(t *testing.T) {
 	})
 }
 
-// TestSlow: the report counts operations that were due but never sent, because etcd was too slow.
-func TestSlow(t *testing.T) {
+// TestReportCountsOperationsNeverSent: the report counts operations that were due but never sent, because etcd was too slow.
+func TestReportCountsOperationsNeverSent(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(withLatency(70 * time.Millisecond))
 		cfg.Duration, cfg.Rate = time.Second, 1000
@@ -163,9 +163,9 @@ func TestSlow(t *testing.T) {
 	})
 }
 
-// TestLeaderMoves: connections follow the leader at the next observation. Calls in flight on
+// TestConnectionsMoveToNewLeader: connections follow the leader at the next observation. Calls in flight on
 // the old connections end there.
-func TestLeaderMoves(t *testing.T) {
+func TestConnectionsMoveToNewLeader(t *testing.T) {
 	onFakes(t, 3, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(fake.Script{Before: func(_ context.Context, method string) error {
 			if method == "KV/Put" {
@@ -188,8 +188,8 @@ func TestLeaderMoves(t *testing.T) {
 	})
 }
 
-// TestFuseBlowsAtTheNextObservation: the load ends within a second, and the report keeps its results.
-func TestFuseBlowsAtTheNextObservation(t *testing.T) {
+// TestFuseStopsRunAtNextObservation: the load ends within a second, and the report keeps its results.
+func TestFuseStopsRunAtNextObservation(t *testing.T) {
 	full := fake.Script{Status: func(r *pb.StatusResponse) { r.DbSize = r.DbSizeQuota / 10 * 9 }}
 	for reason, change := range map[string]func(*fake.Cluster){
 		"the leader changed": func(c *fake.Cluster) { c.Elect(1) },
@@ -210,8 +210,8 @@ func TestFuseBlowsAtTheNextObservation(t *testing.T) {
 	}
 }
 
-// TestReconnect: a run survives a member that is back within the dial timeout, and otherwise ends.
-func TestReconnect(t *testing.T) {
+// TestRunReconnectsWithinDialTimeout: a run survives a member that is back within the dial timeout, and otherwise ends.
+func TestRunReconnectsWithinDialTimeout(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		wire := func(w fake.Wire) {
 			if err := c.Server(0).Wire(w); err != nil {
@@ -239,8 +239,8 @@ func TestReconnect(t *testing.T) {
 	})
 }
 
-// TestLoginIsRenewed: only the operation that meets the invalid token fails.
-func TestLoginIsRenewed(t *testing.T) {
+// TestRunLogsInAgainAfterInvalidToken: only the operation that meets the invalid token fails.
+func TestRunLogsInAgainAfterInvalidToken(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(fake.Script{Token: "first"})
 		cfg.Cluster.Auth = config.Auth{Username: "root", Password: "secret"}
@@ -249,8 +249,8 @@ func TestLoginIsRenewed(t *testing.T) {
 	})
 }
 
-// TestMissingEvents: a run waits one timeout for the events of its watches, which a fake never sends.
-func TestMissingEvents(t *testing.T) {
+// TestWatchRunCountsMissingEvents: a run waits one timeout for the events of its watches, which a fake never sends.
+func TestWatchRunCountsMissingEvents(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, _ *fake.Cluster, cfg Config) {
 		cfg.Type = Watch
 		r := mustComplete(t, cfg, Operations{Succeeded: 300})
@@ -262,8 +262,8 @@ func TestMissingEvents(t *testing.T) {
 	})
 }
 
-// TestCleanupTimeout: if the member stops responding, the clean-up ends in time and names what is left.
-func TestCleanupTimeout(t *testing.T) {
+// TestCleanupTimesOutAndReportsLeftovers: if the member stops responding, the clean-up ends in time and names what is left.
+func TestCleanupTimesOutAndReportsLeftovers(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		var began time.Time
 		cfg.Progress = func(p Progress) {

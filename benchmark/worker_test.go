@@ -20,9 +20,9 @@ func (c *recordingConn) Send(call *rpc.Call) { c.sent = append(c.sent, call) }
 func (c *recordingConn) Flush()              { c.flushes++ }
 func (c *recordingConn) Close() error        { return nil }
 
-// TestUnsent: a call that a connection could not send goes to its replacement,
+// TestUnsentCallIsRetriedOnNewConnection: a call that a connection could not send goes to its replacement,
 // and waits for it if necessary.
-func TestUnsent(t *testing.T) {
+func TestUnsentCallIsRetriedOnNewConnection(t *testing.T) {
 	for _, moved := range []bool{true, false} {
 		d := &driver{observer: &observer{initialEndpoints: []string{"a"}}, recorders: map[recorderKey]*recorder{}, kinds: 1}
 		w := newWorker(d, 0, 1)

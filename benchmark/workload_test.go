@@ -9,8 +9,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// TestTemplates: an encoded message has the values that were patched into it.
-func TestTemplates(t *testing.T) {
+// TestRequestTemplateIsPatchedCorrectly: an encoded message has the values that were patched into it.
+func TestRequestTemplateIsPatchedCorrectly(t *testing.T) {
 	c := Default()
 	c.Type, c.KeySpace = Txns, 500
 	k := newKeyspace(c, "abcdef")
@@ -38,7 +38,7 @@ func TestTemplates(t *testing.T) {
 	}
 }
 
-func TestField(t *testing.T) {
+func TestVarintField(t *testing.T) {
 	for count, more := range map[int64]bool{0: false, 1: true, 12345: true} {
 		m, err := proto.Marshal(&pb.RangeResponse{
 			Header: &pb.ResponseHeader{Revision: 4, MemberId: 9}, Count: count, More: more,

@@ -30,7 +30,7 @@ var sweptElsewhere = []struct{ sites, dir, test string }{
 	{"internal/keep/backup/objectstore/access/", "internal/keep/backup/objectstore/access", "TestSTSErrorsAreReportedWithoutSecrets"},
 	{"internal/keep/backup/objectstore/", "internal/change/ctl", "TestSoakObjectStoreFaults"},
 	// Benchmarks and operations run on request, and a failed request is their result.
-	{"benchmark/", "benchmark", "TestErrors"},
+	{"benchmark/", "benchmark", "TestRejectedRequestsAreCountedByCode"},
 	{"internal/change/ops/", "internal/change/ops", "TestRun"},
 	{"internal/collect/etcd/changes.go", "internal/change/ctl", "TestLiveCensusFailsOnLeaderLoss"},
 	// These files carry the requests of others.
