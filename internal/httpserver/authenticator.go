@@ -26,14 +26,14 @@ type Authenticator struct {
 	now     func() time.Time
 	files   fileErrors
 
-	static        *staticTokens  // nil for none; the same for the next fields
-	signed        []*issuer      // the provider, and the operator's own keys
-	introspection *introspection // for tokens without a known signer
+	static        *staticTokens  // nil if not configured, as are the following fields
+	signed        []*issuer      // the OIDC provider and the JWT public key file
+	introspection *introspection // verifies tokens that no configured issuer has signed
 	login         *Login
 }
 
-// NewAuthenticator returns nil if nothing is configured. It does not connect to the
-// provider: etcd-monitor must start even if the provider is down.
+// NewAuthenticator returns an Authenticator for the methods configured in c, or nil if there are none. It
+// does not connect to the provider, because etcd-monitor must start even if the provider is down.
 func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authenticator {
 	a := &Authenticator{log: log, now: time.Now, outages: newOutages(log)}
 	now := func() time.Time { return a.now() }
@@ -76,7 +76,7 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 	return a
 }
 
-// Login returns the login for users of the page; nil for none.
+// Login returns the browser login for the status page, or nil if it is disabled.
 func (a *Authenticator) Login() *Login {
 	if a == nil {
 		return nil
@@ -87,14 +87,14 @@ func (a *Authenticator) Login() *Login {
 // maxToken is the maximum length of a token, in bytes.
 const maxToken = 8 << 10
 
-// errNotOurs means that the token may belong to another issuer.
+// errNotOurs means that the token is not from this issuer, so another issuer should be tried.
 var errNotOurs = errors.New("the token is not from a configured issuer")
 
 // errUnavailable means that the token cannot be verified at the moment.
 var errUnavailable = errors.New("the identity provider is unavailable")
 
-// identify returns the caller of r; the zero Caller if r has no credentials or an
-// expired session. An invalid token is an error.
+// identify returns the caller of r, or the zero Caller if r has no credentials or its session has expired. An
+// invalid token is an error.
 func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 	if a == nil {
 		return Caller{}, nil
@@ -127,7 +127,7 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 	return caller, nil
 }
 
-// bearer tries each configured kind of token in turn.
+// bearer verifies a bearer token by trying each configured method in turn.
 func (a *Authenticator) bearer(ctx context.Context, token string) (Caller, error) {
 	if a.static != nil {
 		caller, err := a.static.find(token)
@@ -159,8 +159,8 @@ func (a *Authenticator) bearer(ctx context.Context, token string) (Caller, error
 	return Caller{}, failed
 }
 
-// fileErrors has the files that could not be read the last time, so that it is logged once,
-// not for each request. The zero value is empty.
+// fileErrors tracks which files failed their most recent read, so that a failure is logged once rather than
+// for every request. The zero value is ready to use.
 type fileErrors struct{ failed sync.Map }
 
 // record records the result of reading a file, and reports whether it has just become unusable.
@@ -169,18 +169,18 @@ func (u *fileErrors) record(path string, err error) bool {
 	return err != nil && was != true
 }
 
-// staticTokens are the tokens of a file, which is read again when it changes. If the
-// file is invalid, all of its tokens are rejected.
+// staticTokens holds the tokens from the tokens file, which is parsed again when it changes. If the file is
+// invalid, all of its tokens are rejected.
 type staticTokens struct {
 	path string
 
-	mu   sync.Mutex // guards what follows
-	text []byte     // from which all was parsed; nil at first
+	mu   sync.Mutex // guards the fields below
+	text []byte     // file content that was last parsed; nil before the first read
 	all  map[[sha256.Size]byte]config.Token
 }
 
-// find returns the owner of a token; the zero Caller if it is not in the file. The
-// look-up is by hash, so its duration reveals nothing about the tokens.
+// find returns the owner of a token, or the zero Caller if the token is not in the file. Tokens are looked up
+// by hash, so the timing reveals nothing about them.
 func (s *staticTokens) find(token string) (Caller, error) {
 	text, err := textfile.ReadRegular(s.path, config.MaxFile)
 	if err != nil {

@@ -15,57 +15,59 @@ import (
 
 // Caller is the sender of a request.
 type Caller struct {
-	Name   string // of the user, certificate or token; "" without credentials
+	Name   string // user, certificate or token name; "" without credentials
 	Method Method // how the caller authenticated
 	Groups []string
-	// Known: the name is verified, so it can be given permissions. The name in a
-	// certificate is not, if its authority issues certificates to anybody.
+	// Known is true if Name has been verified and can therefore be granted permissions. It is false for a
+	// client certificate if no client CA is configured, because public CAs issue certificates to anyone.
 	Known bool
 	Local bool // the request comes from this host, and not through a proxy
-	// ForPath: the caller has the Token for the path of the request.
+	// ForPath is true if the caller presented the Token that is configured for the request's path.
 	ForPath bool
 }
 
-// Method is a way to authenticate.
+// Method is an authentication method.
 type Method string
 
-// The ways to authenticate.
+// These are the supported authentication methods.
 const (
-	Anonymous       Method = ""              // not at all
-	ByPassword      Method = "password"      // of a user of the web configuration
-	ByCertificate   Method = "certificate"   // signed by the authority that the web configuration names
-	ByToken         Method = "token"         // of Options.Tokens, or of the file of tokens
-	ByOIDC          Method = "oidc"          // token of the OpenID Connect provider, or a login there
+	Anonymous       Method = ""              // no credentials
+	ByPassword      Method = "password"      // basic auth user from the web configuration
+	ByCertificate   Method = "certificate"   // client certificate signed by the web configuration's CA
+	ByToken         Method = "token"         // static token from Options.Tokens or the tokens file
+	ByOIDC          Method = "oidc"          // OpenID Connect token or login session
 	ByJWT           Method = "jwt"           // token signed with a configured key
-	ByIntrospection Method = "introspection" // token that its issuer has confirmed
+	ByIntrospection Method = "introspection" // opaque token verified by the introspection endpoint
 )
 
 // Token is a bearer token that gives access to a single path.
 type Token struct {
-	Name string // for Caller
-	File string // has the token on one line; read for each request, so that the token can be replaced
-	Path string // to which it gives access, including the prefix
+	Name string // becomes Caller.Name
+	File string // contains the token on one line; read for each request to allow rotation
+	Path string // URL path that the token grants access to, including the prefix
 }
 
-// requestInfo is what the server knows about a request. It is in the request's context.
+// requestInfo holds the authentication result for a request. It is stored in the request's context.
 type requestInfo struct {
 	server  *Server
 	caller  Caller
-	refusal *Error // why the caller may not change anything; nil if it may
+	refusal *Error // reason why the caller may not make changes; nil if changes are allowed
 }
 
 type infoKey struct{}
 
-// CallerOf returns the caller of the request with this context.
+// CallerOf returns the caller that is stored in a request's context.
 func CallerOf(ctx context.Context) Caller {
 	info, _ := ctx.Value(infoKey{}).(requestInfo)
 	return info.caller
 }
 
-// Authorize is for routes that change something. It returns nil if the caller is
-// allowed to. If the web configuration requires authentication, that is every
-// authenticated caller; otherwise, on the path of a Token, callers with that token;
-// otherwise only this host. Requests through a proxy do not count as from this host.
+// Authorize returns nil if the caller may use routes that make changes. The first matching rule applies:
+//
+//   - If the web configuration requires authentication, every authenticated caller is allowed.
+//   - On the path of a Token, only callers with that token are allowed.
+//   - Otherwise, only callers on this host are allowed. Proxied requests do not count as local.
+//
 // Errors are of type *Error, with status 401, 403 or 503.
 func Authorize(ctx context.Context) error {
 	info, ok := ctx.Value(infoKey{}).(requestInfo)
@@ -90,9 +92,9 @@ var errBehindProxy = &Error{
 		"because local and remote clients look the same behind a proxy on this host (api.external_url)",
 }
 
-// identify returns the caller of r, or a refusal if the web configuration rejects it. It
-// also sets the configured headers. A password takes precedence over a token or session,
-// and these over a certificate, which may belong to a proxy.
+// identify returns the caller of r, or an error if the web configuration rejects the request. It also sets
+// the configured response headers. A password takes precedence over a token or session. All of these take
+// precedence over a client certificate, which may belong to a proxy.
 func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) {
 	info := requestInfo{server: s}
 	var trusted bool
@@ -144,9 +146,9 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	return info, refusal
 }
 
-// valid reports whether the credentials of r still identify the same caller. They may have
-// been revoked, or the login may have ended. If that is unknown, because the provider does
-// not respond or the web configuration is unreadable, they remain valid.
+// valid reports whether the credentials of r still identify the same caller, which is not the case after they
+// are revoked or the session ends. If they cannot be checked, because the provider is not responding or the
+// web configuration is unreadable, they are assumed to be valid.
 func (i *requestInfo) valid(r *http.Request) bool {
 	now, refusal := i.server.identify(http.Header{}, r)
 	if refusal != nil {
@@ -161,16 +163,15 @@ func isLoopback(address string) bool {
 	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
-// proxyHeaders are the headers in which proxies name their client, besides
-// X-Forwarded-*.
+// proxyHeaders lists the headers, other than X-Forwarded-*, that proxies add to identify the original client.
 var proxyHeaders = []string{
 	"Forwarded", "Via", "X-Real-Ip", "X-Client-Ip", "X-Cluster-Client-Ip", "X-Original-Forwarded-For",
 	"X-Originating-Ip", "X-Envoy-External-Address", "True-Client-Ip", "Cf-Connecting-Ip", "Fastly-Client-Ip",
 }
 
-// forwarded reports whether r may have come through a proxy. Some proxies add a header.
-// HAProxy adds none by default, but keeps the Host of the client; nginx keeps neither,
-// but uses HTTP/1.0. Checking Host also protects against DNS rebinding.
+// forwarded reports whether r may have come through a proxy. Some proxies add a header. By default, HAProxy
+// adds none but preserves the client's Host header, and nginx does neither but uses HTTP/1.0. Checking Host
+// also protects against DNS rebinding.
 func forwarded(r *http.Request) bool {
 	if !r.ProtoAtLeast(1, 1) || !isLoopback(r.Host) {
 		return true
@@ -183,8 +184,8 @@ func forwarded(r *http.Request) bool {
 	return false
 }
 
-// checkToken returns the token of the Options for the path of r, nil if there is none, and an
-// error if r does not have it.
+// checkToken returns the entry in Options.Tokens for the path of r, or nil if there is none. It also returns
+// an error if r does not present that token or the token file is unreadable.
 func (s *Server) checkToken(r *http.Request) (*Token, *Error) {
 	for i := range s.opts.Tokens {
 		token := &s.opts.Tokens[i]
@@ -209,7 +210,7 @@ func (s *Server) checkToken(r *http.Request) (*Token, *Error) {
 	return nil, nil
 }
 
-// readToken reads a file of one line.
+// readToken reads a token or secret from a single-line file. An empty file is an error.
 func readToken(name string) (string, error) {
 	text, err := textfile.Secret(name)
 	token := strings.TrimSpace(text)

@@ -10,14 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/compress"
 )
 
-// Body is a complete response in memory, so that a slow client does not block its source.
+// Body is a response body that is fully buffered in memory, so that a slow client does not block the code
+// that produced it.
 type Body struct {
-	coding string // "" for none
+	coding string // Content-Encoding; "" if uncompressed
 	bytes  []byte
 }
 
-// ReadBody reads the response to r completely, and compresses it if the client accepts
-// that.
+// ReadBody buffers all data in from as the response body for r. It compresses the body if the client accepts
+// compression.
 func ReadBody(r *http.Request, from io.Reader) (*Body, error) {
 	coding, writer := compress.Coding(r)
 	var buf bytes.Buffer
@@ -31,7 +32,7 @@ func ReadBody(r *http.Request, from io.Reader) (*Body, error) {
 	return &Body{coding: coding, bytes: buf.Bytes()}, err
 }
 
-// Send sends content as the response to r, compressed if the client accepts that.
+// Send writes content as the response to r. It compresses the content if the client accepts compression.
 func Send(w http.ResponseWriter, r *http.Request, content []byte) error {
 	body, err := ReadBody(r, bytes.NewReader(content))
 	if err == nil {
@@ -40,7 +41,7 @@ func Send(w http.ResponseWriter, r *http.Request, content []byte) error {
 	return err
 }
 
-// Send sends b. Set other headers before. Errors of the connection are ignored.
+// Send writes b to w and ignores write errors. Set any other headers before calling it.
 func (b *Body) Send(w http.ResponseWriter) {
 	h := w.Header()
 	h.Add("Vary", "Accept-Encoding")

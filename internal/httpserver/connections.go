@@ -11,34 +11,34 @@ import (
 	"time"
 )
 
-// connections limits the number of connections. New ones are always accepted: beyond the
-// limit, another one is closed, see victim. If new connections had to wait instead, anybody
-// could block scrapes and health checks by opening connections.
+// connections limits the number of open connections. A new connection is always accepted, and an existing one
+// is closed if the limit is exceeded (see selectVictim). If new connections had to wait instead, anyone could
+// block scrapes and health checks by opening connections.
 type connections struct {
 	limit int
 
-	mu  sync.Mutex // guards what follows
+	mu  sync.Mutex // guards the fields below
 	all map[net.Conn]*connection
 }
 
 type connection struct {
 	client string // see ClientOf
 	state  http.ConnState
-	since  time.Time // of the state
-	vital  bool      // its last request was for one of Options.Vital
+	since  time.Time // when the connection entered state
+	vital  bool      // the last request was for a path in Options.Vital
 }
 
-// firstRequestGrace is the time within which clients send their first request.
+// firstRequestGrace is how long a new connection may go without a request before it counts as idle.
 const firstRequestGrace = time.Second
 
-// idle reports whether nothing is lost if c is closed.
+// idle reports whether c can be closed without interrupting a request.
 func (c *connection) idle(now time.Time) bool {
 	return c.state == http.StateIdle || c.state == http.StateNew && now.Sub(c.since) > firstRequestGrace
 }
 
-// connectionsFor returns the maximum number of connections for a process that may have so
-// many files open; 0 means that this is unknown. The other half is for members and
-// storage: without it, a shortage of our own would look like an outage of etcd.
+// connectionsFor returns the connection limit for a process with the given open file limit, where 0 means
+// unknown. Half of the file descriptors are left for etcd members and storage, because running out of
+// descriptors would otherwise look like an etcd outage.
 func connectionsFor(files int) int {
 	if files <= 0 {
 		return defaultMaxConnections
@@ -50,7 +50,7 @@ func newConnections(limit int) *connections {
 	return &connections{limit: limit, all: map[net.Conn]*connection{}}
 }
 
-// track is for http.Server.ConnState.
+// track is the http.Server.ConnState hook. It records state changes and enforces the limit.
 func (c *connections) track(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,7 +60,7 @@ func (c *connections) track(conn net.Conn, state http.ConnState) {
 		delete(c.all, conn)
 	case tracked != nil:
 		tracked.state, tracked.since = state, time.Now()
-	case state == http.StateNew: // otherwise, it was closed here
+	case state == http.StateNew: // an untracked connection in any other state was evicted
 		c.all[conn] = &connection{client: ClientOf(conn.RemoteAddr().String()), state: state, since: time.Now()}
 		if len(c.all) > c.limit {
 			c.close(c.victim(conn))
@@ -68,12 +68,15 @@ func (c *connections) track(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// victim selects the connection to close for the newest one. Idle ones come first. Then
-// requests for Options.Vital and all others each have half of the connections, and may use those
-// that the other half leaves free. The larger half gives up a connection of the client that
-// has most, because one client must not use up what others need; of these, the oldest. In a
-// flood, this may end a slow request, sooner behind an ingress, whose clients share an
-// address. The caller holds mu.
+// victim selects the connection to close to make room for newest. The caller must hold mu.
+//
+// Idle connections are closed first. Busy connections are divided into two classes: those for paths in
+// Options.Vital and all others. Each class is entitled to half of the limit and may use whatever the other
+// leaves free. Within the larger class, the victim is the oldest connection of the client that has the most,
+// so that one client cannot starve the others.
+//
+// During a flood, this may interrupt a slow request. That is more likely behind an ingress, where all
+// clients share one address.
 func (c *connections) victim(newest net.Conn) net.Conn {
 	now := time.Now()
 	halves, clients := map[bool]int{}, map[connection]int{}
@@ -105,7 +108,7 @@ func (c *connections) victim(newest net.Conn) net.Conn {
 	return found
 }
 
-// close closes a connection; nil for none. The caller holds mu.
+// close closes conn and stops tracking it. It does nothing if conn is nil. The caller must hold mu.
 func (c *connections) close(conn net.Conn) {
 	if conn == nil {
 		return
@@ -119,12 +122,12 @@ func (c *connections) close(conn net.Conn) {
 
 type connKey struct{}
 
-// withConn is for http.Server.ConnContext.
+// withConn is the http.Server.ConnContext hook. It stores conn in the context.
 func withConn(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, conn)
 }
 
-// mark records for which half of the connections the request with this context counts.
+// mark records whether the connection stored in ctx is serving a path in Options.Vital.
 func (c *connections) mark(ctx context.Context, vital bool) {
 	conn, _ := ctx.Value(connKey{}).(net.Conn)
 	c.mu.Lock()
@@ -134,8 +137,8 @@ func (c *connections) mark(ctx context.Context, vital bool) {
 	}
 }
 
-// ClientOf returns the host of a remote address. Of an IPv6 address, it returns the /64
-// network, because one host can use all of it.
+// ClientOf returns the host part of a remote address, to identify the client. For IPv6 it returns the /64
+// network, because a single host can use any address in that network.
 func ClientOf(address string) string {
 	host := HostOf(address)
 	ip, err := netip.ParseAddr(host)

@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// Error is an error with the status and message of the response.
+// Error is an error that carries the HTTP status and the message to send to the client.
 type Error struct {
-	Status     int           // of the response
-	Message    string        // for the caller; "" for the text of the status
-	Err        error         // the cause, only for the log; may be nil
-	RetryAfter time.Duration // after which the caller may retry; 0 for no header
+	Status     int           // HTTP status code
+	Message    string        // sent to the client; "" for the standard status text
+	Err        error         // underlying cause, which is logged but not sent; may be nil
+	RetryAfter time.Duration // value of the Retry-After header; 0 omits the header
 }
 
 // Error returns the message and the cause.
@@ -39,7 +39,7 @@ func (e *Error) answer(w http.ResponseWriter) {
 	http.Error(w, e.message(), e.Status)
 }
 
-// SetHeader sets the headers that belong to the error.
+// SetHeader sets the Retry-After and WWW-Authenticate headers if the error calls for them.
 func (e *Error) SetHeader(h http.Header) {
 	if e.RetryAfter > 0 {
 		h.Set("Retry-After", strconv.Itoa(int(math.Ceil(e.RetryAfter.Seconds()))))
@@ -49,16 +49,15 @@ func (e *Error) SetHeader(h http.Header) {
 	}
 }
 
-// Handler serves f. If f returns an *Error, its status and message are sent; for any
-// other error, status 500 without details. If the response has already begun, the
-// connection is closed instead, so that a partial response does not look complete.
-// Causes are logged.
+// Handler adapts f to an http.Handler. If f returns an *Error, its status and message are sent. Any other
+// error results in status 500 without details. If the response has already begun, the connection is closed
+// instead, so that a partial response does not look complete. The underlying cause is logged.
 func Handler(log *slog.Logger, f func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return HandlerWithFormat(log, f, func(w http.ResponseWriter, _ *http.Request, e *Error, _ error) { e.answer(w) })
 }
 
-// HandlerWithFormat is Handler with another format for errors: send writes the response for e,
-// which was found in err or created for it.
+// HandlerWithFormat is like Handler, but calls send to write error responses. It passes both the error that f
+// returned and the *Error that was extracted from it or created for it.
 func HandlerWithFormat(log *slog.Logger, f func(http.ResponseWriter, *http.Request) error,
 	send func(w http.ResponseWriter, r *http.Request, e *Error, err error),
 ) http.Handler {
@@ -82,9 +81,9 @@ func HandlerWithFormat(log *slog.Logger, f func(http.ResponseWriter, *http.Reque
 	})
 }
 
-// levelOf returns the log level for the cause of e: error if etcd-monitor itself has a
-// problem; debug if the caller, its connection or another server has one, because
-// anybody could fill the log with those.
+// levelOf returns the level at which to log the cause of e. Problems in etcd-monitor itself are logged as
+// errors. Problems with the client, its connection or another server are logged at debug level, because
+// anyone could otherwise flood the log.
 func levelOf(r *http.Request, w *Recorder, e *Error) slog.Level {
 	gone := w.err != nil || errors.Is(context.Cause(r.Context()), context.Canceled)
 	if !gone && (e.Status == http.StatusInternalServerError || e.Status == http.StatusServiceUnavailable) {

@@ -2,6 +2,5 @@
 
 package httpserver
 
-// maxFiles returns how many files and connections the process may have open; 0 if that is
-// unknown.
+// maxFiles returns 0, because the open file limit is unknown on this platform.
 func maxFiles() int { return 0 }

@@ -4,8 +4,8 @@ package httpserver
 
 import "syscall"
 
-// maxFiles returns how many files and connections the process may have open; 0 if that is
-// unknown. Go has raised the soft limit to the hard one.
+// maxFiles returns the process's open file limit, or 0 if it is unknown. The Go runtime has already raised
+// the soft limit to the hard limit.
 func maxFiles() int {
 	var l syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {

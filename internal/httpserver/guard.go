@@ -16,39 +16,39 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// guard enforces the web configuration for each request. The file is read each time, so
-// that passwords and certificates can be replaced. An empty or truncated file would open
-// the server to everybody, so the guard remembers every protection that the file has
-// required since the start, and responds with 503 while one is missing. To remove one on
-// purpose, restart.
+// guard enforces the web configuration for each request. The file is read each time, so that passwords
+// and certificates can be rotated. An empty or truncated file would leave the server unprotected, so the
+// guard remembers every requirement that the file has contained since startup, and responds with 503 while
+// any of them is missing. Removing a requirement on purpose takes a restart.
 //
 // Certificates are checked for each request, not only in the handshake, because resumed
 // TLS sessions skip that check.
 type guard struct {
 	file  *configFile
 	log   *slog.Logger
-	limit *rate.Limiter // nil for none
+	limit *rate.Limiter // nil if there is no rate limit
 
-	bcrypt sync.Mutex // held while hashing, which is slow on purpose, so that a flood occupies only one core
+	bcrypt sync.Mutex // serialises the slow bcrypt hashing, so that a flood occupies only one core
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	want   protection
-	status int // of all responses while the file is invalid; 0 while it is valid
-	// verified has digests of correct passwords. Wrong passwords are not stored, so they
-	// cannot fill it.
+	status int // HTTP status returned while the file is invalid; 0 while it is valid
+	// verified caches the digests of correct passwords. Wrong passwords are not stored, so they cannot fill
+	// the cache.
 	verified map[[sha256.Size]byte]struct{}
 }
 
-// maxVerified is the maximum size of guard.verified. More users than that only cost time.
+// maxVerified is the maximum number of entries in guard.verified. Additional users can still log in, but
+// cause more bcrypt hashing.
 const maxVerified = 256
 
 // protection is what a web configuration requires of clients.
 type protection struct {
 	users, tls, sans bool
-	cert             int // 0: none; 1: any certificate; 2: one that our CA signed
+	cert             int // 0: none; 1: any certificate; 2: a certificate signed by the client CA
 }
 
-// protectionOf returns what c requires.
+// protectionOf returns the client requirements in the web configuration c.
 func protectionOf(c *web.Config) protection {
 	p := protection{
 		users: len(c.Users) > 0,
@@ -69,7 +69,7 @@ func (p protection) and(q protection) protection {
 	return protection{p.users || q.users, p.tls || q.tls, p.sans || q.sans, max(p.cert, q.cert)}
 }
 
-// newGuard checks the file at path and remembers what it requires.
+// newGuard validates the web configuration file at path and records its initial requirements.
 func newGuard(path string, log *slog.Logger) (*guard, error) {
 	file := &configFile{path: path}
 	c, err := file.read()
@@ -89,16 +89,16 @@ func newGuard(path string, log *slog.Logger) (*guard, error) {
 	return g, nil
 }
 
-// admit returns the caller of r, as far as the web configuration requires authentication;
-// trusted is false if it requires none. The refusal has status 401 only if nothing but
-// the password is missing. admit also sets the configured headers.
+// admit authenticates r against the web configuration and sets the configured response headers. The result
+// trusted is true only if the configuration requires authentication and the caller has passed it. A refusal
+// has status 401 only if a valid password is all that is missing.
 func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bool, refusal *Error) {
 	c, err := g.file.read()
 	if err != nil {
 		g.report(http.StatusInternalServerError, err)
 		return Caller{}, false, &Error{Status: http.StatusInternalServerError}
 	}
-	again := r.Context().Value(infoKey{}) != nil // the request was admitted before, see requestInfo.valid
+	again := r.Context().Value(infoKey{}) != nil // true when requestInfo.stillValid rechecks an admitted request
 	if g.limit != nil && !again && !g.limit.Allow() {
 		return Caller{}, false, &Error{Status: http.StatusTooManyRequests}
 	}
@@ -121,7 +121,7 @@ func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bo
 	}
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 		caller = Caller{Name: nameOf(r.TLS.PeerCertificates[0]), Method: ByCertificate}
-		// Without a configured authority, any public one would be sufficient.
+		// Without a configured client CA, a certificate from any public CA would pass verification.
 		caller.Known = caller.Name != "" && (c.TLSConfig.ClientCAs != "" || c.TLSConfig.ClientCAsText != "")
 		trusted = now.cert == 2 // an optional certificate identifies the caller, but gives no access
 	}
@@ -136,7 +136,8 @@ func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bo
 	return Caller{Name: user, Method: ByPassword, Known: true}, true, nil
 }
 
-// checkNotWeakened remembers all requirements so far, and returns an error if now requires less.
+// checkNotWeakened adds the current requirements to those seen since startup. It returns an error if an
+// earlier requirement is missing from the current ones.
 func (g *guard) checkNotWeakened(now protection, overTLS bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -158,8 +159,8 @@ func (g *guard) checkNotWeakened(now protection, overTLS bool) error {
 	return nil
 }
 
-// report logs when the file becomes unusable and when it is usable again, not for each
-// request.
+// report logs when the file becomes unusable or usable again. It logs only when the status changes, not for
+// every request.
 func (g *guard) report(status int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -192,7 +193,7 @@ func certified(c *web.Config, p protection, r *http.Request) bool {
 	return len(certs) > 0 && c.TLSConfig.VerifyPeerCertificate([][]byte{certs[0].Raw}, nil) == nil
 }
 
-// nameOf returns the common name of a certificate, otherwise its first other name.
+// nameOf returns a certificate's common name or, if that is empty, its first subject alternative name.
 func nameOf(c *x509.Certificate) string {
 	names := slices.Concat([]string{c.Subject.CommonName}, c.DNSNames, c.EmailAddresses)
 	for _, ip := range c.IPAddresses {
@@ -234,7 +235,7 @@ func (g *guard) isVerified(digest [sha256.Size]byte) bool {
 	return ok
 }
 
-// markVerified keeps digest for isVerified.
+// markVerified caches the digest of a correct password. It clears the cache first if it is full.
 func (g *guard) markVerified(digest [sha256.Size]byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

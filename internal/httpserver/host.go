@@ -10,12 +10,13 @@ import (
 
 type privateKey struct{}
 
-// listenerContext records in the context of requests whether only this host can connect.
+// listenerContext returns the base context for requests to l. The context records whether l is bound to a
+// loopback address.
 func listenerContext(l net.Listener) context.Context {
 	return context.WithValue(context.Background(), privateKey{}, isLoopback(l.Addr().String()))
 }
 
-// private reports whether r came to a listener that only this host can connect to.
+// private reports whether r arrived on a loopback listener, which only this host can connect to.
 func private(r *http.Request) bool {
 	only, _ := r.Context().Value(privateKey{}).(bool)
 	return only
@@ -29,16 +30,16 @@ func HostOf(address string) string {
 	return address
 }
 
-// behindProxy reports whether clients on other hosts reach a listener that only this host
-// can connect to. Then a proxy forwards their requests, possibly without any trace: since
-// 1.29.7, requests from nginx look like those of a program on this host.
+// behindProxy reports whether r arrived on a loopback listener although Options.Hosts contains a non-local
+// name. That combination implies a proxy on this host, which may be undetectable from the request: since
+// nginx 1.29.7, proxied requests look like those of a local program.
 func (s *Server) behindProxy(r *http.Request) bool {
 	return private(r) && slices.ContainsFunc(s.opts.Hosts, func(name string) bool { return !isLoopback(name) })
 }
 
-// checkHost rejects requests to a loopback listener with an unknown host name, which
-// protects against DNS rebinding, except for requests that Options.AnyHost accepts.
-// HTTP/1.0 requests may have no name, but browsers do not use HTTP/1.0.
+// checkHost protects loopback listeners against DNS rebinding by rejecting requests with an unknown Host
+// header, unless Options.AnyHost accepts them. An empty Host is allowed, because it occurs only in HTTP/1.0,
+// which browsers do not use.
 func (s *Server) checkHost(r *http.Request) *Error {
 	if !private(r) || r.Host == "" || isLoopback(r.Host) {
 		return nil

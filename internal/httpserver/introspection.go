@@ -23,7 +23,8 @@ const (
 	// introspectionTTL is how long a response is cached, and so how long a revoked
 	// token can remain valid.
 	introspectionTTL = time.Minute
-	// Maximum requests per second, and burst. Cached responses do not count.
+	// introspectionRate (per second) and introspectionBurst limit the requests to the endpoint. Cache hits do
+	// not count.
 	introspectionRate, introspectionBurst = 10, 20
 	// maxIntrospected is the maximum number of cached responses.
 	maxIntrospected = 10_000
@@ -37,11 +38,11 @@ type introspection struct {
 	now      func() time.Time
 	limit    *rate.Limiter
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	cache map[[sha256.Size]byte]introspected
 }
 
-// introspected is a cached response, with the zero Caller for an invalid token.
+// introspected is a cached introspection response. Its caller is the zero Caller if the token is invalid.
 type introspected struct {
 	caller Caller
 	until  time.Time
@@ -79,7 +80,7 @@ func (i *introspection) verify(ctx context.Context, token string) (Caller, error
 	return result.caller, nil
 }
 
-// request sends a request to the endpoint.
+// request asks the introspection endpoint about token, bypassing the cache.
 func (i *introspection) request(ctx context.Context, token string) (introspected, error) {
 	secret, err := readToken(i.settings.ClientSecretFile)
 	if err != nil {
@@ -113,8 +114,8 @@ func (i *introspection) request(ctx context.Context, token string) (introspected
 	return i.parseClaims(claims), nil
 }
 
-// parseClaims returns the caller in a response; the zero Caller unless the response is valid in
-// every respect.
+// parseClaims converts the claims of a response to a cache entry. The entry has the zero Caller unless the
+// token is active, has not expired, and has the right audience and a valid user name.
 func (i *introspection) parseClaims(claims map[string]any) introspected {
 	now := i.now()
 	answer := introspected{until: now.Add(introspectionTTL)}

@@ -19,16 +19,16 @@ import (
 )
 
 const (
-	// minKeysInterval is the minimum time between two requests for the keys of a provider,
-	// because every forged token causes a look-up of new keys.
+	// minKeysInterval is the minimum time between requests for a provider's signing keys. Without it, every
+	// forged token would trigger a request.
 	minKeysInterval = 30 * time.Second
 	// providerTimeout is the timeout of a request to a provider.
 	providerTimeout = 5 * time.Second
-	// maxProviderResponse is the maximum size of its response, in bytes.
+	// maxProviderResponse is the maximum size of a response from a provider, in bytes.
 	maxProviderResponse = 1 << 20
 )
 
-// issuer verifies tokens of one issuer.
+// issuer verifies the JWTs that are signed by one issuer.
 type issuer struct {
 	method         Method
 	keys           func(context.Context) (oidc.KeySet, error)
@@ -42,9 +42,9 @@ type issuer struct {
 
 // verify returns the owner of a token. If nonce is not empty, the token must contain it.
 func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error) {
-	// Google's tokens may name it without https://, which the verifier accepts as well.
+	// Google's tokens may omit https:// from the issuer name, which the verifier also accepts.
 	if name := claimedIssuer(token); name != i.name && (i.name != "https://accounts.google.com" || name != "accounts.google.com") {
-		return Caller{}, errNotOurs // before any request for keys
+		return Caller{}, errNotOurs // return early to avoid fetching keys
 	}
 
 	keys, err := i.keys(ctx)
@@ -79,7 +79,7 @@ func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error
 	return i.claims.caller(i.method, claims)
 }
 
-// claimedIssuer returns the issuer in a token, which is not verified yet.
+// claimedIssuer returns the iss claim of a token without verifying the signature.
 func claimedIssuer(token string) string {
 	_, rest, _ := strings.Cut(token, ".")
 	payload, _, _ := strings.Cut(rest, ".")
@@ -93,20 +93,20 @@ func claimedIssuer(token string) string {
 	return claims.Issuer
 }
 
-// claimNames are the names of the claims for user and groups.
+// claimNames holds the names of the claims that contain the user name and the groups.
 type claimNames struct{ user, groups string }
 
-// errUnverified also covers a provider that does not say whether it has verified the
-// address. Microsoft Entra never does, and its guests can have any address.
+// errUnverified means that the provider has not verified the email address, or omits the email_verified
+// claim. Microsoft Entra always omits the claim, and its guest users can have any address.
 var errUnverified = errors.New("the login provider has not verified your email address (claim email_verified)")
 
-// caller reads them.
+// caller builds a Caller from the user and groups claims.
 func (n claimNames) caller(method Method, claims map[string]any) (Caller, error) {
 	name, _ := claimAt(claims, n.user).(string)
 	if name == "" || len(name) > 256 || !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return Caller{}, fmt.Errorf("claim %s is not a valid user name", n.user)
 	}
-	if verified := claims["email_verified"]; n.user == "email" && verified != true && verified != "true" { // some send a text
+	if verified := claims["email_verified"]; n.user == "email" && verified != true && verified != "true" { // some providers send a string
 		return Caller{}, errUnverified
 	}
 	c := Caller{Name: name, Method: method}
@@ -136,25 +136,25 @@ func claimAt(claims map[string]any, name string) any {
 	return nil
 }
 
-// provider is an OpenID Connect provider. Its configuration is requested when it is first
-// needed, and again until that succeeds.
+// provider is an OpenID Connect provider. Its discovery document is fetched on first use, and the request is
+// repeated on later uses until it succeeds.
 type provider struct {
 	url    string
-	client *http.Client // for everything but logins
+	client *http.Client // fetches the discovery document and the signing keys
 
-	mu    sync.Mutex // guards what follows, and is held during the request
+	mu    sync.Mutex // guards the fields below, and is held during discovery
 	found *oidc.Provider
 	keys  oidc.KeySet
 }
 
-// discovered returns the configuration of the provider.
+// discovered returns the provider's metadata and key set, running discovery if it has not succeeded yet.
 func (p *provider) discovered(ctx context.Context) (*oidc.Provider, oidc.KeySet, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.found != nil {
 		return p.found, p.keys, nil
 	}
-	// The first caller may disconnect, but the response is for all.
+	// The result is shared, so do not cancel the request if the first caller disconnects.
 	ctx = oidc.ClientContext(context.WithoutCancel(ctx), p.client)
 	found, err := oidc.NewProvider(ctx, p.url)
 	if err != nil {
@@ -175,17 +175,17 @@ func (p *provider) keySet(ctx context.Context) (oidc.KeySet, error) {
 	return keys, err
 }
 
-// newProviderClient returns a client that limits time, size and redirects.
+// newProviderClient returns an HTTP client that limits request duration, response size and redirects.
 func newProviderClient(transport http.RoundTripper) *http.Client {
 	return webclient.New(transport, providerTimeout, maxProviderResponse)
 }
 
-// throttledTransport allows one request to each address every 30 seconds. Others fail at once.
+// throttledTransport allows one request to each URL every 30 seconds. Additional requests fail immediately.
 type throttledTransport struct {
 	next http.RoundTripper
 	now  func() time.Time
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	last map[string]time.Time
 }
 

@@ -152,7 +152,7 @@ func TestConnectionLimit(t *testing.T) {
 	})
 }
 
-// The same if all connections are busy.
+// If all connections are busy at the limit, the oldest is closed to make room for a new one.
 func TestConnectionLimitAllBusy(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		s := serve(t, Options{MaxConnections: 3}, func(w http.ResponseWriter, r *http.Request) {
@@ -273,7 +273,7 @@ func TestStalledReadersShareMemory(t *testing.T) {
 	}
 }
 
-// Clients leave half of the files for the members and for storage.
+// The connection limit leaves half of the file descriptors for etcd members and storage.
 func TestConnectionsForFiles(t *testing.T) {
 	for files, want := range map[int]int{0: 2048, 1: 1, 64: 32, 1024: 512, 1 << 20: 2048} {
 		if got := connectionsFor(files); got != want {

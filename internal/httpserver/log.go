@@ -13,11 +13,11 @@ import (
 type Recorder struct {
 	http.ResponseWriter
 	Status int   // 0 until the response begins
-	bytes  int64 // of the body, as sent
+	bytes  int64 // number of body bytes written
 	err    error // the first write error: the client disconnected, or is too slow
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap returns the underlying writer for http.ResponseController.
 func (r *Recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
 // WriteHeader implements http.ResponseWriter.
@@ -37,7 +37,8 @@ func (r *Recorder) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// FlushError is for http.ResponseController. Flushing begins the response.
+// FlushError flushes the response on behalf of http.ResponseController. If no status has been sent yet,
+// flushing sends 200.
 func (r *Recorder) FlushError() error {
 	r.Status = cmp.Or(r.Status, http.StatusOK)
 	err := http.NewResponseController(r.ResponseWriter).Flush()
@@ -45,8 +46,8 @@ func (r *Recorder) FlushError() error {
 	return err
 }
 
-// logRequest logs a completed request, without its URL and headers, which may contain
-// secrets. A broken connection is an attribute of the same line.
+// logRequest logs a completed request. It omits the URL and headers, which may contain secrets. A write error
+// is logged as an attribute of the same entry.
 func logRequest(log *slog.Logger, r *http.Request, w *Recorder, took time.Duration) {
 	caller := CallerOf(r.Context())
 	attrs := []slog.Attr{
@@ -63,8 +64,7 @@ func logRequest(log *slog.Logger, r *http.Request, w *Recorder, took time.Durati
 	log.LogAttrs(r.Context(), slog.LevelDebug, "request", attrs...)
 }
 
-// routeOf returns the pattern that http.ServeMux found for r, without the method; "" if
-// there is none.
+// routeOf returns the http.ServeMux pattern that matched r, without the method. It returns "" if no pattern matched.
 func routeOf(r *http.Request) string {
 	if _, path, ok := strings.Cut(r.Pattern, " "); ok {
 		return path
@@ -72,8 +72,8 @@ func routeOf(r *http.Request) string {
 	return r.Pattern
 }
 
-// WithPrefix serves h below prefix, such as "/etcd", and nothing elsewhere; with
-// "", it is h. The routes in the log are those of h.
+// WithPrefix returns a handler that serves h only under prefix, such as "/etcd". If prefix is empty, it
+// returns h. Routes are logged without the prefix.
 func WithPrefix(prefix string, h http.Handler) http.Handler {
 	if prefix == "" {
 		return h
@@ -91,7 +91,7 @@ func WithPrefix(prefix string, h http.Handler) http.Handler {
 // errorLog forwards errors of net/http to the log.
 type errorLog struct{ log *slog.Logger }
 
-// Write implements io.Writer for log.Logger, which calls it once a line.
+// Write implements io.Writer for log.Logger, which calls it once per line.
 func (e errorLog) Write(p []byte) (int, error) {
 	text := strings.TrimSpace(string(p))
 	level := slog.LevelWarn

@@ -23,7 +23,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Paths of the login, below the prefix of all paths.
+// These are the paths of the login routes, relative to the server's path prefix.
 const (
 	LoginPath    = "/login"
 	CallbackPath = "/login/callback"
@@ -35,18 +35,18 @@ const loginTime = 10 * time.Minute
 
 var rawURL = base64.RawURLEncoding
 
-// Login is the login with an OpenID Connect provider. The browser stores only a session
-// ID, which scripts cannot read.
+// Login implements browser login through an OpenID Connect provider. The browser stores only a session ID, in
+// a cookie that scripts cannot read.
 type Login struct {
 	outages  *outages
 	settings config.OIDC
 	provider *provider
 	issuer   *issuer
-	external *url.URL // at which users reach etcd-monitor, without a path
+	external *url.URL // public URL of etcd-monitor, without a path
 	prefix   string
 	client   *http.Client
-	limit    *rate.Limiter // for exchanging codes with the provider
-	seal     cipher.AEAD   // for logins in progress, which the browser stores
+	limit    *rate.Limiter // limits authorization code exchanges with the provider
+	seal     cipher.AEAD   // encrypts the cookie of a login in progress
 	sessions *sessions
 	now      func() time.Time
 }
@@ -59,11 +59,11 @@ func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *i
 	_, _ = rand.Read(key) // it never fails
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		panic(err) // 32 bytes are a valid key
+		panic(err) // cannot happen: 32 bytes is a valid key size
 	}
 	seal, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
-		panic(err) // AES has the block size of GCM
+		panic(err) // cannot happen: AES has the block size that GCM requires
 	}
 	return &Login{
 		settings: c, provider: p, issuer: i, external: &url.URL{Scheme: external.Scheme, Host: external.Host}, prefix: prefix,
@@ -75,11 +75,11 @@ func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *i
 // attempt is a login in progress. It is encrypted, so that only this process can create or read it.
 type attempt struct {
 	State, Nonce, Verifier string
-	To                     string // where the browser goes afterwards
+	To                     string // path to redirect to after the login
 	Until                  int64
 }
 
-// session returns the user of r's session, if there is one.
+// session returns the user whose session cookie r carries, or the zero Caller if there is no valid session.
 func (l *Login) session(r *http.Request) Caller {
 	if l == nil {
 		return Caller{}
@@ -96,7 +96,8 @@ func (l *Login) open(path string) bool {
 	return l != nil && (path == l.prefix+LoginPath || path == l.prefix+CallbackPath)
 }
 
-// cookieName binds a cookie to this host. Browsers accept __Host- only with https.
+// cookieName returns the full name of a cookie. With https, it adds the __Host- prefix, which binds the
+// cookie to this host. Browsers reject that prefix over plain HTTP.
 func (l *Login) cookieName(name string) string {
 	if l.external.Scheme == "https" {
 		return "__Host-etcd-monitor-" + name
@@ -104,9 +105,9 @@ func (l *Login) cookieName(name string) string {
 	return "etcd-monitor-" + name
 }
 
-// setCookie sets a cookie, or removes it if value is empty. Browsers send it with a link
-// from another site (Lax), such as one in a chat, or the provider's redirect. Requests that
-// change something are protected by http.CrossOriginProtection: see the API's handler.
+// setCookie sets a cookie, or removes it if value is empty. It uses SameSite=Lax, so that browsers send the
+// cookie when following a link from another site or the provider's redirect. The API handler protects
+// state-changing requests with http.CrossOriginProtection.
 func (l *Login) setCookie(w http.ResponseWriter, name, value string, lifetime time.Duration) {
 	age := int(lifetime.Seconds())
 	if value == "" {
@@ -156,8 +157,8 @@ func (l *Login) Begin(w http.ResponseWriter, r *http.Request) error {
 }
 
 const (
-	// attemptCookie is the name of the cookie of a login in progress, followed by its state:
-	// each tab of a browser has its own.
+	// attemptCookie is the name prefix of the cookie for a login in progress. The OAuth state is appended, so
+	// that each browser tab has a separate cookie.
 	attemptCookie = "login-"
 	// maxAttempts is the maximum number of logins in progress in one browser. Many proxies
 	// accept only 8 kB of cookies.
@@ -178,11 +179,11 @@ func (l *Login) evict(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// maxReturn is the maximum length of the path to return to.
+// maxReturn is the maximum length in bytes of the path to redirect to after a login.
 const maxReturn = 1024
 
-// ownPath returns path if it is a path on this server, otherwise or. Browsers treat a
-// backslash as a slash, and skip control characters.
+// ownPath returns path if it refers to this server, and the fallback otherwise. Backslashes and control
+// characters are rejected, because browsers treat the former as slashes and skip the latter.
 func ownPath(path, or string) string {
 	bad := func(r rune) bool { return r <= ' ' || r == '\\' || r >= 0x7f }
 	if len(path) > maxReturn || !strings.HasPrefix(path, "/") || strings.HasPrefix(path, "//") || strings.ContainsFunc(path, bad) {
@@ -191,7 +192,8 @@ func ownPath(path, or string) string {
 	return path
 }
 
-// attemptOf returns the login with this state, if r's browser has begun it.
+// attemptOf returns the login attempt with the given OAuth state from the cookies of r. It returns false if
+// the cookie is missing, invalid or expired.
 func (l *Login) attemptOf(r *http.Request, state string) (a attempt, ok bool) {
 	c, err := r.Cookie(l.cookieName(attemptCookie + state))
 	if err != nil {
@@ -215,7 +217,7 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	if !ok {
 		return &Error{Status: http.StatusBadRequest, Message: "this login is unknown or has expired; start again at " + l.prefix + LoginPath}
 	}
-	l.setCookie(w, attemptCookie+a.State, "", 0) // it is valid only once
+	l.setCookie(w, attemptCookie+a.State, "", 0) // an attempt can be used only once
 	if q.Get("error") != "" || q.Get("code") == "" {
 		return &Error{Status: http.StatusForbidden, Message: "the login provider rejected the login"}
 	}
@@ -231,20 +233,20 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// exchangeFailed returns the response for a code that the provider has not exchanged.
+// exchangeFailed converts the error from a failed authorization code exchange to an HTTP error.
 func (l *Login) exchangeFailed(err error) *Error {
 	rejected, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
 		return providerFailed(fmt.Errorf("exchange the authorization code: %w", err))
 	}
 
-	// Its text may contain secrets from the request.
+	// The text of err may contain secrets from the request, so report only the status and error code.
 	status := rejected.Response.StatusCode
 	cause := fmt.Errorf("exchange the authorization code: status %d, %q", status, rejected.ErrorCode)
 	switch {
 	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests:
 		return providerFailed(cause)
-	case status != http.StatusBadRequest: // anybody can cause that one, with a wrong code
+	case status != http.StatusBadRequest: // anyone can cause a 400 by sending a wrong code
 		l.outages.report(cause)
 	}
 	return &Error{Status: http.StatusForbidden, Message: "the login provider rejected the login", Err: cause}
@@ -254,7 +256,7 @@ func providerFailed(cause error) *Error {
 	return &Error{Status: http.StatusServiceUnavailable, Message: "the login provider is not responding", Err: cause, RetryAfter: providerTimeout}
 }
 
-// exchange returns the user for a code of the provider.
+// exchange redeems an authorization code with the provider and returns the user from the verified ID token.
 func (l *Login) exchange(ctx context.Context, code string, a attempt) (Caller, error) {
 	c, err := l.oauth(ctx)
 	if err != nil {
@@ -280,7 +282,7 @@ func (l *Login) exchange(ctx context.Context, code string, a attempt) (Caller, e
 	return caller, nil
 }
 
-// End ends the session, including for copies of the cookie.
+// End logs the user out. It deletes the session on the server, so copies of the cookie stop working too.
 func (l *Login) End(w http.ResponseWriter, r *http.Request) error {
 	if c, err := r.Cookie(l.cookieName("session")); err == nil {
 		l.sessions.end(c.Value)
@@ -291,8 +293,8 @@ func (l *Login) End(w http.ResponseWriter, r *http.Request) error {
 
 const loggedOut = `<p>You are logged out of etcd-monitor. You may still be logged in at the login provider.</p><p><a href="{{.}}">Log in</a></p>`
 
-// Refuse tells a logged-in user that the page requires a role. Groups are read at the
-// login, so a new group takes effect only at the next one.
+// Refuse sends a 403 page to a logged-in user who lacks the required role. The page suggests logging in
+// again, because group memberships are read only at login.
 func (l *Login) Refuse(w http.ResponseWriter, name string) error {
 	return showNotice(w, http.StatusForbidden, refused, struct{ Name, Logout string }{name, l.prefix + LogoutPath})
 }
@@ -301,7 +303,8 @@ const refused = `<p>You are logged in as {{.Name}}, but have no role that allows
 <p>If you have just been given a role, log out and log in again.</p>
 <form method="post" action="{{.Logout}}"><button>Log out</button></form>`
 
-// showNotice sends a page with a template as its body. Notices are rare, so they are parsed each time.
+// showNotice sends an HTML page whose body is the given template. Notices are rare, so the template is parsed
+// on every call.
 func showNotice(w http.ResponseWriter, status int, body string, data any) error {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// outages logs why a provider cannot be used. A nil *outages logs nothing.
+// outages logs failed requests to an identity provider. A nil *outages logs nothing.
 type outages struct {
 	log *slog.Logger
-	// sometimes limits the lines, because anybody can cause them with a token.
+	// sometimes rate-limits the log messages, because anyone can trigger them by sending a token.
 	sometimes rate.Sometimes
 }
 
@@ -32,22 +32,22 @@ func (o *outages) report(err error) {
 	o.sometimes.Do(func() { o.log.Warn("request to the login provider failed", "err", fmt.Sprintf("%.400s", err)) })
 }
 
-// errTooSoon is the error of a request that throttledTransport has not sent.
+// errTooSoon is returned for a request that throttledTransport has suppressed.
 var errTooSoon = fmt.Errorf("request throttled: the previous one was sent less than %s ago", minKeysInterval)
 
-// remoteKeys are the keys of a provider. If they cannot be fetched, a token is not invalid, but
-// cannot be verified.
+// remoteKeys wraps a provider's key set. If the keys cannot be fetched, it returns errUnavailable, so that
+// the token is not mistaken for an invalid one.
 type remoteKeys struct {
 	oidc.KeySet
 
-	failure atomic.Pointer[error] // of the last request that was sent; nil if it succeeded
+	failure atomic.Pointer[error] // error of the last request that was sent; nil if it succeeded
 }
 
 // VerifySignature implements oidc.KeySet.
 func (k *remoteKeys) VerifySignature(ctx context.Context, token string) ([]byte, error) {
 	payload, err := k.KeySet.VerifySignature(ctx, token)
 	switch {
-	case err == nil, !strings.HasPrefix(err.Error(), "fetching keys"): // the library has no type for it
+	case err == nil, !strings.HasPrefix(err.Error(), "fetching keys"): // go-oidc has no error type for a failed fetch
 		k.failure.Store(nil)
 		return payload, err
 	case ctx.Err() != nil:
@@ -62,7 +62,8 @@ func (k *remoteKeys) VerifySignature(ctx context.Context, token string) ([]byte,
 	return nil, err
 }
 
-// errorRecorder keeps the error of one verification, which oidc.IDTokenVerifier turns into text.
+// errorRecorder saves the error from one signature verification, because oidc.IDTokenVerifier converts it to
+// text instead of wrapping it.
 type errorRecorder struct {
 	oidc.KeySet
 

@@ -7,26 +7,26 @@ import (
 )
 
 const (
-	// maxOutgoing is the maximum memory of responses to slow clients, in bytes, for vital
-	// requests and for all others: enough for a dozen of the largest expositions.
+	// maxOutgoing limits the memory held by responses that are still being sent, in bytes. It applies
+	// separately to vital requests and to all others, and is enough for a dozen of the largest /metrics
+	// responses.
 	maxOutgoing = 16 << 20
-	// smallWrite is the size up to which writes are not counted, in bytes.
+	// smallWrite is the size in bytes up to which a write does not count towards the limit.
 	smallWrite = 4 << 10
 )
 
-// outgoing limits the memory of responses that are being sent. Clients that receive the
-// same bytes share them, and they count once. Beyond the limit, the oldest response is
-// cut off: a client that reads at a normal speed is done long before. No request is
-// rejected.
+// outgoing limits the memory held by responses that are being sent. A buffer that is sent to several clients
+// counts only once. If the limit is exceeded, the oldest response is aborted. Clients that read at a normal
+// speed finish long before that happens, and new requests are never rejected.
 type outgoing struct {
 	limit int
 
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	bytes     int
-	responses map[*byte]*response // by their first byte
+	responses map[*byte]*response // keyed by the address of the buffer's first byte
 }
 
-// response is a response that is being sent.
+// response tracks one buffer and the senders that are writing it.
 type response struct {
 	size    int
 	since   time.Time
@@ -37,7 +37,7 @@ func newOutgoing(limit int) *outgoing {
 	return &outgoing{limit: limit, responses: map[*byte]*response{}}
 }
 
-// begin records that s is sending b, which must not be empty, until end is called.
+// begin records that s is sending b, until end is called. The buffer must not be empty.
 func (o *outgoing) begin(s *sender, b []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -53,7 +53,7 @@ func (o *outgoing) begin(s *sender, b []byte) {
 	}
 }
 
-// cut cuts off the oldest response except spared. The caller holds mu.
+// cut aborts the oldest response other than spared. The caller must hold mu.
 func (o *outgoing) cut(spared *response) {
 	var oldest *response
 	var key *byte
@@ -75,7 +75,7 @@ func (o *outgoing) end(s *sender, b []byte) {
 	defer o.mu.Unlock()
 	a := o.responses[&b[0]]
 	if a == nil {
-		return // it was cut off
+		return // the response was aborted
 	}
 	delete(a.readers, s)
 	if len(a.readers) == 0 {
@@ -84,13 +84,13 @@ func (o *outgoing) end(s *sender, b []byte) {
 	}
 }
 
-// sender is a response whose large writes are counted.
+// sender is an http.ResponseWriter whose large writes count towards the memory limit.
 type sender struct {
 	http.ResponseWriter
 	outgoing *outgoing
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap returns the underlying writer for http.ResponseController.
 func (s *sender) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
 // Write implements http.ResponseWriter.

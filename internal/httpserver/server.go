@@ -1,6 +1,6 @@
-// Package httpserver serves a handler on one or more listeners. It provides limits, TLS
-// and passwords from exporter-toolkit's web configuration file, authentication, error
-// responses, and a graceful shutdown. It has no routes except those of the login.
+// Package httpserver serves a handler on one or more listeners. It provides resource limits, TLS and
+// passwords from exporter-toolkit's web configuration file, authentication, error responses and graceful
+// shutdown. The only routes that it defines are the login routes.
 package httpserver
 
 import (
@@ -21,73 +21,72 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Options say where and how HTTP is served.
+// Options configures the listeners, authentication and limits of a Server.
 type Options struct {
 	ListenAddresses []string // "host:port"; port 0 selects a free port
 	SystemdSocket   bool     // take the listeners from systemd, not from ListenAddresses
 	ConfigFile      string   // exporter-toolkit's file for TLS and authentication; "" for neither
-	Tokens          []Token  // for single paths
+	Tokens          []Token  // bearer tokens that each grant access to one path
 	Authenticator   *Authenticator
-	// Listen opens one of ListenAddresses; nil for TCP. Tests on simulated time listen in memory.
+	// Listen opens a listener for one of ListenAddresses. If it is nil, TCP is used. Tests that use simulated
+	// time provide an in-memory listener.
 	Listen func(address string) (net.Listener, error)
-	// Open lists paths that require no password or token, such as those of liveness
-	// probes, with the prefix.
+	// Open lists the paths that require no password or token, such as liveness probes. The paths include the prefix.
 	Open []string
-	// Vital lists the paths that scrapes and health checks need, with the prefix. Half of
-	// the connections, and of the memory for responses, is for them.
+	// Vital lists the paths used by scrapes and health checks, including the prefix. Half of the connections
+	// and half of the response memory are reserved for these paths.
 	Vital []string
 	// Hosts are the host names that loopback listeners accept besides localhost. Other
 	// names are rejected there, which protects against DNS rebinding.
 	Hosts []string
-	// AnyHost reports whether a request is accepted there in spite of its host name; nil for
-	// none.
+	// AnyHost reports whether a loopback listener should accept a request despite an unknown host name. If it
+	// is nil, there are no exceptions.
 	AnyHost func(r *http.Request) bool
-	// Refused is called for requests that are rejected before they reach the handler;
-	// may be nil.
+	// Refused, if not nil, is called for each request that is rejected before it reaches the handler.
 	Refused func(r *http.Request, e *Error)
-	// Wrap puts a handler in front of the server's own checks; may be nil.
+	// Wrap, if not nil, adds middleware that runs before the server's own checks.
 	Wrap func(http.Handler) http.Handler
 
-	// WriteTimeout is for a whole request, including its handler. It must be longer than
-	// the longest scrape, otherwise responses for slow clusters are cut off.
-	WriteTimeout   time.Duration // 0: 35 s
-	Grace          time.Duration // for running requests at shutdown; 0: 10 s
-	MaxConnections int           // of all listeners; beyond, see connections.victim; 0: 2048, or half of the files that may be open
+	// WriteTimeout limits the duration of a whole request, including its handler. It must exceed the longest
+	// scrape, or responses for slow clusters are cut off.
+	WriteTimeout   time.Duration // 0 means 35 s
+	Grace          time.Duration // time for running requests to finish at shutdown; 0 means 10 s
+	MaxConnections int           // total for all listeners (see connections); 0 means 2048 or half the open file limit, whichever is lower
 }
 
 const (
 	readHeaderTimeout     = 5 * time.Second // also bounds a TLS handshake
 	readTimeout           = 30 * time.Second
-	idleTimeout           = 60 * time.Second // above the usual scrape intervals, so that connections are kept
+	idleTimeout           = 60 * time.Second // longer than common scrape intervals, so that connections are reused
 	maxHeaderBytes        = 32 << 10
-	maxStreams            = 64               // concurrent requests of one HTTP/2 connection
+	maxStreams            = 64               // concurrent requests per HTTP/2 connection
 	defaultWriteTimeout   = 35 * time.Second // scrapes may take up to 30 s
 	defaultGrace          = 10 * time.Second
-	defaultMaxConnections = 2048 // ten seconds of 200 scrapes each
+	defaultMaxConnections = 2048 // 200 scrapes per second that each take ten seconds
 )
 
-// Server serves one handler on some listeners until it is stopped.
+// Server serves one handler on one or more listeners until it is stopped.
 type Server struct {
 	opts        Options
 	log         *slog.Logger
-	front       http.Handler // admit, behind Options.Wrap
+	front       http.Handler // Server.admit, wrapped by Options.Wrap
 	next        http.Handler
 	guard       *guard     // nil without a web configuration file
-	files       fileErrors // of Options.Tokens
+	files       fileErrors // read failures of the files in Options.Tokens
 	hostWarning sync.Once  // warns about the first request that AnyHost accepts
 	http        *http.Server
 	tls         bool // not the same as http.TLSConfig != nil, because net/http may set that
 	listeners   []net.Listener
 	inFlight    inFlight
 	conns       *connections
-	outgoing    map[bool]*outgoing // by whether the request is vital
+	outgoing    map[bool]*outgoing // keyed by whether the request's path is in Options.Vital
 
 	stopping context.Context // done when the shutdown begins
 	stop     context.CancelFunc
 }
 
-// New checks the web configuration and binds the listeners, so that errors appear before
-// anything runs. Connections are accepted from Run on. Call Close if Run is never called.
+// New validates the web configuration and binds the listeners, so that errors are reported before anything
+// runs. Connections are not accepted until Run is called. Call Close if Run is never called.
 func New(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 	s, err := prepare(o, h, logger)
 	if err != nil {
@@ -101,13 +100,13 @@ func New(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// Check returns the errors of New, except those of binding the listeners.
+// Check validates the options as New does, but does not bind the listeners.
 func Check(o Options, logger *slog.Logger) error {
 	_, err := prepare(o, http.NotFoundHandler(), logger)
 	return err
 }
 
-// prepare returns a server without listeners.
+// prepare validates the options and builds a Server that has no listeners yet.
 func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 	if !o.SystemdSocket {
 		if err := checkAddresses(o.ListenAddresses); err != nil {
@@ -166,7 +165,7 @@ func checkAddresses(addresses []string) error {
 	return nil
 }
 
-// bind opens the listeners, all or none.
+// bind opens all listeners. If one fails, it closes those that are already open.
 func bind(o Options) ([]net.Listener, error) {
 	if o.SystemdSocket {
 		listeners, err := activation.Listeners()
@@ -230,7 +229,7 @@ func (s *Server) Run(ctx context.Context) error {
 	running := len(s.listeners)
 	select {
 	case <-ctx.Done():
-	case err := <-ended: // they end by themselves only on an error
+	case err := <-ended: // before shutdown, serve returns only on an error
 		failed = append(failed, fmt.Errorf("serve HTTP: %w", err))
 		running--
 	}
@@ -252,7 +251,7 @@ func (s *Server) serve(l net.Listener) error {
 	return s.http.Serve(l)
 }
 
-// shutdown returns when all handlers have ended.
+// shutdown stops the server and waits for all handlers to return. It aborts requests that outlast the grace period.
 func (s *Server) shutdown(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.opts.Grace)
 	defer cancel()
@@ -262,7 +261,7 @@ func (s *Server) shutdown(ctx context.Context) error {
 		return nil
 	}
 	cut := s.inFlight.count()
-	s.http.Close() // cancels the contexts of what still runs
+	s.http.Close() // cancels the contexts of the remaining requests
 	s.inFlight.wait()
 	if cut == 0 {
 		return nil
@@ -270,9 +269,9 @@ func (s *Server) shutdown(ctx context.Context) error {
 	return fmt.Errorf("stop the HTTP server: %d requests cut off after %s", cut, s.opts.Grace)
 }
 
-// headers are sent with every response unless the handler or the web configuration
-// overrides them; the status page has its own policy. Responses show the current state,
-// so caches must not store them.
+// headers are sent with every response unless the handler or the web configuration overrides them. The status
+// page sets its own Content-Security-Policy. Responses reflect the current state, so caches must not store
+// them.
 var headers = map[string]string{
 	"Cache-Control":           "no-store",
 	"Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",

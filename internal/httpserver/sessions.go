@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// maxSessions is the maximum number of sessions. Beyond it, the oldest one ends.
+// maxSessions is the maximum number of sessions. When it is reached, a new login evicts the oldest session.
 const maxSessions = 10_000
 
-// sessions are the sessions of logged-in users. They end with the process.
+// sessions stores the sessions of logged-in users in memory, so they are lost on restart.
 type sessions struct {
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	open map[sessionKey]session
 }
 
@@ -26,7 +26,7 @@ type session struct {
 
 func newSessions() *sessions { return &sessions{open: map[sessionKey]session{}} }
 
-// begin returns the ID of a new session.
+// begin creates a session and returns its ID.
 func (s *sessions) begin(caller Caller, now time.Time, lifetime time.Duration) string {
 	id := rand.Text() + rand.Text()
 	s.mu.Lock()
@@ -55,7 +55,7 @@ func (s *sessions) evict(now time.Time) {
 	}
 }
 
-// find returns the user of a session; the zero Caller if there is no such session.
+// find returns the user of a session, or the zero Caller if the session is unknown or has expired.
 func (s *sessions) find(id string, now time.Time) Caller {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,20 +13,21 @@ import (
 
 type whileKey struct{}
 
-// StreamWhile returns a context for requests whose streams end soon after while returns
-// false, or after the credentials of the request have become invalid.
+// StreamWhile returns a request context that makes Stream periodically call while and recheck the request's
+// credentials. The stream ends when while returns false or the credentials are invalid.
 func StreamWhile(ctx context.Context, while func() bool) context.Context {
 	return context.WithValue(ctx, whileKey{}, while)
 }
 
-// recheckInterval is how often while is called.
+// recheckInterval is how often Stream rechecks the credentials and the condition passed to StreamWhile.
 const recheckInterval = 5 * time.Second
 
-// Stream sends what send writes, for as long as send runs. Each write is sent at once, and
-// the write timeout of the server applies to each write, not to all. The context ends when
-// the client disconnects or the server begins to shut down. send must then return, or it
-// is cut off after the grace period. Set headers, such as the content type, before.
-// Stream returns the error of send.
+// Stream calls send to produce a streaming response, and returns its error. Each write is flushed
+// immediately, and the server's write timeout applies to each write rather than to the whole response.
+// Set headers such as Content-Type before calling Stream.
+//
+// The context passed to send is cancelled when the client disconnects or the server begins to shut down.
+// The function must then return, or the response is aborted after the grace period.
 func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Context, w io.Writer) error) error {
 	timeout := defaultWriteTimeout
 	info, served := r.Context().Value(infoKey{}).(requestInfo)
@@ -50,16 +51,16 @@ func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Contex
 	}
 
 	s := &stream{w: w, control: http.NewResponseController(w), timeout: timeout}
-	if err := s.flush(); err != nil { // the headers tell the client that it is connected
+	if err := s.flush(); err != nil { // send the headers now, so that the client sees that it is connected
 		return fmt.Errorf("start the response stream: %w", err)
 	}
-	// What net/http writes at the end needs a deadline again.
+	// Restore the deadline for the final bytes that net/http writes after the handler returns.
 	defer func() { _ = s.control.SetWriteDeadline(time.Now().Add(timeout)) }()
 	return send(ctx, s)
 }
 
-// UntilShutdown cancels the requests of next when the server begins to shut down. It is for
-// handlers that would otherwise outlast the grace period.
+// UntilShutdown wraps next so that its request contexts are cancelled when the server begins to shut down.
+// Use it for handlers that would otherwise outlast the grace period.
 func UntilShutdown(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithCancel(r.Context())
@@ -72,7 +73,7 @@ func UntilShutdown(next http.Handler) http.Handler {
 	})
 }
 
-// stream is a response that sends each write at once.
+// stream is an io.Writer that flushes each write to the client immediately.
 type stream struct {
 	w       http.ResponseWriter
 	control *http.ResponseController

@@ -24,14 +24,14 @@ import (
 type configFile struct {
 	path string
 
-	mu     sync.Mutex // guards what follows
-	text   []byte     // from which config was parsed
+	mu     sync.Mutex // guards the fields below
+	text   []byte     // file content that config was parsed from
 	config *web.Config
 }
 
 // read returns the current content of the file. The result is shared: do not change it.
 func (f *configFile) read() (*web.Config, error) {
-	text, err := textfile.ReadRegular(f.path, config.MaxFile) // for each request
+	text, err := textfile.ReadRegular(f.path, config.MaxFile) // read again for every request
 	if err != nil {
 		return nil, fmt.Errorf("web configuration: %w", err)
 	}
@@ -66,8 +66,8 @@ func (f *configFile) read() (*web.Config, error) {
 	return c, nil
 }
 
-// checkConfig rejects what web.Validate rejects, except that certificates and keys may be
-// saved by any editor.
+// checkConfig applies the same checks as web.Validate, except that it accepts certificate and key files
+// regardless of the encoding that an editor has saved them in.
 func checkConfig(c *web.Config) error {
 	for name, hash := range c.Users {
 		if _, err := bcrypt.Cost([]byte(hash)); err != nil {
@@ -81,8 +81,8 @@ func checkConfig(c *web.Config) error {
 	return err
 }
 
-// tlsConfig returns TLS settings with what their files contain now. The toolkit would skip
-// authorities that it cannot read.
+// tlsConfig builds a tls.Config from the current contents of the certificate, key and CA files. It reads the
+// files itself, because exporter-toolkit would skip CA certificates that it cannot parse.
 func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 	certFile, keyFile := cmp.Or(c.TLSCertPath, "cert"), cmp.Or(c.TLSKeyPath, "key")
 	for _, f := range []struct{ path, text *string }{
@@ -146,8 +146,7 @@ func empty(section any) bool {
 	return section == nil || isMapping && len(entries) == 0
 }
 
-// settable has the headers that a web configuration may set, with their allowed values;
-// nil for any.
+// settable maps each header that a web configuration may set to its allowed values. A nil list allows any value.
 var settable = map[string][]string{
 	"Content-Security-Policy":   nil,
 	"Strict-Transport-Security": nil,
@@ -169,10 +168,10 @@ func checkHeaders(headers map[string]string) error {
 	return nil
 }
 
-// secure prepares srv for TLS if the web configuration has a section for it, and reports
-// whether it has. That is decided once; certificates, authorities and the requirements for
-// clients are read for each connection. If they have become invalid, the last valid ones
-// remain in use: without a handshake, no client could even be told that something is wrong.
+// secure configures srv for TLS if the web configuration has a TLS section, and reports whether it does. That
+// decision is made once, but certificates, CAs and client requirements are reloaded for each connection. If
+// they become invalid, the last valid settings remain in use, because without a handshake the server could
+// not even send the client an error.
 func (g *guard) secure(srv *http.Server) (bool, error) {
 	c, err := g.file.read()
 	if err != nil || !c.TLSConfig.IsEnabled() {
@@ -197,7 +196,7 @@ func (g *guard) secure(srv *http.Server) (bool, error) {
 			valid, problem = fresh, ""
 			return fresh, nil
 		}
-		if text := err.Error(); text != problem { // not for every connection
+		if text := err.Error(); text != problem { // log each distinct error once, not for every connection
 			problem = text
 			g.log.Error("web configuration is invalid, the last valid certificate remains in use", "err", err)
 		}
@@ -209,7 +208,7 @@ func (g *guard) secure(srv *http.Server) (bool, error) {
 	return true, nil
 }
 
-// currentTLS returns the TLS settings that the files contain now.
+// currentTLS reloads the web configuration and its certificates, and returns the resulting TLS settings.
 func (g *guard) currentTLS(http2 bool) (*tls.Config, error) {
 	c, err := g.file.read()
 	if err != nil {
@@ -219,7 +218,7 @@ func (g *guard) currentTLS(http2 bool) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	cert, err := fresh.GetCertificate(nil) // reads the files again, which may be gone later
+	cert, err := fresh.GetCertificate(nil) // load the certificate now, because the files may be gone later
 	if err != nil {
 		return nil, err
 	}
