@@ -87,7 +87,7 @@ func TestReadReflectsRequestsSentToEtcd(t *testing.T) {
 	})
 }
 
-func TestDivergentRevision(t *testing.T) {
+func TestDifferenceFindsDivergentRevision(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ours, twin := etcdtest.New(t, etcdtest.Options{Members: 1}), etcdtest.New(t, etcdtest.Options{Members: 1})
