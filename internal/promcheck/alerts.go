@@ -19,14 +19,14 @@ type possibleAlert struct {
 	rule *rule
 	// cluster identifies the cluster whose series trigger the alert. It is "" if no cluster is known.
 	cluster string
-	// named is true if the alert's labels identify the cluster. It is false for alerts about an exporter.
-	named bool
+	// identifiesCluster is true if the alert's labels identify the cluster. It is false for alerts about an exporter.
+	identifiesCluster bool
 	// promLabels holds the alert's labels in Prometheus. labels holds the labels sent to Alertmanager, unless
 	// relabelling drops the alert.
-	own, labels labels
-	dropped     bool
-	// open lists the labels that can have any value.
-	open []string
+	promLabels, labels labels
+	dropped            bool
+	// wildcardLabels lists the labels that can have any value.
+	wildcardLabels []string
 }
 
 // severity returns the alert's severity after relabelling, or the rule's severity if the site uses custom
@@ -40,26 +40,26 @@ func (a possibleAlert) severity() cluster.Severity {
 
 func (a possibleAlert) canMatch(all matchers) bool {
 	return !slices.ContainsFunc(all, func(m *match.Matcher) bool {
-		return !m.Matches(a.labels[m.Name]) && !slices.Contains(a.open, m.Name)
+		return !m.Matches(a.labels[m.Name]) && !slices.Contains(a.wildcardLabels, m.Name)
 	})
 }
 
 func (a possibleAlert) mustMatch(all matchers) bool {
-	return a.canMatch(all) && !slices.ContainsFunc(all, func(m *match.Matcher) bool { return slices.Contains(a.open, m.Name) })
+	return a.canMatch(all) && !slices.ContainsFunc(all, func(m *match.Matcher) bool { return slices.Contains(a.wildcardLabels, m.Name) })
 }
 
 // possibleAlerts returns every alert that the rules can raise for each member of each cluster.
 func (j *judgement) possibleAlerts() (all []possibleAlert) {
 	for _, set := range j.sets {
 		loaded := slices.ContainsFunc(j.rules.value, set.owns)
-		clusters := filter(j.clusters, func(c *scraped) bool { return c.set == set })
+		clusters := filter(j.clusters, func(c *scrapedCluster) bool { return c.set == set })
 		if len(clusters) == 0 && (len(j.clusters) == 0 || loaded) {
-			clusters = []*scraped{{set: set, witnesses: []sample{{}}}}
+			clusters = []*scrapedCluster{{set: set, markers: []sample{{}}}}
 		}
 
 		// If the server lists none of the set's rules, trace the bundled alerts instead, except for the
 		// helper alerts.
-		followed := filter(set.writers[alerts], func(r *rule) bool { return len(j.copies[r]) > 0 || !loaded && !r.isHelper() })
+		followed := filter(set.writers[alertsMetric], func(r *rule) bool { return len(j.copies[r]) > 0 || !loaded && !r.isHelper() })
 		for _, c := range clusters {
 			members := c.memberLabels()
 			for _, r := range followed {
@@ -71,44 +71,44 @@ func (j *judgement) possibleAlerts() (all []possibleAlert) {
 }
 
 // memberLabels returns the labels of one series of each member, as the rules see them.
-func (c *scraped) memberLabels() (all []labels) {
-	for _, w := range c.witnesses {
-		if w.Labels[nameLabel] == c.witnesses[0].Labels[nameLabel] {
+func (c *scrapedCluster) memberLabels() (all []labels) {
+	for _, w := range c.markers {
+		if w.Labels[nameLabel] == c.markers[0].Labels[nameLabel] {
 			series := w.Labels.without(nameLabel, "server_id", "member_id", "cluster_id", "version", "storage_version")
-			all = append(all, with(series, c.identity))
+			all = append(all, mergeLabels(series, c.identity))
 		}
 	}
 	return all
 }
 
-func (j *judgement) alertsOf(r *rule, c *scraped, members []labels) (all []possibleAlert) {
+func (j *judgement) alertsOf(r *rule, c *scrapedCluster, members []labels) (all []possibleAlert) {
 	a := possibleAlert{rule: r}
-	a.open = filter(faultLabels, func(name string) bool { return r.Labels[name] == "" && c.set.canHave(r, name) })
+	a.wildcardLabels = filter(faultLabels, func(name string) bool { return r.Labels[name] == "" && c.set.canHaveLabel(r, name) })
 	if c.identity != nil {
-		a.cluster, a.named = c.identity.String(), c.set.canHave(r, j.site.Label())
+		a.cluster, a.identifiesCluster = c.identity.String(), c.set.canHaveLabel(r, j.site.Label())
 	}
-	if r.standsForOthers() {
+	if r.copiesFaultLabels() {
 		members = members[:1] // Its many label combinations would outnumber all other alerts.
 	}
 
-	copies := filter(j.copies[r], func(one copyOf) bool { return j.covers(one, c.witnesses[0]) })
+	copies := filter(j.copies[r], func(one loadedCopy) bool { return j.covers(one, c.markers[0]) })
 	if len(j.copies[r]) == 0 {
-		copies = []copyOf{{loadedRule: loadedRule{Labels: r.Labels}}}
+		copies = []loadedCopy{{loadedRule: loadedRule{Labels: r.Labels}}}
 	}
 
 	var seen []labels
 	for _, series := range members {
 		kept := maps.Clone(series)
-		maps.DeleteFunc(kept, func(name, _ string) bool { return !c.set.canHave(r, name) })
+		maps.DeleteFunc(kept, func(name, _ string) bool { return !c.set.canHaveLabel(r, name) })
 		if slices.ContainsFunc(seen, func(other labels) bool { return maps.Equal(other, kept) }) {
 			continue
 		}
 		seen = append(seen, kept)
 
 		for _, ofRule := range ruleLabels(copies, series) {
-			for _, fault := range c.set.faultsOf(r) {
-				a.own = j.alertLabels(r, with(kept, fault), ofRule)
-				a.labels, a.dropped = j.send(a.own)
+			for _, fault := range c.set.faultLabelSets(r) {
+				a.promLabels = j.alertLabels(r, mergeLabels(kept, fault), ofRule)
+				a.labels, a.dropped = j.outgoingLabels(a.promLabels)
 				all = append(all, a)
 			}
 		}
@@ -116,12 +116,12 @@ func (j *judgement) alertsOf(r *rule, c *scraped, members []labels) (all []possi
 	return all
 }
 
-// faultsOf returns the possible values of those alert labels that depend on the fault and come from a fixed
+// faultLabelSets returns the possible values of those alert labels that depend on the fault and come from a fixed
 // list, such as the alarm type.
-func (s *ruleSet) faultsOf(r *rule) (all []labels) {
+func (s *ruleSet) faultLabelSets(r *rule) (all []labels) {
 	switch {
-	case r.standsForOthers():
-		for _, other := range s.writers[alerts] {
+	case r.copiesFaultLabels():
+		for _, other := range s.writers[alertsMetric] {
 			if !other.isHelper() && other.Labels["type"] != "monitoring" {
 				all = append(all, labels{"kind": other.Labels["kind"], "fault_severity": other.Labels["severity"]})
 			}
@@ -129,7 +129,7 @@ func (s *ruleSet) faultsOf(r *rule) (all []labels) {
 		return all
 	case strings.HasSuffix(r.Alert, "AlarmActive"):
 		return []labels{{"alarm": "NOSPACE"}, {"alarm": "CORRUPT"}}
-	case r.Labels["type"] == "high_latency" && s.canHave(r, "op") && !s.canHave(r, "job"):
+	case r.Labels["type"] == "high_latency" && s.canHaveLabel(r, "op") && !s.canHaveLabel(r, "job"):
 		return []labels{{"op": "write"}, {"op": "read_linearizable"}, {"op": "read_serializable"}}
 	}
 	return []labels{nil}
@@ -138,7 +138,7 @@ func (s *ruleSet) faultsOf(r *rule) (all []labels) {
 // ruleLabels returns the labels of the loaded copies of a rule that would read the given series. Thanos lists
 // one copy per server, with that server's external labels, so the copies that share the most labels with the
 // series are chosen.
-func ruleLabels(copies []copyOf, series labels) (best []labels) {
+func ruleLabels(copies []loadedCopy, series labels) (best []labels) {
 	most := 0
 	for _, c := range copies {
 		shared := 0
@@ -171,7 +171,7 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 		return result[parts[2]]
 	}
 
-	alert := with(result, ofRule)
+	alert := mergeLabels(result, ofRule)
 	for name, value := range ofRule {
 		if !strings.Contains(value, "{{") {
 			continue
@@ -188,27 +188,27 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 	return alert
 }
 
-// send returns an alert's labels as Prometheus would send them, after adding missing external labels and
+// outgoingLabels returns an alert's labels as Prometheus would send them, after adding missing external labels and
 // applying alert relabelling.
-func (j *judgement) send(own labels) (sent labels, dropped bool) {
+func (j *judgement) outgoingLabels(own labels) (sent labels, dropped bool) {
 	alerting := j.settings.value.Alerting
-	sent, kept := alerting.Relabelling.Apply(with(j.settings.value.Global.ExternalLabels, own))
-	if kept && j.destination != nil {
-		sent, kept = j.destination.Apply(sent)
+	sent, kept := alerting.Relabelling.Apply(mergeLabels(j.settings.value.Global.ExternalLabels, own))
+	if kept && j.destRelabelling != nil {
+		sent, kept = j.destRelabelling.Apply(sent)
 	}
 	return sent, !kept
 }
 
-// goesElsewhere reports whether relabelling drops an alert for the Alertmanager being checked but keeps it
+// goesToOtherAlertmanager reports whether relabelling drops an alert for the Alertmanager being checked but keeps it
 // for another.
-func (j *judgement) goesElsewhere(a possibleAlert) bool {
+func (j *judgement) goesToOtherAlertmanager(a possibleAlert) bool {
 	if !a.dropped {
 		return false
 	}
 
 	alerting := j.settings.value.Alerting
-	sent, kept := alerting.Relabelling.Apply(with(j.settings.value.Global.ExternalLabels, a.own))
-	return kept && slices.ContainsFunc(alerting.Alertmanagers, func(d destination) bool {
+	sent, kept := alerting.Relabelling.Apply(mergeLabels(j.settings.value.Global.ExternalLabels, a.promLabels))
+	return kept && slices.ContainsFunc(alerting.Alertmanagers, func(d alertmanagerConfig) bool {
 		if d.Relabelling == nil {
 			return true
 		}
@@ -217,8 +217,8 @@ func (j *judgement) goesElsewhere(a possibleAlert) bool {
 	})
 }
 
-// sent returns the alerts of the chosen rules that relabelling does not drop.
-func (j *judgement) sent(chosen func(*rule) bool) []possibleAlert {
+// sentAlerts returns the alerts of the chosen rules that relabelling does not drop.
+func (j *judgement) sentAlerts(chosen func(*rule) bool) []possibleAlert {
 	return filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && chosen(a.rule) })
 }
 

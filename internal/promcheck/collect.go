@@ -20,8 +20,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// withoutProseQuery finds the exporters that have the prose collector disabled.
-const withoutProseQuery = `group by (job, instance) (etcd_monitor_scrape_collector_success{collector="scrape"})` +
+// proseDisabledQuery finds the exporters that have the prose collector disabled.
+const proseDisabledQuery = `group by (job, instance) (etcd_monitor_scrape_collector_success{collector="scrape"})` +
 	` unless on (job, instance) etcd_monitor_scrape_collector_success{collector="prose"}`
 
 // Options specifies the servers to check and the setup that is expected of them.
@@ -84,7 +84,7 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 	defer alertmanager.http.CloseIdleConnections()
 
 	p := &prometheus{client: c, site: f.site}
-	if err := p.stopClock(ctx); err != nil {
+	if err := p.pinQueryTime(ctx); err != nil {
 		return fmt.Errorf("%s: %w", c.base, err)
 	}
 	f.now = p.now
@@ -93,10 +93,10 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 	f.alertmanagers = answerOf(p.alertmanagers(ctx))
 
 	for _, set := range f.sets {
-		set.err = p.series(ctx, set, slices.ContainsFunc(f.rules.value, set.owns))
+		set.err = p.collectSeries(ctx, set, slices.ContainsFunc(f.rules.value, set.owns))
 	}
 	f.up = answerOf(p.up(ctx, f.sets))
-	f.withoutProse = answerOf(p.query(ctx, withoutProseQuery))
+	f.proseDisabled = answerOf(p.query(ctx, proseDisabledQuery))
 
 	if o.Alertmanager.URL != "" {
 		f.collectAlertmanager(ctx, alertmanager, p)
@@ -117,7 +117,7 @@ type prometheus struct {
 	now time.Time
 }
 
-func (p *prometheus) stopClock(ctx context.Context) error {
+func (p *prometheus) pinQueryTime(ctx context.Context) error {
 	now, err := p.query(ctx, "vector(time())")
 	switch {
 	case errors.Is(err, errNoEndpoint):
@@ -172,12 +172,12 @@ func (p *prometheus) rules(ctx context.Context) ([]loadedRule, error) {
 	return all, nil
 }
 
-func (p *prometheus) settings(ctx context.Context) (settings, error) {
+func (p *prometheus) settings(ctx context.Context) (promConfig, error) {
 	var data struct{ YAML string }
 	if err := p.api(ctx, "/api/v1/status/config", nil, &data); err != nil {
-		return settings{}, err
+		return promConfig{}, err
 	}
-	return parseSettings(data.YAML)
+	return parsePromConfig(data.YAML)
 }
 
 func (p *prometheus) alertmanagers(ctx context.Context) ([]string, error) {
@@ -186,7 +186,7 @@ func (p *prometheus) alertmanagers(ctx context.Context) ([]string, error) {
 
 	var urls []string
 	for _, a := range data.ActiveAlertmanagers {
-		urls = append(urls, foreign(a.URL))
+		urls = append(urls, sanitize(a.URL))
 	}
 	return urls, err
 }

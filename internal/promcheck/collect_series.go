@@ -13,20 +13,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// parallelQueries limits concurrent queries. Prometheus allows 20 by default (--query.max-concurrency), and
+// maxParallelQueries limits concurrent queries. Prometheus allows 20 by default (--query.max-concurrency), and
 // most of those should remain free for rule evaluation.
-const parallelQueries = 4
+const maxParallelQueries = 4
 
 // queries maps the destination of each result to its PromQL query.
 type queries map[*[]sample]string
 
-// ask runs the queries concurrently and stops at the first error.
-func (p *prometheus) ask(ctx context.Context, all queries) error {
+// runQueries runs the queries concurrently and stops at the first error.
+func (p *prometheus) runQueries(ctx context.Context, all queries) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
 	var running sync.WaitGroup
-	slots := make(chan struct{}, parallelQueries)
+	slots := make(chan struct{}, maxParallelQueries)
 	for into, query := range all {
 		slots <- struct{}{}
 		running.Go(func() {
@@ -42,10 +42,10 @@ func (p *prometheus) ask(ctx context.Context, all queries) error {
 	return context.Cause(ctx)
 }
 
-// series finds the clusters that a rule set monitors, then queries which of their targets expose each input metric.
-func (p *prometheus) series(ctx context.Context, set *setFacts, loaded bool) (err error) {
+// collectSeries finds the clusters that a rule set monitors, then queries which of their targets expose each input metric.
+func (p *prometheus) collectSeries(ctx context.Context, set *setFacts, loaded bool) (err error) {
 	if !loaded {
-		records := filter(slices.Collect(maps.Keys(set.writers)), func(name string) bool { return name != alerts })
+		records := filter(slices.Collect(maps.Keys(set.writers)), func(name string) bool { return name != alertsMetric })
 		set.recorded, err = p.query(ctx, "group by (__name__) ({"+oneOf(nameLabel, records)+"})")
 		// Skip the apiserver set if it is unused. Nearly every site has API servers with many series, but few
 		// load these rules.
@@ -54,33 +54,33 @@ func (p *prometheus) series(ctx context.Context, set *setFacts, loaded bool) (er
 		}
 	}
 
-	for _, name := range witnesses[set.name] {
-		found, err := p.query(ctx, p.witnessQuery(set.name, name))
+	for _, name := range markerSeries[set.name] {
+		found, err := p.query(ctx, p.markerQuery(set.name, name))
 		if err != nil {
 			return err
 		}
-		set.witnesses = append(set.witnesses, found...)
+		set.markers = append(set.markers, found...)
 	}
-	if len(set.witnesses) == 0 {
+	if len(set.markers) == 0 {
 		return nil
 	}
-	return p.inputs(ctx, set)
+	return p.collectInputs(ctx, set)
 }
 
-func (p *prometheus) witnessQuery(set, name string) string {
+func (p *prometheus) markerQuery(set, name string) string {
 	switch set {
 	case rules.Native:
 		// Programs that only link etcd's packages, such as its proxy, export these gauges as 0.
 		return selector(name, p.site.Selector) + " > 0"
 	case rules.APIServer:
-		return p.byTarget(name)
+		return p.countByTarget(name)
 	}
 	return name
 }
 
-func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
+func (p *prometheus) collectInputs(ctx context.Context, set *setFacts) error {
 	// Every program exposes metrics such as process_open_fds, so restrict the queries to the set's jobs.
-	all, scope := queries{}, []string{oneOf("job", valuesOf("job", set.witnesses))}
+	all, scope := queries{}, []string{oneOf("job", valuesOf("job", set.markers))}
 	switch set.name {
 	case rules.Exporter:
 		all[&set.starts] = memberStart
@@ -94,23 +94,23 @@ func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
 
 	results := make([][]sample, len(set.inputs))
 	for i, input := range set.inputs {
-		matchers := []string{oneOfMany(input)}
+		matchers := []string{narrowingMatcher(input)}
 		if !hasPrefix(input, exporterPrefix, "push_") { // These may come through a Pushgateway.
 			matchers = append(matchers, scope...)
 		}
-		all[&results[i]] = p.byTarget(selector(input, matchers...))
+		all[&results[i]] = p.countByTarget(selector(input, matchers...))
 	}
 
-	err := p.ask(ctx, all)
+	err := p.runQueries(ctx, all)
 	for i, input := range set.inputs {
 		set.present[input] = results[i]
 	}
 	return err
 }
 
-// oneOfMany returns a matcher that selects only a few series of a high-cardinality metric, to reduce the load
+// narrowingMatcher returns a matcher that selects only a few series of a high-cardinality metric, to reduce the load
 // on the server. It returns "" for other metrics.
-func oneOfMany(input string) string {
+func narrowingMatcher(input string) string {
 	switch {
 	case strings.HasSuffix(input, "_bucket"):
 		return `le="+Inf"`
@@ -120,12 +120,12 @@ func oneOfMany(input string) string {
 	return ""
 }
 
-func (p *prometheus) byTarget(selector string) string {
+func (p *prometheus) countByTarget(selector string) string {
 	return fmt.Sprintf("count by (%s, job, instance, server_version) (%s)", strings.Join(p.site.Identity(), ", "), selector)
 }
 
-// noCompanion excludes jobs that have "etcd" in their name but scrape other programs, such as operators.
-const noCompanion = `job!~".*etcd.*(operator|backup|defrag|druid).*"`
+// excludeRelatedJobs excludes jobs that have "etcd" in their name but scrape other programs, such as operators.
+const excludeRelatedJobs = `job!~".*etcd.*(operator|backup|defrag|druid).*"`
 
 // up queries the `up` series of targets that may be etcd-monitor or etcd. Every server provides these series,
 // but not every server has a target list.
@@ -133,20 +133,20 @@ func (p *prometheus) up(ctx context.Context, sets []*setFacts) (up upSeries, err
 	const seen = "group by (job, instance) (last_over_time(%s[1d]) or last_over_time(%s[1d]))"
 	all := queries{
 		&up.seen:    fmt.Sprintf(seen, buildInfo, selector(serverID, p.site.Selector)),
-		&up.guessed: selector("up", promql.DefaultJobMatcher, noCompanion) + ` or up{instance=~".*:(2379|2381)"}`,
+		&up.guessed: selector("up", promql.DefaultJobMatcher, excludeRelatedJobs) + ` or up{instance=~".*:(2379|2381)"}`,
 	}
 	if p.site.Selector != "" {
 		all[&up.selected], all[&up.guessed] = selector("up", p.site.Selector), `up{job=~".*etcd.monitor.*"}`
 	}
-	if err := p.ask(ctx, all); err != nil {
+	if err := p.runQueries(ctx, all); err != nil {
 		return upSeries{}, err
 	}
 
 	for _, set := range sets {
-		up.seen = append(up.seen, set.witnesses...)
+		up.seen = append(up.seen, set.markers...)
 	}
 	if len(up.seen) > 0 {
-		up.ofJobs, err = p.query(ctx, selector("up", oneOf("job", valuesOf("job", up.seen))))
+		up.inSameJobs, err = p.query(ctx, selector("up", oneOf("job", valuesOf("job", up.seen))))
 	}
 	return up, err
 }

@@ -15,12 +15,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// arrival is the maximum time that Prometheus takes to resend a firing alert, at the longest supported
+// maxResendDelay is the maximum time that Prometheus takes to resend a firing alert, at the longest supported
 // evaluation interval.
-const arrival = 5 * time.Minute
+const maxResendDelay = 5 * time.Minute
 
-// state holds a server's version and the result of its last configuration reload.
-type state struct {
+// serverState holds a server's version and the result of its last configuration reload.
+type serverState struct {
 	version      answer[string]
 	reloadFailed answer[bool]
 }
@@ -40,7 +40,7 @@ type alertmanagerStatus struct {
 	Started     time.Time `json:"uptime"`
 }
 
-func (p *prometheus) state(ctx context.Context) (s state) {
+func (p *prometheus) state(ctx context.Context) (s serverState) {
 	var build struct{ Version string }
 	s.version.err = p.api(ctx, "/api/v1/status/buildinfo", nil, &build)
 	s.version.value = build.Version
@@ -66,14 +66,14 @@ func (f *facts) collectAlertmanager(ctx context.Context, c *client, p *prometheu
 
 	f.routing = new(answerOf(parseRouting(status.Config.Original)))
 	f.alertmanagerURL = c.base
-	f.alertmanager = state{version: answerOf(status.VersionInfo.Version, nil), reloadFailed: answerOf(c.reloadFailed(ctx))}
+	f.alertmanager = serverState{version: answerOf(status.VersionInfo.Version, nil), reloadFailed: answerOf(c.reloadFailed(ctx))}
 	f.silences = answerOf(c.silences(ctx))
 	notOurs := url.Values{"filter": {fmt.Sprintf("origin!~%q", strings.Join(rules.Names, "|"))}}
-	f.others.err = c.apiV2(ctx, "alerts", notOurs, &f.others.value)
+	f.foreignAlerts.err = c.apiV2(ctx, "alerts", notOurs, &f.foreignAlerts.value)
 
 	// Alertmanager forgets its alerts when it restarts.
-	if !status.Started.IsZero() && f.now.Sub(status.Started) > arrival {
-		f.transit = answerOf(transitOf(ctx, p, c))
+	if !status.Started.IsZero() && f.now.Sub(status.Started) > maxResendDelay {
+		f.alertDelivery = answerOf(fetchDeliveryState(ctx, p, c))
 	}
 }
 
@@ -121,16 +121,16 @@ func (c *client) silences(ctx context.Context) ([]silence, error) {
 // receivedAlert is an element of Alertmanager's /api/v2/alerts.
 type receivedAlert struct{ Labels labels }
 
-// transit holds the bundled alerts that have been firing long enough to reach Alertmanager, and the alerts
+// deliveryState holds the bundled alerts that have been firing long enough to reach Alertmanager, and the alerts
 // that Alertmanager has received.
-type transit struct {
+type deliveryState struct {
 	firing   []sample
 	received []receivedAlert
 }
 
-func transitOf(ctx context.Context, p *prometheus, alertmanager *client) (t transit, err error) {
+func fetchDeliveryState(ctx context.Context, p *prometheus, alertmanager *client) (t deliveryState, err error) {
 	firing := fmt.Sprintf(`ALERTS{alertname=~"Etcd.+",origin=~%q,alertstate="firing"}`, strings.Join(rules.Names, "|"))
-	query := fmt.Sprintf("%[1]s and %[1]s offset %s", firing, model.Duration(arrival))
+	query := fmt.Sprintf("%[1]s and %[1]s offset %s", firing, model.Duration(maxResendDelay))
 	if t.firing, err = p.query(ctx, query); err != nil || len(t.firing) == 0 {
 		return t, err
 	}

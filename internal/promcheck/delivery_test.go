@@ -76,7 +76,7 @@ func release(namespace, name string) func(*facts) {
 			l := &f.rules.value[first+i]
 			l.Query = strings.ReplaceAll(l.Query, clusterUp+"[", fmt.Sprintf(`%s{cluster=~"|%s"}[`, clusterUp, name))
 			if r.Alert != "" {
-				l.Labels = with(l.Labels, labels{"namespace": namespace, releaseLabel: namespace + "/" + name})
+				l.Labels = mergeLabels(l.Labels, labels{"namespace": namespace, releaseLabel: namespace + "/" + name})
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func TestJudgeRoutes(t *testing.T) {
 	lost := func(matcher string) func(*facts) {
 		return routedFirst("{receiver: nobody, matchers: [" + matcher + "]}")
 	}
-	firing := func(f *facts) { f.transit.value.firing = []sample{{Labels: labels{"alertname": "EtcdA"}}} }
+	firing := func(f *facts) { f.alertDelivery.value.firing = []sample{{Labels: labels{"alertname": "EtcdA"}}} }
 
 	judgeAll(t, []judgeCase{
 		{name: "warnings", codes: nobody, says: "warning: Warnings reach nobody", change: lost("severity=warning")},
@@ -100,7 +100,7 @@ func TestJudgeRoutes(t *testing.T) {
 		{name: "dropped by name", change: relabelled("{source_labels: [alertname], regex: EtcdSlowApplies, action: drop}")},
 		{name: "an outage by name", codes: nobody, says: "nobody: EtcdQuorumLost.", change: lost("alertname=~EtcdQuorumLost|EtcdLatencySLOBurn")},
 		{name: "any name", codes: nobody, change: lost("alertname=~Etcd.+, severity=warning")},
-		{name: "every name", codes: nobody, change: lost("alertname!=" + unheardOf + ", severity=warning")},
+		{name: "every name", codes: nobody, change: lost("alertname!=" + unmatchedValue + ", severity=warning")},
 		{
 			name: "by name, and its severity too", codes: nobody, says: "Warnings reach nobody",
 			change: routedFirst("{receiver: nobody, match: {alertname: EtcdSlowApplies}}, {receiver: nobody, match: {severity: warning}}"),
@@ -142,20 +142,20 @@ func TestJudgeRoutes(t *testing.T) {
 		{name: "not arriving", codes: "alerts_not_arriving", change: firing},
 		{name: "not sent", change: inTurn(firing, relabelled("{source_labels: [alertname], regex: EtcdA, action: drop}"))},
 		{name: "arriving", change: inTurn(firing, func(f *facts) {
-			f.transit.value.received = []receivedAlert{{Labels: labels{"alertname": "EtcdA"}}}
+			f.alertDelivery.value.received = []receivedAlert{{Labels: labels{"alertname": "EtcdA"}}}
 		})},
 	})
 }
 
 func TestJudgeMuting(t *testing.T) {
 	const cross, others = "inhibitions_cross_clusters", "inhibitions_by_others"
-	stack, inhibitor, forInfo := inhibited(stackInhibitions), foreignRule(infoInhibitor, alerts), routedFirst("{match: {severity: info}}")
+	stack, inhibitor, forInfo := inhibited(stackInhibitions), foreignRule(infoInhibitor, alertsMetric), routedFirst("{match: {severity: info}}")
 	ofWarnings := func(source, equal string) func(*facts) {
 		return inhibited(fmt.Sprintf("[{source_matchers: [%s], target_matchers: [severity=warning], equal: [%s]}]", source, equal))
 	}
 	ofPages := inhibited("[{source_matchers: [alertname=A], target_matchers: [severity=critical], equal: [node]}]")
 	fires := func(alert labels) func(*facts) {
-		return func(f *facts) { f.others.value = []receivedAlert{{Labels: alert}} }
+		return func(f *facts) { f.foreignAlerts.value = []receivedAlert{{Labels: alert}} }
 	}
 
 	judgeAll(t, []judgeCase{
@@ -188,7 +188,7 @@ func TestJudgeMuting(t *testing.T) {
 	})
 }
 
-func TestJudgeReleases(t *testing.T) {
+func TestJudgeMultipleHelmReleases(t *testing.T) {
 	first := inTurn(noRules, addBilling, release("a", "prod"), inhibited(stackInhibitions))
 	judgeAll(t, []judgeCase{
 		{name: "each for its own", change: inTurn(first, release("b", "billing"))},
@@ -218,7 +218,7 @@ func TestJudgeServers(t *testing.T) {
 			for i := range f.targets.value {
 				f.targets.value[i].ScrapePool = "ours"
 			}
-			f.settings = answerOf(parseSettings(fmt.Sprintf(`
+			f.settings = answerOf(parsePromConfig(fmt.Sprintf(`
 global: {evaluation_interval: 1m, label_value_length_limit: %d}
 scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, own)))
 		}
@@ -228,7 +228,7 @@ scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, ow
 		{name: "old Prometheus", codes: old, change: func(f *facts) { f.prometheus.version.value = "2.9.2" }},
 		{name: "old Alertmanager", codes: old, change: func(f *facts) { f.alertmanager.version.value = "0.24.0" }},
 		{name: "VictoriaMetrics", codes: "alert-labels?", says: "the version of Prometheus: not reported", change: func(f *facts) {
-			f.prometheus = state{version: answerOf("2.24.0", nil), reloadFailed: answerOf(false, errNoEndpoint)}
+			f.prometheus = serverState{version: answerOf("2.24.0", nil), reloadFailed: answerOf(false, errNoEndpoint)}
 			f.settings.err = errNoEndpoint
 		}},
 		{name: "no answer", codes: "servers?", change: func(f *facts) { f.prometheus.reloadFailed.err = errors.New("timeout") }},
@@ -241,7 +241,7 @@ scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, ow
 		{name: "short labels everywhere", codes: "scrape_limit", change: limited(128, "theirs", 1000)},
 		{name: "short labels for others", change: limited(128, "ours", 190)},
 		{name: "short labels without prose", change: inTurn(limited(0, "ours", 128), func(f *facts) {
-			f.withoutProse.value = f.sets[ofExporter].witnesses
+			f.proseDisabled.value = f.sets[ofExporter].markers
 		})},
 		{name: "one slow group", codes: "evaluation_interval", change: func(f *facts) {
 			f.loaded("EtcdQuorumLost").interval = model.Duration(3 * time.Minute)
@@ -252,7 +252,7 @@ scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, ow
 	})
 }
 
-func TestHealthyFleetFitsOnAScreen(t *testing.T) {
+func TestHealthyFleetReportFitsOnOneScreen(t *testing.T) {
 	t.Parallel()
 	f := healthyFacts(t)
 	routes := "{receiver: nobody, matchers: [severity=~none|info]}"
@@ -266,12 +266,12 @@ func TestHealthyFleetFitsOnAScreen(t *testing.T) {
 	inTurn(routedFirst(routes), inhibited("[]"))(f)
 
 	r := judge(f, nil)
-	if text := r.Text(); r.Health != cluster.Healthy || rows(text) > screenRows || !strings.Contains(text, "Info alerts reach nobody") {
+	if text := r.Text(); r.Health != cluster.Healthy || terminalRows(text) > screenRows || !strings.Contains(text, "Info alerts reach nobody") {
 		t.Error(text)
 	}
 }
 
-func TestCodesAreInTheReference(t *testing.T) {
+func TestAllFindingCodesAreDocumented(t *testing.T) {
 	t.Parallel()
 	found := func(file, pattern string) (all []string) {
 		text, err := os.ReadFile(file)

@@ -21,15 +21,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// TestDisarmedAsPromtool covers alerts with each kind of logic: or, and, unless, absent and self-reference.
-func TestDisarmedAsPromtool(t *testing.T) {
+// TestInoperativeAlertsMatchPromtool covers alerts with each kind of logic: or, and, unless, absent and self-reference.
+func TestInoperativeAlertsMatchPromtool(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	suite.Starts(t, "promtool")
 	takeAwayEach(t, "QuorumLost|AlarmActive|MonitorDown .critical|MultipleLeaders|WritesFailing")
 }
 
-func TestSoakDisarmedAsPromtool(t *testing.T) {
+func TestSoakInoperativeAlertsMatchPromtool(t *testing.T) {
 	suite.Soak(t, "runs promtool for every input of every alert")
 	takeAwayEach(t, "")
 }
@@ -42,7 +42,7 @@ func takeAwayEach(t *testing.T, pattern string) {
 		set, err := readSet(name, promql.Site{})
 		etcdtest.OK(t, err)
 		byTitle := map[string][]*rule{}
-		for _, r := range set.writers[alerts] {
+		for _, r := range set.writers[alertsMetric] {
 			byTitle[r.title()] = append(byTitle[r.title()], r)
 		}
 		for _, alert := range sortedValues(byTitle) {
@@ -56,7 +56,7 @@ func takeAwayEach(t *testing.T, pattern string) {
 func takeAway(t *testing.T, set *ruleSet, alert []*rule, faults []fault) {
 	needed := map[*rule]bool{}
 	for _, r := range alert {
-		set.noteReader(r.Alert, r, needed)
+		set.addReader(r.Alert, r, needed)
 	}
 	inputs := filter(set.inputs, func(input string) bool { return slices.Contains(set.readers[input], alert[0].Alert) })
 
@@ -68,7 +68,7 @@ func takeAway(t *testing.T, set *ruleSet, alert []*rule, faults []fault) {
 			for _, input := range inputs {
 				absent[input] = input == without || !f.has(input)
 			}
-			_, is := set.disarmed(absent, nil)[alert[0].title()]
+			_, is := set.inoperativeAlerts(absent, nil)[alert[0].title()]
 			return is
 		}
 		recorded := func(s inputSeries) bool { return strings.Contains(strings.Split(s.Series, "{")[0], ":") }
@@ -99,7 +99,7 @@ func takeAway(t *testing.T, set *ruleSet, alert []*rule, faults []fault) {
 				fired[input] = true
 			case disarmed(input):
 				silent[input] = true
-			case slices.Contains(slices.Concat(renamed...), input):
+			case slices.Contains(slices.Concat(renamedMetrics...), input):
 				// A fault has the other names of the metric in other clusters, which need not be as full.
 			default:
 				doubted[input] = true

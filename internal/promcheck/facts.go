@@ -25,26 +25,26 @@ type facts struct {
 
 	// now is the current time according to Prometheus.
 	now           time.Time
-	prometheus    state
+	prometheus    serverState
 	rules         answer[[]loadedRule]
-	settings      answer[settings]
+	settings      answer[promConfig]
 	alertmanagers answer[[]string]
 	up            answer[upSeries]
 	targets       answer[[]target]
-	// withoutProse contains a sample for each exporter that has the prose collector disabled, and therefore
+	// proseDisabled contains a sample for each exporter that has the prose collector disabled, and therefore
 	// puts no sentences in its labels.
-	withoutProse answer[[]sample]
+	proseDisabled answer[[]sample]
 
 	// routing is nil if no Alertmanager was specified. inhibitions holds the bundled inhibition rules.
 	routing     *answer[routing]
 	inhibitions []inhibition
 
 	alertmanagerURL string
-	alertmanager    state
+	alertmanager    serverState
 	silences        answer[[]silence]
-	transit         answer[transit]
-	// others lists the alerts in Alertmanager that do not come from the bundled rules.
-	others answer[[]receivedAlert]
+	alertDelivery   answer[deliveryState]
+	// foreignAlerts lists the alerts in Alertmanager that do not come from the bundled rules.
+	foreignAlerts answer[[]receivedAlert]
 }
 
 // answer holds either a value read from a server or the error that prevented reading it.
@@ -64,7 +64,7 @@ type setFacts struct {
 	recorded []sample
 	// markers, starts and leaders are the series that identify clusters, give process start times and
 	// identify leaders. They keep all their target labels.
-	witnesses, starts, leaders []sample
+	markers, starts, leaders []sample
 	// failures holds the series in which the exporter reports why it could not read from etcd.
 	failures []sample
 	// present maps each input metric to one sample for every target and cluster that exposes it.
@@ -77,27 +77,27 @@ type upSeries struct {
 	// suggests etcd.
 	selected, guessed []sample
 	// seen holds the job and instance of each target that exposed etcd-monitor or etcd metrics in the last
-	// day. ofJobs holds all targets in those jobs.
-	seen, ofJobs []sample
+	// day. inSameJobs holds all targets in those jobs.
+	seen, inSameJobs []sample
 }
 
 // sample is one element of an instant query's result.
 type sample struct {
-	Labels labels `json:"metric"`
-	Value  number `json:"value"`
+	Labels labels      `json:"metric"`
+	Value  sampleValue `json:"value"`
 }
 
-// number is a sample's value. The API encodes it as a pair of a timestamp and a string.
-type number float64
+// sampleValue is a sample's value. The API encodes it as a pair of a timestamp and a string.
+type sampleValue float64
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (n *number) UnmarshalJSON(data []byte) error {
+func (n *sampleValue) UnmarshalJSON(data []byte) error {
 	var text string
 	if err := json.Unmarshal(data, &[2]any{nil, &text}); err != nil {
 		return err
 	}
 	value, err := strconv.ParseFloat(text, 64)
-	*n = number(value)
+	*n = sampleValue(value)
 	return err
 }
 
@@ -124,8 +124,8 @@ type loadedRule struct {
 	scope *promql.Selector
 }
 
-// settings is the part of the Prometheus configuration that affects the labels of series and alerts.
-type settings struct {
+// promConfig is the part of the Prometheus configuration that affects the labels of series and alerts.
+type promConfig struct {
 	Global struct {
 		ExternalLabels     labels `yaml:"external_labels"`
 		EvaluationInterval string `yaml:"evaluation_interval"`
@@ -137,12 +137,12 @@ type settings struct {
 	} `yaml:"scrape_configs"`
 	Alerting struct {
 		Relabelling   promql.Relabelling `yaml:"alert_relabel_configs"`
-		Alertmanagers []destination
+		Alertmanagers []alertmanagerConfig
 	}
 }
 
 // labelLimit returns the maximum length of a label value in the job, or 0 if there is no limit.
-func (s settings) labelLimit(job string) int {
+func (s promConfig) labelLimit(job string) int {
 	for _, j := range s.Jobs {
 		if j.Name == job && j.LabelLimit > 0 {
 			return j.LabelLimit
@@ -151,13 +151,13 @@ func (s settings) labelLimit(job string) int {
 	return s.Global.LabelLimit
 }
 
-// destination is an element of `alerting.alertmanagers`.
-type destination struct {
+// alertmanagerConfig is an element of `alerting.alertmanagers`.
+type alertmanagerConfig struct {
 	Relabelling *promql.Relabelling          `yaml:"alert_relabel_configs"`
 	Static      []struct{ Targets []string } `yaml:"static_configs"`
 }
 
-func (d destination) lists(address string) bool {
+func (d alertmanagerConfig) hasTarget(address string) bool {
 	for _, group := range d.Static {
 		if slices.Contains(group.Targets, address) {
 			return true
@@ -166,15 +166,15 @@ func (d destination) lists(address string) bool {
 	return false
 }
 
-func parseSettings(text string) (settings, error) {
-	var s settings
+func parsePromConfig(text string) (promConfig, error) {
+	var s promConfig
 	if err := parseYAML(text, &s); err != nil {
-		return settings{}, err
+		return promConfig{}, err
 	}
 	// Prometheus always includes the evaluation interval. Mimir returns an empty configuration, and
 	// VictoriaMetrics returns only its scrape settings.
 	if s.Global.EvaluationInterval == "" {
-		return settings{}, errors.New("the server does not report its rule evaluation settings")
+		return promConfig{}, errors.New("the server does not report its rule evaluation settings")
 	}
 	return s, nil
 }

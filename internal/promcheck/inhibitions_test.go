@@ -90,7 +90,7 @@ func TestJudgeInhibitions(t *testing.T) {
 			f.routing.value.Inhibitions = old
 		}},
 		{name: "old, before the first scrape", codes: mutes + " no_series routes? targets?", change: func(f *facts) {
-			f.sets[ofExporter].witnesses, f.sets[ofNative].witnesses, f.up.value = nil, nil, upSeries{}
+			f.sets[ofExporter].markers, f.sets[ofNative].markers, f.up.value = nil, nil, upSeries{}
 			f.routing.value.Inhibitions = old
 		}},
 		{
@@ -109,7 +109,7 @@ func TestJudgeInhibitions(t *testing.T) {
 	})
 }
 
-func TestInhibitionsWithTheLabelsOfASite(t *testing.T) {
+func TestJudgeInhibitionsWithCustomLabels(t *testing.T) {
 	t.Parallel()
 	site := promql.Site{ClusterLabel: "etcd", Keep: []string{"team"}}
 	f, err := newFacts(site)
@@ -138,7 +138,7 @@ func (f *facts) dropHelpers(except ...string) {
 	})
 }
 
-func TestJudgeHelpers(t *testing.T) {
+func TestJudgeHelperAlerts(t *testing.T) {
 	const untouched, sent = "{receiver: pager}", "helper_alerts_sent"
 	judgeAll(t, []judgeCase{
 		{name: "an untouched Alertmanager", change: func(f *facts) {

@@ -10,7 +10,7 @@ import (
 
 // Names of the series that identify clusters and members.
 const (
-	alerts         = "ALERTS"
+	alertsMetric   = "ALERTS"
 	exporterPrefix = "etcd_monitor_"
 	buildInfo      = "etcd_monitor_build_info"
 	clusterUp      = "etcd_monitor_cluster_up"
@@ -22,25 +22,25 @@ const (
 	serverVersion  = "etcd_server_version"
 )
 
-// witnesses maps each rule set to the series whose presence shows that a cluster is being scraped. Each set
+// markerSeries maps each rule set to the series whose presence shows that a cluster is being scraped. Each set
 // has several, because a metric filter may drop any one of them.
-var witnesses = map[string][]string{
+var markerSeries = map[string][]string{
 	rules.Exporter:  {memberInfo, clusterUp, "etcd_monitor_member_up"},
 	rules.Native:    {serverID, "etcd_server_has_leader", "etcd_mvcc_db_total_size_in_bytes"},
 	rules.APIServer: {`apiserver_request_total{resource="namespaces"}`, `etcd_requests_total{operation="update"}`},
 }
 
-// exception explains why a healthy cluster may lack certain input metrics, which cannot be derived from the
+// inputException explains why a healthy cluster may lack certain input metrics, which cannot be derived from the
 // queries. All other inputs of an alert are required, so a newly added input cannot go missing unnoticed.
-type exception struct {
+type inputException struct {
 	prefixes string
 	// needs names the prerequisite for an optional series, such as "etcd 3.6".
 	needs string
-	// withFault is true if the series exists only during a fault, so its absence is not a problem.
-	withFault bool
+	// onlyDuringFault is true if the series exists only during a fault, so its absence is not a problem.
+	onlyDuringFault bool
 	// applies reports whether the exception applies to a cluster. If it is nil, the exception applies to all
 	// clusters.
-	applies func(*scraped) bool
+	applies func(*scrapedCluster) bool
 }
 
 // memoryLimit is the only threshold without a default, so it is treated as a separate input.
@@ -49,25 +49,25 @@ const memoryLimit = `etcd_monitor_threshold{name="memory_bytes"}`
 // probeDuration exists as a series under this name only if Prometheus stores native histograms.
 const probeDuration = "etcd_monitor_probe_duration_seconds"
 
-// exceptions lists the input metrics that may be absent. The first matching entry applies.
-var exceptions = []exception{
-	{prefixes: "etcd_debugging_server_alarms", needs: "etcd 3.6", applies: (*scraped).before36},
-	{prefixes: "etcd_debugging_server_alarms etcd_network_snapshot_send_failures etcd_request_errors_total", withFault: true},
-	{prefixes: "etcd_monitor_member_unreachable etcd_monitor_member_digest_error", withFault: true},
-	{prefixes: "etcd_monitor_cluster_quorum_unknown etcd_monitor_cluster_finding etcd_monitor_cluster_cause", withFault: true},
+// inputExceptions lists the input metrics that may be absent. The first matching entry applies.
+var inputExceptions = []inputException{
+	{prefixes: "etcd_debugging_server_alarms", needs: "etcd 3.6", applies: (*scrapedCluster).hasMemberBefore36},
+	{prefixes: "etcd_debugging_server_alarms etcd_network_snapshot_send_failures etcd_request_errors_total", onlyDuringFault: true},
+	{prefixes: "etcd_monitor_member_unreachable etcd_monitor_member_digest_error", onlyDuringFault: true},
+	{prefixes: "etcd_monitor_cluster_quorum_unknown etcd_monitor_cluster_finding etcd_monitor_cluster_cause", onlyDuringFault: true},
 	{
 		prefixes: "etcd_network_peer_ etcd_network_active_peers etcd_monitor_member_peer_ etcd_monitor_member_data_differs",
-		needs:    "a second member", applies: (*scraped).alone,
+		needs:    "a second member", applies: (*scrapedCluster).isSingleMember,
 	},
 	{prefixes: "grpc_server_handling_seconds etcd_server_request_duration_seconds", needs: "etcd 3.7, or --metrics=extensive"},
 	{
 		prefixes: "go_sched_gomaxprocs_threads etcd_monitor_member_gomaxprocs etcd_monitor_member_downgrade_enabled",
-		needs:    "etcd 3.6", applies: func(c *scraped) bool { return c.before36() || len(c.versions) == 0 },
+		needs:    "etcd 3.6", applies: func(c *scrapedCluster) bool { return c.hasMemberBefore36() || len(c.versions) == 0 },
 	},
 	{prefixes: "etcd_monitor_member_advertised_reachable", needs: "member discovery"},
 	{
 		prefixes: "etcd_monitor_probe_wait_seconds", needs: "native histograms",
-		applies: func(c *scraped) bool { return !c.has(probeDuration) || c.has(probeDuration+"_bucket") },
+		applies: func(c *scrapedCluster) bool { return !c.has(probeDuration) || c.has(probeDuration+"_bucket") },
 	},
 	{prefixes: "etcd_monitor_member_db_seconds_to_quota", needs: "a minute of history"},
 	{prefixes: "etcd_monitor_member_wal_fsync_p99_ etcd_monitor_member_backend_commit_p99_", needs: "recent writes"},
@@ -83,13 +83,13 @@ var exceptions = []exception{
 }
 
 // exceptionFor returns the exception that lets the cluster lack an input, or the zero value if the input is required.
-func exceptionFor(input string, c *scraped) exception {
-	for _, e := range exceptions {
+func exceptionFor(input string, c *scrapedCluster) inputException {
+	for _, e := range inputExceptions {
 		if hasPrefix(input, strings.Fields(e.prefixes)...) && (e.applies == nil || e.applies(c)) {
 			return e
 		}
 	}
-	return exception{}
+	return inputException{}
 }
 
 func hasPrefix(name string, prefixes ...string) bool {
@@ -104,30 +104,30 @@ func inputOf(s promql.Selector) string {
 	return s.Name
 }
 
-// ofProcess reports whether a series describes the exporter process itself, and therefore applies to all the
+// isProcessMetric reports whether a series describes the exporter process itself, and therefore applies to all the
 // clusters that it monitors.
-func ofProcess(input string) bool {
+func isProcessMetric(input string) bool {
 	return input == "up" || hasPrefix(input, buildInfo, "etcd_monitor_config_", "etcd_monitor_storage_")
 }
 
-// hiddenNeeds maps an alert's title to a query for series that the alert requires, if the operators in its
-// expression do not reveal that dependency. TestSoakDisarmedAsPromtool detects such alerts.
-var hiddenNeeds = map[string]string{
+// implicitInputs maps an alert's title to a query for series that the alert requires, if the operators in its
+// expression do not reveal that dependency. TestSoakInoperativeAlertsMatchPromtool detects such alerts.
+var implicitInputs = map[string]string{
 	// This alert counts the leaders among a member and its peers, so without peer series the count never exceeds one.
 	"EtcdServerMultipleLeaders (critical)": "etcd_network_peer_round_trip_time_seconds_count or " +
 		"etcd_network_peer_round_trip_time_seconds",
 }
 
-// renamed lists the names that each metric has had in different Kubernetes releases.
-var renamed = [][]string{
+// renamedMetrics lists the names that each metric has had in different Kubernetes releases.
+var renamedMetrics = [][]string{
 	{"apiserver_storage_size_bytes", "apiserver_storage_db_total_size_in_bytes", "etcd_db_total_size_in_bytes"},
 	{"apiserver_resource_objects", "apiserver_storage_objects"},
 }
 
-// standIns returns the series that can replace an input: the metric's other names, or the other form (classic
+// equivalentSeries returns the series that can replace an input: the metric's other names, or the other form (classic
 // or native) of a histogram.
-func standIns(input string) []string {
-	for _, names := range renamed {
+func equivalentSeries(input string) []string {
+	for _, names := range renamedMetrics {
 		if slices.Contains(names, input) {
 			return names
 		}

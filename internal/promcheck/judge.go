@@ -17,14 +17,14 @@ type judgement struct {
 	report  Report
 	allowed []string
 	// copies maps each bundled rule to its copies that are loaded in Prometheus.
-	copies map[*rule][]copyOf
+	copies map[*rule][]loadedCopy
 	// broken is the set of rules that are missing or failing.
 	broken map[*rule]bool
 	// clusters lists the clusters found by the rule sets that are in use.
-	clusters []*scraped
+	clusters []*scrapedCluster
 
-	// destination holds the relabelling steps specific to the Alertmanager being checked, or nil if there are none.
-	destination *promql.Relabelling
+	// destRelabelling holds the relabelling steps specific to the Alertmanager being checked, or nil if there are none.
+	destRelabelling *promql.Relabelling
 	// alerts lists every alert that can fire. delivered lists the non-helper alerts whose route leads to a
 	// notification channel.
 	alerts, delivered []possibleAlert
@@ -33,10 +33,10 @@ type judgement struct {
 }
 
 // judge builds a report from the facts. It makes no requests and does not read the clock.
-func judge(f *facts, allowUnchecked []string) Report { return judged(f, allowUnchecked).report }
+func judge(f *facts, allowUnchecked []string) Report { return runJudgement(f, allowUnchecked).report }
 
-func judged(f *facts, allowUnchecked []string) *judgement {
-	j := &judgement{facts: f, allowed: allowUnchecked, copies: map[*rule][]copyOf{}, broken: map[*rule]bool{}}
+func runJudgement(f *facts, allowUnchecked []string) *judgement {
+	j := &judgement{facts: f, allowed: allowUnchecked, copies: map[*rule][]loadedCopy{}, broken: map[*rule]bool{}}
 	j.report = Report{
 		Findings: []Finding{}, NotChecked: []Unchecked{}, Targets: []Target{},
 		Rules: []RuleCount{}, Clusters: []Cluster{}, Routes: []Route{}, OtherRoutes: []Route{},
@@ -59,9 +59,9 @@ func judged(f *facts, allowUnchecked []string) *judgement {
 	return j
 }
 
-// find adds a finding about the given items. Findings with the same text and severity are merged, so that the
+// addFinding adds a finding about the given items. Findings with the same text and severity are merged, so that the
 // report for a large fleet fits on a screen.
-func (j *judgement) find(f Finding, items ...string) {
+func (j *judgement) addFinding(f Finding, items ...string) {
 	all := &j.report.Findings
 	i := slices.IndexFunc(*all, func(other Finding) bool { return other.Text == f.Text && other.Severity == f.Severity })
 	if i < 0 {
@@ -71,11 +71,11 @@ func (j *judgement) find(f Finding, items ...string) {
 }
 
 func (j *judgement) skip(subject, format string, args ...any) {
-	j.note(Unchecked{Subject: subject, Reason: fmt.Sprintf(format, args...)})
+	j.addUnchecked(Unchecked{Subject: subject, Reason: fmt.Sprintf(format, args...)})
 }
 
-func (j *judgement) note(u Unchecked) {
-	u.Reason = foreign(u.Reason)
+func (j *judgement) addUnchecked(u Unchecked) {
+	u.Reason = sanitize(u.Reason)
 	u.Allowed = u.Allowed || slices.Contains(j.allowed, u.Subject)
 	if !slices.Contains(j.report.NotChecked, u) {
 		j.report.NotChecked = append(j.report.NotChecked, u)

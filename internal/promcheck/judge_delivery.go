@@ -20,7 +20,7 @@ func (j *judgement) judgeDelivery() {
 	case elsewhere:
 		j.skip(subjectAlertmanagers, "cannot check whether alerts are sent, because another server may evaluate the rules")
 	case len(j.alertmanagers.value) == 0:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeNoAlertmanager, Severity: cluster.Critical, Text: "Prometheus has no Alertmanager, so its alerts reach nobody.",
 			Advice: "Add one to `alerting.alertmanagers`, or fix its service discovery.",
 		})
@@ -28,20 +28,20 @@ func (j *judgement) judgeDelivery() {
 
 	switch {
 	case j.routing == nil:
-		j.note(Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not set", Allowed: true})
+		j.addUnchecked(Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not set", Allowed: true})
 	case j.routing.err != nil:
 		j.skip(subjectRoutes, "%v", j.routing.err)
 	default:
-		j.destination = j.relabellingOfDestination()
+		j.destRelabelling = j.relabellingOfDestination()
 		j.alerts = j.possibleAlerts()
 		j.coverages = map[string]coverage{}
 
-		j.judgeTransit()
-		if slices.ContainsFunc(j.alerts, j.goesElsewhere) {
+		j.judgeAlertArrival()
+		if slices.ContainsFunc(j.alerts, j.goesToOtherAlertmanager) {
 			j.skip(subjectAlertLabels, "relabelling sends some alerts only to another Alertmanager; check that one too")
-			j.alerts = slices.DeleteFunc(j.alerts, j.goesElsewhere)
+			j.alerts = slices.DeleteFunc(j.alerts, j.goesToOtherAlertmanager)
 		}
-		j.judgeMerged()
+		j.judgeIdenticalAlerts()
 		j.judgeRoutes()
 		j.judgeTelegram()
 		j.judgeHelpers()
@@ -57,7 +57,7 @@ func (j *judgement) judgeDelivery() {
 func (j *judgement) relabellingOfDestination() *promql.Relabelling {
 	all := j.settings.value.Alerting.Alertmanagers
 	if given, err := url.Parse(j.alertmanagerURL); err == nil {
-		if listing := filter(all, func(d destination) bool { return d.lists(given.Host) }); len(listing) > 0 {
+		if listing := filter(all, func(d alertmanagerConfig) bool { return d.hasTarget(given.Host) }); len(listing) > 0 {
 			all = listing
 		}
 	}
@@ -65,18 +65,18 @@ func (j *judgement) relabellingOfDestination() *promql.Relabelling {
 	if len(all) == 1 {
 		return all[0].Relabelling
 	}
-	if slices.ContainsFunc(all, func(d destination) bool { return d.Relabelling != nil }) {
+	if slices.ContainsFunc(all, func(d alertmanagerConfig) bool { return d.Relabelling != nil }) {
 		j.skip(subjectAlertLabels, "this check ignores per-Alertmanager alert_relabel_configs, "+
 			"because --alertmanager.url does not match exactly one configured Alertmanager")
 	}
 	return nil
 }
 
-// judgeTransit reports alerts that are firing in Prometheus but have not reached Alertmanager. It compares
+// judgeAlertArrival reports alerts that are firing in Prometheus but have not reached Alertmanager. It compares
 // only alert names, because Prometheus replicas have different labels.
-func (j *judgement) judgeTransit() {
-	if j.transit.err != nil {
-		j.skipUnlessOffered(subjectAlertmanagers, "whether alerts arrive", j.transit.err)
+func (j *judgement) judgeAlertArrival() {
+	if j.alertDelivery.err != nil {
+		j.skipOptional(subjectAlertmanagers, "whether alerts arrive", j.alertDelivery.err)
 		return
 	}
 	if slices.ContainsFunc(j.report.NotChecked, func(u Unchecked) bool { return u.Subject == subjectAlertLabels }) {
@@ -84,40 +84,40 @@ func (j *judgement) judgeTransit() {
 	}
 
 	received := map[string]bool{}
-	for _, a := range j.transit.value.received {
+	for _, a := range j.alertDelivery.value.received {
 		received[a.Labels["alertname"]] = true
 	}
-	for _, a := range j.transit.value.firing {
-		if sent, dropped := j.send(a.Labels.without(nameLabel, "alertstate")); !dropped && !received[sent["alertname"]] {
-			j.find(Finding{
+	for _, a := range j.alertDelivery.value.firing {
+		if sent, dropped := j.outgoingLabels(a.Labels.without(nameLabel, "alertstate")); !dropped && !received[sent["alertname"]] {
+			j.addFinding(Finding{
 				Code: codeAlertsNotArriving, Severity: cluster.Critical,
 				Text:   "These alerts are firing in Prometheus but have not reached this Alertmanager.",
 				Advice: "Check that `alerting.alertmanagers` points to it, and look for delivery errors in the Prometheus log.",
-			}, foreign(a.Labels["alertname"]))
+			}, sanitize(a.Labels["alertname"]))
 		}
 	}
 }
 
-// judgeMerged reports clusters whose critical alerts reach Alertmanager with identical labels, because the
+// judgeIdenticalAlerts reports clusters whose critical alerts reach Alertmanager with identical labels, because the
 // distinguishing labels are removed or overwritten.
-func (j *judgement) judgeMerged() {
+func (j *judgement) judgeIdenticalAlerts() {
 	owners := map[string]string{}
-	for _, a := range filter(j.sent((*rule).pages), func(a possibleAlert) bool { return a.named }) {
+	for _, a := range filter(j.sentAlerts((*rule).isCritical), func(a possibleAlert) bool { return a.identifiesCluster }) {
 		key := a.labels.String()
 		if owner, known := owners[key]; known && owner != a.cluster {
-			j.find(Finding{
+			j.addFinding(Finding{
 				Code: codeAlertsAlike, Severity: cluster.Critical,
 				Text:   "Alerts for these clusters arrive with the same labels, so one cluster's alert can hide or resolve another's.",
-				Advice: fmt.Sprintf("Make sure that `alert_relabel_configs` and rule labels do not change %s.", some(j.site.Identity())),
+				Advice: fmt.Sprintf("Make sure that `alert_relabel_configs` and rule labels do not change %s.", joinTruncated(j.site.Identity())),
 			}, owner, a.cluster)
 		}
 		owners[key] = a.cluster
 	}
 }
 
-// way groups the alerts of one severity that reach the same receivers during the same time intervals.
-type way struct {
-	ends   []route
+// routeGroup groups the alerts of one severity that reach the same receivers during the same time intervals.
+type routeGroup struct {
+	routes []route
 	alerts []possibleAlert
 }
 
@@ -127,32 +127,32 @@ func (j *judgement) judgeRoutes() {
 	}
 
 	for _, severity := range severities {
-		ways := map[string]way{}
+		ways := map[string]routeGroup{}
 		for _, a := range j.alerts {
 			if a.rule.severity() != severity || a.cluster == "" {
 				continue
 			}
 
-			ends := j.endsOf(a)
-			key := keyOf(ends)
-			ways[key] = way{ends: ends, alerts: append(ways[key].alerts, a)}
+			ends := j.routesFor(a)
+			key := routesKey(ends)
+			ways[key] = routeGroup{routes: ends, alerts: append(ways[key].alerts, a)}
 		}
 
 		for _, w := range sortedValues(ways) {
-			j.judgeWay(severity, w)
+			j.judgeRouteGroup(severity, w)
 		}
 	}
 }
 
-func (j *judgement) endsOf(a possibleAlert) []route {
+func (j *judgement) routesFor(a possibleAlert) []route {
 	if a.dropped {
 		return nil
 	}
-	return j.routing.value.Route.ends(a.labels, "")
+	return j.routing.value.Route.matchingRoutes(a.labels, "")
 }
 
-// keyOf returns a map key that is equal for routes with the same receivers and time intervals.
-func keyOf(ends []route) string {
+// routesKey returns a map key that is equal for routes with the same receivers and time intervals.
+func routesKey(ends []route) string {
 	var key []byte
 	for _, end := range ends {
 		key = fmt.Appendf(key, "%q%q%q", end.Receiver, end.Muted, end.Active)
@@ -163,7 +163,7 @@ func keyOf(ends []route) string {
 // coverageOf returns when the routes send notifications. The result is cached, because computing it can mean
 // testing the time intervals over a whole year.
 func (j *judgement) coverageOf(ends []route) coverage {
-	key := keyOf(ends)
+	key := routesKey(ends)
 	if when, known := j.coverages[key]; known {
 		return when
 	}
@@ -176,8 +176,8 @@ func (j *judgement) coverageOf(ends []route) coverage {
 	return when
 }
 
-func (j *judgement) routeOf(severity cluster.Severity, w way) Route {
-	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.ends), Alerts: namesOf(w.alerts), Example: w.alerts[0].labels}
+func (j *judgement) routeOf(severity cluster.Severity, w routeGroup) Route {
+	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.routes), Alerts: namesOf(w.alerts), Example: w.alerts[0].labels}
 	for _, a := range w.alerts {
 		r.Clusters = append(r.Clusters, a.cluster)
 	}
@@ -185,7 +185,7 @@ func (j *judgement) routeOf(severity cluster.Severity, w way) Route {
 	return r
 }
 
-func (j *judgement) judgeWay(severity cluster.Severity, w way) {
+func (j *judgement) judgeRouteGroup(severity cluster.Severity, w routeGroup) {
 	r := j.routeOf(severity, w)
 	if severity == cluster.Critical {
 		j.report.Routes = append(j.report.Routes, r)
@@ -194,7 +194,7 @@ func (j *judgement) judgeWay(severity cluster.Severity, w way) {
 	}
 
 	subject := map[cluster.Severity]string{cluster.Critical: "Critical alerts", cluster.Warning: "Warnings", Info: "Info alerts"}
-	switch when := j.coverageOf(w.ends); {
+	switch when := j.coverageOf(w.routes); {
 	case when == never:
 		w.alerts = j.judgeTurnedOff(w.alerts)
 		if len(w.alerts) == 0 {
@@ -202,17 +202,17 @@ func (j *judgement) judgeWay(severity cluster.Severity, w way) {
 		}
 
 		r = j.routeOf(severity, w)
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeAlertsReachNobody, Severity: severity,
-			Text: fmt.Sprintf("%s reach nobody: %s. They go to %s.", subject[severity], some(r.Alerts), describe(r.Receivers)),
+			Text: fmt.Sprintf("%s reach nobody: %s. They go to %s.", subject[severity], joinTruncated(r.Alerts), describeReceivers(r.Receivers)),
 			Advice: fmt.Sprintf("Send alerts with labels such as %s to a receiver that has "+
 				"a notification channel, using a route that is not muted.", labels(r.Example)),
 		}, r.Clusters...)
 		return
 	case when == atTimes && severity == cluster.Critical: // Less severe alerts can wait until the morning.
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codePagesMutedAtTimes, Severity: cluster.Warning,
-			Text:   fmt.Sprintf("At certain times, critical alerts reach nobody: %s. They go to %s.", some(r.Alerts), describe(r.Receivers)),
+			Text:   fmt.Sprintf("At certain times, critical alerts reach nobody: %s. They go to %s.", joinTruncated(r.Alerts), describeReceivers(r.Receivers)),
 			Advice: "Remove `mute_time_intervals` and `active_time_intervals` from their route, or add a route for the other times.",
 		}, r.Clusters...)
 	}
@@ -222,8 +222,8 @@ func (j *judgement) judgeWay(severity cluster.Severity, w way) {
 // judgeHelpers reports loaded helper alerts (severity none) that would trigger notifications.
 func (j *judgement) judgeHelpers() {
 	routes := j.routing.value
-	for _, a := range j.sent((*rule).isHelper) {
-		ends := filter(j.endsOf(a), routes.notifies)
+	for _, a := range j.sentAlerts((*rule).isHelper) {
+		ends := filter(j.routesFor(a), routes.notifies)
 		if a.rule.Alert == rules.WatchdogAlert {
 			ends = filter(ends, func(end route) bool { return !routes.isHeartbeat(end, a.labels) })
 		}
@@ -233,9 +233,9 @@ func (j *judgement) judgeHelpers() {
 
 		advice := "Render the rules with `prometheus.helper_alerts: false`, or route these alerts to a receiver without channels. " +
 			"If you use " + rules.WatchdogAlert + ", give it a dedicated route, and discard it in any routes that follow a `continue`."
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeHelperAlertsSent, Severity: cluster.Warning, Advice: advice,
-			Text: fmt.Sprintf("Helper alerts (severity none) are not meant for people, but they reach %s.", describe(routes.receivers(ends))),
+			Text: fmt.Sprintf("Helper alerts (severity none) are not meant for people, but they reach %s.", describeReceivers(routes.receivers(ends))),
 		}, a.rule.Alert)
 	}
 }
@@ -243,7 +243,7 @@ func (j *judgement) judgeHelpers() {
 // judgeWatchdog checks that the watchdog alert always reaches its receiver, if it has one.
 func (j *judgement) judgeWatchdog() {
 	routes := j.routing.value
-	if !j.watchdog && !routes.awaitsWatchdog(*routes.Route) {
+	if !j.watchdog && !routes.hasWatchdogRoute(*routes.Route) {
 		return
 	}
 
@@ -252,21 +252,21 @@ func (j *judgement) judgeWatchdog() {
 	var ends []route
 	all := filter(j.alerts, func(a possibleAlert) bool { return a.rule.Alert == rules.WatchdogAlert })
 	for _, a := range all {
-		ends = append(ends, j.endsOf(a)...)
+		ends = append(ends, j.routesFor(a)...)
 	}
 
 	switch when, err := routes.coverage(ends, j.now); {
 	case err != nil:
 		j.skip(subjectRoutes, "%v", err)
 	case len(all) > 0 && when != always:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeWatchdogLost, Severity: cluster.Warning,
 			Text: fmt.Sprintf("%s does not always reach its intended receiver. It goes to %s.",
-				rules.WatchdogAlert, describe(routes.receivers(j.endsOf(all[0])))),
+				rules.WatchdogAlert, describeReceivers(routes.receivers(j.routesFor(all[0])))),
 			Advice: fmt.Sprintf("Give %s a route without time intervals, and put it before any route that discards the alert.", all[0].labels),
 		})
 	case len(all) > 0 && len(filter(all, j.canBeMuted)) == len(all):
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeWatchdogLost, Severity: cluster.Warning,
 			Text:   rules.WatchdogAlert + " has a receiver, but a silence or an inhibition rule can mute it.",
 			Advice: fmt.Sprintf("Exclude %s from silences and inhibition rules.", all[0].labels),

@@ -16,31 +16,31 @@ const (
 
 const diagnoseAdvice = "Run `etcd-monitor diagnose` with the exporter's configuration."
 
-// obstacle describes a failure that prevents the exporter from producing series. The zero value means that no
+// exporterFailure describes a failure that prevents the exporter from producing series. The zero value means that no
 // failure is known.
-type obstacle struct {
+type exporterFailure struct {
 	text   string
 	advice string
 }
 
-// obstacle returns the failure that prevents the cluster's exporters from producing all series. It returns
+// exporterFailure returns the failure that prevents the cluster's exporters from producing all series. It returns
 // the zero value if any exporter reports no failure, because the series must then be getting dropped after
 // they are exported.
-func (c *scraped) obstacle() (found obstacle) {
+func (c *scrapedCluster) exporterFailure() (found exporterFailure) {
 	var exporters []string
-	for _, w := range c.witnesses {
+	for _, w := range c.markers {
 		exporters = append(exporters, w.Labels.address())
 	}
 
 	for _, address := range unique(exporters) {
-		if found = c.obstacleAt(address); found.text == "" {
+		if found = c.failureOfExporter(address); found.text == "" {
 			break
 		}
 	}
 	return found
 }
 
-func (c *scraped) obstacleAt(exporter string) obstacle {
+func (c *scrapedCluster) failureOfExporter(exporter string) exporterFailure {
 	reported := func(name string) []sample {
 		return filter(c.failures, func(s sample) bool { return s.Labels[nameLabel] == name && s.Labels.address() == exporter })
 	}
@@ -49,24 +49,24 @@ func (c *scraped) obstacleAt(exporter string) obstacle {
 	// A single responding member is enough to produce each series, so a failure matters only if it affects
 	// all members.
 	switch {
-	case c.concernsAllMembers(status):
+	case c.affectsAllMembers(status):
 		reasons := valuesOf("reason", status)
-		return obstacle{text: "The exporter's requests to etcd are failing: " + inWords(reasons) + ".", advice: accessAdvice(reasons)}
+		return exporterFailure{text: "The exporter's requests to etcd are failing: " + describeReasons(reasons) + ".", advice: accessAdvice(reasons)}
 	case len(quorum) > 0:
 		reason := quorum[0].Labels["reason"]
 		text := "The exporter cannot check the quorum. " + cluster.Unknown(reason).Help()
-		return obstacle{text: strings.TrimSpace(text), advice: accessAdvice([]string{reason})}
-	case c.concernsAllMembers(metrics) && !c.has(memberStart):
-		return obstacle{
-			text:   "The exporter cannot read the members' own metrics: " + inWords(valuesOf("reason", metrics)) + ".",
+		return exporterFailure{text: strings.TrimSpace(text), advice: accessAdvice([]string{reason})}
+	case c.affectsAllMembers(metrics) && !c.has(memberStart):
+		return exporterFailure{
+			text:   "The exporter cannot read the members' own metrics: " + describeReasons(valuesOf("reason", metrics)) + ".",
 			advice: "Check the exporter's --metrics-urls. " + diagnoseAdvice,
 		}
 	}
-	return obstacle{}
+	return exporterFailure{}
 }
 
-// concernsAllMembers reports whether there is at least one failure and no member is known to be unaffected.
-func (c *scraped) concernsAllMembers(failures []sample) bool {
+// affectsAllMembers reports whether there is at least one failure and no member is known to be unaffected.
+func (c *scrapedCluster) affectsAllMembers(failures []sample) bool {
 	if len(failures) == 0 {
 		return false
 	}
@@ -77,15 +77,15 @@ func (c *scraped) concernsAllMembers(failures []sample) bool {
 		return true
 	}
 
-	return !slices.ContainsFunc(c.witnesses, func(w sample) bool {
+	return !slices.ContainsFunc(c.markers, func(w sample) bool {
 		return w.Labels["member"] != "" && w.Value != 0 && !slices.Contains(failing, w.Labels["member"])
 	})
 }
 
-func inWords(reasons []string) string {
+func describeReasons(reasons []string) string {
 	var words []string
 	for _, reason := range reasons {
-		words = append(words, foreign(cluster.Reason(reason).Short()))
+		words = append(words, sanitize(cluster.Reason(reason).Short()))
 	}
 	return strings.Join(words, "; ")
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheExporterSaysWhySeriesAreMissing(t *testing.T) {
+func TestMissingSeriesFindingCitesExporterFailure(t *testing.T) {
 	t.Parallel()
 	const filters = "metric_relabel_configs"
 
@@ -26,11 +26,11 @@ func TestTheExporterSaysWhySeriesAreMissing(t *testing.T) {
 		f.drop(ofExporter, "etcd_monitor_member_")
 		set := f.sets[ofExporter]
 		for i, member := range []string{"a", "b", "b"} {
-			set.witnesses[i].Labels["member"] = member
+			set.markers[i].Labels["member"] = member
 		}
 		for _, exporter := range set.starts[:c.exporters] {
 			for member := range strings.FieldsSeq(c.members) {
-				failure := with(exporter.Labels, labels{nameLabel: c.series, "member": member, "reason": c.reason})
+				failure := mergeLabels(exporter.Labels, labels{nameLabel: c.series, "member": member, "reason": c.reason})
 				set.failures = append(set.failures, sample{Labels: failure, Value: 1})
 			}
 		}

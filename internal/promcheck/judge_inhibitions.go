@@ -11,20 +11,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// beside returns the alert that rule r would raise for the same cluster or member as a.
-func (a possibleAlert) beside(r *rule) possibleAlert {
-	other := possibleAlert{rule: r, labels: maps.Clone(a.labels), open: faultLabels}
-	maps.Copy(other.labels, r.fixed)
-	if r.standsForOthers() {
-		other.open = append([]string{"kind", "fault_severity"}, faultLabels...)
+// siblingAlert returns the alert that rule r would raise for the same cluster or member as a.
+func (a possibleAlert) siblingAlert(r *rule) possibleAlert {
+	other := possibleAlert{rule: r, labels: maps.Clone(a.labels), wildcardLabels: faultLabels}
+	maps.Copy(other.labels, r.fixedLabels)
+	if r.copiesFaultLabels() {
+		other.wildcardLabels = append([]string{"kind", "fault_severity"}, faultLabels...)
 	}
 	return other
 }
 
 // judgeMutedPages reports the inhibition rules that can mute a critical alert, and returns their indexes.
 func (j *judgement) judgeMutedPages() (found []int) {
-	if j.others.err != nil {
-		j.skipUnlessOffered(subjectRoutes, "alerts from other sources", j.others.err)
+	if j.foreignAlerts.err != nil {
+		j.skipOptional(subjectRoutes, "alerts from other sources", j.foreignAlerts.err)
 	}
 
 	pages := filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && a.severity() == cluster.Critical })
@@ -37,13 +37,13 @@ func (j *judgement) judgeMutedPages() (found []int) {
 			}
 		}
 		if len(muted) > 0 {
-			items = append(items, i.item(n, unique(muted)))
+			items = append(items, i.findingItem(n, unique(muted)))
 			found = append(found, n)
 		}
 	}
 
 	if len(items) > 0 {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeInhibitionsMutePages, Severity: cluster.Critical,
 			Text: display.Count(len(items), "inhibition rule") + " can mute critical alerts. " +
 				"Even a silenced alert inhibits others, so an outage may page nobody.",
@@ -55,10 +55,10 @@ func (j *judgement) judgeMutedPages() (found []int) {
 	return found
 }
 
-// item formats the inhibition rule and the alerts that it mutes as an item of a finding. position is the
+// findingItem formats the inhibition rule and the alerts that it mutes as an item of a finding. position is the
 // rule's zero-based index.
-func (i inhibition) item(position int, muted []string) string {
-	return fmt.Sprintf("rule %2d, for %s: %s", position+1, some(muted), foreign(i.String()))
+func (i inhibition) findingItem(position int, muted []string) string {
+	return fmt.Sprintf("rule %2d, for %s: %s", position+1, joinTruncated(muted), sanitize(i.String()))
 }
 
 func (j *judgement) canBeMuted(a possibleAlert) bool {
@@ -70,19 +70,19 @@ func (j *judgement) canMute(i inhibition, page possibleAlert) bool {
 	if !page.canMatch(i.targets()) {
 		return false
 	}
-	if slices.ContainsFunc(j.others.value, func(a receivedAlert) bool { return i.lets(possibleAlert{labels: a.Labels}, page) }) {
+	if slices.ContainsFunc(j.foreignAlerts.value, func(a receivedAlert) bool { return i.allowsMuting(possibleAlert{labels: a.Labels}, page) }) {
 		return true
 	}
 	return i.foreignAlertCanMute(page) || slices.ContainsFunc(j.sets, func(set *setFacts) bool {
-		return slices.ContainsFunc(set.writers[alerts], func(r *rule) bool { return i.lets(page.beside(r), page) })
+		return slices.ContainsFunc(set.writers[alertsMetric], func(r *rule) bool { return i.allowsMuting(page.siblingAlert(r), page) })
 	})
 }
 
-// lets reports whether the inhibition rule lets source mute target, assuming that target matches the rule's
+// allowsMuting reports whether the inhibition rule lets source mute target, assuming that target matches the rule's
 // target matchers.
-func (i inhibition) lets(source, target possibleAlert) bool {
+func (i inhibition) allowsMuting(source, target possibleAlert) bool {
 	differs := func(name string) bool {
-		return source.labels[name] != target.labels[name] && !slices.Contains(source.open, name)
+		return source.labels[name] != target.labels[name] && !slices.Contains(source.wildcardLabels, name)
 	}
 	if !source.canMatch(i.sources()) || slices.ContainsFunc(i.Equal, differs) {
 		return false
@@ -122,8 +122,8 @@ func (j *judgement) judgeMissingInhibitions() {
 	switch len(missing) {
 	case 0:
 	case len(j.inhibitions):
-		j.find(f)
+		j.addFinding(f)
 	default:
-		j.find(f, missing...)
+		j.addFinding(f, missing...)
 	}
 }

@@ -22,7 +22,7 @@ const (
 // judgeMuting reports inhibition rules that mute alerts for reasons unrelated to their cluster. It skips the
 // indexes in reported, which are the rules already known to mute critical alerts.
 func (j *judgement) judgeMuting(reported []int) {
-	sources := filter(j.alerts, func(a possibleAlert) bool { return a.named && !a.dropped })
+	sources := filter(j.alerts, func(a possibleAlert) bool { return a.identifiesCluster && !a.dropped })
 	constant := j.alwaysFiring()
 	several := slices.ContainsFunc(sources, func(a possibleAlert) bool { return a.cluster != sources[0].cluster })
 	separate := fmt.Sprintf("Add %s to `equal`, or %s.", strings.Join(j.site.Identity(), " and "), exemptAdvice)
@@ -35,22 +35,22 @@ func (j *judgement) judgeMuting(reported []int) {
 		targets := filter(j.delivered, func(a possibleAlert) bool { return a.canMatch(wanted) })
 
 		if muted := i.mutedBy(constant, targets, func(_, _ possibleAlert) bool { return true }); len(muted) > 0 {
-			j.find(Finding{
-				Code: codeAlertsAlwaysMuted, Severity: worst(muted), Advice: "In each rule, " + exemptAdvice + ".",
+			j.addFinding(Finding{
+				Code: codeAlertsAlwaysMuted, Severity: highestSeverity(muted), Advice: "In each rule, " + exemptAdvice + ".",
 				Text: "These alerts reach nobody, because an always-firing alert mutes them.",
-			}, i.item(n, namesOf(muted)))
+			}, i.findingItem(n, namesOf(muted)))
 			continue
 		}
 
 		var crossed []possibleAlert
 		if several {
-			crossed = i.mutedBy(sources, targets, i.crosses)
+			crossed = i.mutedBy(sources, targets, i.crossesClusters)
 		}
 		if len(crossed) > 0 {
-			j.find(Finding{
-				Code: codeInhibitionsCrossClusters, Severity: criticalIf(worst(crossed) == cluster.Critical), Advice: separate,
+			j.addFinding(Finding{
+				Code: codeInhibitionsCrossClusters, Severity: criticalIf(highestSeverity(crossed) == cluster.Critical), Advice: separate,
 				Text: "Inhibition rules let an alert about one cluster mute alerts about another.",
-			}, i.item(n, namesOf(crossed)))
+			}, i.findingItem(n, namesOf(crossed)))
 			continue
 		}
 
@@ -58,11 +58,11 @@ func (j *judgement) judgeMuting(reported []int) {
 		if found || several || slices.Contains(i.Equal, j.site.Label()) {
 			continue
 		}
-		if muted := i.mutedBy(j.ofSecondCluster(sources), targets, i.crosses); len(muted) > 0 {
-			j.find(Finding{
+		if muted := i.mutedBy(j.secondClusterAlerts(sources), targets, i.crossesClusters); len(muted) > 0 {
+			j.addFinding(Finding{
 				Code: codeInhibitionsCrossClusters, Severity: Info, Advice: separate,
 				Text: "If you add a second cluster, one cluster's alerts could mute the other's.",
-			}, i.item(n, namesOf(muted)))
+			}, i.findingItem(n, namesOf(muted)))
 		}
 	}
 }
@@ -89,13 +89,13 @@ func (i inhibition) mutedBy(sources, targets []possibleAlert, counts func(source
 		return nil
 	}
 	return filter(targets, func(target possibleAlert) bool {
-		return slices.ContainsFunc(alike[key(target)], func(s possibleAlert) bool { return counts(s, target) && i.lets(s, target) })
+		return slices.ContainsFunc(alike[key(target)], func(s possibleAlert) bool { return counts(s, target) && i.allowsMuting(s, target) })
 	})
 }
 
-// crosses reports whether two alerts are known to be about different clusters.
-func (i inhibition) crosses(source, target possibleAlert) bool {
-	if !target.named || source.cluster == target.cluster {
+// crossesClusters reports whether two alerts are known to be about different clusters.
+func (i inhibition) crossesClusters(source, target possibleAlert) bool {
+	if !target.identifiesCluster || source.cluster == target.cluster {
 		return false
 	}
 
@@ -104,11 +104,11 @@ func (i inhibition) crosses(source, target possibleAlert) bool {
 	return !sameExporter && (source.rule.Labels["origin"] == rules.APIServer) == (target.rule.Labels["origin"] == rules.APIServer)
 }
 
-// ofSecondCluster returns copies of the alerts for a hypothetical second cluster.
-func (j *judgement) ofSecondCluster(first []possibleAlert) (second []possibleAlert) {
+// secondClusterAlerts returns copies of the alerts for a hypothetical second cluster.
+func (j *judgement) secondClusterAlerts(first []possibleAlert) (second []possibleAlert) {
 	for _, a := range first {
 		a.cluster = "second"
-		a.labels, a.dropped = j.send(with(a.own, labels{j.site.Label(): a.own[j.site.Label()] + "-2"}))
+		a.labels, a.dropped = j.outgoingLabels(mergeLabels(a.promLabels, labels{j.site.Label(): a.promLabels[j.site.Label()] + "-2"}))
 		if !a.dropped {
 			second = append(second, a)
 		}
@@ -122,7 +122,7 @@ func (j *judgement) alwaysFiring() (all []possibleAlert) {
 		if l.Type == "recording" || strings.TrimSpace(l.Query) != "vector(1)" {
 			continue
 		}
-		if sent, dropped := j.send(with(l.Labels, labels{"alertname": l.Name})); !dropped {
+		if sent, dropped := j.outgoingLabels(mergeLabels(l.Labels, labels{"alertname": l.Name})); !dropped {
 			all = append(all, possibleAlert{labels: sent})
 		}
 	}
@@ -133,14 +133,14 @@ func (j *judgement) alwaysFiring() (all []possibleAlert) {
 // mute any of the targets.
 func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleAlert) bool {
 	sources := i.sources()
-	if slices.Contains(i.Equal, "alertname") || slices.ContainsFunc(sources, j.selectsOurs) {
+	if slices.Contains(i.Equal, "alertname") || slices.ContainsFunc(sources, j.selectsBundledAlert) {
 		return false
 	}
 
-	ofInfo := sources.name(infoInhibitor)
+	ofInfo := sources.selectsByName(infoInhibitor)
 	// A rule with a specific source, such as a maintenance alert, is assumed to mute its targets on purpose.
 	deliberate := !ofInfo && slices.ContainsFunc(sources, func(m *match.Matcher) bool { return m.Name != "severity" && !m.Matches("") })
-	byCluster := slices.ContainsFunc(i.Equal, j.namesCluster)
+	byCluster := slices.ContainsFunc(i.Equal, j.holdsClusterName)
 	muted := filter(targets, func(a possibleAlert) bool {
 		related := byCluster || slices.Contains(i.Equal, "instance") && a.labels["instance"] != ""
 		return ofInfo || !related
@@ -150,7 +150,7 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	}
 
 	f := Finding{
-		Code: codeInhibitionsByOthers, Severity: worst(muted), Advice: "To receive these alerts anyway, " + exemptAdvice + ".",
+		Code: codeInhibitionsByOthers, Severity: highestSeverity(muted), Advice: "To receive these alerts anyway, " + exemptAdvice + ".",
 		Text: "Inhibition rules let unrelated alerts mute etcd alerts.",
 	}
 	switch {
@@ -158,36 +158,36 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 		f.Severity, f.Text = Info, infoInhibitor+" would mute info alerts, but this server does not load it."
 	case ofInfo:
 		f.Text = infoInhibitor + " mutes info alerts unless a more severe alert is firing in their namespace."
-		asked := func(a possibleAlert) bool { return j.routing.value.asksFor(a.labels, "severity") }
+		asked := func(a possibleAlert) bool { return j.routing.value.isRoutedByLabel(a.labels, "severity") }
 		if slices.ContainsFunc(muted, asked) {
 			f.Severity = cluster.Warning
 		}
 	case deliberate:
 		f.Severity = Info
 	}
-	j.find(f, i.item(n, namesOf(muted)))
+	j.addFinding(f, i.findingItem(n, namesOf(muted)))
 	return true
 }
 
-// namesCluster reports whether a label holds the cluster name, either originally or after relabelling.
-func (j *judgement) namesCluster(label string) bool {
+// holdsClusterName reports whether a label holds the cluster name, either originally or after relabelling.
+func (j *judgement) holdsClusterName(label string) bool {
 	return label == j.site.Label() || slices.ContainsFunc(j.alerts, func(a possibleAlert) bool {
-		return a.own[label] == "" && a.labels[label] != "" && a.labels[label] == a.own[j.site.Label()]
+		return a.promLabels[label] == "" && a.labels[label] != "" && a.labels[label] == a.promLabels[j.site.Label()]
 	})
 }
 
-// selectsOurs reports whether a matcher selects a bundled alert by its name, kind or origin.
-func (j *judgement) selectsOurs(m *match.Matcher) bool {
+// selectsBundledAlert reports whether a matcher selects a bundled alert by its name, kind or origin.
+func (j *judgement) selectsBundledAlert(m *match.Matcher) bool {
 	if !slices.Contains([]string{"alertname", "kind", "origin"}, m.Name) || m.Matches("other") {
 		return false
 	}
 	return slices.ContainsFunc(j.sets, func(set *setFacts) bool {
-		return slices.ContainsFunc(set.writers[alerts], func(r *rule) bool { return m.Matches(r.fixed[m.Name]) })
+		return slices.ContainsFunc(set.writers[alertsMetric], func(r *rule) bool { return m.Matches(r.fixedLabels[m.Name]) })
 	})
 }
 
-// worst returns the highest severity among the alerts.
-func worst(all []possibleAlert) cluster.Severity {
+// highestSeverity returns the highest severity among the alerts.
+func highestSeverity(all []possibleAlert) cluster.Severity {
 	for _, severity := range []cluster.Severity{cluster.Critical, cluster.Warning} {
 		if slices.ContainsFunc(all, func(a possibleAlert) bool { return a.severity() == severity }) {
 			return severity
@@ -200,7 +200,7 @@ func worst(all []possibleAlert) cluster.Severity {
 // warning, because silences are the usual way to acknowledge an alert.
 func (j *judgement) judgeSilences() {
 	if j.silences.err != nil {
-		j.skipUnlessOffered(subjectRoutes, "silences", j.silences.err)
+		j.skipOptional(subjectRoutes, "silences", j.silences.err)
 	}
 
 	for _, s := range j.silences.value {
@@ -213,9 +213,9 @@ func (j *judgement) judgeSilences() {
 			Code: codeAlertsSilenced, Severity: Info, Text: "Some alerts are silenced.",
 			Advice: "If that is no longer intended, run `amtool silence expire ID`.",
 		}
-		if worst(silenced) == cluster.Critical && s.EndsAt.Sub(j.now) > 2*day {
+		if highestSeverity(silenced) == cluster.Critical && s.EndsAt.Sub(j.now) > 2*day {
 			f.Severity, f.Text = cluster.Warning, "Critical alerts are silenced for more than two days."
 		}
-		j.find(f, fmt.Sprintf("%s, until %s: %s", foreign(s.ID), s.EndsAt.UTC().Format(time.RFC3339), some(namesOf(silenced))))
+		j.addFinding(f, fmt.Sprintf("%s, until %s: %s", sanitize(s.ID), s.EndsAt.UTC().Format(time.RFC3339), joinTruncated(namesOf(silenced))))
 	}
 }

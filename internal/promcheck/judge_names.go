@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-func (c *scraped) hasLabel(name string) bool {
-	return slices.ContainsFunc(c.witnesses, func(s sample) bool { return s.Labels[name] != "" })
+func (c *scrapedCluster) hasLabel(name string) bool {
+	return slices.ContainsFunc(c.markers, func(s sample) bool { return s.Labels[name] != "" })
 }
 
 // judgeLabels reports conflicts between the site's labels and etcd-monitor's labels, and expected labels that
@@ -23,7 +23,7 @@ func (j *judgement) judgeLabels() {
 
 	for _, c := range j.clusters {
 		if name := c.identity[label]; external[label] != "" && name != "" && name != external[label] {
-			j.find(Finding{
+			j.addFinding(Finding{
 				Code: codeExternalLabelHidden, Severity: cluster.Warning,
 				Text: fmt.Sprintf("etcd-monitor's %s label overrides the external label %s, so alerts for these clusters do not identify the site.",
 					label, external.only(label)),
@@ -36,9 +36,9 @@ func (j *judgement) judgeLabels() {
 	}
 
 	for _, kept := range j.site.Keep {
-		found := slices.ContainsFunc(j.clusters, func(c *scraped) bool { return c.hasLabel(kept) })
+		found := slices.ContainsFunc(j.clusters, func(c *scrapedCluster) bool { return c.hasLabel(kept) })
 		if !found && len(j.clusters) > 0 && external[kept] == "" {
-			j.find(Finding{
+			j.addFinding(Finding{
 				Code: codeKeptLabelMissing, Severity: cluster.Warning,
 				Text:   "These labels are listed in `prometheus.keep_labels`, but no series has them.",
 				Advice: "Add them to the targets, or to each cluster's `labels`.",
@@ -47,19 +47,19 @@ func (j *judgement) judgeLabels() {
 	}
 }
 
-func (j *judgement) judgeExporterLabels(c *scraped) {
+func (j *judgement) judgeExporterLabels(c *scrapedCluster) {
 	if !c.hasLabel(j.site.Label()) {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeClusterLabelMissing, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("The exporter's series have no %s label, so its clusters are unnamed.", j.site.Label()),
 			Advice: "Give the exporter, the rules and this command the same `prometheus.cluster_label`.",
-		}, c.witnesses[0].Labels.address())
+		}, c.markers[0].Labels.address())
 	}
 
 	for _, label := range j.site.Identity() {
-		for _, w := range c.witnesses {
+		for _, w := range c.markers {
 			if ours := w.Labels["exported_"+label]; ours != "" && ours != w.Labels[label] {
-				j.find(Finding{
+				j.addFinding(Finding{
 					Code: codeLabelReplaced, Severity: cluster.Warning,
 					Text:   fmt.Sprintf("A target label overrides the exporter's %s label.", label),
 					Advice: "Set `honor_labels: true` in the job, or rename one of the two labels.",
@@ -71,11 +71,11 @@ func (j *judgement) judgeExporterLabels(c *scraped) {
 
 // judgeNames reports clusters that appear under two names, and different clusters that share a name.
 func (j *judgement) judgeNames() {
-	byID, byName := map[string][]*scraped{}, map[string][]*scraped{}
+	byID, byName := map[string][]*scrapedCluster{}, map[string][]*scrapedCluster{}
 	for _, c := range j.clusters {
 		if len(c.members) == 0 {
 			if c.set.name != rules.APIServer { // API server metrics do not identify etcd members.
-				j.skip(subjectNames, "cannot identify a cluster's members, because the %s series is missing", witnesses[c.set.name][0])
+				j.skip(subjectNames, "cannot identify a cluster's members, because the %s series is missing", markerSeries[c.set.name][0])
 			}
 			continue
 		}
@@ -89,7 +89,7 @@ func (j *judgement) judgeNames() {
 		for i, c := range sharing {
 			first := slices.IndexFunc(sharing[:i], c.sharesMember)
 			if first >= 0 && sharing[first].identity.String() != c.identity.String() {
-				j.find(Finding{
+				j.addFinding(Finding{
 					Code: codeNamesDiffer, Severity: cluster.Warning,
 					Text: "The same members appear under two cluster names, so their alerts are not deduplicated and each fault is reported twice.",
 					Advice: fmt.Sprintf("Give both sources the same value of %s, or exclude one with `prometheus.etcd_selector`.",
@@ -100,8 +100,8 @@ func (j *judgement) judgeNames() {
 	}
 
 	for _, namesakes := range sortedValues(byName) {
-		if why := whySeveral(namesakes); why != "" {
-			j.find(Finding{
+		if why := nameCollisionEvidence(namesakes); why != "" {
+			j.addFinding(Finding{
 				Code: codeNamesAlike, Severity: cluster.Critical,
 				Text: "Several clusters share a name, so a healthy cluster can hide a fault in another.",
 				Advice: fmt.Sprintf("Give each cluster a unique %s label, or add a label that distinguishes them to `prometheus.keep_labels`. "+
@@ -111,27 +111,27 @@ func (j *judgement) judgeNames() {
 	}
 }
 
-func (c *scraped) sharesMember(other *scraped) bool {
-	return slices.ContainsFunc(c.members, func(m member) bool { return slices.ContainsFunc(other.members, m.is) })
+func (c *scrapedCluster) sharesMember(other *scrapedCluster) bool {
+	return slices.ContainsFunc(c.members, func(m member) bool { return slices.ContainsFunc(other.members, m.isSameProcess) })
 }
 
-// whySeveral describes the evidence that series with the same cluster name come from more than one cluster.
+// nameCollisionEvidence describes the evidence that series with the same cluster name come from more than one cluster.
 // It returns "" if there is none.
-func whySeveral(namesakes []*scraped) string {
+func nameCollisionEvidence(namesakes []*scrapedCluster) string {
 	for _, c := range namesakes {
 		known := filter(c.members, func(m member) bool { return m.clusterID != "" })
-		leaders := filter(c.members, func(m member) bool { return m.leads })
+		leaders := filter(c.members, func(m member) bool { return m.isLeader })
 		inFirst := func(m member) bool {
 			return slices.ContainsFunc(namesakes[0].members, func(other member) bool { return other.id == m.id })
 		}
 		single := func(m member) bool {
-			return !slices.ContainsFunc(c.members, func(other member) bool { return other.id == m.id && !other.is(m) })
+			return !slices.ContainsFunc(c.members, func(other member) bool { return other.id == m.id && !other.isSameProcess(m) })
 		}
 
 		switch {
 		case slices.ContainsFunc(known, func(m member) bool { return m.clusterID != known[0].clusterID }):
 			return "the members have different cluster IDs"
-		case slices.ContainsFunc(leaders, func(m member) bool { return !m.is(leaders[0]) }):
+		case slices.ContainsFunc(leaders, func(m member) bool { return !m.isSameProcess(leaders[0]) }):
 			return "there is more than one leader"
 		case !slices.ContainsFunc(c.members, single):
 			return "every member ID belongs to several processes"

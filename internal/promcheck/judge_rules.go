@@ -32,14 +32,14 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 	for _, set := range j.sets {
 		switch loaded := filter(j.rules.value, set.owns); {
 		case len(loaded) > 0:
-			j.compareRules(set, j.unscoped(loaded))
+			j.compareRules(set, j.extractScopes(loaded))
 			used = append(used, set)
 		case len(set.recorded) > 0:
 			j.skip(subjectRules, "this server has the recorded series but not their rules: check the server that evaluates the rules")
 			used = append(used, set)
 		case set.err != nil:
 			j.skip(subjectSeries, "%v", set.err)
-		case len(set.witnesses) > 0:
+		case len(set.markers) > 0:
 			idle = append(idle, set)
 		}
 	}
@@ -49,7 +49,7 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 		return idle
 	}
 	for _, set := range idle {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeSetUnused, Severity: Info, Advice: "If you want its alerts: " + renderAdvice(set.name),
 			Text: fmt.Sprintf("The %s rule set is not in use, although its series are scraped.", set.name),
 		})
@@ -65,9 +65,9 @@ func (j *judgement) judgeNoRules() {
 		// VictoriaMetrics without -vmalert.proxyURL returns an empty list, whatever vmalert has loaded.
 		j.skip(subjectRules, "this server lists no rules at all: check the server that evaluates them")
 	case j.prometheus.reloadFailed.value:
-		j.find(Finding{Code: codeNoRules, Severity: cluster.Critical, Text: none, Advice: "Fix the failed reload first."})
+		j.addFinding(Finding{Code: codeNoRules, Severity: cluster.Critical, Text: none, Advice: "Fix the failed reload first."})
 	default:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeNoRules, Severity: cluster.Critical, Text: none,
 			Advice: "Add the output of `etcd-monitor render rules` to `rule_files`. " +
 				"If you use a PrometheusRule, its labels must match the Prometheus object's `ruleSelector`.",
@@ -82,11 +82,11 @@ func renderAdvice(set string) string {
 	return fmt.Sprintf("Load the output of `etcd-monitor render rules %s`, rendered with your configuration.", set)
 }
 
-// likeness ranks how closely a loaded rule matches a bundled rule.
-type likeness int
+// similarity ranks how closely a loaded rule matches a bundled rule.
+type similarity int
 
 const (
-	unrelated likeness = iota
+	unrelated similarity = iota
 	sameName
 	sameLabels
 	sameShape // only labels or numbers in the query differ
@@ -97,9 +97,9 @@ const (
 // isQuota reports whether the rule records the database quota, in which case the site supplies the whole expression.
 func (r *rule) isQuota() bool { return r.Record != "" && len(r.query.Selectors()) == 0 }
 
-// likeness compares a loaded rule with r. It ignores annotations, which contain site-specific links. It also
+// similarityTo compares a loaded rule with r. It ignores annotations, which contain site-specific links. It also
 // ignores extra labels, because the Helm chart adds the namespace and Thanos adds external labels.
-func (r *rule) likeness(l loadedRule) likeness {
+func (r *rule) similarityTo(l loadedRule) similarity {
 	if l.Name != r.name() {
 		return unrelated
 	}
@@ -129,48 +129,48 @@ func (r *rule) normalize(query string) (promql.NormalForms, error) {
 	return promql.Normalize(query)
 }
 
-// copyOf is a loaded rule together with its similarity to the corresponding bundled rule.
-type copyOf struct {
+// loadedCopy is a loaded rule together with its similarity to the corresponding bundled rule.
+type loadedCopy struct {
 	loadedRule
 
-	likeness likeness
+	similarity similarity
 }
 
-// pair maps each bundled rule to its loaded copies. Loaded rules with no bundled counterpart are stored under
+// matchLoadedRules maps each bundled rule to its loaded copies. Loaded rules with no bundled counterpart are stored under
 // the nil key. Several rules can share a name, so the closest matches are assigned first, and ties go to the
 // rule with the fewest copies.
-func (s *ruleSet) pair(loaded []loadedRule) map[*rule][]copyOf {
+func (s *ruleSet) matchLoadedRules(loaded []loadedRule) map[*rule][]loadedCopy {
 	type choice struct {
-		copyOf
+		loadedCopy
 
 		closest []*rule
 	}
 	choices := make([]choice, len(loaded))
 	for i, l := range loaded {
-		c := choice{copyOf: copyOf{loadedRule: l}, closest: []*rule{nil}}
+		c := choice{loadedCopy: loadedCopy{loadedRule: l}, closest: []*rule{nil}}
 		for _, r := range s.rules {
-			switch like := r.likeness(l); {
-			case like > c.likeness:
-				c.likeness, c.closest = like, []*rule{r}
-			case like == c.likeness && like != unrelated:
+			switch like := r.similarityTo(l); {
+			case like > c.similarity:
+				c.similarity, c.closest = like, []*rule{r}
+			case like == c.similarity && like != unrelated:
 				c.closest = append(c.closest, r)
 			}
 		}
 		choices[i] = c
 	}
-	slices.SortStableFunc(choices, func(a, b choice) int { return cmp.Compare(b.likeness, a.likeness) })
+	slices.SortStableFunc(choices, func(a, b choice) int { return cmp.Compare(b.similarity, a.similarity) })
 
-	copies := map[*rule][]copyOf{}
+	copies := map[*rule][]loadedCopy{}
 	for _, c := range choices {
 		r := slices.MinFunc(c.closest, func(a, b *rule) int { return len(copies[a]) - len(copies[b]) })
-		copies[r] = append(copies[r], c.copyOf)
+		copies[r] = append(copies[r], c.loadedCopy)
 	}
 	return copies
 }
 
-// expected returns the rules that must be loaded. It infers from the loaded rules whether helper alerts were
+// expectedRules returns the rules that must be loaded. It infers from the loaded rules whether helper alerts were
 // omitted, because Helm chart users have no configuration file to pass to the check.
-func (j *judgement) expected(set *ruleSet) []*rule {
+func (j *judgement) expectedRules(set *ruleSet) []*rule {
 	loaded := func(r *rule) bool { return len(j.copies[r]) > 0 }
 	if slices.ContainsFunc(set.rules, func(r *rule) bool { return r.isHelper() && r.Alert != rules.WatchdogAlert && loaded(r) }) {
 		return set.rules
@@ -179,20 +179,20 @@ func (j *judgement) expected(set *ruleSet) []*rule {
 }
 
 func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
-	copies := set.pair(loaded)
+	copies := set.matchLoadedRules(loaded)
 	maps.Copy(j.copies, copies)
-	expected := j.expected(set.ruleSet)
+	expected := j.expectedRules(set.ruleSet)
 	count := RuleCount{Set: set.name, Expected: len(expected)}
 	var missing []string
 	pages, broken := false, map[*rule]bool{}
 	scoped := slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.scope != nil })
 
 	for _, r := range expected {
-		broken[r] = !slices.ContainsFunc(copies[r], func(c copyOf) bool { return !c.fails() })
+		broken[r] = !slices.ContainsFunc(copies[r], func(c loadedCopy) bool { return !c.isFailing() })
 		switch {
 		case len(copies[r]) == 0:
-			missing, pages = append(missing, r.title()), pages || r.pages()
-		case copies[r][0].likeness == same:
+			missing, pages = append(missing, r.title()), pages || r.isCritical()
+		case copies[r][0].similarity == same:
 			count.Current++
 		}
 		j.judgeCopies(set.name, r, copies[r])
@@ -203,7 +203,7 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 	j.report.Rules = append(j.report.Rules, count)
 
 	if len(missing) > 0 {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeRulesMissing, Severity: criticalIf(pages), Advice: renderAdvice(set.name),
 			Text: fmt.Sprintf("Some %s rules are missing.", set.name),
 		}, missing...)
@@ -214,22 +214,22 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 	}
 }
 
-func (l loadedRule) fails() bool { return l.Health == "err" || l.LastError != "" }
+func (l loadedRule) isFailing() bool { return l.Health == "err" || l.LastError != "" }
 
 // judgeCopies reports loaded copies of a rule that are failing or were rendered without a quota.
-func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
+func (j *judgement) judgeCopies(set string, r *rule, copies []loadedCopy) {
 	for _, c := range copies {
 		switch {
-		case c.fails():
-			j.find(Finding{
-				Code: codeRulesFailing, Severity: criticalIf(r.pages()), Text: fmt.Sprintf("Some %s rules are failing.", set),
+		case c.isFailing():
+			j.addFinding(Finding{
+				Code: codeRulesFailing, Severity: criticalIf(r.isCritical()), Text: fmt.Sprintf("Some %s rules are failing.", set),
 				Advice: "If the error is about duplicate series, scrape each target only once, or keep the label that distinguishes the series.",
-			}, r.title()+": "+foreign(c.LastError))
+			}, r.title()+": "+sanitize(c.LastError))
 		case c.Health != "ok":
 			j.skip(subjectRules, "some have not been evaluated yet: try again in a minute")
 		}
 		if r.isQuota() && strings.TrimSpace(c.Query) == strings.TrimSpace(r.Expr) {
-			j.find(Finding{
+			j.addFinding(Finding{
 				Code: codeNoQuota, Severity: cluster.Warning, Advice: renderAdvice(set),
 				Text: "The rules were rendered without a quota, so the database size alerts cannot fire.",
 			})
@@ -239,27 +239,27 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
 
 // judgeDifferences reports loaded rules that differ from the bundled rules. It returns true if different
 // settings cannot explain the differences.
-func (j *judgement) judgeDifferences(set string, copies map[*rule][]copyOf) (otherVersion bool) {
-	differences := map[likeness]string{
+func (j *judgement) judgeDifferences(set string, copies map[*rule][]loadedCopy) (otherVersion bool) {
+	differences := map[similarity]string{
 		unrelated: "not part of this version", sameName: "different labels", sameLabels: "different expression",
 		sameShape: "different labels or numbers in the expression", sameQuery: "different `for` or `keep_firing_for`",
 	}
 	var items []string
 	for _, list := range copies {
-		for _, c := range filter(list, func(c copyOf) bool { return c.likeness != same }) {
-			items = append(items, foreign(fmt.Sprintf("%s: %s (%s)", c.Name, differences[c.likeness], c.file)))
-			otherVersion = otherVersion || c.likeness != sameShape
+		for _, c := range filter(list, func(c loadedCopy) bool { return c.similarity != same }) {
+			items = append(items, sanitize(fmt.Sprintf("%s: %s (%s)", c.Name, differences[c.similarity], c.file)))
+			otherVersion = otherVersion || c.similarity != sameShape
 		}
 	}
 
 	switch {
 	case otherVersion:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeRulesOutdated, Severity: cluster.Warning, Advice: renderAdvice(set),
 			Text: fmt.Sprintf("Some %s rules are outdated or have been edited.", set),
 		}, items...)
 	case len(items) > 0:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeRulesOtherSettings, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("Some %s rules seem to have been edited, or rendered with different `prometheus` settings.", set),
 			Advice: "Run this command with the --config.file that was used to render them. Otherwise: " + renderAdvice(set),

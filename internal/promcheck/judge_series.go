@@ -28,29 +28,29 @@ func (j *judgement) judgeSeries(set *setFacts) {
 		if set.name == rules.Native && j.site.Selector != "" {
 			advice += " The targets must match " + j.site.Selector + "."
 		}
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeNoSeries, Severity: cluster.Critical, Advice: advice,
 			Text: fmt.Sprintf("The %s rule set finds no cluster, because the server has none of these series.", set.name),
-		}, witnesses[set.name]...)
+		}, markerSeries[set.name]...)
 	}
 
 	for _, c := range clusters {
 		verdict := c.judge(j.broken)
-		j.findDisarmed(c, verdict)
-		j.findUneven(c)
+		j.judgeInoperativeAlerts(c, verdict)
+		j.judgeUnevenSeries(c)
 		j.report.Clusters, j.clusters = append(j.report.Clusters, verdict), append(j.clusters, c)
 	}
 }
 
 // judge determines which series the cluster lacks and which alerts are affected.
-func (c *scraped) judge(broken map[*rule]bool) Cluster {
-	v := Cluster{Set: c.set.name, Labels: c.identity, CannotFire: []Disarmed{}}
-	absent := c.sortAbsent(&v)
+func (c *scrapedCluster) judge(broken map[*rule]bool) Cluster {
+	v := Cluster{Set: c.set.name, Labels: c.identity, CannotFire: []InoperativeAlert{}}
+	absent := c.classifyAbsentInputs(&v)
 
 	// An alert is optional if it still could not fire with all the required series restored.
 	restored := maps.Clone(absent)
 	maps.DeleteFunc(restored, func(input string, _ bool) bool { return slices.Contains(v.Missing, input) })
-	now, atBest := c.set.disarmed(absent, broken), c.set.disarmed(restored, nil)
+	now, atBest := c.set.inoperativeAlerts(absent, broken), c.set.inoperativeAlerts(restored, nil)
 
 	dead := map[string]bool{}
 	for _, title := range slices.Sorted(maps.Keys(now)) {
@@ -71,21 +71,21 @@ func (c *scraped) judge(broken map[*rule]bool) Cluster {
 	return v
 }
 
-// sortAbsent classifies the absent inputs into the lists in v. It returns the inputs that would remain absent
+// classifyAbsentInputs classifies the absent inputs into the lists in v. It returns the inputs that would remain absent
 // even during a fault.
-func (c *scraped) sortAbsent(v *Cluster) map[string]bool {
-	v.Missing, v.Optional, v.WithFault, v.OnlyToShow = []string{}, []string{}, []string{}, []string{}
+func (c *scrapedCluster) classifyAbsentInputs(v *Cluster) map[string]bool {
+	v.Missing, v.Optional, v.OnlyDuringFault, v.DisplayOnly = []string{}, []string{}, []string{}, []string{}
 	absent := map[string]bool{}
 	for _, input := range filter(c.set.inputs, func(input string) bool { return !c.has(input) }) {
 		e := exceptionFor(input, c)
-		absent[input] = !e.withFault
+		absent[input] = !e.onlyDuringFault
 		switch {
-		case slices.ContainsFunc(standIns(input), c.has):
+		case slices.ContainsFunc(equivalentSeries(input), c.has):
 		case slices.Contains(c.set.inputs, input+"_bucket"): // List each histogram only once, in its classic form.
 		case len(c.set.readers[input]) == 0:
-			v.OnlyToShow = append(v.OnlyToShow, input)
-		case e.withFault:
-			v.WithFault = append(v.WithFault, input)
+			v.DisplayOnly = append(v.DisplayOnly, input)
+		case e.onlyDuringFault:
+			v.OnlyDuringFault = append(v.OnlyDuringFault, input)
 		case e.needs != "":
 			v.Optional = append(v.Optional, input)
 		default:
@@ -95,31 +95,31 @@ func (c *scraped) sortAbsent(v *Cluster) map[string]bool {
 	return absent
 }
 
-// disarmed returns the alerts that cannot fire because none of their rules can produce a result. The map is
+// inoperativeAlerts returns the alerts that cannot fire because none of their rules can produce a result. The map is
 // keyed by title.
-func (s *ruleSet) disarmed(absent map[string]bool, broken map[*rule]bool) map[string]Disarmed {
+func (s *ruleSet) inoperativeAlerts(absent map[string]bool, broken map[*rule]bool) map[string]InoperativeAlert {
 	if len(absent) == 0 && !slices.ContainsFunc(s.rules, func(r *rule) bool { return broken[r] }) {
 		return nil
 	}
 
-	supplies, all := map[string]promql.Availability{}, map[string]Disarmed{}
-	for _, r := range s.writers[alerts] {
+	supplies, all := map[string]promql.Availability{}, map[string]InoperativeAlert{}
+	for _, r := range s.writers[alertsMetric] {
 		supply := s.supply(r, absent, broken)
 		if earlier, ok := supplies[r.title()]; ok {
 			supply = supply.Or(earlier)
 		}
 		supplies[r.title()] = supply
-		all[r.title()] = Disarmed{Alert: r.Alert, Severity: r.Labels["severity"], Lacks: supply.Missing}
+		all[r.title()] = InoperativeAlert{Alert: r.Alert, Severity: r.Labels["severity"], Lacks: supply.Missing}
 	}
-	maps.DeleteFunc(all, func(title string, _ Disarmed) bool { return !supplies[title].Empty })
+	maps.DeleteFunc(all, func(title string, _ InoperativeAlert) bool { return !supplies[title].Empty })
 	return all
 }
 
-func (j *judgement) findDisarmed(c *scraped, v Cluster) {
-	obstacle := c.obstacle()
-	reached := filter(c.witnesses, func(s sample) bool { return s.Labels[nameLabel] == clusterUp })
+func (j *judgement) judgeInoperativeAlerts(c *scrapedCluster, v Cluster) {
+	obstacle := c.exporterFailure()
+	reached := filter(c.markers, func(s sample) bool { return s.Labels[nameLabel] == clusterUp })
 	if len(reached) > 0 && !slices.ContainsFunc(reached, func(s sample) bool { return s.Value != 0 }) {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeClusterUnreachable, Severity: cluster.Critical,
 			Text:   strings.TrimSpace("etcd-monitor cannot reach these clusters, so most of their alerts have no data. " + obstacle.text),
 			Advice: cmp.Or(obstacle.advice, diagnoseAdvice),
@@ -127,7 +127,7 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 		return
 	}
 
-	disarmed := filter(v.CannotFire, func(d Disarmed) bool { return !d.Optional })
+	disarmed := filter(v.CannotFire, func(d InoperativeAlert) bool { return !d.Optional })
 	lacks, pages := slices.Clone(v.Missing), false
 	for _, d := range disarmed {
 		lacks, pages = append(lacks, d.Lacks...), pages || d.Severity == string(cluster.Critical)
@@ -144,7 +144,7 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	if len(v.Impaired) > 0 {
 		effects = append(effects, display.Count(len(v.Impaired), "alert")+" may be wrong")
 	}
-	f.Text = fmt.Sprintf("%s because of missing series: %s.", strings.Join(effects, " and "), some(unique(lacks)))
+	f.Text = fmt.Sprintf("%s because of missing series: %s.", strings.Join(effects, " and "), joinTruncated(unique(lacks)))
 
 	switch {
 	case len(v.Missing) == 0:
@@ -156,21 +156,21 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 		f.Advice += " If the exporter's /metrics lacks them too, the exporter may be an older version or have a collector disabled." +
 			" Otherwise, `etcd-monitor diagnose` shows the reason."
 	}
-	j.find(f, c.String())
+	j.addFinding(f, c.String())
 }
 
-// findUneven reports members that lack series that other members of the same cluster expose.
-func (j *judgement) findUneven(c *scraped) {
+// judgeUnevenSeries reports members that lack series that other members of the same cluster expose.
+func (j *judgement) judgeUnevenSeries(c *scrapedCluster) {
 	for _, address := range slices.Sorted(maps.Keys(c.targets)) {
 		has := func(input string) bool { return c.targets[address][input] }
 		lacks := filter(c.set.inputs, func(input string) bool {
-			return !has(input) && c.has(input) && !slices.ContainsFunc(standIns(input), has) &&
+			return !has(input) && c.has(input) && !slices.ContainsFunc(equivalentSeries(input), has) &&
 				len(c.set.readers[input]) > 0 && exceptionFor(input, c).prefixes == ""
 		})
 		if len(lacks) > 0 {
-			j.find(Finding{
+			j.addFinding(Finding{
 				Code: codeSeriesUneven, Severity: cluster.Warning, Advice: filterAdvice,
-				Text: fmt.Sprintf("Alerts do not cover these members because of missing series: %s.", some(lacks)),
+				Text: fmt.Sprintf("Alerts do not cover these members because of missing series: %s.", joinTruncated(lacks)),
 			}, address+" of "+c.String())
 		}
 	}

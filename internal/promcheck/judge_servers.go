@@ -43,12 +43,12 @@ func (j *judgement) judgeServers() {
 	}
 }
 
-func (j *judgement) judgeServer(name string, s state, oldest, checker string) {
+func (j *judgement) judgeServer(name string, s serverState, oldest, checker string) {
 	switch {
 	case s.reloadFailed.err != nil:
-		j.skipUnlessOffered(subjectServers, "the last reload of "+name, s.reloadFailed.err)
+		j.skipOptional(subjectServers, "the last reload of "+name, s.reloadFailed.err)
 	case s.reloadFailed.value:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeReloadFailed, Severity: cluster.Critical,
 			Text:   fmt.Sprintf("The last reload of %s failed. It is still using an earlier configuration and may fail to restart.", name),
 			Advice: fmt.Sprintf("Find the error in its log or with `%s FILE`, then fix it and reload.", checker),
@@ -57,13 +57,13 @@ func (j *judgement) judgeServer(name string, s state, oldest, checker string) {
 
 	switch version := minorVersion(s.version.value); {
 	case s.version.err != nil:
-		j.skipUnlessOffered(subjectServers, "the version of "+name, s.version.err)
+		j.skipOptional(subjectServers, "the version of "+name, s.version.err)
 	case version == nil:
-		j.skipUnlessOffered(subjectServers, "the version of "+name, errNotReported)
+		j.skipOptional(subjectServers, "the version of "+name, errNotReported)
 	case slices.Compare(version, minorVersion(oldest)) < 0:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeVersionUnsupported, Severity: cluster.Warning, Advice: "Upgrade it: it may reject the bundled files.",
-			Text: fmt.Sprintf("%s %s is older than %s, the oldest supported version.", name, foreign(s.version.value), oldest),
+			Text: fmt.Sprintf("%s %s is older than %s, the oldest supported version.", name, sanitize(s.version.value), oldest),
 		})
 	}
 }
@@ -77,10 +77,10 @@ func minorVersion(text string) []int {
 	return []int{major, minor}
 }
 
-// skipUnlessOffered lists an item as not checked. If the server or its proxy does not provide the information
+// skipOptional lists an item as not checked. If the server or its proxy does not provide the information
 // at all, the exit code is unaffected, because scripts that check such servers rely on it.
-func (j *judgement) skipUnlessOffered(subject, what string, err error) {
-	j.note(Unchecked{
+func (j *judgement) skipOptional(subject, what string, err error) {
+	j.addUnchecked(Unchecked{
 		Subject: subject, Reason: fmt.Sprintf("%s: %v", what, err),
 		Allowed: errors.Is(err, errNoEndpoint) || errors.Is(err, errDenied) || errors.Is(err, errNotReported),
 	})
@@ -91,11 +91,11 @@ func (j *judgement) judgeIntervals() {
 	for _, set := range j.sets {
 		for _, l := range j.rules.value {
 			if l.interval > longestInterval && set.owns(l) {
-				j.find(Finding{
+				j.addFinding(Finding{
 					Code: codeEvaluationInterval, Severity: criticalIf(l.interval >= lookback),
 					Text:   fmt.Sprintf("The evaluation interval of these groups is %s, so alerts are late or do not fire.", l.interval),
 					Advice: fmt.Sprintf("Set `evaluation_interval`, or the `interval` of the groups, to at most %s.", longestInterval),
-				}, foreign(l.group))
+				}, sanitize(l.group))
 			}
 		}
 	}
@@ -115,9 +115,9 @@ func (j *judgement) judgeIntervals() {
 
 	switch {
 	case j.targets.err != nil: // The target list of a large server may exceed the size limit.
-		j.note(Unchecked{Subject: subjectServers, Reason: fmt.Sprint("scrape intervals: ", j.targets.err), Allowed: true})
+		j.addUnchecked(Unchecked{Subject: subjectServers, Reason: fmt.Sprint("scrape intervals: ", j.targets.err), Allowed: true})
 	case len(listed) == 0 && len(ours) > 0:
-		j.skipUnlessOffered(subjectServers, "scrape intervals", errNotReported)
+		j.skipOptional(subjectServers, "scrape intervals", errNotReported)
 	}
 }
 
@@ -125,13 +125,13 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 	interval, intervalErr := model.ParseDuration(t.ScrapeInterval)
 	timeout, timeoutErr := model.ParseDuration(t.ScrapeTimeout)
 	if intervalErr != nil || timeoutErr != nil {
-		j.skipUnlessOffered(subjectServers, "scrape intervals", errNotReported)
+		j.skipOptional(subjectServers, "scrape intervals", errNotReported)
 		return
 	}
 
 	job := t.Labels.only("job").String()
 	if interval < shortestInterval || interval > longestInterval {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeScrapeInterval, Severity: criticalIf(interval >= lookback),
 			Text:   fmt.Sprintf("The scrape interval of these jobs is %s, which the rules do not support.", interval),
 			Advice: fmt.Sprintf("Set `scrape_interval` to between %s and %s.", shortestInterval, longestInterval),
@@ -140,7 +140,7 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 
 	// The scrape timeout cannot exceed the scrape interval.
 	if isExporter && timeout < min(shortestTimeout, interval) {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeScrapeTimeout, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("The scrape timeout of these jobs is %s, but a scrape takes longer when the quorum is lost.", timeout),
 			Advice: fmt.Sprintf("Set `scrape_timeout` to at least %s.", shortestTimeout),
@@ -157,10 +157,10 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 	}
 
 	switch {
-	case j.withoutProse.err != nil:
-		j.skip(subjectServers, "whether the exporter's labels fit label_value_length_limit: %v", j.withoutProse.err)
-	case !addresses(j.withoutProse.value)[exporter.Labels.address()]:
-		j.find(Finding{
+	case j.proseDisabled.err != nil:
+		j.skip(subjectServers, "whether the exporter's labels fit label_value_length_limit: %v", j.proseDisabled.err)
+	case !addresses(j.proseDisabled.value)[exporter.Labels.address()]:
+		j.addFinding(Finding{
 			Code: codeScrapeLimit, Severity: cluster.Critical,
 			Text: fmt.Sprintf("These jobs limit label values to %d bytes, "+
 				"so their scrapes can fail when the exporter reports the cause of a fault.", limit),
@@ -172,7 +172,7 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 
 // exporters returns `up` for the targets of etcd-monitor itself.
 func (j *judgement) exporters() []sample {
-	known := addresses(j.sets[slices.Index(rules.Names, rules.Exporter)].witnesses)
+	known := addresses(j.sets[slices.Index(rules.Names, rules.Exporter)].markers)
 	return filter(j.ourTargets(), func(s sample) bool { return known[s.Labels.address()] })
 }
 
@@ -190,7 +190,7 @@ func (j *judgement) judgeForeignRules() {
 
 		for _, up := range exporters {
 			if slices.ContainsFunc(query.Selectors(), func(s promql.Selector) bool { return s.Reads(up.Labels) }) {
-				j.find(Finding{
+				j.addFinding(Finding{
 					Code: codeExporterTakenForEtcd, Severity: cluster.Warning,
 					Text:   "Third-party alerts mistake the exporter for an etcd member, so they report an etcd outage when the exporter stops.",
 					Advice: "Give the exporter's job a name without \"etcd\", or remove these alerts, because the bundled rules replace them.",

@@ -26,10 +26,10 @@ func addresses(samples []sample) map[string]bool {
 func (f *facts) ourTargets() []sample {
 	up, seen := f.up.value, addresses(f.up.value.seen)
 	other := func(s sample) bool { return s.Value != 0 && !seen[s.Labels.address()] }
-	shared := valuesOf("job", filter(up.ofJobs, other))
+	shared := valuesOf("job", filter(up.inSameJobs, other))
 
 	guessed := filter(up.guessed, func(s sample) bool { return !other(s) })
-	ofJobs := filter(up.ofJobs, func(s sample) bool {
+	ofJobs := filter(up.inSameJobs, func(s sample) bool {
 		return seen[s.Labels.address()] || f.site.Selector == "" && !slices.Contains(shared, s.Labels["job"])
 	})
 
@@ -70,31 +70,31 @@ func (j *judgement) judgeTargets() {
 	for _, s := range ours {
 		t := Target{Labels: s.Labels.without(nameLabel), Up: s.Value != 0}
 		if !t.Up {
-			j.explain(&t, failing[j.targetKey(s.Labels)], criticalIf(!answers[job(s)]))
+			j.reportDownTarget(&t, failing[j.targetKey(s.Labels)], criticalIf(!answers[job(s)]))
 		}
 		j.report.Targets = append(j.report.Targets, t)
 	}
 	j.judgeEmptyTargets()
 }
 
-// explain adds a finding that explains why a target is down. listed is the target's entry in the server's
+// reportDownTarget adds a finding that explains why a target is down. listed is the target's entry in the server's
 // target list, or the zero value if it has none.
-func (j *judgement) explain(t *Target, listed target, severity cluster.Severity) {
+func (j *judgement) reportDownTarget(t *Target, listed target, severity cluster.Severity) {
 	item := j.targetKey(t.Labels)
-	c := cause{
+	c := scrapeFailure{
 		reason: "unknown", text: "the reason is unknown, because this server does not list them as failing",
 		advice: "Check the server that scrapes them. A removed target can remain visible for five minutes.",
 	}
 	switch {
 	case listed.LastError != "":
-		c, t.Error = causeOf(listed), foreign(listed.LastError)
+		c, t.Error = classifyScrapeError(listed), sanitize(listed.LastError)
 		item += ": " + t.Error
 	case j.targets.err != nil:
 		j.skip(subjectTargets, "cannot determine why they are down: %v", j.targets.err)
 	}
 
 	t.Reason = c.reason
-	j.find(Finding{Code: codeTargetDown, Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
+	j.addFinding(Finding{Code: codeTargetDown, Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
 }
 
 // judgeEmptyTargets reports targets that are up but expose none of the series that identify a cluster.
@@ -104,12 +104,12 @@ func (j *judgement) judgeEmptyTargets() {
 		if set.err != nil {
 			return // judgeSeries reports this error.
 		}
-		witnesses = append(witnesses, set.witnesses...)
+		witnesses = append(witnesses, set.markers...)
 	}
 
 	up := j.up.value
 	useful, ours, guessed := addresses(witnesses), addresses(slices.Concat(up.seen, up.selected)), addresses(up.guessed)
-	for _, s := range slices.Concat(up.selected, up.guessed, up.ofJobs) {
+	for _, s := range slices.Concat(up.selected, up.guessed, up.inSameJobs) {
 		address := s.Labels.address()
 		if s.Value == 0 || useful[address] || !ours[address] && !guessed[address] {
 			continue
@@ -121,6 +121,6 @@ func (j *judgement) judgeEmptyTargets() {
 		if !ours[address] {
 			f.Severity = Info
 		}
-		j.find(f, j.targetKey(s.Labels))
+		j.addFinding(f, j.targetKey(s.Labels))
 	}
 }

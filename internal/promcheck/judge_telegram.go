@@ -18,11 +18,11 @@ func (j *judgement) judgeTelegram() {
 	}
 
 	for _, name := range filter(unique(names), j.routing.value.usesTelegramDefault) {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeTelegramDefaultMessage, Severity: Info,
 			Text:   "These receivers use the default Telegram message. If it exceeds 4096 characters, the alerts in it can be lost.",
 			Advice: "Set `message` and `parse_mode` as in " + docs.URL + "alerting.md#telegram.",
-		}, foreign(name))
+		}, sanitize(name))
 	}
 }
 

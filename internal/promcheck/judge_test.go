@@ -55,20 +55,20 @@ func healthyFacts(t testing.TB) *facts {
 func (f *facts) load(set int, added labels) {
 	for _, r := range f.sets[set].rules {
 		f.rules.value = append(f.rules.value, loadedRule{
-			Name: r.name(), Query: r.Expr, Health: "ok", Labels: with(r.Labels, added), group: r.group, file: "a.yml",
+			Name: r.name(), Query: r.Expr, Health: "ok", Labels: mergeLabels(r.Labels, added), group: r.group, file: "a.yml",
 			Duration: time.Duration(r.For).Seconds(), KeepFiringFor: new(time.Duration(r.KeepFiringFor).Seconds()),
 		})
 	}
 }
 
 // scrape adds a cluster of three members, whose IDs begin with that of the cluster.
-func (f *facts) scrape(set int, own labels, id string, started number) {
+func (f *facts) scrape(set int, own labels, id string, started sampleValue) {
 	s := f.sets[set]
 	for i := range 3 {
 		name := fmt.Sprint(id, i)
-		at := with(own, labels{"job": s.name, "instance": name})
-		info := labels{nameLabel: witnesses[s.name][0], "server_id": name, "member_id": name, "cluster_id": id}
-		s.witnesses, s.starts = append(s.witnesses, sample{with(at, info), 1}), append(s.starts, sample{at, started})
+		at := mergeLabels(own, labels{"job": s.name, "instance": name})
+		info := labels{nameLabel: markerSeries[s.name][0], "server_id": name, "member_id": name, "cluster_id": id}
+		s.markers, s.starts = append(s.markers, sample{mergeLabels(at, info), 1}), append(s.starts, sample{at, started})
 		if i == 0 {
 			s.leaders = append(s.leaders, sample{at, 1})
 		}
@@ -76,7 +76,7 @@ func (f *facts) scrape(set int, own labels, id string, started number) {
 			s.present[input] = append(s.present[input], sample{at, 1})
 		}
 		up := &f.up.value
-		up.seen, up.ofJobs = append(up.seen, sample{at, 1}), append(up.ofJobs, sample{with(at, labels{nameLabel: "up"}), 1})
+		up.seen, up.inSameJobs = append(up.seen, sample{at, 1}), append(up.inSameJobs, sample{mergeLabels(at, labels{nameLabel: "up"}), 1})
 		f.targets.value = append(f.targets.value, target{Labels: at, ScrapeInterval: "2m", ScrapeTimeout: "8s"})
 	}
 }
@@ -87,7 +87,7 @@ func (f *facts) route(tree string) {
 }
 
 func (f *facts) alerting(section string) {
-	f.settings = answerOf(parseSettings("global: {evaluation_interval: 1m}\nalerting: " + section))
+	f.settings = answerOf(parsePromConfig("global: {evaluation_interval: 1m}\nalerting: " + section))
 }
 
 func (f *facts) loaded(name string) *loadedRule {
@@ -98,8 +98,8 @@ func (f *facts) drop(set int, prefixes ...string) {
 	maps.DeleteFunc(f.sets[set].present, func(name string, _ []sample) bool { return hasPrefix(name, prefixes...) })
 }
 
-func (f *facts) addTarget(job, instance string, up number) {
-	f.up.value.ofJobs = append(f.up.value.ofJobs, sample{labels{"cluster": "prod", "job": job, "instance": instance}, up})
+func (f *facts) addTarget(job, instance string, up sampleValue) {
+	f.up.value.inSameJobs = append(f.up.value.inSameJobs, sample{labels{"cluster": "prod", "job": job, "instance": instance}, up})
 }
 
 // codes returns the codes of the problems, and with a question mark what is not checked.
@@ -126,10 +126,10 @@ func judgeAll(t *testing.T, cases []judgeCase) {
 		f := healthyFacts(t)
 		c.change(f)
 		r := judge(f, nil)
-		if codes(r) != c.codes || !strings.Contains(r.inFull(), c.says) || (r.Health == cluster.Healthy) != (c.codes == "") {
-			t.Errorf("%s: %q, want %q and %q in\n%s", c.name, codes(r), c.codes, c.says, r.inFull())
+		if codes(r) != c.codes || !strings.Contains(r.fullText(), c.says) || (r.Health == cluster.Healthy) != (c.codes == "") {
+			t.Errorf("%s: %q, want %q and %q in\n%s", c.name, codes(r), c.codes, c.says, r.fullText())
 		}
-		if r.Health == cluster.Healthy && rows(r.Text()) > screenRows {
+		if r.Health == cluster.Healthy && terminalRows(r.Text()) > screenRows {
 			t.Errorf("%s: more than a screen:\n%s", c.name, r.Text())
 		}
 		if text, err := json.Marshal(r); err != nil || strings.Contains(string(text), ":null") {
@@ -142,7 +142,7 @@ func TestJudgeTargets(t *testing.T) {
 	judgeAll(t, []judgeCase{
 		{name: "never up, in our job", codes: "target_down", says: "only on 127.0.0.1", change: func(f *facts) {
 			f.addTarget("native", "n:2381", 0)
-			f.targets.value = []target{{Labels: f.up.value.ofJobs[6].Labels, ScrapeURL: "http://n:2381/", LastError: "connection refused"}}
+			f.targets.value = []target{{Labels: f.up.value.inSameJobs[6].Labels, ScrapeURL: "http://n:2381/", LastError: "connection refused"}}
 		}},
 		{name: "down, in a job for all pods", says: "6 of 6 are up", change: func(f *facts) {
 			f.addTarget("native", "web", 1)
@@ -158,9 +158,9 @@ func TestJudgeTargets(t *testing.T) {
 	})
 }
 
-// TestErrorsOfOthers covers the errors that TestScrapeErrors cannot trigger. They were seen when Prometheus
+// TestClassifyErrorsFromOlderScrapers covers the errors that TestRealScrapeErrorsAreClassified cannot trigger. They were seen when Prometheus
 // 2.42 and VictoriaMetrics 1.79 scraped etcd 3.5 and 3.6.
-func TestErrorsOfOthers(t *testing.T) {
+func TestClassifyErrorsFromOlderScrapers(t *testing.T) {
 	t.Parallel()
 	for message, want := range map[string]string{
 		`Get "https://a/metrics": EOF`:                                                             "needs_http",
@@ -168,7 +168,7 @@ func TestErrorsOfOthers(t *testing.T) {
 		`error when scraping "https://a/metrics": unexpected EOF`:                                  "tls",
 		`unexpected status code returned when scraping "http://a:401/metrics": 404; expecting 200`: "not_found",
 	} {
-		if got := causeOf(target{ScrapeURL: anyURL.FindString(message), LastError: message}); got.reason != want {
+		if got := classifyScrapeError(target{ScrapeURL: anyURL.FindString(message), LastError: message}); got.reason != want {
 			t.Errorf("%s: %s, want %s", message, got.reason, want)
 		}
 	}
@@ -257,7 +257,7 @@ func TestJudgeSeries(t *testing.T) {
 		{name: "etcd 3.5", says: "only with etcd 3.6: EtcdServerAlarmActive", change: func(f *facts) {
 			f.drop(ofNative, "etcd_debugging_server_alarms")
 			version := &f.sets[ofNative].present[serverVersion][0]
-			version.Labels = with(version.Labels, labels{"server_version": "3.5.1"})
+			version.Labels = mergeLabels(version.Labels, labels{"server_version": "3.5.1"})
 		}},
 		{
 			name: "one of two clusters", codes: "series_missing", says: `missing series, rule set native: {cluster="prod"}` + "\n",
@@ -271,7 +271,7 @@ func TestJudgeSeries(t *testing.T) {
 		}},
 		{name: "unreachable", codes: "cluster_unreachable", change: func(f *facts) {
 			s := f.sets[ofExporter]
-			s.witnesses = append(s.witnesses, sample{Labels: with(s.starts[0].Labels, labels{nameLabel: clusterUp})})
+			s.markers = append(s.markers, sample{Labels: mergeLabels(s.starts[0].Labels, labels{nameLabel: clusterUp})})
 		}},
 		{name: "a query fails", codes: "series?", change: func(f *facts) {
 			f.drop(ofNative, "")
@@ -281,7 +281,7 @@ func TestJudgeSeries(t *testing.T) {
 }
 
 // A critical alert reads its own ALERTS series to keep firing, but that branch cannot make it start firing.
-func TestPagesThatStayOpenNeedTheirInput(t *testing.T) {
+func TestLatchingAlertsCannotFireWithoutInput(t *testing.T) {
 	t.Parallel()
 	set := healthyFacts(t).sets[ofExporter]
 	for alert, input := range map[string]string{
@@ -290,7 +290,7 @@ func TestPagesThatStayOpenNeedTheirInput(t *testing.T) {
 		"EtcdSplitBrain":        "etcd_monitor_cluster_split_brain",
 		"EtcdMemberDataDiffers": "etcd_monitor_member_data_differs",
 	} {
-		if got := set.disarmed(map[string]bool{input: true}, nil)[alert+" (critical)"]; !slices.Equal(got.Lacks, []string{input}) {
+		if got := set.inoperativeAlerts(map[string]bool{input: true}, nil)[alert+" (critical)"]; !slices.Equal(got.Lacks, []string{input}) {
 			t.Errorf("without %s, %s lacks %v", input, alert, got.Lacks)
 		}
 	}
@@ -300,7 +300,7 @@ func TestPagesThatStayOpenNeedTheirInput(t *testing.T) {
 	}
 }
 
-func TestNoAlertNeedsAHelper(t *testing.T) {
+func TestAlertsDoNotDependOnHelperAlerts(t *testing.T) {
 	t.Parallel()
 	for _, set := range healthyFacts(t).sets {
 		for _, r := range filter(set.rules, func(r *rule) bool { return !r.isHelper() }) {
@@ -313,7 +313,7 @@ func TestNoAlertNeedsAHelper(t *testing.T) {
 	}
 }
 
-func TestJudgeNames(t *testing.T) {
+func TestJudgeClusterNamesAndLabels(t *testing.T) {
 	prod, other := labels{"cluster": "prod", "site": "b"}, labels{"cluster": "other"}
 	judgeAll(t, []judgeCase{
 		{
@@ -346,7 +346,7 @@ func TestJudgeNames(t *testing.T) {
 		},
 		{
 			name: "replaced", codes: "label_replaced",
-			change: func(f *facts) { f.sets[ofExporter].witnesses[0].Labels["exported_cluster"] = "x" },
+			change: func(f *facts) { f.sets[ofExporter].markers[0].Labels["exported_cluster"] = "x" },
 		},
 		{name: "no name", codes: "cluster_label_missing", change: func(f *facts) { f.scrape(ofExporter, nil, "b", 100) }},
 		{name: "kept, but nowhere", codes: "kept_label_missing", change: func(f *facts) { f.site.Keep = []string{"site"} }},
@@ -363,7 +363,7 @@ func TestJudgeDelivery(t *testing.T) {
 		{name: "a label that rules drop", codes: "alerts_reach_nobody", says: `"nobody" (no channel)`, change: func(f *facts) {
 			f.route(byNamespace)
 			f.dropHelpers()
-			f.sets[ofExporter].witnesses[0].Labels["namespace"], f.sets[ofNative].witnesses[0].Labels["namespace"] = "a", "a"
+			f.sets[ofExporter].markers[0].Labels["namespace"], f.sets[ofNative].markers[0].Labels["namespace"] = "a", "a"
 		}},
 		{name: "a label that the chart adds", says: `"pager" (slack; depends on the time: night)`, change: func(f *facts) {
 			f.route(byNamespace)
@@ -383,7 +383,7 @@ func TestJudgeDelivery(t *testing.T) {
 	})
 }
 
-func TestFleetFitsOnAScreen(t *testing.T) {
+func TestLargeFleetReportFitsOnOneScreen(t *testing.T) {
 	t.Parallel()
 	f := healthyFacts(t)
 	for i := range 50 {
@@ -396,14 +396,14 @@ func TestFleetFitsOnAScreen(t *testing.T) {
 	}
 }
 
-// TestExceptionsAreInputs detects entries in exceptions for metrics that nothing reads.
-func TestExceptionsAreInputs(t *testing.T) {
+// TestEveryInputExceptionMatchesAnInput detects entries in exceptions for metrics that nothing reads.
+func TestEveryInputExceptionMatchesAnInput(t *testing.T) {
 	t.Parallel()
 	var inputs []string
 	for _, set := range healthyFacts(t).sets {
 		inputs = append(inputs, set.inputs...)
 	}
-	for _, e := range exceptions {
+	for _, e := range inputExceptions {
 		for prefix := range strings.FieldsSeq(e.prefixes) {
 			if !slices.ContainsFunc(inputs, func(input string) bool { return strings.HasPrefix(input, prefix) }) {
 				t.Errorf("nothing reads %s", prefix)

@@ -14,14 +14,14 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 	for _, a := range j.alerts {
 		sameSeverity := a.rule.severity() == undelivered[0].rule.severity()
 		if sameSeverity && !notified[a.cluster] {
-			notified[a.cluster] = j.reachesSomebody(a)
+			notified[a.cluster] = j.isDelivered(a)
 		}
 	}
 
 	var off []possibleAlert
 	for _, a := range undelivered {
-		required := a.rule.pages() && slices.Contains(outageKinds, a.rule.Labels["kind"])
-		if !required && notified[a.cluster] && j.reachesSomebody(j.renamed(a)) {
+		required := a.rule.isCritical() && slices.Contains(outageKinds, a.rule.Labels["kind"])
+		if !required && notified[a.cluster] && j.isDelivered(j.withUnmatchedName(a)) {
 			off = append(off, a)
 		} else {
 			lost = append(lost, a)
@@ -29,7 +29,7 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 	}
 
 	if len(off) > 0 {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeAlertsTurnedOff, Severity: Info, Text: "Some alerts are turned off by name.",
 			Advice: "If that is not intended, route them to a receiver with a channel.",
 		}, namesOf(off)...)
@@ -37,13 +37,13 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 	return lost
 }
 
-// renamed returns an alert as it would be sent under a name that no route or relabelling mentions.
-func (j *judgement) renamed(a possibleAlert) possibleAlert {
-	a.labels, a.dropped = j.send(with(a.own, labels{"alertname": unheardOf}))
+// withUnmatchedName returns an alert as it would be sent under a name that no route or relabelling mentions.
+func (j *judgement) withUnmatchedName(a possibleAlert) possibleAlert {
+	a.labels, a.dropped = j.outgoingLabels(mergeLabels(a.promLabels, labels{"alertname": unmatchedValue}))
 	return a
 }
 
-// reachesSomebody reports whether an alert reaches a notification channel at least some of the time.
-func (j *judgement) reachesSomebody(a possibleAlert) bool {
-	return j.coverageOf(j.endsOf(a)) != never
+// isDelivered reports whether an alert reaches a notification channel at least some of the time.
+func (j *judgement) isDelivered(a possibleAlert) bool {
+	return j.coverageOf(j.routesFor(a)) != never
 }

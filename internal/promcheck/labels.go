@@ -37,8 +37,8 @@ func (l labels) without(names ...string) labels {
 	return l.only(filter(slices.Collect(maps.Keys(l)), func(name string) bool { return !slices.Contains(names, name) })...)
 }
 
-// with merges two label sets into a new one. Labels in b override those in a.
-func with(a, b labels) labels {
+// mergeLabels merges two label sets into a new one. Labels in b override those in a.
+func mergeLabels(a, b labels) labels {
 	both := make(labels, len(a)+len(b))
 	maps.Copy(both, a)
 	maps.Copy(both, b)

@@ -20,8 +20,8 @@ import (
 
 const toNobody = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
 
-// TestPredictions compares the check's predictions with the behaviour of real servers.
-func TestPredictions(t *testing.T) {
+// TestDeliveryPredictionsMatchRealServers compares the check's predictions with the behaviour of real servers.
+func TestDeliveryPredictionsMatchRealServers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	suite.Starts(t, "Alertmanager")
@@ -77,8 +77,8 @@ alerting:
 	f := emptyFacts(t, o.Site)
 	await(t, "the alert", func() bool { return len(alertmanager.Alerts()) > 0 })
 	await(t, "the target", func() bool { return f.collect(t.Context(), o) == nil && len(f.targets.value) > 0 })
-	j := judged(f, nil)
-	predicted, arrived := j.sent((*rule).isHelper), labels(alertmanager.Alerts()[0].Labels)
+	j := runJudgement(f, nil)
+	predicted, arrived := j.sentAlerts((*rule).isHelper), labels(alertmanager.Alerts()[0].Labels)
 	if len(predicted) != 1 || !maps.Equal(predicted[0].labels, arrived) {
 		t.Errorf("predicted %v, but %s arrived", predicted, arrived)
 	}
@@ -112,22 +112,22 @@ func testInhibitions(t *testing.T) {
 	f := healthyFacts(t)
 	addBilling(f)
 	f.ask(t, alertmanager)
-	all := filter(judged(f, nil).alerts, func(a possibleAlert) bool { return a.named })
+	all := filter(runJudgement(f, nil).alerts, func(a possibleAlert) bool { return a.identifiesCluster })
 
 	var predicted []string
 	for n, i := range f.routing.value.Inhibitions {
 		var fired []possibleAlert
 		var batch []alerttest.Alert
 		for _, a := range all {
-			if !a.rule.isHelper() && a.rule.pages() == (a.labels["cluster"] == "billing") {
-				a.labels = with(a.labels, labels{"n": fmt.Sprint(n)})
+			if !a.rule.isHelper() && a.rule.isCritical() == (a.labels["cluster"] == "billing") {
+				a.labels = mergeLabels(a.labels, labels{"n": fmt.Sprint(n)})
 				fired = append(fired, a)
 				batch = append(batch, alerttest.Alert{Labels: a.labels})
 			}
 		}
 		alertmanager.Post(batch...)
 
-		for _, a := range i.mutedBy(fired, filter(fired, func(a possibleAlert) bool { return a.canMatch(i.targets()) }), i.crosses) {
+		for _, a := range i.mutedBy(fired, filter(fired, func(a possibleAlert) bool { return a.canMatch(i.targets()) }), i.crossesClusters) {
 			predicted = append(predicted, a.labels.String())
 		}
 	}
@@ -181,7 +181,7 @@ func testTimesAndSilences(t *testing.T) {
 
 	for name := range times {
 		alert := labels{"alertname": name}
-		when, err := f.routing.value.coverage(f.routing.value.Route.ends(alert, ""), f.now)
+		when, err := f.routing.value.coverage(f.routing.value.Route.matchingRoutes(alert, ""), f.now)
 		etcdtest.OK(t, err)
 
 		alertmanager.Post(alerttest.Alert{Labels: alert})

@@ -79,7 +79,7 @@ func wantCodes(want string) func(Report) string {
 	}
 }
 
-func TestRealStack(t *testing.T) {
+func TestCheckAgainstRealEtcdAndPrometheus(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	etcd := etcdtest.New(t, etcdtest.Options{Members: 3})
@@ -132,10 +132,10 @@ scrape_configs:
 	t.Log(r.Text())
 	// Servers that are built from their Go modules have no version.
 	unchecked := filter(r.NotChecked, func(u Unchecked) bool { return !strings.HasPrefix(u.Reason, "the version") })
-	if rows(r.Text()) > screenRows || len(unchecked) > 0 {
-		t.Errorf("%d rows, and not checked: %v", rows(r.Text()), unchecked)
+	if terminalRows(r.Text()) > screenRows || len(unchecked) > 0 {
+		t.Errorf("%d rows, and not checked: %v", terminalRows(r.Text()), unchecked)
 	}
-	if r.Health != cluster.Healthy || len(r.Routes) != 1 || describe(r.Routes[0].Receivers) != `"pager" (webhook)` ||
+	if r.Health != cluster.Healthy || len(r.Routes) != 1 || describeReceivers(r.Routes[0].Receivers) != `"pager" (webhook)` ||
 		r.Routes[0].Example["team"] != "db" {
 		t.Errorf("%s, with the routes %+v", r.Health, r.Routes)
 	}
@@ -162,7 +162,7 @@ func testEachDropped(t *testing.T, exporter, member string) {
 	jobs := "global: {scrape_interval: 15s}\nscrape_configs:\n"
 	for i, address := range []string{exporter, member} {
 		for _, input := range f.sets[i].inputs {
-			expected := len(f.sets[i].readers[input]) > 0 && exceptionFor(input, &scraped{versions: []string{"3.6.0"}}).prefixes == ""
+			expected := len(f.sets[i].readers[input]) > 0 && exceptionFor(input, &scrapedCluster{versions: []string{"3.6.0"}}).prefixes == ""
 			if expected && input != "up" && !slices.Contains(f.sets[i].inputs, input+"_bucket") {
 				want[input] = true
 				jobs += fmt.Sprintf(`  - {job_name: %[1]s, static_configs: [{targets: [%[2]s], labels: {cluster: %[1]s}}], `+
@@ -197,7 +197,7 @@ func serveTLS(t *testing.T, ca *etcdtest.CA, c etcdtest.Cert, clients tls.Client
 	return s.Listener.Addr().String()
 }
 
-func TestScrapeErrors(t *testing.T) {
+func TestRealScrapeErrorsAreClassified(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	suite.Starts(t, "Prometheus")
@@ -253,8 +253,8 @@ func TestScrapeErrors(t *testing.T) {
 	})
 }
 
-// TestRoutesAsAlertmanager sends alerts through random trees of routes, and asks Alertmanager where they went.
-func TestRoutesAsAlertmanager(t *testing.T) {
+// TestRouteMatchingAgreesWithAlertmanager sends alerts through random trees of routes, and asks Alertmanager where they went.
+func TestRouteMatchingAgreesWithAlertmanager(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	random := suite.Random(t)
@@ -300,7 +300,7 @@ func TestRoutesAsAlertmanager(t *testing.T) {
 		t.Fatalf("%d of %d alerts have arrived", len(routed), len(sent))
 	}
 	for _, alert := range routed {
-		got := routes.receivers(routes.Route.ends(alert.Labels, ""))
+		got := routes.receivers(routes.Route.matchingRoutes(alert.Labels, ""))
 		if !slices.EqualFunc(got, alert.Receivers, func(a Receiver, b struct{ Name string }) bool { return a.Name == b.Name }) {
 			t.Errorf("%v: %v, but Alertmanager has %v", alert.Labels, got, alert.Receivers)
 		}

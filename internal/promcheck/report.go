@@ -74,21 +74,21 @@ type RuleCount struct {
 
 // Cluster lists the series that one cluster lacks for one rule set, and the alerts that are affected.
 type Cluster struct {
-	Set        string            `json:"set"`
-	Labels     map[string]string `json:"labels"`
-	CannotFire []Disarmed        `json:"cannot_fire"`
+	Set        string             `json:"set"`
+	Labels     map[string]string  `json:"labels"`
+	CannotFire []InoperativeAlert `json:"cannot_fire"`
 	// Impaired lists the alerts that can fire but read a missing series. They may miss faults or raise false alarms.
 	Impaired []string `json:"impaired"`
 
 	// Each absent series appears in one of these lists, unless an equivalent series is present.
-	Missing    []string `json:"missing_series"`
-	Optional   []string `json:"optional_series"`
-	WithFault  []string `json:"fault_series"`
-	OnlyToShow []string `json:"dashboard_series"`
+	Missing         []string `json:"missing_series"`
+	Optional        []string `json:"optional_series"`
+	OnlyDuringFault []string `json:"fault_series"`
+	DisplayOnly     []string `json:"dashboard_series"`
 }
 
-// Disarmed is an alert that cannot fire because series are missing.
-type Disarmed struct {
+// InoperativeAlert is an alert that cannot fire because series are missing.
+type InoperativeAlert struct {
 	Alert    string   `json:"alert"`
 	Severity string   `json:"severity"`
 	Lacks    []string `json:"lacks"`

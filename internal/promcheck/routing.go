@@ -14,20 +14,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// unheardOf is a label value that no configuration mentions, but that looks like the name of a bundled alert.
-const unheardOf = "EtcdUnheardOf"
+// unmatchedValue is a label value that no configuration mentions, but that looks like the name of a bundled alert.
+const unmatchedValue = "EtcdUnheardOf"
 
 // routing is the part of the Alertmanager configuration that determines where an alert is delivered.
 //
 // Matchers are parsed and applied by Alertmanager's own code. Importing its config and dispatch
 // packages would link in the Kafka, AWS and Telegram clients, so this package walks the routing tree
-// itself. TestRoutesAsAlertmanager compares the two implementations.
+// itself. TestRouteMatchingAgreesWithAlertmanager compares the two implementations.
 type routing struct {
 	Route       *route
 	Inhibitions []inhibition `yaml:"inhibit_rules"`
 	Receivers   []map[string]any
-	Times       []namedTimes `yaml:"time_intervals"`
-	MuteTimes   []namedTimes `yaml:"mute_time_intervals"`
+	Times       []namedTimeInterval `yaml:"time_intervals"`
+	MuteTimes   []namedTimeInterval `yaml:"mute_time_intervals"`
 }
 
 type route struct {
@@ -75,13 +75,13 @@ func (r route) matchers() matchers {
 	return slices.Concat(r.Matchers, matchers(r.Match), matchers(r.MatchRE))
 }
 
-func (r route) times() []string { return unique(slices.Concat(r.Muted, r.Active)) }
+func (r route) intervalNames() []string { return unique(slices.Concat(r.Muted, r.Active)) }
 
 // receivers returns the receiver of each of the given routes, for the report.
 func (r routing) receivers(ends []route) []Receiver {
 	all := []Receiver{}
 	for _, end := range ends {
-		all = append(all, Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: end.times()})
+		all = append(all, Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: end.intervalNames()})
 	}
 	return all
 }
@@ -92,14 +92,14 @@ func (r routing) notifies(end route) bool { return len(r.channels(end.Receiver))
 func (r routing) dependsOn(end route, alert labels, names ...string) bool {
 	other := alert.without()
 	for _, name := range names {
-		other[name] = unheardOf
+		other[name] = unmatchedValue
 	}
-	return !slices.ContainsFunc(r.Route.ends(other, ""), func(usual route) bool { return reflect.DeepEqual(usual, end) })
+	return !slices.ContainsFunc(r.Route.matchingRoutes(other, ""), func(usual route) bool { return reflect.DeepEqual(usual, end) })
 }
 
-// asksFor reports whether an alert is routed to a notification channel because of its value for the named label.
-func (r routing) asksFor(alert labels, name string) bool {
-	return slices.ContainsFunc(r.Route.ends(alert, ""), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
+// isRoutedByLabel reports whether an alert is routed to a notification channel because of its value for the named label.
+func (r routing) isRoutedByLabel(alert labels, name string) bool {
+	return slices.ContainsFunc(r.Route.matchingRoutes(alert, ""), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
 }
 
 // isHeartbeat reports whether a route is intended for the watchdog alert. Such a route either matches the
@@ -109,26 +109,26 @@ func (r routing) isHeartbeat(end route, watchdog labels) bool {
 		r.dependsOn(end, watchdog, "severity") && slices.Equal(r.channels(end.Receiver), []string{"webhook"})
 }
 
-// awaitsWatchdog reports whether the tree contains a route that matches the watchdog alert by name and leads
+// hasWatchdogRoute reports whether the tree contains a route that matches the watchdog alert by name and leads
 // to a notification channel.
-func (r routing) awaitsWatchdog(tree route) bool {
+func (r routing) hasWatchdogRoute(tree route) bool {
 	names := func(m *match.Matcher) bool { return m.Type == match.MatchEqual && m.Value == rules.WatchdogAlert }
 	below := func(child route) bool {
 		child.Receiver = cmp.Or(child.Receiver, tree.Receiver)
-		return r.awaitsWatchdog(child)
+		return r.hasWatchdogRoute(child)
 	}
 	return slices.ContainsFunc(tree.matchers(), names) && r.notifies(tree) || slices.ContainsFunc(tree.Routes, below)
 }
 
-// ends returns the deepest routes that match an alert. Each has its own or its inherited receiver filled in.
-func (r route) ends(alert labels, inherited string) (ends []route) {
+// matchingRoutes returns the deepest routes that match an alert. Each has its own or its inherited receiver filled in.
+func (r route) matchingRoutes(alert labels, inherited string) (ends []route) {
 	if !matchAll(r.matchers(), alert) {
 		return nil
 	}
 
 	r.Receiver = cmp.Or(r.Receiver, inherited)
 	for _, child := range r.Routes {
-		below := child.ends(alert, r.Receiver)
+		below := child.matchingRoutes(alert, r.Receiver)
 		if len(below) > 0 && !child.Continue {
 			return append(ends, below...)
 		}
@@ -174,8 +174,8 @@ func matchAll(all matchers, alert labels) bool {
 	return !slices.ContainsFunc(all, func(m *match.Matcher) bool { return !m.Matches(alert[m.Name]) })
 }
 
-// name reports whether the matchers select the alert specifically by its name.
-func (m *matchers) name(alert string) bool {
+// selectsByName reports whether the matchers select the alert specifically by its name.
+func (m *matchers) selectsByName(alert string) bool {
 	return slices.ContainsFunc(*m, func(one *match.Matcher) bool {
 		return one.Name == "alertname" && one.Matches(alert) && !one.Matches("other")
 	})

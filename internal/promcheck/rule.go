@@ -29,10 +29,10 @@ type rule struct {
 	group  string
 	query  promql.Query
 	normal promql.NormalForms
-	// fixed holds the labels, including __name__, that are the same on every series that the rule produces.
-	fixed labels
-	// kept caches, by label name, whether the rule's result can have that label.
-	kept sync.Map
+	// fixedLabels holds the labels, including __name__, that are the same on every series that the rule produces.
+	fixedLabels labels
+	// labelCache caches, by label name, whether the rule's result can have that label.
+	labelCache sync.Map
 }
 
 func (r *rule) name() string { return cmp.Or(r.Alert, r.Record) }
@@ -47,21 +47,21 @@ func (r *rule) title() string {
 
 func (r *rule) severity() cluster.Severity { return cluster.Severity(r.Labels["severity"]) }
 
-func (r *rule) pages() bool { return r.severity() == cluster.Critical }
+func (r *rule) isCritical() bool { return r.severity() == cluster.Critical }
 
-// standsForOthers reports whether the rule is a helper alert that copies its kind and fault_severity labels
+// copiesFaultLabels reports whether the rule is a helper alert that copies its kind and fault_severity labels
 // from another alert.
-func (r *rule) standsForOthers() bool { return r.isHelper() && r.Labels["kind"] == "" }
+func (r *rule) copiesFaultLabels() bool { return r.isHelper() && r.Labels["kind"] == "" }
 
 func (r *rule) isHelper() bool { return r.Alert != "" && r.Labels["severity"] == "none" }
 
 // prepare parses the expression and sets the derived fields.
 func (r *rule) prepare(group string) (err error) {
-	r.group, r.fixed = group, labels{nameLabel: cmp.Or(r.Record, alerts), "alertname": r.Alert}
-	maps.Copy(r.fixed, r.Labels)
+	r.group, r.fixedLabels = group, labels{nameLabel: cmp.Or(r.Record, alertsMetric), "alertname": r.Alert}
+	maps.Copy(r.fixedLabels, r.Labels)
 
 	query := r.Expr
-	if more, ok := hiddenNeeds[r.title()]; ok {
+	if more, ok := implicitInputs[r.title()]; ok {
 		query = fmt.Sprintf("(%s\n) and on () (%s)", query, more)
 	}
 	if r.query, err = promql.Parse(query); err != nil {
@@ -123,27 +123,27 @@ func readSet(name string, site promql.Site) (*ruleSet, error) {
 
 	s := &ruleSet{name: name, rules: all, readers: map[string][]string{}, writers: map[string][]*rule{}}
 	for _, r := range all {
-		s.writers[r.fixed[nameLabel]] = append(s.writers[r.fixed[nameLabel]], r)
+		s.writers[r.fixedLabels[nameLabel]] = append(s.writers[r.fixedLabels[nameLabel]], r)
 	}
-	for _, r := range s.writers[alerts] {
+	for _, r := range s.writers[alertsMetric] {
 		// The metrics_missing alerts read a series only to detect its absence.
 		if !strings.HasSuffix(r.Labels["kind"], "metrics_missing") {
-			s.noteReader(r.Alert, r, map[*rule]bool{})
+			s.addReader(r.Alert, r, map[*rule]bool{})
 		}
 	}
 
 	s.inputs = slices.DeleteFunc(unique(slices.AppendSeq(names, maps.Keys(s.readers))), func(input string) bool {
-		return isWritten(input) || name != rules.Exporter && strings.HasPrefix(input, exporterPrefix)
+		return isRuleOutput(input) || name != rules.Exporter && strings.HasPrefix(input, exporterPrefix)
 	})
 	return s, nil
 }
 
-// isWritten reports whether a series is produced by rules rather than scraped from a target.
-func isWritten(name string) bool {
-	return strings.Contains(name, ":") || strings.HasPrefix(name, alerts)
+// isRuleOutput reports whether a series is produced by rules rather than scraped from a target.
+func isRuleOutput(name string) bool {
+	return strings.Contains(name, ":") || strings.HasPrefix(name, alertsMetric)
 }
 
-func (s *ruleSet) noteReader(alert string, r *rule, seen map[*rule]bool) {
+func (s *ruleSet) addReader(alert string, r *rule, seen map[*rule]bool) {
 	if seen[r] {
 		return
 	}
@@ -152,21 +152,21 @@ func (s *ruleSet) noteReader(alert string, r *rule, seen map[*rule]bool) {
 	for _, selector := range r.query.Selectors() {
 		// Recording rules read ALERTS only to keep each alert firing, so one alert does not depend on the
 		// inputs of the others.
-		if r.Record != "" && selector.Name == alerts {
+		if r.Record != "" && selector.Name == alertsMetric {
 			continue
 		}
 
 		input := inputOf(selector)
 		s.readers[input] = unique(append(s.readers[input], alert))
 		for _, source := range s.sources(selector) {
-			s.noteReader(alert, source, seen)
+			s.addReader(alert, source, seen)
 		}
 	}
 }
 
 // sources returns the rules whose series a selector reads.
 func (s *ruleSet) sources(selector promql.Selector) []*rule {
-	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.MayMatch(r.fixed) })
+	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.MayMatch(r.fixedLabels) })
 }
 
 // supply determines whether a rule can still produce a result without the absent inputs and the broken rules.
@@ -175,7 +175,7 @@ func (s *ruleSet) sources(selector promql.Selector) []*rule {
 func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Availability {
 	path = append(path, r)
 	return r.query.Availability(func(selector promql.Selector) promql.Availability {
-		if !isWritten(selector.Name) {
+		if !isRuleOutput(selector.Name) {
 			if input := inputOf(selector); absent[input] {
 				return promql.Availability{Empty: true, Missing: []string{input}}
 			}
@@ -196,22 +196,22 @@ func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool,
 	})
 }
 
-// canHave reports whether a rule's result can have the label. It caches [ruleSet.keeps], which walks many
+// canHaveLabel reports whether a rule's result can have the label. It caches [ruleSet.keeps], which walks many
 // queries and returns the same result for every target.
-func (s *ruleSet) canHave(r *rule, label string) bool {
-	kept, known := r.kept.Load(label)
+func (s *ruleSet) canHaveLabel(r *rule, label string) bool {
+	kept, known := r.labelCache.Load(label)
 	if !known {
-		kept = s.keeps(r, label)
-		r.kept.Store(label, kept)
+		kept = s.keepsLabel(r, label)
+		r.labelCache.Store(label, kept)
 	}
 	return kept.(bool)
 }
 
-// keeps reports whether a label on the scraped series can be carried through to the rule's result.
-func (s *ruleSet) keeps(r *rule, label string, path ...*rule) bool {
+// keepsLabel reports whether a label on the scraped series can be carried through to the rule's result.
+func (s *ruleSet) keepsLabel(r *rule, label string, path ...*rule) bool {
 	return !slices.Contains(path, r) && r.query.KeepsLabel(label, func(selector promql.Selector) bool {
-		return !isWritten(selector.Name) || slices.ContainsFunc(s.sources(selector), func(source *rule) bool {
-			return s.keeps(source, label, append(path, r)...)
+		return !isRuleOutput(selector.Name) || slices.ContainsFunc(s.sources(selector), func(source *rule) bool {
+			return s.keepsLabel(source, label, append(path, r)...)
 		})
 	})
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// cause is a reason why a scrape fails.
-type cause struct {
+// scrapeFailure is a reason why a scrape fails.
+type scrapeFailure struct {
 	reason string
 	// pattern matches the scrape error from Prometheus or VictoriaMetrics. If url is set, it must also match
 	// the target's URL.
@@ -14,12 +14,12 @@ type cause struct {
 	text, advice string
 }
 
-// status returns a pattern that matches scrape errors with one of the given HTTP status codes.
-func status(codes string) string { return `status( code[^0-9]*| )(` + codes + `)\b` }
+// statusPattern returns a pattern that matches scrape errors with one of the given HTTP status codes.
+func statusPattern(codes string) string { return `status( code[^0-9]*| )(` + codes + `)\b` }
 
-// causes lists the known scrape errors. The first matching entry applies. TestScrapeErrors triggers the
+// scrapeFailures lists the known scrape errors. The first matching entry applies. TestRealScrapeErrorsAreClassified triggers the
 // errors in a real Prometheus.
-var causes = []cause{
+var scrapeFailures = []scrapeFailure{
 	{
 		reason: "needs_http", pattern: "HTTP response to HTTPS client|does not look like a TLS handshake",
 		text: "they serve plain HTTP, but are scraped with HTTPS", advice: "Set `scheme: http` in the job.",
@@ -44,7 +44,7 @@ var causes = []cause{
 		advice: "Set `tls_config.cert_file` and `key_file` in the job to a valid certificate from the target's CA.",
 	},
 	{
-		reason: "needs_https", pattern: status("400") + "|malformed HTTP|EOF$|connection reset|server closed", url: "^http:",
+		reason: "needs_https", pattern: statusPattern("400") + "|malformed HTTP|EOF$|connection reset|server closed", url: "^http:",
 		text:   "they reject plain HTTP, and probably expect HTTPS",
 		advice: "Set `scheme: https` and `tls_config` in the job, or scrape the port of etcd's --listen-metrics-urls.",
 	},
@@ -59,20 +59,20 @@ var causes = []cause{
 		advice: "Compare `scheme` and `tls_config` in the job with the target's settings. The target's log shows the reason.",
 	},
 	{
-		reason: "grpc_only", pattern: status("415"),
+		reason: "grpc_only", pattern: statusPattern("415"),
 		text:   "their port serves only gRPC (HTTP 415), as etcd's client port does on k3s and RKE2",
 		advice: "Scrape port 2381 with plain HTTP. On k3s and RKE2, set `etcd-expose-metrics: true` first.",
 	},
 	{
-		reason: "auth", pattern: status("401"),
+		reason: "auth", pattern: statusPattern("401"),
 		text: "they require authentication (HTTP 401)", advice: "Set or correct `authorization` or `basic_auth` in the job.",
 	},
 	{
-		reason: "denied", pattern: status("403"),
+		reason: "denied", pattern: statusPattern("403"),
 		text: "the job's user is not allowed to read metrics (HTTP 403)", advice: "Grant the user that permission, or use different credentials.",
 	},
 	{
-		reason: "not_found", pattern: status("404"),
+		reason: "not_found", pattern: statusPattern("404"),
 		text:   "they have no metrics at that path (HTTP 404)",
 		advice: "Correct `metrics_path` or the port in the job. etcd's peer port has no metrics.",
 	},
@@ -103,14 +103,14 @@ var causes = []cause{
 	},
 }
 
-// causeOf classifies a target's last scrape error.
-func causeOf(t target) cause {
+// classifyScrapeError classifies a target's last scrape error.
+func classifyScrapeError(t target) scrapeFailure {
 	// Remove URLs, so that words in them cannot match an error pattern.
 	message := strings.TrimSpace(anyURL.ReplaceAllString(t.LastError, ""))
-	for _, c := range causes {
+	for _, c := range scrapeFailures {
 		if regexp.MustCompile(c.pattern).MatchString(message) && regexp.MustCompile(c.url).MatchString(t.ScrapeURL) {
 			return c
 		}
 	}
-	return cause{reason: "other", text: "their scrapes are failing", advice: "Try to fetch their URL from the Prometheus host."}
+	return scrapeFailure{reason: "other", text: "their scrapes are failing", advice: "Try to fetch their URL from the Prometheus host."}
 }

@@ -8,15 +8,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// scraped is an etcd cluster, reconstructed from the series that one rule set reads.
-type scraped struct {
+// scrapedCluster is an etcd cluster, reconstructed from the series that one rule set reads.
+type scrapedCluster struct {
 	set *setFacts
 	// identity holds the labels that identify the cluster in alerts.
-	identity  labels
-	witnesses []sample
-	failures  []sample
-	members   []member
-	versions  []string
+	identity labels
+	markers  []sample
+	failures []sample
+	members  []member
+	versions []string
 	// targets maps each target's address to the set of input metrics that it provides.
 	targets map[string]map[string]bool
 }
@@ -25,20 +25,20 @@ type scraped struct {
 type member struct {
 	id, clusterID string
 	started       float64 // Unix time, 0 if it is unknown
-	leads         bool
+	isLeader      bool
 }
 
-// is reports whether both members are the same process, as seen by two sources. etcd derives member IDs from
+// isSameProcess reports whether both members are the same process, as seen by two sources. etcd derives member IDs from
 // the peer URLs and the cluster token, so identically configured clusters have the same IDs. Their start
 // times distinguish them.
-func (m member) is(other member) bool {
+func (m member) isSameProcess(other member) bool {
 	return m.id == other.id && (m.started == 0 || other.started == 0 || math.Abs(m.started-other.started) <= 1)
 }
 
 // String returns the rule set's name followed by the cluster's identifying labels.
-func (c *scraped) String() string { return c.set.name + " " + c.identity.String() }
+func (c *scrapedCluster) String() string { return c.set.name + " " + c.identity.String() }
 
-func (c *scraped) has(input string) bool {
+func (c *scrapedCluster) has(input string) bool {
 	for _, inputs := range c.targets {
 		if inputs[input] {
 			return true
@@ -47,13 +47,13 @@ func (c *scraped) has(input string) bool {
 	return false
 }
 
-// alone reports whether at most one member of the cluster is known.
-func (c *scraped) alone() bool {
+// isSingleMember reports whether at most one member of the cluster is known.
+func (c *scrapedCluster) isSingleMember() bool {
 	return !slices.ContainsFunc(c.members, func(m member) bool { return m.id != c.members[0].id })
 }
 
-// before36 reports whether any member is known to run an etcd version older than 3.6.
-func (c *scraped) before36() bool {
+// hasMemberBefore36 reports whether any member is known to run an etcd version older than 3.6.
+func (c *scrapedCluster) hasMemberBefore36() bool {
 	return slices.ContainsFunc(c.versions, func(version string) bool { return hasPrefix(version, "3.3.", "3.4.", "3.5.") })
 }
 
@@ -67,25 +67,25 @@ func (f *facts) identity(set string, l labels) labels {
 }
 
 // clustersOf groups a rule set's series by cluster.
-func (f *facts) clustersOf(set *setFacts) []*scraped {
+func (f *facts) clustersOf(set *setFacts) []*scrapedCluster {
 	starts, leaders := byMember(set.starts), byMember(set.leaders)
-	all := map[string]*scraped{}
-	for _, w := range set.witnesses {
+	all := map[string]*scrapedCluster{}
+	for _, w := range set.markers {
 		identity := f.identity(set.name, w.Labels)
 		c := all[identity.String()]
 		if c == nil {
-			c = &scraped{set: set, identity: identity, targets: map[string]map[string]bool{}}
+			c = &scrapedCluster{set: set, identity: identity, targets: map[string]map[string]bool{}}
 			all[identity.String()] = c
 		}
 
-		c.witnesses, c.targets[w.Labels.address()] = append(c.witnesses, w), map[string]bool{}
+		c.markers, c.targets[w.Labels.address()] = append(c.markers, w), map[string]bool{}
 		key := memberKey(w.Labels)
 		switch w.Labels[nameLabel] {
 		case memberInfo:
 			c.members = append(c.members, member{id: w.Labels["member_id"], clusterID: w.Labels["cluster_id"], started: starts[key]})
 			c.versions = append(c.versions, w.Labels["version"])
 		case serverID:
-			c.members = append(c.members, member{id: w.Labels["server_id"], started: starts[key], leads: leaders[key] == 1})
+			c.members = append(c.members, member{id: w.Labels["server_id"], started: starts[key], isLeader: leaders[key] == 1})
 		}
 	}
 
@@ -95,13 +95,13 @@ func (f *facts) clustersOf(set *setFacts) []*scraped {
 		}
 	}
 
-	f.notePresent(set, all)
+	f.markPresentInputs(set, all)
 	return sortedValues(all)
 }
 
-// notePresent marks each input metric as present on the targets whose alerts can use it.
-func (f *facts) notePresent(set *setFacts, clusters map[string]*scraped) {
-	atAddress, named := map[string][]*scraped{}, map[string][]*scraped{}
+// markPresentInputs marks each input metric as present on the targets whose alerts can use it.
+func (f *facts) markPresentInputs(set *setFacts, clusters map[string]*scrapedCluster) {
+	atAddress, named := map[string][]*scrapedCluster{}, map[string][]*scrapedCluster{}
 	for _, c := range clusters {
 		name := c.identity[f.site.Label()]
 		named[name] = append(named[name], c)
@@ -113,24 +113,24 @@ func (f *facts) notePresent(set *setFacts, clusters map[string]*scraped) {
 	for input, samples := range set.present {
 		for _, s := range samples {
 			address, own := s.Labels.address(), clusters[f.identity(set.name, s.Labels).String()]
-			var owners []*scraped
+			var owners []*scrapedCluster
 			switch {
 			// Some API server series have their own, unrelated `cluster` label.
-			case set.name == rules.Exporter && ofProcess(input), set.name == rules.APIServer && own == nil:
+			case set.name == rules.Exporter && isProcessMetric(input), set.name == rules.APIServer && own == nil:
 				owners = atAddress[address]
 			case own != nil:
-				owners = []*scraped{own}
+				owners = []*scrapedCluster{own}
 			case set.name == rules.Exporter: // Pushed series may lack the labels in keep_labels.
 				owners = named[s.Labels[f.site.Label()]]
 			}
 			for _, c := range owners {
-				c.note(input, address, s)
+				c.markInput(input, address, s)
 			}
 		}
 	}
 }
 
-func (c *scraped) note(input, address string, s sample) {
+func (c *scrapedCluster) markInput(input, address string, s sample) {
 	if input == serverVersion {
 		c.versions = append(c.versions, s.Labels["server_version"])
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-func TestSeries(t *testing.T) {
+func TestSeriesListsOnlyMetricsOfTheGivenSet(t *testing.T) {
 	t.Parallel()
 	const fsync = "etcd_disk_wal_fsync_duration_seconds"
 	for set, c := range map[string]struct{ has, lacks []string }{

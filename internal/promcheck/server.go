@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// maxResponse is the maximum size of a response in bytes. The list of all targets is the largest.
-	maxResponse = 64 << 20
-	// maxParameters is the maximum length of a query string in bytes; longer ones are sent by POST. It keeps
+	// maxResponseBytes is the maximum size of a response in bytes. The list of all targets is the largest.
+	maxResponseBytes = 64 << 20
+	// maxQueryStringBytes is the maximum length of a query string in bytes; longer ones are sent by POST. It keeps
 	// URLs well below nginx's default limit of 8 KiB (large_client_header_buffers).
-	maxParameters = 4096
+	maxQueryStringBytes = 4096
 )
 
 var (
@@ -82,12 +82,12 @@ func (s Server) client() (c *client, err error) {
 	}
 
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.TLSClientConfig, transport.MaxIdleConnsPerHost = settings, parallelQueries
-	c = &client{base: strings.TrimRight(s.URL, "/"), http: webclient.New(transport, 0, maxResponse), header: http.Header{}}
-	return c, c.login(s)
+	transport.TLSClientConfig, transport.MaxIdleConnsPerHost = settings, maxParallelQueries
+	c = &client{base: strings.TrimRight(s.URL, "/"), http: webclient.New(transport, 0, maxResponseBytes), header: http.Header{}}
+	return c, c.setAuthHeaders(s)
 }
 
-func (c *client) login(s Server) (err error) {
+func (c *client) setAuthHeaders(s Server) (err error) {
 	var secret string
 	if file := cmp.Or(s.TokenFile, s.PasswordFile); file != "" {
 		if secret, err = textfile.Secret(file); err != nil {
@@ -113,7 +113,7 @@ func (c *client) login(s Server) (err error) {
 // read returns the body of a successful response.
 func (c *client) read(ctx context.Context, path string, parameters url.Values) ([]byte, error) {
 	method, address, form := http.MethodGet, c.base+path, ""
-	if encoded := parameters.Encode(); len(encoded) > maxParameters {
+	if encoded := parameters.Encode(); len(encoded) > maxQueryStringBytes {
 		method, form = http.MethodPost, encoded
 	} else if encoded != "" {
 		address += "?" + encoded
@@ -134,10 +134,10 @@ func (c *client) read(ctx context.Context, path string, parameters url.Values) (
 	if err != nil || response.StatusCode == http.StatusOK {
 		return body, err
 	}
-	return nil, c.rejection(response.StatusCode, string(body))
+	return nil, c.statusError(response.StatusCode, string(body))
 }
 
-func (c *client) rejection(status int, body string) error {
+func (c *client) statusError(status int, body string) error {
 	switch {
 	// VictoriaMetrics answers an unknown path with status 400.
 	case status == http.StatusNotFound, status == http.StatusNotImplemented, strings.Contains(body, "unsupported path"):
@@ -145,14 +145,14 @@ func (c *client) rejection(status int, body string) error {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return fmt.Errorf("HTTP status %d: %w", status, errDenied)
 	}
-	return fmt.Errorf("HTTP status %d: %s", status, c.quote(body))
+	return fmt.Errorf("HTTP status %d: %s", status, c.redact(body))
 }
 
-func (c *client) quote(text string) string {
+func (c *client) redact(text string) string {
 	for _, secret := range c.secrets {
 		text = strings.ReplaceAll(text, secret, "***")
 	}
-	return foreign(text)
+	return sanitize(text)
 }
 
 // api calls a Prometheus API endpoint and decodes the response's data field into data.
@@ -183,7 +183,7 @@ func (c *client) decode(body []byte, data any) error {
 
 	warnings := filter(answer.Warnings, func(w string) bool { return !strings.HasPrefix(w, "PromQL ") })
 	if answer.IsPartial || len(warnings) > 0 {
-		return fmt.Errorf("the server returned a partial response: %s", c.quote(cmp.Or(strings.Join(warnings, "; "), "isPartial")))
+		return fmt.Errorf("the server returned a partial response: %s", c.redact(cmp.Or(strings.Join(warnings, "; "), "isPartial")))
 	}
 	return json.Unmarshal(answer.Data, data)
 }

@@ -15,7 +15,7 @@ import (
 
 const oneSample = `{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"value":[1,"1"]}]}}`
 
-func TestResponses(t *testing.T) {
+func TestClientReportsBadAPIResponses(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		status     int
@@ -36,20 +36,20 @@ func TestResponses(t *testing.T) {
 		}))
 		client, err := Server{URL: server.URL, TokenFile: tempFile(t, "s3cret\n")}.client()
 		etcdtest.OK(t, err)
-		if err := (&prometheus{client: client}).stopClock(t.Context()); !strings.Contains(fmt.Sprint(err), c.want) {
+		if err := (&prometheus{client: client}).pinQueryTime(t.Context()); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%d %s: %v, want %q", c.status, c.body, err, c.want)
 		}
 		server.Close()
 	}
 }
 
-func TestTLSAndLongQueries(t *testing.T) {
+func TestClientPostsLongQueriesOverMutualTLS(t *testing.T) {
 	t.Parallel()
 	ca, err := etcdtest.NewCA(t.TempDir(), "ca")
 	etcdtest.OK(t, err)
 	own, err := ca.Issue(etcdtest.Cert{Name: "client"})
 	etcdtest.OK(t, err)
-	long := strings.Repeat("a", 2*maxParameters)
+	long := strings.Repeat("a", 2*maxQueryStringBytes)
 	address := serveTLS(t, ca, etcdtest.Cert{Name: "a", Hosts: []string{"127.0.0.1"}}, tls.RequireAnyClientCert,
 		http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.PostFormValue("query") == long {
@@ -88,12 +88,12 @@ func FuzzAnswers(f *testing.F) {
 			Rules  []loadedRule
 		}
 		if (&client{}).decode([]byte(text), &data) == nil {
-			all.sets[ofNative].witnesses, all.up.value.guessed = data.Result, data.Result
+			all.sets[ofNative].markers, all.up.value.guessed = data.Result, data.Result
 		}
 		all.rules.value = append(data.Rules, loadedRule{Name: "etcd_server:keys_fell", Query: text})
-		all.settings, all.routing = answerOf(parseSettings(text)), new(answerOf(parseRouting(text)))
-		all.up.value.ofJobs[0].Value = 0
-		all.targets.value = []target{{Labels: all.up.value.ofJobs[0].Labels, LastError: text}}
+		all.settings, all.routing = answerOf(parsePromConfig(text)), new(answerOf(parseRouting(text)))
+		all.up.value.inSameJobs[0].Value = 0
+		all.targets.value = []target{{Labels: all.up.value.inSameJobs[0].Labels, LastError: text}}
 
 		r := judge(all, nil)
 		if _, err := json.Marshal(r); err != nil || textfile.Visible(r.Text()) != r.Text() {

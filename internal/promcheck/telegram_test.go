@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestDefaultTelegramMessageIsMentioned(t *testing.T) {
+func TestDefaultTelegramMessageIsReportedAsInfo(t *testing.T) {
 	const usual, own = `{{ template "telegram.default.message" . }}`, `{{ template "etcd.chat.text" . }}`
 
 	for _, c := range []struct {

@@ -17,35 +17,35 @@ import (
 const (
 	// maxItems is the number of list items shown in the text report. The JSON report contains all items.
 	maxItems = 5
-	// maxForeign is the maximum length of a server's message, in characters.
-	maxForeign = 400
+	// maxServerMessageLen is the maximum length of a server's message, in characters.
+	maxServerMessageLen = 400
 	// A healthy report must fit in this many rows and columns, which leaves room for the shell prompt.
 	screenRows, screenColumns = 23, 80
 )
 
 var anyURL = regexp.MustCompile(`https?://[^\s"]+`)
 
-// foreign shortens text received from a server to a single line, and masks any secrets in its URLs.
-func foreign(text string) string {
+// sanitize shortens text received from a server to a single line, and masks any secrets in its URLs.
+func sanitize(text string) string {
 	text = strings.Join(strings.Fields(anyURL.ReplaceAllStringFunc(text, config.Masked)), " ")
-	if r := []rune(text); len(r) > maxForeign {
+	if r := []rune(text); len(r) > maxServerMessageLen {
 		// The cause of a wrapped error is at its end.
-		return string(r[:maxForeign/2]) + "..." + string(r[len(r)-maxForeign/2:])
+		return string(r[:maxServerMessageLen/2]) + "..." + string(r[len(r)-maxServerMessageLen/2:])
 	}
 	return text
 }
 
-// few shortens a long list to its first maxItems items, followed by "and N more".
-func few(items []string) []string {
+// truncateList shortens a long list to its first maxItems items, followed by "and N more".
+func truncateList(items []string) []string {
 	if len(items) <= maxItems+1 {
 		return items
 	}
 	return append(items[:maxItems:maxItems], fmt.Sprintf("and %d more", len(items)-maxItems))
 }
 
-func some(items []string) string { return strings.Join(few(items), ", ") }
+func joinTruncated(items []string) string { return strings.Join(truncateList(items), ", ") }
 
-func describe(receivers []Receiver) string {
+func describeReceivers(receivers []Receiver) string {
 	var all []string
 	for _, r := range receivers {
 		how := cmp.Or(strings.Join(r.Channels, ", "), "no channel")
@@ -59,38 +59,38 @@ func describe(receivers []Receiver) string {
 
 // Text returns the human-readable report: first the result and the advice, then the details.
 func (r *Report) Text() string {
-	text := r.inFull()
-	if r.Health != cluster.Healthy || rows(text) <= screenRows {
+	text := r.fullText()
+	if r.Health != cluster.Healthy || terminalRows(text) <= screenRows {
 		return text
 	}
 
 	// Truncate the notes first, and the lines that list receivers only if necessary.
 	for _, lines := range []struct{ checked, note int }{{checked: 2, note: 2}, {checked: 2, note: 1}, {checked: 1, note: 1}} {
-		text = r.inBrief(lines.checked*screenColumns, lines.note*screenColumns)
-		if rows(text) <= screenRows {
+		text = r.briefText(lines.checked*screenColumns, lines.note*screenColumns)
+		if terminalRows(text) <= screenRows {
 			break
 		}
 	}
 	return text
 }
 
-// rows returns the number of terminal rows that text occupies when long lines wrap.
-func rows(text string) (n int) {
+// terminalRows returns the number of terminal rows that text occupies when long lines wrap.
+func terminalRows(text string) (n int) {
 	for line := range strings.Lines(text) {
 		n += 1 + max(0, len([]rune(line))-2)/screenColumns
 	}
 	return n
 }
 
-// inBrief formats a healthy report with one line per subject. Notes are truncated to noteWidth characters,
+// briefText formats a healthy report with one line per subject. Notes are truncated to noteWidth characters,
 // and other lines to width.
-func (r *Report) inBrief(width, noteWidth int) string {
-	p := page{width: width}
+func (r *Report) briefText(width, noteWidth int) string {
+	p := reportWriter{width: width}
 	p.line(r.headline())
 
-	lines := r.checked()
+	lines := r.checkedLines()
 	for _, severity := range severities {
-		lines = append(lines, r.reach(severity)...)
+		lines = append(lines, r.routeSummary(severity)...)
 	}
 	p.section("Checked", lines)
 
@@ -99,7 +99,7 @@ func (r *Report) inBrief(width, noteWidth int) string {
 		sentence, _, _ := strings.Cut(f.Text, ". ")
 		notes = append(notes, sentence)
 	}
-	notes = few(append(slices.Compact(notes), r.unchecked("not checked: ")...))
+	notes = truncateList(append(slices.Compact(notes), r.uncheckedLines("not checked: ")...))
 
 	for _, c := range r.Clusters {
 		for _, d := range c.CannotFire {
@@ -120,15 +120,15 @@ func (r *Report) inBrief(width, noteWidth int) string {
 	return p.String()
 }
 
-// reach summarises the routes of one severity in a single line. It returns nil if there are none.
-func (r *Report) reach(severity cluster.Severity) []string {
+// routeSummary summarises the routes of one severity in a single line. It returns nil if there are none.
+func (r *Report) routeSummary(severity cluster.Severity) []string {
 	all := Route{Severity: severity}
 	var receivers []string
 	for _, route := range slices.Concat(r.Routes, r.OtherRoutes) {
 		if route.Severity == severity {
 			all.Alerts = append(all.Alerts, route.Alerts...)
 			all.Clusters = append(all.Clusters, route.Clusters...)
-			receivers = append(receivers, describe(route.Receivers))
+			receivers = append(receivers, describeReceivers(route.Receivers))
 		}
 	}
 	if len(receivers) == 0 {
@@ -136,42 +136,42 @@ func (r *Report) reach(severity cluster.Severity) []string {
 	}
 
 	all.Alerts, all.Clusters = unique(all.Alerts), unique(all.Clusters)
-	return []string{all.reaching(strings.Join(unique(receivers), " or "))}
+	return []string{all.summary(strings.Join(unique(receivers), " or "))}
 }
 
-func (r Route) reaching(receivers string) string {
+func (r Route) summary(receivers string) string {
 	return fmt.Sprintf("%s for %s would reach %s",
 		display.Count(len(r.Alerts), string(r.Severity)+" alert"), display.Count(len(r.Clusters), "cluster"), receivers)
 }
 
 func (r *Report) headline() string { return strings.ToUpper(string(r.Health)) + ": " + r.Summary }
 
-func (r *Report) unchecked(prefix string) (lines []string) {
+func (r *Report) uncheckedLines(prefix string) (lines []string) {
 	for _, u := range r.NotChecked {
 		lines = append(lines, prefix+u.Subject+": "+u.Reason)
 	}
 	return lines
 }
 
-func (r *Report) inFull() string {
-	var p page
+func (r *Report) fullText() string {
+	var p reportWriter
 	p.line(r.headline())
 	p.findings(filter(r.Findings, func(f Finding) bool { return f.Severity != Info }))
-	p.perCluster("Alerts with missing series", r.Clusters, Cluster.faults)
-	p.section("Not checked", r.unchecked(""))
+	p.perCluster("Alerts with missing series", r.Clusters, Cluster.problemLines)
+	p.section("Not checked", r.uncheckedLines(""))
 
-	checked := r.checked()
+	checked := r.checkedLines()
 	for _, route := range r.Routes {
-		checked = append(checked, route.reaching(describe(route.Receivers)), "  such as "+labels(route.Example).String())
+		checked = append(checked, route.summary(describeReceivers(route.Receivers)), "  such as "+labels(route.Example).String())
 	}
-	p.section("Checked", slices.Concat(checked, r.reach(cluster.Warning), r.reach(Info)))
+	p.section("Checked", slices.Concat(checked, r.routeSummary(cluster.Warning), r.routeSummary(Info)))
 
 	p.findings(r.findings(Info))
-	p.perCluster("Optional", r.Clusters, Cluster.options)
+	p.perCluster("Optional", r.Clusters, Cluster.optionalLines)
 	return p.String()
 }
 
-func (r *Report) checked() (lines []string) {
+func (r *Report) checkedLines() (lines []string) {
 	if len(r.Targets) > 0 {
 		up := filter(r.Targets, func(t Target) bool { return t.Up })
 		lines = append(lines, fmt.Sprintf("targets: %d of %d are up", len(up), len(r.Targets)))
@@ -185,27 +185,27 @@ func (r *Report) checked() (lines []string) {
 		names = append(names, labels(c.Labels).String())
 	}
 	if len(names) > 0 {
-		lines = append(lines, "clusters: "+some(unique(names)))
+		lines = append(lines, "clusters: "+joinTruncated(unique(names)))
 	}
 	if len(r.Alertmanagers) > 0 {
-		lines = append(lines, "Prometheus sends alerts to "+some(r.Alertmanagers))
+		lines = append(lines, "Prometheus sends alerts to "+joinTruncated(r.Alertmanagers))
 	}
 	return lines
 }
 
-func (c Cluster) faults() (lines []string) {
-	for _, d := range filter(c.CannotFire, func(d Disarmed) bool { return !d.Optional }) {
-		lines = append(lines, fmt.Sprintf("%s (%s) cannot fire without %s", d.Alert, d.Severity, some(d.Lacks)))
+func (c Cluster) problemLines() (lines []string) {
+	for _, d := range filter(c.CannotFire, func(d InoperativeAlert) bool { return !d.Optional }) {
+		lines = append(lines, fmt.Sprintf("%s (%s) cannot fire without %s", d.Alert, d.Severity, joinTruncated(d.Lacks)))
 	}
 	if len(c.Impaired) > 0 {
-		lines = append(lines, "can fire, but may miss faults or raise false alarms: "+some(c.Impaired))
+		lines = append(lines, "can fire, but may miss faults or raise false alarms: "+joinTruncated(c.Impaired))
 	}
 	return lines
 }
 
-func (c Cluster) options() (lines []string) {
+func (c Cluster) optionalLines() (lines []string) {
 	alerts, series := map[string][]string{}, map[string][]string{}
-	for _, d := range filter(c.CannotFire, func(d Disarmed) bool { return d.Optional }) {
+	for _, d := range filter(c.CannotFire, func(d InoperativeAlert) bool { return d.Optional }) {
 		needs := strings.Join(d.Needs, " and ")
 		alerts[needs], series[needs] = append(alerts[needs], d.Alert), append(series[needs], d.Lacks...)
 	}
@@ -214,27 +214,27 @@ func (c Cluster) options() (lines []string) {
 		if len(lacks) > 1 {
 			lacks = []string{lacks[0], "..."}
 		}
-		lines = append(lines, fmt.Sprintf("only with %s: %s (%s)", needs, some(unique(alerts[needs])), some(lacks)))
+		lines = append(lines, fmt.Sprintf("only with %s: %s (%s)", needs, joinTruncated(unique(alerts[needs])), joinTruncated(lacks)))
 	}
 
-	if len(c.WithFault) > 0 {
-		lines = append(lines, "exported only during a fault, so filtering cannot be checked: "+some(c.WithFault))
+	if len(c.OnlyDuringFault) > 0 {
+		lines = append(lines, "exported only during a fault, so filtering cannot be checked: "+joinTruncated(c.OnlyDuringFault))
 	}
-	if len(c.OnlyToShow) > 0 {
-		lines = append(lines, "absent, but used only in dashboards and alert text: "+some(c.OnlyToShow))
+	if len(c.DisplayOnly) > 0 {
+		lines = append(lines, "absent, but used only in dashboards and alert text: "+joinTruncated(c.DisplayOnly))
 	}
 	return lines
 }
 
-// page builds the report text. It sanitises each line, so that text from a server cannot inject line breaks
+// reportWriter builds the report text. It sanitises each line, so that text from a server cannot inject line breaks
 // or terminal control sequences.
-type page struct {
+type reportWriter struct {
 	strings.Builder
 
 	width int // maximum line length in characters; 0 means unlimited
 }
 
-func (p *page) line(text string) {
+func (p *reportWriter) line(text string) {
 	text = textfile.Visible(strings.NewReplacer("\n", " ", "\r", " ").Replace(text))
 	if r := []rune(text); p.width > 0 && len(r) > p.width {
 		text = string(r[:p.width-3]) + "..."
@@ -242,7 +242,7 @@ func (p *page) line(text string) {
 	p.WriteString(text + "\n")
 }
 
-func (p *page) section(title string, lines []string) {
+func (p *reportWriter) section(title string, lines []string) {
 	if len(lines) == 0 {
 		return
 	}
@@ -253,14 +253,14 @@ func (p *page) section(title string, lines []string) {
 	}
 }
 
-func (p *page) findings(all []Finding) {
+func (p *reportWriter) findings(all []Finding) {
 	for _, f := range all {
-		p.section(fmt.Sprintf("%s: %s", f.Severity, f.Text), slices.Concat(few(f.Items), []string{"-> " + f.Advice}))
+		p.section(fmt.Sprintf("%s: %s", f.Severity, f.Text), slices.Concat(truncateList(f.Items), []string{"-> " + f.Advice}))
 	}
 }
 
 // perCluster writes a section for each cluster. Clusters with identical lines share a section.
-func (p *page) perCluster(title string, clusters []Cluster, linesOf func(Cluster) []string) {
+func (p *reportWriter) perCluster(title string, clusters []Cluster, linesOf func(Cluster) []string) {
 	var firsts []Cluster
 	key := func(c Cluster) string { return fmt.Sprint(c.Set, linesOf(c)) }
 	names := map[string][]string{}
@@ -272,6 +272,6 @@ func (p *page) perCluster(title string, clusters []Cluster, linesOf func(Cluster
 	}
 
 	for _, c := range firsts {
-		p.section(fmt.Sprintf("%s, rule set %s: %s", title, c.Set, some(names[key(c)])), linesOf(c))
+		p.section(fmt.Sprintf("%s, rule set %s: %s", title, c.Set, joinTruncated(names[key(c)])), linesOf(c))
 	}
 }

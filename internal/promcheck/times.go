@@ -9,9 +9,9 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// namedTimes is a named time interval in the Alertmanager configuration. It is decoded only if a bundled
+// namedTimeInterval is a named time interval in the Alertmanager configuration. It is decoded only if a bundled
 // alert depends on it, because its time zone may not be installed on this host.
-type namedTimes struct {
+type namedTimeInterval struct {
 	Name      string
 	Intervals yaml.Node `yaml:"time_intervals"`
 }
@@ -68,7 +68,7 @@ func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 func (r routing) intervalsOf(ends []route) (map[string][]timeinterval.TimeInterval, error) {
 	all := map[string][]timeinterval.TimeInterval{}
 	for _, named := range slices.Concat(r.Times, r.MuteTimes) {
-		if !slices.ContainsFunc(ends, func(end route) bool { return slices.Contains(end.times(), named.Name) }) {
+		if !slices.ContainsFunc(ends, func(end route) bool { return slices.Contains(end.intervalNames(), named.Name) }) {
 			continue
 		}
 
