@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/h2"
 )
 
-// TestEngine tests the engine with the types of package benchmark.
-func TestEngine(t *testing.T) {
+// TestEngineDialFailsOnClosedPort tests the engine with the types of package benchmark.
+func TestEngineDialFailsOnClosedPort(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
