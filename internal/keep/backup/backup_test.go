@@ -231,7 +231,7 @@ func (n noRecords) Put(ctx context.Context, name string, r io.Reader, size int64
 	return n.Directory.Put(ctx, name, r, size)
 }
 
-// TestStoreSavesBackupIfRecordWriteFails: a backup is worth more than its record.
+// TestStoreSavesBackupIfRecordWriteFails: the error is reported, but the backup is kept.
 func TestStoreSavesBackupIfRecordWriteFails(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
 	record(t, file, Record{Cluster: "old", Size: 1})

@@ -303,7 +303,7 @@ func (d *Database) findInEntry(r io.Reader, name string, size int64, layers int,
 
 const (
 	boltMagic = 0xED0CDAED
-	// The size of a database is a multiple of sector.
+	// The size of a database is a multiple of sectorSize.
 	sectorSize = 512
 )
 

@@ -49,8 +49,8 @@ func (a *byteBudget) err() error {
 	return nil
 }
 
-// limit returns a reader that fails when the allowance is exceeded, unlike io.LimitedReader, which
-// pretends that the file ends.
+// limit returns a reader that fails when the budget is exceeded, unlike io.LimitedReader, which reports the
+// end of the file.
 func (a *byteBudget) limit(r io.Reader) io.Reader { return limitedReader{from: r, byteBudget: a} }
 
 type limitedReader struct {

@@ -26,7 +26,7 @@ func EscapeCell(s string) string {
 	return b.String()
 }
 
-// UnescapeCell reverses the escaping done by [Cell].
+// UnescapeCell reverses the escaping done by [EscapeCell].
 func UnescapeCell(cell string) string {
 	var b strings.Builder
 	begins := true

@@ -38,7 +38,7 @@ const sumKind store.Kind = "sum"
 
 // formatVersion is the version of the export format. Every row carries it, because users split, filter and
 // concatenate exports. Rows without it are version 1. Increase it if an earlier version of Import would
-// misinterpret a row. From version 2, CSV cells are escaped with store.Cell.
+// misinterpret a row. From version 2, CSV cells are escaped with store.EscapeCell.
 const formatVersion = 2
 
 // Format is the format of an export.

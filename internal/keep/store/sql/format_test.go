@@ -83,8 +83,8 @@ func TestImportRejectsNewerFormat(t *testing.T) {
 	}
 }
 
-// TestInspectDoesNotModifyFiles: whether the history can be used is found out without creating or changing a
-// file, while another process uses it and when none does.
+// TestInspectDoesNotModifyFiles: Inspect checks the history without creating or changing a file, whether or
+// not another process is using it.
 func TestInspectDoesNotModifyFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

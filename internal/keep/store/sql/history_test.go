@@ -52,9 +52,9 @@ func sumAll(t testing.TB, h *History, now time.Time) {
 	}
 }
 
-// TestRollupsMatchRawPoints writes five days of history and compares it with what is read
-// at each resolution. There is an hour without data, a member that is removed and
-// one that is added, points that arrive late, and two processes that take turns.
+// TestRollupsMatchRawPoints writes 30 hours of history and compares it with what is read at each resolution.
+// There is an hour without data, a member that is removed and one that is added, points that arrive late, and
+// two processes that take turns.
 func TestRollupsMatchRawPoints(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
@@ -212,8 +212,8 @@ func TestTwoProcessesStoreEachRowOnce(t *testing.T) {
 	t.Run("pgbouncer", func(t *testing.T) { test(t, settings("", pooled(t))) })
 }
 
-// TestOnlyIdenticalEventsAreDeduplicated: of two processes that see the same event, one stores it. What
-// happens to a member just after a restart is not the same as what happened before.
+// TestOnlyIdenticalEventsAreDeduplicated: an event that two processes both see is stored once. Distinct
+// events about the same member, such as those just before and after a restart, are all stored.
 func TestOnlyIdenticalEventsAreDeduplicated(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
@@ -282,8 +282,8 @@ func TestRecordsArePaged(t *testing.T) {
 	})
 }
 
-// TestBackupRecordIsUpdatedExceptByImport: the record of a backup follows what happens to it. That of an
-// old export does not.
+// TestBackupRecordIsUpdatedExceptByImport: a newer record of a backup replaces the stored one, but importing
+// an old export does not.
 func TestBackupRecordIsUpdatedExceptByImport(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {

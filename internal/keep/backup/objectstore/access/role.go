@@ -84,7 +84,7 @@ func (p *profiles) webIdentity(file, arn, session, duration setting) (source, er
 	}), nil
 }
 
-// A call is a request to the Security Token Service (STS). The SDK's providers (stscreds) are not used,
+// stsCall is a request to the Security Token Service (STS). The SDK's providers (stscreds) are not used,
 // because they would shorten a session to 15 minutes and panic if a response lacks a field.
 type stsCall struct {
 	service service

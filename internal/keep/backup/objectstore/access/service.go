@@ -39,8 +39,8 @@ func (p *profiles) service(name string, region setting) (service, error) {
 	return service{region: cmp.Or(region.value, "aws-global")}, nil
 }
 
-// An exchange is the HTTP client for one SDK call. It records the response so that we can build our own error
-// messages, because the SDK's errors quote the parameters and the response.
+// recordingClient is the HTTP client for one SDK call. It records the response so that we can build our own
+// error messages, because the SDK's errors quote the parameters and the response.
 type recordingClient struct {
 	client *http.Client
 
