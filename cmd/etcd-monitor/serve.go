@@ -152,7 +152,7 @@ func runWithReload(ctx context.Context, a *app.App, log *slog.Logger, hangups <-
 			case <-ctx.Done():
 				return
 			case <-hangups:
-				if err := a.Reload(); errors.Is(err, app.ErrNothingToLoad) { // all other errors are logged by Reload
+				if err := a.Reload(); errors.Is(err, app.ErrNoConfigFile) { // all other errors are logged by Reload
 					log.Warn("cannot reload", "err", err)
 				}
 			}

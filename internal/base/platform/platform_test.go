@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "rewrite the generated parts of docs/pla
 
 var generated = regexp.MustCompile(`(?s)<!-- generated: ([\w-]+) -->\n.*?<!-- end -->\n`)
 
-func TestDocument(t *testing.T) {
+func TestDocumentedPlatformsMatchTable(t *testing.T) {
 	const path = "../../../docs/platforms.md"
 	have, err := os.ReadFile(path)
 	if err != nil {

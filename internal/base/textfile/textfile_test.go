@@ -268,8 +268,8 @@ func TestRecordsRejectsOversizedOrInvalidRecord(t *testing.T) {
 	}
 }
 
-// TestCancellableReaderStopsOnCancel: a stream ends with its context, although nobody writes to its pipe.
-func TestCancellableReaderStopsOnCancel(t *testing.T) {
+// TestUntilReaderStopsOnCancel: a stream ends with its context, although nobody writes to its pipe.
+func TestUntilReaderStopsOnCancel(t *testing.T) {
 	idle, writer := io.Pipe()
 	defer func() { _ = writer.Close() }()
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -60,9 +60,9 @@ func TestReloadChangesAccess(t *testing.T) {
 	})
 }
 
-// TestDocumentedPassword serves with the web configuration that docs/access.md shows:
+// TestDocumentedWebConfigRequiresPassword serves with the web configuration that docs/access.md shows:
 // everything needs the password, except what liveness probes request.
-func TestDocumentedPassword(t *testing.T) {
+func TestDocumentedWebConfigRequiresPassword(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		text, err := os.ReadFile("../../../docs/access.md")

@@ -63,7 +63,7 @@ func newApp(t *testing.T, alter func(*Options)) *App {
 
 // Who may send alerts: this host if there is no authentication, callers with the token if
 // there is one, and callers that the listener has authenticated.
-func TestWhoMayNotify(t *testing.T) {
+func TestAlertWebhookAuthorisesSenders(t *testing.T) {
 	dir := t.TempDir()
 	token, web := filepath.Join(dir, "token"), filepath.Join(dir, "web.yml")
 	write(t, token, "opensesame\n")
@@ -107,7 +107,7 @@ func TestWhoMayNotify(t *testing.T) {
 }
 
 // A new token is valid at once; with an empty file, all requests are rejected.
-func TestTokenIsReplaced(t *testing.T) {
+func TestWebhookTokenChangeAppliesImmediately(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "token")
 	write(t, file, "old")
 	a := newApp(t, func(o *Options) { o.Alerts.TokenFile = file })

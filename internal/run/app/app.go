@@ -88,13 +88,13 @@ type App struct {
 	operations    *ops.Jobs
 	remedies      *remedy.Controller
 	alerts        *alert.Receiver
-	am            *alert.Alertmanager
+	alertmanager  *alert.Alertmanager
 	auditor       *api.Auditor
 	handler       http.Handler
 	storage       storage
 	startTime     time.Time
 	server        *httpserver.Server
-	scrapeTimeout atomic.Int64 // a time.Duration; 0 means maxScrape
+	scrapeTimeout atomic.Int64 // a time.Duration; 0 means maxScrapeTimeout
 	access        atomic.Pointer[config.Access]
 
 	activeConfig atomic.Pointer[config.File]
@@ -175,11 +175,11 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	}
 	a.alerts = alert.New(alerts)
 
-	a.am = alert.NewAlertmanager(o.Alertmanagers, naming)
+	a.alertmanager = alert.NewAlertmanager(o.Alertmanagers, naming)
 	var source page.Alertmanager
-	if a.am != nil {
-		a.am.SetLogger(o.Logger)
-		source = a.am
+	if a.alertmanager != nil {
+		a.alertmanager.SetLogger(o.Logger)
+		source = a.alertmanager
 	}
 
 	var changes *slog.Logger
@@ -200,7 +200,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 		Fleet: a.fleet, Exporter: exporter, Logger: o.Logger, Events: events, Alerts: a.alerts, Alertmanager: source,
 		Benchmarks: a.benchmarks, Operations: a.operations, Remedies: a.remedies,
 		Access: func() config.Access { return *a.access.Load() }, Login: o.Web.Authenticator.Login(), Auditor: a.auditor, Archive: stored.archive,
-		Settings: o.API, DefaultCluster: a.defaultCluster, Ctl: a.ctl, Configuration: a.activeConfig.Load, Reload: a.Reload, ScrapeCap: a.scrapeCap,
+		Settings: o.API, DefaultCluster: a.defaultCluster, Ctl: a.ctlCommand, Configuration: a.activeConfig.Load, Reload: a.Reload, ScrapeCap: a.maxScrapeDuration,
 		Site: naming.Site, NoExport: o.NoExport, Dashboards: o.Dashboards, Prefix: o.Prefix, ExternalURL: o.ExternalURL,
 	})
 
@@ -230,7 +230,7 @@ func (a *App) Addrs() []net.Addr { return a.server.Addrs() }
 func (a *App) Run(ctx context.Context) error {
 	defer a.startHistoryWriter()() // after everything else has stopped
 	defer a.fleet.Stop()
-	defer a.am.Close()
+	defer a.alertmanager.Close()
 	a.fleet.Start()
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -241,8 +241,8 @@ func (a *App) Run(ctx context.Context) error {
 
 	background.Go(func() { a.benchmarks.Keep(ctx) })
 	background.Go(func() { a.remedies.Run(ctx) })
-	background.Go(func() { a.poll(ctx) })
-	background.Go(func() { a.refill(ctx) })
+	background.Go(func() { a.pollConfigFile(ctx) })
+	background.Go(func() { a.loadStoredRecords(ctx) })
 	return a.server.Run(ctx) // returns when the last request has ended
 }
 
@@ -279,9 +279,9 @@ func (a *App) defaultCluster() string {
 	return ""
 }
 
-// ctl returns the "etcd-monitor ctl" command prefix for the named cluster. It passes the configuration file
+// ctlCommand returns the "etcd-monitor ctl" command prefix for the named cluster. It passes the configuration file
 // if there is one, because that file may contain credentials for operations.
-func (a *App) ctl(name string) string {
+func (a *App) ctlCommand(name string) string {
 	if a.opts.Path != "" {
 		return "etcd-monitor ctl --config.file=" + display.ShellQuote(a.opts.Path) + " --cluster=" + display.ShellQuote(name)
 	}
@@ -293,16 +293,16 @@ func (a *App) ctl(name string) string {
 	return "etcd-monitor ctl" // A reload has just removed the cluster.
 }
 
-// maxScrape is the maximum duration of a scrape. The server's write timeout is slightly
+// maxScrapeTimeout is the maximum duration of a scrape. The server's write timeout is slightly
 // longer.
-const maxScrape = 30 * time.Second
+const maxScrapeTimeout = 30 * time.Second
 
 // WriteTimeout is the httpserver.Options.WriteTimeout that the longest scrape requires.
-const WriteTimeout = maxScrape + 5*time.Second
+const WriteTimeout = maxScrapeTimeout + 5*time.Second
 
-func (a *App) scrapeCap() time.Duration {
+func (a *App) maxScrapeDuration() time.Duration {
 	if t := time.Duration(a.scrapeTimeout.Load()); t > 0 {
-		return min(t, maxScrape)
+		return min(t, maxScrapeTimeout)
 	}
-	return maxScrape
+	return maxScrapeTimeout
 }

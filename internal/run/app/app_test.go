@@ -199,9 +199,9 @@ func (s sample) want(t *testing.T, when string, expected map[string]any) {
 	}
 }
 
-// TestScrapeOfEtcd is the main job on real etcd. A starved cluster may have no leader for a while, so
+// TestScrapeReportsQuorumLossOnRealEtcd is the main job on real etcd. A starved cluster may have no leader for a while, so
 // the test waits for each state. But no scrape may report a quorum of one member out of three.
-func TestScrapeOfEtcd(t *testing.T) {
+func TestScrapeReportsQuorumLossOnRealEtcd(t *testing.T) {
 	suite.MainJob(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
@@ -235,9 +235,9 @@ func TestScrapeOfEtcd(t *testing.T) {
 	})
 }
 
-// TestScrapeThroughFaults scrapes while a real cluster loses one member, then its quorum,
+// TestScrapeTracksMemberFailuresAndRecovery scrapes while a real cluster loses one member, then its quorum,
 // then all members.
-func TestScrapeThroughFaults(t *testing.T) {
+func TestScrapeTracksMemberFailuresAndRecovery(t *testing.T) {
 	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints()[:1])

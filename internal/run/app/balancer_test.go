@@ -23,9 +23,9 @@ func (s sample) members() map[string]bool {
 	return all
 }
 
-// TestLoadBalancerMakesNoSeries tests that a load balancer as endpoint adds no series to
+// TestLoadBalancerEndpointAddsNoSeries tests that a load balancer as endpoint adds no series to
 // those of the members.
-func TestLoadBalancerMakesNoSeries(t *testing.T) {
+func TestLoadBalancerEndpointAddsNoSeries(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})

@@ -32,9 +32,9 @@ func pushTarget(t *testing.T) (string, <-chan pushed) {
 	return s.URL, seen
 }
 
-// TestScheduledBenchmarkOfDiscoveredEndpoints tests that benchmarks use endpoints from a
+// TestScheduledBenchmarkUsesDiscoveredEndpoints tests that benchmarks use endpoints from a
 // targets file.
-func TestScheduledBenchmarkOfDiscoveredEndpoints(t *testing.T) {
+func TestScheduledBenchmarkUsesDiscoveredEndpoints(t *testing.T) {
 	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	url, seen := pushTarget(t)
@@ -51,8 +51,8 @@ func TestScheduledBenchmarkOfDiscoveredEndpoints(t *testing.T) {
 	}
 }
 
-// TestBenchmarkOverTheAPI starts, observes and cancels a benchmark, and checks its event.
-func TestBenchmarkOverTheAPI(t *testing.T) {
+// TestAPIStartsAndCancelsBenchmarks starts, observes and cancels a benchmark, and checks its event.
+func TestAPIStartsAndCancelsBenchmarks(t *testing.T) {
 	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	file := filepath.Join(t.TempDir(), "tokens")

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestBlindSpots has the blind spots that are not a failed request; for those, see TestSweep.
-func TestBlindSpots(t *testing.T) {
+// TestMonitoringBlindSpotsAreReported has the blind spots that are not a failed request; for those, see TestSweep.
+func TestMonitoringBlindSpotsAreReported(t *testing.T) {
 	t.Parallel()
 	with := func(texts sweepTexts, face, text string) sweepTexts {
 		texts[face] = text
@@ -83,9 +83,9 @@ func TestBlindSpots(t *testing.T) {
 	}
 }
 
-// TestNoBlindSpots: nothing is reported for a login that is used, or for metrics that the user
+// TestDisabledMemberMetricsAreNotABlindSpot: nothing is reported for a login that is used, or for metrics that the user
 // has declared unavailable.
-func TestNoBlindSpots(t *testing.T) {
+func TestDisabledMemberMetricsAreNotABlindSpot(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		l := newSweepLab(t, sweepRow{setUp: func(l *sweepLab) string {

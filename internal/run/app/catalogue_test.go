@@ -20,8 +20,8 @@ import (
 // releases are those of etcd that are supported. The last one is linked into the test binary.
 var releases = []string{"3.4", "3.5", "3.6", "3.7"}
 
-// TestCatalogue runs each fault of the catalogue that names a release for it.
-func TestCatalogue(t *testing.T) {
+// TestCataloguedFaultsAreDetected runs each fault of the catalogue that names a release for it.
+func TestCataloguedFaultsAreDetected(t *testing.T) {
 	suite.Alone(t)
 	t.Parallel()
 
@@ -38,9 +38,9 @@ func TestCatalogue(t *testing.T) {
 	}
 }
 
-// TestSoakCatalogue runs every fault on every release, one at a time. ETCD_MONITOR_JUDGED names
+// TestSoakFaultsAreDetectedOnEveryRelease runs every fault on every release, one at a time. ETCD_MONITOR_JUDGED names
 // another binary of etcd-monitor to judge, such as one from before a fault was fixed.
-func TestSoakCatalogue(t *testing.T) {
+func TestSoakFaultsAreDetectedOnEveryRelease(t *testing.T) {
 	suite.Soak(t, "takes half an hour")
 	binary := judged(t)
 

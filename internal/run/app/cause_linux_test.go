@@ -16,7 +16,7 @@ import (
 )
 
 // The API and the page say why a cluster has lost its leader, also when that is over.
-func TestCauseOfAnElection(t *testing.T) {
+func TestAPIAndPageReportCauseOfLeaderChange(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := incident.NewCluster(t, "")

@@ -13,10 +13,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// TestClockSteps sets the clock of this machine forward and back by minutes, as happens to a
+// TestClockJumpsAreNotReportedAsFaults sets the clock of this machine forward and back by minutes, as happens to a
 // virtual machine that was suspended. That concerns the members as well as the exporter. It must
 // not look like a fault.
-func TestClockSteps(t *testing.T) {
+func TestClockJumpsAreNotReportedAsFaults(t *testing.T) {
 	if os.Getenv("ETCD_MONITOR_STEP_CLOCK") == "" {
 		t.Skip("sets the clock of this machine: docs/writing-tests.md has its command")
 	}

@@ -27,7 +27,7 @@ import (
 
 // Queries rely on the type of a metric: rate() takes every decrease for a restart, and
 // histogram_quantile() needs buckets that add up.
-func TestMetricTypesKeepTheirContracts(t *testing.T) {
+func TestCountersAndHistogramsStayValidDuringFaults(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		r := startContractRun(t)

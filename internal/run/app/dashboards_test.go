@@ -42,9 +42,9 @@ var lacking = map[string]string{
 	"native/Firing alerts/A":       "these members' alerts wait for minutes",
 }
 
-// TestDashboardsOnRealData runs every query of every panel on a Prometheus with data from a
+// TestDashboardQueriesWorkOnRealData runs every query of every panel on a Prometheus with data from a
 // cluster with problems.
-func TestDashboardsOnRealData(t *testing.T) {
+func TestDashboardQueriesWorkOnRealData(t *testing.T) {
 	suite.Alone(t) // Prometheus evaluates all rules every two seconds.
 	t.Parallel()
 	began := time.Now()

@@ -13,17 +13,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestDelivery breaks real clusters and waits for the correct notifications on each channel,
+// TestAlertsAreDeliveredToCorrectChannels breaks real clusters and waits for the correct notifications on each channel,
 // and no others. It does not run in parallel with other tests, because a slow etcd causes
 // alerts as well.
-func TestDelivery(t *testing.T) {
+func TestAlertsAreDeliveredToCorrectChannels(t *testing.T) {
 	suite.Alone(t)
 	breakAndMend(t, quick)
 }
 
-// TestSoakAlerting is the same with the unmodified rules, and checks the documented times;
+// TestSoakAlertsArriveWithinDocumentedTimes is the same with the unmodified rules, and checks the documented times;
 // make soak runs it.
-func TestSoakAlerting(t *testing.T) {
+func TestSoakAlertsArriveWithinDocumentedTimes(t *testing.T) {
 	suite.Soak(t, "takes half an hour")
 	breakAndMend(t, real)
 }
@@ -173,9 +173,9 @@ func (a *alerting) killExporter(took func(string, time.Time, time.Duration), fau
 	}
 }
 
-// TestSoakQuiet runs the unmodified rules for a healthy cluster, idle for half an hour and
+// TestSoakHealthyClusterFiresNoAlerts runs the unmodified rules for a healthy cluster, idle for half an hour and
 // under load for ten minutes. Only the dead-man's switch may fire, and no remedy is proposed.
-func TestSoakQuiet(t *testing.T) {
+func TestSoakHealthyClusterFiresNoAlerts(t *testing.T) {
 	suite.Soak(t, "takes forty minutes")
 	c := etcdtest.New(t, etcdtest.Options{Fsync: true})
 	a := startAlerting(t, real, map[string]*etcdtest.Cluster{"quiet": c})

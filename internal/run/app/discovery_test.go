@@ -23,10 +23,10 @@ func targets(t *testing.T, file, text string) {
 	etcdtest.OK(t, os.Rename(file+".next", file))
 }
 
-// TestTargetsFile tests that a cluster with endpoints from a file is monitored from the first
+// TestTargetsFileChangesUpdateEndpoints tests that a cluster with endpoints from a file is monitored from the first
 // scrape on, follows changes within seconds without losing its counters, and keeps the last
 // valid list while the file is invalid.
-func TestTargetsFile(t *testing.T) {
+func TestTargetsFileChangesUpdateEndpoints(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		endpoints := fake.New(t, 3).Endpoints()
@@ -79,9 +79,9 @@ func TestTargetsFile(t *testing.T) {
 	})
 }
 
-// TestNothingFound tests that a cluster without known endpoints is reported as unreachable, and
+// TestClusterWithoutEndpointsIsReportedDown tests that a cluster without known endpoints is reported as unreachable, and
 // does not affect the others.
-func TestNothingFound(t *testing.T) {
+func TestClusterWithoutEndpointsIsReportedDown(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})

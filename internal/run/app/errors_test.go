@@ -17,7 +17,7 @@ import (
 )
 
 // An error of the API has the same form, whichever part of the server rejects the request.
-func TestFormOfErrors(t *testing.T) {
+func TestAPIErrorsUseUniformJSONFormat(t *testing.T) {
 	t.Parallel()
 	hash, err := bcrypt.GenerateFromPassword([]byte("secret"), bcrypt.MinCost)
 	etcdtest.OK(t, err)

@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestEventsOfEtcd tests that each change of a real cluster causes one event, in the correct
+// TestEachClusterChangeEmitsOneEvent tests that each change of a real cluster causes one event, in the correct
 // order.
-func TestEventsOfEtcd(t *testing.T) {
+func TestEachClusterChangeEmitsOneEvent(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})

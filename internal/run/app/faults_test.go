@@ -22,7 +22,7 @@ import (
 type fault struct {
 	name    string
 	since   string     // the first release of etcd that can have it; "" for all
-	quick   string     // the release on which TestCatalogue runs it; "" for none
+	quick   string     // the release on which TestCataloguedFaultsAreDetected runs it; "" for none
 	hash    bool       // only a comparison of the data finds it, which is off by default
 	stages  []check.ID // the findings that are true, beside those on processes and links
 	cluster etcdtest.Options

@@ -98,9 +98,9 @@ func fleetFile(t testing.TB, fleet []*fake.Cluster, settings ...string) string {
 	return file
 }
 
-// TestFleet tests that the metrics of a hundred members are complete and without duplicates,
+// TestFleetMetricsAreCompleteDespiteFailures tests that the metrics of a hundred members are complete and without duplicates,
 // even if some of them fail.
-func TestFleet(t *testing.T) {
+func TestFleetMetricsAreCompleteDespiteFailures(t *testing.T) {
 	suite.Alone(t) // A hundred members keep the processors busy.
 	fleet := fakeFleet(t, fleetClusters)
 	s := start(t, nil, func(o *Options) {

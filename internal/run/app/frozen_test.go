@@ -15,9 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSoakFrozen tests 200 scrapes per second while one member is frozen, and two: all are
+// TestSoakScrapesFinishWithFrozenMembers tests 200 scrapes per second while one member is frozen, and two: all are
 // answered in time, and the memory that waiting scrapes take levels off.
-func TestSoakFrozen(t *testing.T) {
+func TestSoakScrapesFinishWithFrozenMembers(t *testing.T) {
 	length := min(suite.SoakFor(t, time.Minute), time.Minute)
 	const rate, timeout = 200, 10 * time.Second
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
@@ -50,9 +50,9 @@ func TestSoakFrozen(t *testing.T) {
 	}
 }
 
-// TestSoakLeaderCutOff tests 20 scrapes per second while the leader is cut off from the others,
+// TestSoakScrapesFinishWithIsolatedLeader tests 20 scrapes per second while the leader is cut off from the others,
 // which takes the longest to find out: all are answered in time, however busy the machine is.
-func TestSoakLeaderCutOff(t *testing.T) {
+func TestSoakScrapesFinishWithIsolatedLeader(t *testing.T) {
 	length := min(suite.SoakFor(t, 2*time.Minute), 2*time.Minute)
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error", Proxied: true})
 	p := run(t, build(t), "--endpoints="+strings.Join(e.Endpoints(), ","))

@@ -18,13 +18,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSoakLargeFleet prints the resource usage of one exporter for 334 clusters of three
+// TestSoakLargeFleetResourceUsage prints the resource usage of one exporter for 334 clusters of three
 // members, with client certificates and without TLS, for ten minutes each. The members are fakes in
 // this process; the exporter is the real binary with default settings and a full history.
 //
 // ETCD_MONITOR_JUDGED names another binary to measure, and ETCD_MONITOR_BINARIES several, separated
 // like the directories in PATH. ETCD_MONITOR_FLEET overrides the number of clusters.
-func TestSoakLargeFleet(t *testing.T) {
+func TestSoakLargeFleetResourceUsage(t *testing.T) {
 	length, clusters := suite.SoakFor(t, 10*time.Minute), 334
 	if n, err := strconv.Atoi(os.Getenv("ETCD_MONITOR_FLEET")); err == nil {
 		clusters = n

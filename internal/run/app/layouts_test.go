@@ -69,9 +69,9 @@ func (s *stage) askHistory(t *testing.T, began time.Time) {
 	}
 }
 
-// TestSoakDashboardsInOtherLayouts runs every panel and every rule on real servers, with each way
+// TestSoakDashboardsSupportAllHistogramFormats runs every panel and every rule on real servers, with each way
 // to store histograms, at the shortest and the longest scrape interval.
-func TestSoakDashboardsInOtherLayouts(t *testing.T) {
+func TestSoakDashboardsSupportAllHistogramFormats(t *testing.T) {
 	suite.Soak(t, "takes a quarter of an hour")
 	began := time.Now()
 	s := newStage(t, 5*time.Second, [3]string{prodName, fullName, goneName})
@@ -140,9 +140,9 @@ func rulesWork(t *testing.T, url string) {
 	}
 }
 
-// TestSoakVictoriaMetrics lets VictoriaMetrics and vmalert watch the same faults as Prometheus.
+// TestSoakVictoriaMetricsMatchesPrometheus lets VictoriaMetrics and vmalert watch the same faults as Prometheus.
 // They must record the same series and fire the same alerts.
-func TestSoakVictoriaMetrics(t *testing.T) {
+func TestSoakVictoriaMetricsMatchesPrometheus(t *testing.T) {
 	suite.Soak(t, "builds VictoriaMetrics, and takes minutes")
 	buildtest.Tool(t, "victoria-metrics") // before the stage, whose alerts would get a head start
 	buildtest.Tool(t, "vmalert")

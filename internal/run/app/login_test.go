@@ -150,10 +150,10 @@ func (b *browser) load(kind string, operations int) {
 	b.click("#benchmark button")
 }
 
-// TestLoginInBrowser tests a login in a real browser: as operator of one cluster who starts
+// TestBrowserLoginEnforcesRolesAndSessionExpiry tests a login in a real browser: as operator of one cluster who starts
 // benchmarks, while the provider is down, when the session expires, as viewer, and as a user who
 // has lost the last group.
-func TestLoginInBrowser(t *testing.T) {
+func TestBrowserLoginEnforcesRolesAndSessionExpiry(t *testing.T) {
 	suite.Integration(t)
 	b := openBrowser(t, "status of 401", "status of 403") // once the session is over, and the last page
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})

@@ -37,9 +37,9 @@ func (s *scraped) get(path string, header ...string) (int, string, http.Header) 
 	return resp.StatusCode, string(body), resp.Header
 }
 
-// TestManyClusters tests metrics of all clusters and of single ones, and that a dead cluster does
+// TestDeadClusterDoesNotAffectOtherClusters tests metrics of all clusters and of single ones, and that a dead cluster does
 // not affect the others.
-func TestManyClusters(t *testing.T) {
+func TestDeadClusterDoesNotAffectOtherClusters(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		endpoints, stranger := fake.New(t, 3).Endpoints(), fake.New(t, 1).Server(0)
@@ -101,9 +101,9 @@ func TestManyClusters(t *testing.T) {
 	})
 }
 
-// TestMembersThroughProxy tests that service discovery lists the metrics of every member behind
+// TestServiceDiscoveryListsProxiedMembers tests that service discovery lists the metrics of every member behind
 // /proxy.
-func TestMembersThroughProxy(t *testing.T) {
+func TestServiceDiscoveryListsProxiedMembers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})

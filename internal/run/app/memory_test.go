@@ -91,10 +91,10 @@ func certificates(e *etcdtest.Cluster) []string {
 
 func none() time.Duration { return 0 }
 
-// TestSoakMemory runs the real binary for ten minutes with three real members, and with 34
+// TestSoakMemoryAndCPUStayWithinBudget runs the real binary for ten minutes with three real members, and with 34
 // clusters of three fakes, with default settings and with fewer features. Every exporter of real
 // members has its own cluster. ETCD_MONITOR_JUDGED names another binary to measure.
-func TestSoakMemory(t *testing.T) {
+func TestSoakMemoryAndCPUStayWithinBudget(t *testing.T) {
 	length := suite.SoakFor(t, 10*time.Minute)
 	binary := judged(t)
 	plain, secured := fakeFleet(t, fleetClusters), fakeFleet(t, fleetClusters)

@@ -37,9 +37,9 @@ time_intervals:
   - {name: never, time_intervals: [{years: ["1999"]}]}
 `
 
-// TestMutedEnd ends two alerts while a real Alertmanager mutes them, one by a silence and one by
+// TestAlertResolvedWhileMutedIsNotShownAsFiring ends two alerts while a real Alertmanager mutes them, one by a silence and one by
 // a time interval. It never sends their ends. Nothing may claim afterwards that they fire.
-func TestMutedEnd(t *testing.T) {
+func TestAlertResolvedWhileMutedIsNotShownAsFiring(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	var apps []*App
@@ -128,7 +128,7 @@ func TestMutedEnd(t *testing.T) {
 }
 
 // EtcdFaultKnown repeats another alert, and outlasts it. Listed, it would double each fault.
-func TestShadowOfAnAlertIsNotListed(t *testing.T) {
+func TestAlertsAPIOmitsEtcdFaultKnown(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")

@@ -45,8 +45,8 @@ func (s *siteServer) requests() (pushes, queries []string) {
 	return s.pushes, s.queries
 }
 
-// TestLabelsOfASite runs the program at a site whose own label is cluster, and reads all that it sends out.
-func TestLabelsOfASite(t *testing.T) {
+// TestCustomClusterLabelIsUsedInAllOutput runs the program at a site whose own label is cluster, and reads all that it sends out.
+func TestCustomClusterLabelIsUsedInAllOutput(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})

@@ -32,10 +32,10 @@ func (b *browser) plan(operation string) {
 	b.click("#operation button")
 }
 
-// TestOperationsInBrowser defragments a real cluster from the page: as an operator who sees the
+// TestOperatorCanRunOperationsFromBrowser defragments a real cluster from the page: as an operator who sees the
 // plan first and then the progress, on a desktop and on a phone. Then the operator approves what a
 // policy proposes. A viewer only sees the results, and an admin sees in the audit log who did it.
-func TestOperationsInBrowser(t *testing.T) {
+func TestOperatorCanRunOperationsFromBrowser(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	b := openBrowser(t)

@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPartialHistory tests that history from a Prometheus that lacks a part of its storage is
+// TestIncompleteHistoryIsMarkedPartial tests that history from a Prometheus that lacks a part of its storage is
 // marked everywhere, even if there is none.
-func TestPartialHistory(t *testing.T) {
+func TestIncompleteHistoryIsMarkedPartial(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	thanos := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestScrapesHaveTheirPlaces tests that a scrape of a member that does not answer is
+// TestStalledClientsDoNotBlockScrapes tests that a scrape of a member that does not answer is
 // completed, however many clients open pages and streams and read nothing.
-func TestScrapesHaveTheirPlaces(t *testing.T) {
+func TestStalledClientsDoNotBlockScrapes(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 1)

@@ -126,8 +126,8 @@ func (p *prometheus) await(expr string, want map[string]string, labels ...string
 	})
 }
 
-// TestBundledScrapeConfigurations runs each example under a real Prometheus.
-func TestBundledScrapeConfigurations(t *testing.T) {
+// TestBundledScrapeConfigsWorkInPrometheus runs each example under a real Prometheus.
+func TestBundledScrapeConfigsWorkInPrometheus(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})

@@ -23,8 +23,8 @@ type Configuration struct {
 	Warnings []config.Warning
 }
 
-// ErrNothingToLoad is returned by Reload if there is no configuration file.
-var ErrNothingToLoad = errors.New("there is no configuration file to load")
+// ErrNoConfigFile is returned by Reload if there is no configuration file.
+var ErrNoConfigFile = errors.New("there is no configuration file to load")
 
 // Reload reads the configuration and applies its clusters, intervals, thresholds and log level. If it fails,
 // nothing changes. Unchanged clusters keep their connections, history and counters. Changes that require a
@@ -37,7 +37,7 @@ func (a *App) reloadFile(retry bool) error {
 	defer a.reloadMu.Unlock()
 
 	if a.opts.Load == nil {
-		return ErrNothingToLoad
+		return ErrNoConfigFile
 	}
 
 	c, err := a.opts.Load()
@@ -99,8 +99,8 @@ func (a *App) logConfiguration(c Configuration) {
 	}
 }
 
-// poll reloads the file whenever it has changed, until ctx ends.
-func (a *App) poll(ctx context.Context) {
+// pollConfigFile reloads the file whenever it has changed, until ctx ends.
+func (a *App) pollConfigFile(ctx context.Context) {
 	if a.opts.PollInterval <= 0 || a.opts.Path == "" {
 		return
 	}

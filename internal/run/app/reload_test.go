@@ -15,11 +15,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestReloadUnderScrapes reloads 200 times during scrapes: clusters are added, removed and changed,
+// TestReloadDoesNotDisturbUnchangedClusters reloads 200 times during scrapes: clusters are added, removed and changed,
 // and every fifth configuration is invalid. Unchanged clusters must not be affected.
 //
 // It counts the goroutines of the whole process, so no other test may run beside it.
-func TestReloadUnderScrapes(t *testing.T) {
+func TestReloadDoesNotDisturbUnchangedClusters(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		e := fake.New(t, 3)
 		e.Expose(new(fake.Activity).Metrics())

@@ -18,10 +18,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRemedies: on a real cluster of every release, a policy proposes to defragment it, and
+// TestRemediationPolicyProposesDefragmentation: on a real cluster of every release, a policy proposes to defragment it, and
 // says so in the API, on the page, in an event and in a metric. Nothing is changed. With
 // remediation off, there is nothing of that.
-func TestRemedies(t *testing.T) {
+func TestRemediationPolicyProposesDefragmentation(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, release := range []string{"3.5", "3.6", ""} {

@@ -14,9 +14,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRevisionAfterRestart restores a cluster while the exporter is down. The next exporter must
+// TestRevisionRollbackIsDetectedAcrossRestarts restores a cluster while the exporter is down. The next exporter must
 // notice, and the one after that must still know, although the cluster has passed its old mark.
-func TestRevisionAfterRestart(t *testing.T) {
+func TestRevisionRollbackIsDetectedAcrossRestarts(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
@@ -58,7 +58,7 @@ func TestRevisionAfterRestart(t *testing.T) {
 	}
 }
 
-func TestRevisionInOneDiagnosis(t *testing.T) {
+func TestDiagnoseDetectsMemberWithLostRevisions(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	binary := build(t)

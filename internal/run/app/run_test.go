@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// TestRunEndsWithItsListener tests that the process ends with an error if its listener fails, so that
+// TestRunReturnsErrorWhenListenerFails tests that the process ends with an error if its listener fails, so that
 // it can be restarted.
-func TestRunEndsWithItsListener(t *testing.T) {
+func TestRunReturnsErrorWhenListenerFails(t *testing.T) {
 	t.Parallel()
 	a, err := New(Options{
 		Configuration: Configuration{Settings: Settings{Access: everybody, Watch: fleet.Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour}}},

@@ -15,9 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestReloadOfSettings tests that a reload changes other settings than clusters as well, and either
+// TestReloadAppliesSettingsAtomically tests that a reload changes other settings than clusters as well, and either
 // all or none.
-func TestReloadOfSettings(t *testing.T) {
+func TestReloadAppliesSettingsAtomically(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		e := fake.New(t, 1)
@@ -90,9 +90,9 @@ func TestReloadOfSettings(t *testing.T) {
 	})
 }
 
-// TestReloadOfEndpoints tests that a cluster keeps its state if some endpoints change, and starts from
+// TestReloadKeepsStateUnlessAllEndpointsChange tests that a cluster keeps its state if some endpoints change, and starts from
 // scratch if all change.
-func TestReloadOfEndpoints(t *testing.T) {
+func TestReloadKeepsStateUnlessAllEndpointsChange(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		endpoints := fake.New(t, 3).Endpoints()
@@ -137,8 +137,8 @@ func TestReloadOfEndpoints(t *testing.T) {
 	})
 }
 
-// TestScrapeCapIsReloaded tests that a reload changes the maximum duration of scrapes, up to maxScrape.
-func TestScrapeCapIsReloaded(t *testing.T) {
+// TestReloadChangesMaxScrapeDuration tests that a reload changes the maximum duration of scrapes, up to maxScrapeTimeout.
+func TestReloadChangesMaxScrapeDuration(t *testing.T) {
 	settings := Settings{
 		Access:   everybody,
 		Clusters: []config.Cluster{clusterAt("test", []string{"http://127.0.0.1:1"})},
@@ -151,20 +151,20 @@ func TestScrapeCapIsReloaded(t *testing.T) {
 	etcdtest.OK(t, err)
 	defer a.server.Close()
 	defer a.fleet.Stop()
-	for limit, want := range map[time.Duration]time.Duration{0: maxScrape, time.Second: time.Second, time.Hour: maxScrape} {
+	for limit, want := range map[time.Duration]time.Duration{0: maxScrapeTimeout, time.Second: time.Second, time.Hour: maxScrapeTimeout} {
 		settings.CollectorTimeout = limit
 		etcdtest.OK(t, a.Reload())
-		if got := a.scrapeCap(); got != want {
+		if got := a.maxScrapeDuration(); got != want {
 			t.Errorf("with %s a scrape may take %s, want %s", limit, got, want)
 		}
 	}
 }
 
-// TestNothingToLoad tests that a reload without a file is rejected, but does not count as failed.
-func TestNothingToLoad(t *testing.T) {
+// TestReloadWithoutConfigFileIsRejected tests that a reload without a file is rejected, but does not count as failed.
+func TestReloadWithoutConfigFileIsRejected(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		s := start(t, []string{"http://127.0.0.1:1"})
-		if code, body := s.reload(); code != 500 || !strings.Contains(body, ErrNothingToLoad.Error()) {
+		if code, body := s.reload(); code != 500 || !strings.Contains(body, ErrNoConfigFile.Error()) {
 			t.Errorf("%d %s", code, body)
 		}
 		if got := s.scrape("10")["etcd_monitor_config_last_reload_successful"]; got != 1 {

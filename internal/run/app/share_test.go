@@ -14,9 +14,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestScrapersShareRounds tests that twenty concurrent scrapes cause only one round, that two
+// TestConcurrentScrapesShareEtcdRequests tests that twenty concurrent scrapes cause only one round, that two
 // consecutive scrapes get one each, and that a client that does not read does not delay others.
-func TestScrapersShareRounds(t *testing.T) {
+func TestConcurrentScrapesShareEtcdRequests(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
@@ -60,9 +60,9 @@ func TestScrapersShareRounds(t *testing.T) {
 	})
 }
 
-// TestFloodOfScrapes tests that 200 scrapes that wait for a hanging member all get a response, despite
+// TestConcurrentScrapesSucceedWhileMemberHangs tests that 200 scrapes that wait for a hanging member all get a response, despite
 // clients that never read.
-func TestFloodOfScrapes(t *testing.T) {
+func TestConcurrentScrapesSucceedWhileMemberHangs(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.Fleet(t, 1, 3)[0]

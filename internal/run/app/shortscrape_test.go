@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestShortScrapesSeeALostQuorum tests scrapes that are too short to detect a lost quorum themselves.
+// TestShortTimeoutScrapesReportLostQuorum tests scrapes that are too short to detect a lost quorum themselves.
 // The background rounds detect it. The result persists, causes one event, and ends with the first
 // successful read.
-func TestShortScrapesSeeALostQuorum(t *testing.T) {
+func TestShortTimeoutScrapesReportLostQuorum(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)

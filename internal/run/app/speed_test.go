@@ -15,9 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestSpeedAtDefaultThresholds monitors clusters on both sides of each limit. Those of the syncs are
+// TestDefaultThresholdsDetectSlowReadsAndDisks monitors clusters on both sides of each limit. Those of the syncs are
 // as close as etcd's buckets allow. Reads above 100 ms get a cause, and degrade the cluster from twice that.
-func TestSpeedAtDefaultThresholds(t *testing.T) {
+func TestDefaultThresholdsDetectSlowReadsAndDisks(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
@@ -110,9 +110,9 @@ func (s *scraped) wantStatus(want string) {
 // transfer is the time in which a client connects, sends a request, and receives the response.
 const transfer = 2 * simulated.RoundTrip
 
-// TestScrapeDeadline tests that a scrape waits for a hung member until its own timeout, less the margin,
+// TestScrapeReturnsBeforeTimeoutIfMemberHangs tests that a scrape waits for a hung member until its own timeout, less the margin,
 // or that of the requests to the member. It then has the answers of the others.
-func TestScrapeDeadline(t *testing.T) {
+func TestScrapeReturnsBeforeTimeoutIfMemberHangs(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		timeout string

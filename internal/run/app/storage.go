@@ -100,12 +100,12 @@ func (a *App) startHistoryWriter() (stop func()) {
 }
 
 const (
-	refillLimit         = 1000 // maximum number of records of each kind to load at startup
-	refillRetryInterval = 5 * time.Second
+	maxLoadedRecords  = 1000 // maximum number of records of each kind to load at startup
+	loadRetryInterval = 5 * time.Second
 )
 
-// refill loads the records stored by earlier runs into memory, retrying until the database responds.
-func (a *App) refill(ctx context.Context) {
+// loadStoredRecords loads the records stored by earlier runs into memory, retrying until the database responds.
+func (a *App) loadStoredRecords(ctx context.Context) {
 	if a.storage.history == nil {
 		return
 	}
@@ -116,9 +116,9 @@ func (a *App) refill(ctx context.Context) {
 		limit  int
 		refill func([]store.Record)
 	}{
-		{kind: store.EventKind, limit: refillLimit, refill: func(r []store.Record) { a.events.Refill(store.DecodeRecords[store.Event](r)) }},
-		{kind: store.AlertKind, limit: refillLimit, refill: func(r []store.Record) { a.alerts.Refill(store.DecodeRecords[alert.Alert](r)) }},
-		{kind: store.ChangeKind, limit: refillLimit, refill: func(r []store.Record) { a.auditor.Kept().Refill(store.DecodeRecords[store.Change](r)) }},
+		{kind: store.EventKind, limit: maxLoadedRecords, refill: func(r []store.Record) { a.events.Refill(store.DecodeRecords[store.Event](r)) }},
+		{kind: store.AlertKind, limit: maxLoadedRecords, refill: func(r []store.Record) { a.alerts.Refill(store.DecodeRecords[alert.Alert](r)) }},
+		{kind: store.ChangeKind, limit: maxLoadedRecords, refill: func(r []store.Record) { a.auditor.Kept().Refill(store.DecodeRecords[store.Change](r)) }},
 		// Fewer benchmarks are loaded, because their reports may be large.
 		{kind: store.BenchmarkKind, limit: jobs.Kept, refill: func(r []store.Record) { a.benchmarks.Refill(store.DecodeRecords[jobs.Run](r)) }},
 	} {
@@ -134,7 +134,7 @@ func (a *App) refill(ctx context.Context) {
 				return
 			}
 			a.opts.Logger.Log(ctx, level, "cannot load stored history, retrying", "kind", r.kind, "err", err)
-			if !background.Sleep(ctx, refillRetryInterval) {
+			if !background.Sleep(ctx, loadRetryInterval) {
 				return
 			}
 		}

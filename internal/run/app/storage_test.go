@@ -36,9 +36,9 @@ type (
 	}
 )
 
-// TestHistoryAfterRestart tests that history in a file is available after a restart, in responses and in
+// TestStoredHistorySurvivesRestart tests that history in a file is available after a restart, in responses and in
 // memory.
-func TestHistoryAfterRestart(t *testing.T) {
+func TestStoredHistorySurvivesRestart(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})

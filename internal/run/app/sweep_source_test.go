@@ -52,9 +52,9 @@ var requesting = regexp.MustCompile(`(?:^|\.)(` + strings.Join([]string{
 	`oidc\.New(?:Provider|RemoteKeySet)`, `Exchange`, `UserInfo`, `smtp\.\w+`, `exec\.Command\w*`,
 }, "|") + `)$`)
 
-// TestSweepKnowsTheSource finds the requests in the source of everything that this package
+// TestSweepCoversEveryRequestInSource finds the requests in the source of everything that this package
 // imports. TestSweep finds those on the wire, but only if its configurations cause them.
-func TestSweepKnowsTheSource(t *testing.T) {
+func TestSweepCoversEveryRequestInSource(t *testing.T) {
 	t.Parallel()
 	found := map[string]bool{}
 	requestSites(t, "internal/run/app", map[string]bool{}, found)

@@ -32,7 +32,7 @@ type sweepRow struct {
 	// kind is the name under which the fakes record the request. Connections, which have no
 	// such name, are in parentheses.
 	kind string
-	// sites are the places in the source that make it; see TestSweepKnowsTheSource.
+	// sites are the places in the source that make it; see TestSweepCoversEveryRequestInSource.
 	sites []string
 	// setUp returns the configuration that causes the request.
 	setUp func(l *sweepLab) string
@@ -74,8 +74,8 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestSweepOfOthers is the same for other servers than etcd. Their clients use real sockets, and so real time.
-func TestSweepOfOthers(t *testing.T) {
+// TestSweepFailedNonEtcdRequestsAreReported is the same for other servers than etcd. Their clients use real sockets, and so real time.
+func TestSweepFailedNonEtcdRequestsAreReported(t *testing.T) {
 	suite.Integration(t)
 	sweepDNS(t)
 	var all sync.WaitGroup

@@ -20,10 +20,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestWalk breaks and repairs members at random. After each step, metrics, JSON, page and
+// TestAllOutputsAgreeUnderRandomFaults breaks and repairs members at random. After each step, metrics, JSON, page and
 // diagnose must agree with what was done, and no scrape on the way may report a split brain.
 // The oracle writes all the while, and must succeed if one of them says healthy.
-func TestWalk(t *testing.T) {
+func TestAllOutputsAgreeUnderRandomFaults(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	walk(t, 3, 8, time.Minute) // others use the machine, too

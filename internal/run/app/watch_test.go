@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestWatchingCostsNoProposal tests that etcd commits nothing for the requests of scrapes and probes.
-// TestRequestsOfMonitoring shows that there are no others.
-func TestWatchingCostsNoProposal(t *testing.T) {
+// TestMonitoringCausesNoRaftProposals tests that etcd commits nothing for the requests of scrapes and probes.
+// TestMonitoringSendsOnlyExpectedRequests shows that there are no others.
+func TestMonitoringCausesNoRaftProposals(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
@@ -32,8 +32,8 @@ func TestWatchingCostsNoProposal(t *testing.T) {
 	}
 }
 
-// TestRequestsOfMonitoring counts all requests to a healthy cluster in a minute, with default settings.
-func TestRequestsOfMonitoring(t *testing.T) {
+// TestMonitoringSendsOnlyExpectedRequests counts all requests to a healthy cluster in a minute, with default settings.
+func TestMonitoringSendsOnlyExpectedRequests(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
@@ -67,8 +67,8 @@ func TestRequestsOfMonitoring(t *testing.T) {
 	})
 }
 
-// TestSoakWatch counts proposals and requests on real etcd for ten minutes; make soak runs it.
-func TestSoakWatch(t *testing.T) {
+// TestSoakMonitoringCausesNoRaftProposals counts proposals and requests on real etcd for ten minutes; make soak runs it.
+func TestSoakMonitoringCausesNoRaftProposals(t *testing.T) {
 	suite.Soak(t, "takes ten minutes")
 	watchHealthy(t, 10*time.Minute)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/witness"
 )
 
-func TestWitnessOfStallsElectionsAndLag(t *testing.T) {
+func TestStallsElectionsAndLagMatchIndependentClient(t *testing.T) {
 	t.Parallel()
 	random := suite.Random(t)
 	simulated.Run(t, func(t *testing.T) {
@@ -95,7 +95,7 @@ grpc_server_handled_total{grpc_code="Unavailable",grpc_method="Put",grpc_service
 	return fault
 }
 
-func TestWitnessOfRequestRates(t *testing.T) {
+func TestRequestRatesMatchIndependentClient(t *testing.T) {
 	t.Parallel()
 	random := suite.Random(t)
 	simulated.Run(t, func(t *testing.T) {

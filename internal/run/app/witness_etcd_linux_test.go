@@ -12,7 +12,7 @@ import (
 
 // A real member is flooded, and stands still twice. Only figures that the stalls decide are
 // compared, because the others depend on the machine.
-func TestWitnessOnEtcd(t *testing.T) {
+func TestRealEtcdMetricsMatchIndependentClient(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	random := suite.Random(t)
@@ -46,7 +46,7 @@ func TestWitnessOnEtcd(t *testing.T) {
 }
 
 // The member answers within the exporter's pause, so its probes were neither slow nor failed.
-func TestOurOwnPauseIsNoLatency(t *testing.T) {
+func TestExporterPauseIsNotCountedAsLatency(t *testing.T) {
 	suite.Alone(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	p := run(t, build(t), "--cluster.name=test", "--endpoints="+e.Endpoints()[0], "--metrics-interval=1s")

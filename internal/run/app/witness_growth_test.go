@@ -86,7 +86,7 @@ func (g *growthTrial) inUseGrowth() float64 {
 	return g.exposition().of("member_db_in_use_growth_bytes_per_second", g.member.Name)
 }
 
-func TestWitnessOfGrowth(t *testing.T) {
+func TestDatabaseGrowthMatchesIndependentClient(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(*growthTrial){
 		"floods":               floods,

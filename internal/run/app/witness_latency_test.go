@@ -50,7 +50,7 @@ var slownesses = map[string]slowness{
 	"restarts":                   restarts,
 }
 
-func TestWitnessOfLatency(t *testing.T) {
+func TestProbeLatencyMatchesIndependentClient(t *testing.T) {
 	t.Parallel()
 	for name, fault := range slownesses {
 		t.Run(name, func(t *testing.T) {
@@ -103,7 +103,7 @@ func (s *scraped) wantLatencies(w *witness.Witness, member string, quantiles ...
 }
 
 // The figures must not improve because somebody looks often, or looks in the middle of a stall.
-func TestWitnessOfLatencyWhileItIsWatched(t *testing.T) {
+func TestFrequentScrapesDoNotSkewLatency(t *testing.T) {
 	t.Parallel()
 	random := suite.Random(t)
 	simulated.Run(t, func(t *testing.T) {
@@ -138,7 +138,7 @@ func TestWitnessOfLatencyWhileItIsWatched(t *testing.T) {
 }
 
 // An outage stays in the percentiles for minutes, but reads are not slow any more.
-func TestNoSlowReadsAfterAnOutage(t *testing.T) {
+func TestReadsAreNotReportedSlowAfterOutage(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		members := fake.New(t, 3)

@@ -97,7 +97,7 @@ func TestSteadyLoadHasASteadyRate(t *testing.T) {
 	}
 }
 
-func TestRateStaysSteadyBesideOtherRequests(t *testing.T) {
+func TestExtraScrapesDoNotDistortRates(t *testing.T) {
 	t.Parallel()
 	random := suite.Random(t)
 	simulated.Run(t, func(t *testing.T) {

@@ -101,7 +101,7 @@ func TestWriteLatencyMatchesAClientAcrossUpgradeAndRestart(t *testing.T) {
 	m.wantClientsLatency("request_histogram", 40*time.Millisecond)
 }
 
-func TestRequestsThatEachReleaseMeasures(t *testing.T) {
+func TestRequestLatencySourceDependsOnEtcdVersion(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const maxSeries = 50

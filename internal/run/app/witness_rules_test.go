@@ -107,7 +107,7 @@ func (i interval) outside(series string) string {
 	return fmt.Sprintf("absent(%[1]s >= %[2]v <= %[3]v) * scalar(%[1]s)", series, i.least, i.most)
 }
 
-func TestWitnessOfRecordedLatency(t *testing.T) {
+func TestRecordedLatencyMatchesIndependentClient(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -150,7 +150,7 @@ func TestWitnessOfRecordedLatency(t *testing.T) {
 }
 
 // The rules of 1.2.0 may still be installed, and were written for fewer slow probes in each stall.
-func TestPlannedWorkPagesNobody(t *testing.T) {
+func TestPlannedMaintenanceFiresNoCriticalAlert(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	for name, work := range map[string]func(*rand.Rand, *fake.Server){
@@ -196,7 +196,7 @@ func TestPlannedWorkPagesNobody(t *testing.T) {
 }
 
 // The alert is held through a change of pace, and must then report the new one.
-func TestWitnessOfTheAlertOnGrowth(t *testing.T) {
+func TestFillingUpAlertTracksGrowthRateChange(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	random := suite.Random(t)

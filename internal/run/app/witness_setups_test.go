@@ -142,12 +142,12 @@ func busyMember(bytesPerSecond float64) fake.Script {
 }
 
 // The chart on a single node is furthest from the defaults, so make test covers it.
-func TestWitnessOfTheChart(t *testing.T) {
+func TestMetricsAreAccurateWithChartSettings(t *testing.T) {
 	t.Parallel()
 	witnessSetups(t, setups.All(t)[:1])
 }
 
-func TestWitnessOfEverySetup(t *testing.T) {
+func TestMetricsAreAccurateInEverySetup(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	witnessSetups(t, setups.All(t))
@@ -229,7 +229,7 @@ func (in *installation) loseQuorum() {
 }
 
 // The old samples that a p99 needs must neither delay a finding nor prolong it.
-func TestFindingsWithSparseProbes(t *testing.T) {
+func TestSparseProbesDoNotDelaySlowReadFinding(t *testing.T) {
 	t.Parallel()
 	setup := setups.All(t)[0] // This is the chart on a single node.
 	simulated.Run(t, func(t *testing.T) {
