@@ -8,9 +8,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 )
 
-// longestSync is the histogram's upper bound. Longer durations are clamped to it in percentiles, but the
+// histogramMax is the histogram's upper bound. Longer durations are clamped to it in percentiles, but the
 // reported maximum stays exact.
-const longestSync = time.Hour
+const histogramMax = time.Hour
 
 // buckets lists the same latency buckets as the other benchmarks use, with their upper bounds. The last
 // bucket is unbounded.
@@ -35,13 +35,13 @@ type histogram struct {
 }
 
 func newHistogram() *histogram {
-	return &histogram{values: hdrhistogram.New(1, int64(longestSync), 3), min: longestSync}
+	return &histogram{values: hdrhistogram.New(1, int64(histogramMax), 3), min: histogramMax}
 }
 
 func (h *histogram) count() int64 { return h.values.TotalCount() }
 
 func (h *histogram) add(d time.Duration) {
-	_ = h.values.RecordValue(int64(min(d, longestSync))) // fails only for out-of-range values
+	_ = h.values.RecordValue(int64(min(d, histogramMax))) // fails only for out-of-range values
 	h.min, h.max, h.sum = min(h.min, d), max(h.max, d), h.sum+d
 
 	i := 0

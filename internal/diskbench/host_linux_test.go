@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-func TestNothingStaysAfterKill(t *testing.T) {
+func TestSegmentIsRemovedAfterSIGKILL(t *testing.T) {
 	suite.Integration(t)
 	for _, fileSystem := range []string{volumeOf(t.TempDir()).fileSystem, "zfs"} {
 		dir := t.TempDir()
@@ -56,7 +56,7 @@ func TestNothingStaysAfterKill(t *testing.T) {
 
 		line, _ := bufio.NewReader(out).ReadString('\n')
 		removeAbandoned(dir + "/")
-		if line != "<nil>\n" || isEmpty(dir) != slices.Contains(syncUnnamed, fileSystem) {
+		if line != "<nil>\n" || isEmpty(dir) != slices.Contains(tmpfileFileSystems, fileSystem) {
 			t.Errorf("%s: %q, and the directory is empty: %t", fileSystem, line, isEmpty(dir))
 		}
 
@@ -75,7 +75,7 @@ func TestAbandonedSegmentIsRemoved(t *testing.T) {
 	}
 }
 
-func TestRunningMember(t *testing.T) {
+func TestRunRefusesDiskOfRunningMember(t *testing.T) {
 	suite.Integration(t)
 	member := etcdtest.New(t, etcdtest.Options{Members: 1}).Member(0)
 	c := configFor(filepath.Dir(member.DataDir()))
@@ -110,7 +110,7 @@ func writeFiles(t *testing.T, root string, files map[string]string) {
 	}
 }
 
-func TestSameDevice(t *testing.T) {
+func TestFindMembersDetectsSharedDisk(t *testing.T) {
 	const wal, other = "OFDLCK ADVISORY  WRITE -1 08:01:5 0 EOF\n", "OFDLCK ADVISORY  WRITE -1 08:10:"
 	root := t.TempDir()
 	writeFiles(t, root, map[string]string{
@@ -142,7 +142,7 @@ func TestSameDevice(t *testing.T) {
 			t.Errorf("%s: %q, %+v", name, found, h.volume(c.target))
 		}
 		if name == "another disk" {
-			warnings, err := Config{Dir: "/var/lib/etcd"}.admit(h.volume(c.target), found)
+			warnings, err := Config{Dir: "/var/lib/etcd"}.checkSafeToRun(h.volume(c.target), found)
 			if err != nil || !strings.Contains(fmt.Sprint(warnings), "/var/lib/rancher/k3s/server/db/etcd") {
 				t.Errorf("the warnings do not name the directory that the member uses: %q, %v", warnings, err)
 			}
@@ -162,8 +162,8 @@ func slowed(t *testing.T, delay string, result any, command ...string) {
 	etcdtest.OK(t, json.Unmarshal(out, result))
 }
 
-// TestKnownTime replaces the syncs with a delay, so that the load on the disk does not matter.
-func TestKnownTime(t *testing.T) {
+// TestRunMeasuresInjectedSyncDelay replaces the syncs with a delay, so that the load on the disk does not matter.
+func TestRunMeasuresInjectedSyncDelay(t *testing.T) {
 	suite.Integration(t)
 	var r Report
 	slowed(t, "retval=0:delay_exit=50000", &r, os.Args[0], "measure", t.TempDir(), "1s")

@@ -59,7 +59,7 @@ func findMembers(dir string) neighbours {
 // identify a member with certainty. For processes of other users or outside this container, it falls back on
 // the OFD locks in /proc/locks, which few programs other than etcd take.
 func (h host) findMembers(target mount) neighbours {
-	s := search{host: h, target: target, targetDisks: h.disks(target, maxLayers)}
+	s := memberSearch{host: h, target: target, targetDisks: h.disks(target, maxLayers)}
 	listed, err := os.ReadFile(filepath.Join(h.proc, "locks"))
 	if err != nil {
 		s.unchecked = append(s.unchecked, err.Error())
@@ -69,7 +69,7 @@ func (h host) findMembers(target mount) neighbours {
 	for _, file := range h.lockedFiles() {
 		identified[file.lock] = true
 		if memberFile.MatchString(file.path) && !reported[file.pid] {
-			reported[file.pid] = s.compare(file.pid, file.device, fmt.Sprintf("process %s has locked %q", file.pid, file.path))
+			reported[file.pid] = s.classifyMember(file.pid, file.device, fmt.Sprintf("process %s has locked %q", file.pid, file.path))
 		}
 	}
 
@@ -81,7 +81,7 @@ func (h host) findMembers(target mount) neighbours {
 	}
 	for _, device := range slices.Sorted(maps.Keys(hidden)) {
 		if hidden[device] >= minWALLocks {
-			s.compare("self", device, fmt.Sprintf("another user or container holds %d file locks on device %s that look like etcd's WAL locks",
+			s.classifyMember("self", device, fmt.Sprintf("another user or container holds %d file locks on device %s that look like etcd's WAL locks",
 				hidden[device], device))
 		}
 	}
@@ -95,8 +95,8 @@ func (h host) findMembers(target mount) neighbours {
 // sharedFileSystems lists the file system types that several hosts can mount at once.
 var sharedFileSystems = []string{"nfs", "nfs4", "cifs", "smb3", "ceph", "9p", "virtiofs", "gfs2", "ocfs2", "lustre"}
 
-// search holds the state of a search for members that share a disk with the target mount.
-type search struct {
+// memberSearch holds the state of a search for members that share a disk with the target mount.
+type memberSearch struct {
 	neighbours
 
 	host        host
@@ -104,9 +104,9 @@ type search struct {
 	targetDisks []string
 }
 
-// compare records a member that has a file on the given device, and reports whether that device shares a disk
+// classifyMember records a member that has a file on the given device, and reports whether that device shares a disk
 // with the target.
-func (s *search) compare(pid, device, description string) bool {
+func (s *memberSearch) classifyMember(pid, device, description string) bool {
 	used := mount{device: device}
 	mounts, _ := s.host.mounts(pid) // on error, the device number still identifies a block device
 	if i := slices.IndexFunc(mounts, func(m mount) bool { return m.device == device }); i >= 0 {
@@ -121,7 +121,7 @@ func (s *search) compare(pid, device, description string) bool {
 	case len(disks) == 0 || len(s.targetDisks) == 0:
 		s.unchecked = append(s.unchecked, description+", but it is unknown whether the two file systems share a disk")
 	default:
-		s.elsewhere = append(s.elsewhere, description)
+		s.onOtherDisks = append(s.onOtherDisks, description)
 	}
 	return shared
 }

@@ -61,7 +61,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	}
 
 	target, err := textfile.Await(ctx, func() (volume, error) {
-		return textfile.WithTimeout(c.Dir, func() (volume, error) { return inspect(c.Dir) })
+		return textfile.WithTimeout(c.Dir, func() (volume, error) { return inspectDir(c.Dir) })
 	})
 	if err != nil {
 		return Report{}, err
@@ -72,7 +72,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	warnings, err := c.admit(target, found)
+	warnings, err := c.checkSafeToRun(target, found)
 	if err != nil {
 		return Report{}, err
 	}
@@ -106,8 +106,8 @@ type volume struct {
 	inMemory   bool   // true if syncs never reach a disk
 }
 
-// inspect checks that a benchmark can run in the directory.
-func inspect(dir string) (volume, error) {
+// inspectDir checks that a benchmark can run in the directory.
+func inspectDir(dir string) (volume, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -127,32 +127,32 @@ func inspect(dir string) (volume, error) {
 
 // neighbours is the result of searching for running etcd members that use the benchmarked disk.
 type neighbours struct {
-	members   []string // descriptions of the members on the same disk
-	elsewhere []string // descriptions of this host's members on other disks
-	unchecked []string // reasons why the search may have missed members
+	members      []string // descriptions of the members on the same disk
+	onOtherDisks []string // descriptions of this host's members on other disks
+	unchecked    []string // reasons why the search may have missed members
 }
 
-// admit returns the warnings to show before a run, or an error if the run could harm an etcd member.
-func (c Config) admit(target volume, found neighbours) ([]string, error) {
+// checkSafeToRun returns the warnings to show before a run, or an error if the run could harm an etcd member.
+func (c Config) checkSafeToRun(target volume, found neighbours) ([]string, error) {
 	const risk = "The benchmark would slow the member down and could cause elections. " +
 		"Stop the member first, or add --force if it is not the leader and the other members are healthy"
 	warnings := []string{}
 
 	if len(found.members) > 0 {
-		text := fmt.Sprintf("a running etcd member uses the disk of %q: %s", c.Dir, summary(found.members))
+		text := fmt.Sprintf("a running etcd member uses the disk of %q: %s", c.Dir, joinFirstFew(found.members))
 		if !c.Force {
 			return nil, fmt.Errorf("%s\n%s", text, risk)
 		}
 		warnings = append(warnings, text+"; the member and the benchmark will slow each other down")
 	}
 
-	if len(found.members) == 0 && len(found.elsewhere) > 0 {
+	if len(found.members) == 0 && len(found.onOtherDisks) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%q is not on the disk that the running etcd member uses, so the result does not apply to that member: %s",
-			c.Dir, summary(found.elsewhere)))
+			c.Dir, joinFirstFew(found.onOtherDisks)))
 	}
 	if len(found.members) == 0 && len(found.unchecked) > 0 {
-		text := fmt.Sprintf("could not check whether a running etcd member uses the disk of %q: %s", c.Dir, summary(found.unchecked))
-		if wal := walAround(c.Dir); wal != "" && !c.Force {
+		text := fmt.Sprintf("could not check whether a running etcd member uses the disk of %q: %s", c.Dir, joinFirstFew(found.unchecked))
+		if wal := enclosingWALDir(c.Dir); wal != "" && !c.Force {
 			return nil, fmt.Errorf("%s\n%q is the WAL of a member that may be running. %s", text, wal, risk)
 		}
 		warnings = append(warnings, text)
@@ -167,8 +167,8 @@ func (c Config) admit(target volume, found neighbours) ([]string, error) {
 	return warnings, nil
 }
 
-// walAround returns the WAL directory of the etcd data directory that is or contains dir, or "" if there is none.
-func walAround(dir string) string {
+// enclosingWALDir returns the WAL directory of the etcd data directory that is or contains dir, or "" if there is none.
+func enclosingWALDir(dir string) string {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
@@ -184,8 +184,8 @@ func walAround(dir string) string {
 	}
 }
 
-// summary joins the first three texts and appends a count of the rest.
-func summary(texts []string) string {
+// joinFirstFew joins the first three texts and appends a count of the rest.
+func joinFirstFew(texts []string) string {
 	const shown = 3
 	if len(texts) <= shown {
 		return strings.Join(texts, "; ")

@@ -28,7 +28,7 @@ func isEmpty(dir string) bool {
 	return err == nil && len(entries) == 0
 }
 
-func TestVerdict(t *testing.T) {
+func TestVerdictReflectsLatencyAndStalls(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
 		syncs           map[time.Duration]int
@@ -76,7 +76,7 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-func TestWrongDirectory(t *testing.T) {
+func TestRunRejectsInvalidDirectory(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	etcdtest.OK(t, os.WriteFile(file, nil, 0o600))
 	for dir, want := range map[string]string{file: "is not a directory", file + "s": "does not exist", "": "does not exist"} {
@@ -86,14 +86,14 @@ func TestWrongDirectory(t *testing.T) {
 	}
 }
 
-func TestSpace(t *testing.T) {
+func TestCheckSpaceRejectsLowOrUnknownSpace(t *testing.T) {
 	if checkSpace(disk.Space{Free: 200 << 20, Size: 1 << 30}, true) == nil || checkSpace(disk.Space{Free: 1 << 40}, false) == nil {
 		t.Error("it runs although space is short or unknown")
 	}
 	etcdtest.OK(t, checkSpace(disk.Space{Free: 300 << 20, Size: 1 << 30}, true))
 }
 
-func TestSegmentsAreReplacedUntilAnError(t *testing.T) {
+func TestRunRotatesSegmentsAndStopsOnSyncError(t *testing.T) {
 	const perSegment = segmentSize / recordSize
 	c, segments, syncs := configFor(t.TempDir()), map[*os.File]bool{}, 0
 	c.sync = func(f *os.File) error {
@@ -139,15 +139,15 @@ func TestHangingSyncIsReported(t *testing.T) {
 	}
 }
 
-func TestUncheckedDisk(t *testing.T) {
+func TestFailedMemberSearchBlocksRunOnlyInDataDir(t *testing.T) {
 	c, unchecked := configFor(t.TempDir()), neighbours{unchecked: []string{"no /proc"}}
 	c.Force = false
-	if warnings, err := c.admit(volume{}, unchecked); err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "no /proc") {
+	if warnings, err := c.checkSafeToRun(volume{}, unchecked); err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "no /proc") {
 		t.Errorf("%q, %v", warnings, err)
 	}
 
 	etcdtest.OK(t, os.MkdirAll(filepath.Join(c.Dir, "member", "wal"), 0o700))
-	if _, err := c.admit(volume{}, unchecked); err == nil {
+	if _, err := c.checkSafeToRun(volume{}, unchecked); err == nil {
 		t.Error("it runs in a data directory whose member may be running")
 	}
 }

@@ -19,9 +19,9 @@ import (
 
 const segmentPrefix = ".etcd-monitor-benchmark-"
 
-// syncUnnamed lists the file systems that sync an unnamed (O_TMPFILE) file like any other file. Btrfs and ZFS
+// tmpfileFileSystems lists the file systems that sync an unnamed (O_TMPFILE) file like any other file. Btrfs and ZFS
 // skip their log for such files, and would appear faster than they are.
-var syncUnnamed = []string{"ext2", "ext3", "ext4", "xfs", "tmpfs", "ramfs"}
+var tmpfileFileSystems = []string{"ext2", "ext3", "ext4", "xfs", "tmpfs", "ramfs"}
 
 // segments creates files that do not outlive the process, even if it is killed. If possible they
 // have no name, so that the kernel frees them. Otherwise a child process removes them.
@@ -37,7 +37,7 @@ type segments struct {
 // behind when the process is killed.
 func newSegments(dir string, target volume) (s *segments, warning string) {
 	// filepath.Join would resolve "link/.." to another directory than the kernel does.
-	s = &segments{path: dir + "/" + segmentPrefix + rand.Text(), unnamed: slices.Contains(syncUnnamed, target.fileSystem)}
+	s = &segments{path: dir + "/" + segmentPrefix + rand.Text(), unnamed: slices.Contains(tmpfileFileSystems, target.fileSystem)}
 	if s.unnamed {
 		return s, ""
 	}

@@ -24,10 +24,10 @@ import (
 
 const (
 	defaultTimeout = 10 * time.Second
-	// maxReply is the maximum size in bytes of the response to a push, which contains at most an error message.
-	maxReply = 1 << 20
-	// maxGroups is the maximum size in bytes of the response that lists all metric groups.
-	maxGroups = 64 << 20
+	// maxPushResponseBytes is the maximum size in bytes of the response to a push, which contains at most an error message.
+	maxPushResponseBytes = 1 << 20
+	// maxGroupListBytes is the maximum size in bytes of the response that lists all metric groups.
+	maxGroupListBytes = 64 << 20
 )
 
 // Gateway holds the URL and credentials of a Pushgateway, and the job name under which metrics are pushed.
@@ -54,9 +54,9 @@ type Group struct {
 	Type    string // if empty, the type label is omitted
 }
 
-// key returns the grouping key without the job. It includes the keep_labels, so that clusters with the same
+// groupingKey returns the grouping key without the job. It includes the keep_labels, so that clusters with the same
 // name at different sites do not overwrite each other's metrics.
-func (g Gateway) key(group Group) map[string]string {
+func (g Gateway) groupingKey(group Group) map[string]string {
 	key := g.Naming.Identity(group.Cluster)
 	if group.Type != "" {
 		key["type"] = group.Type
@@ -91,7 +91,7 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 	var list struct {
 		Data []map[string]json.RawMessage `json:"data"` // the labels of each group, and its metrics by name
 	}
-	err := g.withClient(maxGroups, func(base string, client *http.Client) error {
+	err := g.withClient(maxGroupListBytes, func(base string, client *http.Client) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+"/api/v1/metrics", http.NoBody)
 		if err != nil {
 			return err
@@ -111,7 +111,7 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 		return nil, err
 	}
 
-	key := g.key(group)
+	key := g.groupingKey(group)
 	key["job"] = g.Job
 	gauges := map[string][]Sample{}
 	for _, pushed := range list.Data {
@@ -142,11 +142,11 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 // Destination describes the URL and the group's labels, for use in messages.
 func (g Gateway) Destination(group Group) string {
 	labels := model.LabelSet{"job": model.LabelValue(g.Job)}
-	for name, value := range g.key(group) {
+	for name, value := range g.groupingKey(group) {
 		labels[model.LabelName(name)] = model.LabelValue(value)
 	}
 
-	base, err := g.base()
+	base, err := g.baseURL()
 	if err != nil {
 		base = "an invalid URL"
 	}
@@ -155,9 +155,9 @@ func (g Gateway) Destination(group Group) string {
 
 // send makes one request for a group.
 func (g Gateway) send(ctx context.Context, group Group, request func(*push.Pusher) error) error {
-	return g.withClient(maxReply, func(base string, client *http.Client) error {
-		p := push.New(base, g.Job).Client(escaping{ctx: ctx, client: client})
-		for name, value := range g.key(group) {
+	return g.withClient(maxPushResponseBytes, func(base string, client *http.Client) error {
+		p := push.New(base, g.Job).Client(pathEscapingClient{ctx: ctx, client: client})
+		for name, value := range g.groupingKey(group) {
 			p = p.Grouping(name, value)
 		}
 		return request(p)
@@ -166,7 +166,7 @@ func (g Gateway) send(ctx context.Context, group Group, request func(*push.Pushe
 
 // withClient calls use with the URL and a client that reads responses of at most limit bytes.
 func (g Gateway) withClient(limit int64, use func(base string, client *http.Client) error) error {
-	base, err := g.base()
+	base, err := g.baseURL()
 	if err != nil {
 		return fmt.Errorf("pushgateway: %w", err)
 	}
@@ -183,9 +183,9 @@ func (g Gateway) withClient(limit int64, use func(base string, client *http.Clie
 	return nil
 }
 
-// base returns the Pushgateway's URL. It rejects a URL that contains credentials, because the URL appears in
+// baseURL returns the Pushgateway's URL. It rejects a URL that contains credentials, because the URL appears in
 // error messages.
-func (g Gateway) base() (string, error) {
+func (g Gateway) baseURL() (string, error) {
 	base := g.URL
 	if !strings.Contains(base, "://") {
 		base = "http://" + base
@@ -216,15 +216,15 @@ func (g Gateway) client() (*http.Client, error) {
 	return promconfig.NewClientFromConfig(c, "pushgateway")
 }
 
-// escaping is an HTTP client that fixes the URL path of a push. The client library escapes a space as +,
+// pathEscapingClient is an HTTP client that fixes the URL path of a push. The client library escapes a space as +,
 // which the Pushgateway takes literally, so the cluster "prod eu" would get the label "prod+eu". A real plus
 // sign is unaffected, because it is escaped as %2B.
-type escaping struct {
+type pathEscapingClient struct {
 	ctx    context.Context // needed because Pusher.Delete takes no context
 	client *http.Client
 }
 
-func (e escaping) Do(r *http.Request) (*http.Response, error) {
+func (e pathEscapingClient) Do(r *http.Request) (*http.Response, error) {
 	path := r.URL.EscapedPath()
 	if i := strings.LastIndex(path, "/metrics/job"); i >= 0 {
 		path = path[:i] + strings.ReplaceAll(path[i:], "+", "%20")

@@ -38,15 +38,15 @@ func Alertmanager(file string) error {
 	if len(docs) == 0 || !c.checkMapping(docs[0], "") {
 		return c.err()
 	}
-	return c.finish(func(ctx context.Context) { c.check(ctx, docs[0]) })
+	return c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs[0]) })
 }
 
 func (c *amChecker) check(ctx context.Context, top *yaml.Node) {
 	c.checkKeys(top)
 	c.checkReceivers(top)
-	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.duration)
-	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.matchers)
-	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.secretFile)
+	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkDuration)
+	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkMatchers)
+	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSecretFile)
 	c.checkTemplates(ctx, top)
 }
 
@@ -148,11 +148,11 @@ func (c *amChecker) checkReceivers(top *yaml.Node) {
 		c.fail(yamlnode.Get(root, "matchers"), "route.matchers", "not allowed: the top-level route must match all alerts")
 	}
 
-	c.route(root, "route", names)
+	c.checkRoute(root, "route", names)
 }
 
-// route checks that a route and all its descendants refer to existing receivers.
-func (c *amChecker) route(n *yaml.Node, path string, receivers map[string]int) {
+// checkRoute checks that a route and all its descendants refer to existing receivers.
+func (c *amChecker) checkRoute(n *yaml.Node, path string, receivers map[string]int) {
 	if r := yamlnode.Get(n, "receiver"); r != nil {
 		if _, ok := receivers[r.Value]; !ok {
 			c.fail(r, path+".receiver", "there is no receiver %q", r.Value)
@@ -162,7 +162,7 @@ func (c *amChecker) route(n *yaml.Node, path string, receivers map[string]int) {
 		if v := n.Content[i+1]; n.Content[i].Value == "routes" && v.Kind == yaml.SequenceNode {
 			for j, r := range v.Content {
 				if r.Kind == yaml.MappingNode {
-					c.route(r, yamlnode.IndexPath(path+".routes", j), receivers)
+					c.checkRoute(r, yamlnode.IndexPath(path+".routes", j), receivers)
 				}
 			}
 		}
@@ -172,7 +172,7 @@ func (c *amChecker) route(n *yaml.Node, path string, receivers map[string]int) {
 // durationKeys lists the keys whose values Alertmanager parses as Prometheus-style durations.
 var durationKeys = []string{"group_wait", "group_interval", "repeat_interval", "resolve_timeout"}
 
-func (c *amChecker) duration(n *yaml.Node, path, key string) {
+func (c *amChecker) checkDuration(n *yaml.Node, path, key string) {
 	if !slices.Contains(durationKeys, key) {
 		return
 	}
@@ -187,9 +187,9 @@ func (c *amChecker) duration(n *yaml.Node, path, key string) {
 	}
 }
 
-// matchers checks the syntax of matchers with the parser that works in all of
+// checkMatchers checks the syntax of matchers with the parser that works in all of
 // Alertmanager's modes.
-func (c *amChecker) matchers(n *yaml.Node, path, key string) {
+func (c *amChecker) checkMatchers(n *yaml.Node, path, key string) {
 	if key != "matchers" && key != "source_matchers" && key != "target_matchers" {
 		return
 	}
@@ -198,33 +198,33 @@ func (c *amChecker) matchers(n *yaml.Node, path, key string) {
 	}
 }
 
-// insideHTTP matches sections in which relative file names are relative to the
+// httpConfigPath matches sections in which relative file names are relative to the
 // configuration file. Elsewhere they are relative to Alertmanager's working
 // directory.
-var insideHTTP = regexp.MustCompile(`\.(http_config|tls_config)\.`)
+var httpConfigPath = regexp.MustCompile(`\.(http_config|tls_config)\.`)
 
-// secretFile checks that a secret can be read from its file.
-func (c *amChecker) secretFile(n *yaml.Node, path, key string) {
+// checkSecretFile checks that a secret can be read from its file.
+func (c *amChecker) checkSecretFile(n *yaml.Node, path, key string) {
 	name := n.Value
-	isFile := strings.HasSuffix(key, "_file") || key == "files" && insideHTTP.MatchString(path)
+	isFile := strings.HasSuffix(key, "_file") || key == "files" && httpConfigPath.MatchString(path)
 	if !isFile || name == "" {
 		return
 	}
 	if !filepath.IsAbs(name) {
-		if !insideHTTP.MatchString(path) {
+		if !httpConfigPath.MatchString(path) {
 			c.fail(n, path, "%s: use an absolute path, because Alertmanager resolves this "+
 				"path against its working directory instead of this file's directory", name)
 			return
 		}
 		name = filepath.Join(c.dir, name)
 	}
-	if err := readable(name); err != nil {
+	if err := checkSecretReadable(name); err != nil {
 		c.fail(n, path, "%s: %s", name, err)
 	}
 }
 
-// readable returns an error if a secret file is missing, unreadable or empty.
-func readable(name string) error {
+// checkSecretReadable returns an error if a secret file is missing, unreadable or empty.
+func checkSecretReadable(name string) error {
 	data, err := textfile.ReadRegular(name, config.MaxFile)
 	switch {
 	case os.IsNotExist(err):

@@ -20,8 +20,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 )
 
-// maxTemplateFiles is the maximum size of all template files together, in bytes.
-const maxTemplateFiles = 2 << 20
+// maxTemplateBytes is the maximum size of all template files together, in bytes.
+const maxTemplateBytes = 2 << 20
 
 // checkTemplates executes every template with realistic alerts. Glob patterns that match no file are reported
 // only if the templates have another problem, because Alertmanager accepts such patterns and
@@ -53,7 +53,7 @@ func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 		return
 	}
 
-	c.execute(ctx, top, globs)
+	c.executeTemplates(ctx, top, globs)
 	if len(c.problems) > before {
 		for i, glob := range unmatched {
 			c.fail(yamlnode.Items(list)[i], yamlnode.IndexPath("templates", i), "%s: file not found", glob)
@@ -74,20 +74,20 @@ func checkTemplateFiles(files []string) error {
 		}
 
 		size += info.Size()
-		if size > maxTemplateFiles {
-			return fmt.Errorf("%s: the template files exceed the combined limit of %d MiB", file, maxTemplateFiles>>20)
+		if size > maxTemplateBytes {
+			return fmt.Errorf("%s: the template files exceed the combined limit of %d MiB", file, maxTemplateBytes>>20)
 		}
 	}
 	return nil
 }
 
-// execute loads the template files that match globs, then runs every template in the receivers with sample
+// executeTemplates loads the template files that match globs, then runs every template in the receivers with sample
 // notifications.
-func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string) {
+func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs []string) {
 	var parsed *texttemplate.Template
 	t, err := template.FromGlobs(globs, func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
 	if err == nil {
-		c.trial, err = newTrial(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
+		c.sandbox, err = newSandbox(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
 	}
 	if err != nil {
 		c.fail(yamlnode.Get(top, "templates"), "templates", "%s", err)
@@ -109,20 +109,20 @@ func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string)
 			execute = t.ExecuteHTMLString
 		}
 		for _, s := range samples(t) {
-			if !c.try(n, path, n.Value, s.data) {
+			if !c.runInSandbox(n, path, n.Value, s.data) {
 				return
 			}
 			if _, err := execute(n.Value, s.data); err != nil {
-				c.fail(n, path, "the template fails with %s: %s", s.name, short(err))
+				c.fail(n, path, "the template fails with %s: %s", s.name, trimTemplateError(err))
 				return
 			}
 		}
 	})
 }
 
-// short returns a template error's message without the redundant "template:" prefix and, for an unnamed
+// trimTemplateError returns a template error's message without the redundant "template:" prefix and, for an unnamed
 // template, its position.
-func short(err error) string {
+func trimTemplateError(err error) string {
 	s := strings.TrimPrefix(err.Error(), "template: ")
 	if before, after, ok := strings.Cut(s, ": "); ok && strings.HasPrefix(before, ":") {
 		return after

@@ -113,7 +113,7 @@ func TestCheckAlertmanager(t *testing.T) {
 
 // The check accepts what Alertmanager accepts: free-form values, and a template pattern that matches no file,
 // as in the default configuration of kube-prometheus-stack.
-func TestCheckAlertmanagerAccepts(t *testing.T) {
+func TestCheckAlertmanagerAcceptsUnusualValidConfig(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")
@@ -133,7 +133,7 @@ receivers:
 }
 
 // The list of known keys matches the pinned version of Alertmanager.
-func TestKeysAreAlertmanagers(t *testing.T) {
+func TestKeyListMatchesPinnedAlertmanager(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	cmd := suite.Command(t, "bash", "../compile.sh", "run", "./keys")

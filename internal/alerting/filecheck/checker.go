@@ -30,12 +30,12 @@ const (
 type checker struct {
 	file     string
 	problems config.Problems
-	trial    *trial // set to nil once a template exceeds a limit
+	sandbox  *sandbox // set to nil once a template exceeds a limit
 }
 
-// finish runs the checks on a parsed file and returns the problems found. If the checks time out, their
+// runWithTimeout runs the checks on a parsed file and returns the problems found. If the checks time out, their
 // goroutine is abandoned and the checker must not be used again.
-func (c *checker) finish(checks func(context.Context)) error {
+func (c *checker) runWithTimeout(checks func(context.Context)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), maxDuration)
 	defer cancel()
 
@@ -51,18 +51,18 @@ func (c *checker) finish(checks func(context.Context)) error {
 	return err
 }
 
-// try runs a node's template in the sandbox and reports whether it stayed within the limits. After the first
+// runInSandbox runs a node's template in the sandbox and reports whether it stayed within the limits. After the first
 // failure it runs no more templates, because many may call the same faulty template and each would exhaust
 // the limits again.
-func (c *checker) try(n *yaml.Node, path, template string, data any) bool {
-	if c.trial == nil {
+func (c *checker) runInSandbox(n *yaml.Node, path, template string, data any) bool {
+	if c.sandbox == nil {
 		return false
 	}
-	if err := c.trial.run(template, data); err != nil {
+	if err := c.sandbox.run(template, data); err != nil {
 		c.fail(n, path, "%s; the remaining templates were not run", err)
-		c.trial = nil
+		c.sandbox = nil
 	}
-	return c.trial != nil
+	return c.sandbox != nil
 }
 
 // fail records a problem at a node.

@@ -35,7 +35,7 @@ func inAnnotation(template string) string {
 	return fmt.Sprintf("groups: [{name: g, rules: ["+rule+"]}]", template)
 }
 
-func TestTemplatesThatExpand(t *testing.T) {
+func TestRunawayTemplatesAreRejected(t *testing.T) {
 	const (
 		steps, depth, size = "limit of 200000 steps", "limit of 500 levels", "limit of 32 MiB"
 		large              = `{{ $x := printf "%0100000d" 0 }}`
@@ -80,7 +80,7 @@ func TestTemplatesThatExpand(t *testing.T) {
 	}
 }
 
-func TestTemplateFilesAreLimited(t *testing.T) {
+func TestOversizedOrIrregularTemplateFilesAreRejected(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "a.tmpl"), strings.Repeat("x", 1<<20))
 
@@ -89,7 +89,7 @@ func TestTemplateFilesAreLimited(t *testing.T) {
 	expect(t, filecheck.Alertmanager, "templates: ['"+dir+"']\n"+inReceiver("text", "x"), "not a regular file")
 }
 
-func TestAliasesThatExpand(t *testing.T) {
+func TestExcessiveAliasExpansionIsRejected(t *testing.T) {
 	// Each level has the one before it nine times, in place of ALIASES.
 	levels := func(first, next string) string {
 		lines := []string{"kind: List", "items:", "- &a0 " + first}
@@ -128,7 +128,7 @@ func TestMergeKeysAreFollowed(t *testing.T) {
 	expect(t, filecheck.Alertmanager, fmt.Sprintf(route, "b"), `there is no receiver "b"`)
 }
 
-func TestNullIsAbsent(t *testing.T) {
+func TestNullValuesAreTreatedAsUnset(t *testing.T) {
 	for _, null := range []string{"null", "~"} {
 		with := strings.NewReplacer("NULL", null).Replace
 		expect(t, checkRules, with("groups: NULL"), "")

@@ -9,17 +9,17 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// functions lists the template functions that Prometheus adds to Go's built-in ones.
-var functions = strings.Fields(`args title toUpper toLower match reReplaceAll graphLink tableLink safeHtml externalURL
+// prometheusFuncNames lists the template functions that Prometheus adds to Go's built-in ones.
+var prometheusFuncNames = strings.Fields(`args title toUpper toLower match reReplaceAll graphLink tableLink safeHtml externalURL
 	pathPrefix stripPort stripDomain humanize humanize1024 humanizeDuration humanizePercentage humanizeTimestamp
 	parseDuration toTime toDuration query first label value strvalue sortByLabel tmpl now`)
 
-// shorthands defines the variables that Prometheus provides in alert templates, such as $labels.
-const shorthands = `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}` +
+// templatePreamble defines the variables that Prometheus provides in alert templates, such as $labels.
+const templatePreamble = `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}` +
 	`{{$externalURL := .ExternalURL}}{{$value := .Value}}`
 
-// series is the data passed to a rule's template. The stub for the query function also returns it.
-type series struct {
+// templateData is the data passed to a rule's template. The stub for the query function also returns it.
+type templateData struct {
 	Labels, ExternalLabels map[string]string
 	ExternalURL            string
 	Value                  float64
@@ -35,16 +35,16 @@ func (c *ruleChecker) prepareTemplates(ctx context.Context) (err error) {
 		return args[len(args)-1]
 	}
 
-	c.standIns = template.FuncMap{}
-	for _, name := range functions {
-		c.standIns[name] = last
+	c.stubFuncs = template.FuncMap{}
+	for _, name := range prometheusFuncNames {
+		c.stubFuncs[name] = last
 		if same, ok := alertmanager.DefaultFuncs[name]; ok {
-			c.standIns[name] = same
+			c.stubFuncs[name] = same
 		}
 	}
-	c.standIns["query"] = func(string) []series { return []series{{}} }
+	c.stubFuncs["query"] = func(string) []templateData { return []templateData{{}} }
 
-	c.trial, err = newTrial(ctx, c.standIns, nil)
+	c.sandbox, err = newSandbox(ctx, c.stubFuncs, nil)
 	return err
 }
 
@@ -58,9 +58,9 @@ func (c *ruleChecker) checkTemplate(n *yaml.Node, path string) bool {
 		return true
 	}
 
-	if _, err := template.New("").Funcs(c.standIns).Parse(shorthands + n.Value); err != nil {
+	if _, err := template.New("").Funcs(c.stubFuncs).Parse(templatePreamble + n.Value); err != nil {
 		c.fail(n, path, "%s", strings.TrimPrefix(err.Error(), "template: "))
 		return false
 	}
-	return c.try(n, path, shorthands+n.Value, series{Labels: map[string]string{"cluster": "prod"}, Value: 1})
+	return c.runInSandbox(n, path, templatePreamble+n.Value, templateData{Labels: map[string]string{"cluster": "prod"}, Value: 1})
 }

@@ -22,9 +22,9 @@ import (
 // objects are checked. metric reports whether a given etcd_monitor_* metric exists. The returned
 // error is a config.Problems.
 func Rules(file string, metric func(name string) bool) error {
-	c := &ruleChecker{checker: checker{file: file}, metric: metric, recorded: map[string]bool{}}
+	c := &ruleChecker{checker: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
 	docs := c.documents()
-	return c.finish(func(ctx context.Context) { c.check(ctx, docs) })
+	return c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs) })
 }
 
 func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
@@ -36,7 +36,7 @@ func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
 		if i > 0 && yamlnode.Text(doc, "kind") == "" {
 			c.fail(doc, "", "Prometheus reads only the first document of a rule file")
 		}
-		c.find(doc, "")
+		c.collectRuleSets(doc, "")
 	}
 	if len(c.sets) == 0 && len(c.problems) == 0 {
 		c.fail(nil, "", "has no rules: expected groups, or an object of kind PrometheusRule")
@@ -57,14 +57,14 @@ type ruleSet struct {
 	path   string
 }
 
-// find adds the rule groups in a document or Kubernetes object to c.sets. It descends into List objects,
+// collectRuleSets adds the rule groups in a document or Kubernetes object to c.sets. It descends into List objects,
 // which kubectl prints.
-func (c *ruleChecker) find(n *yaml.Node, path string) {
+func (c *ruleChecker) collectRuleSets(n *yaml.Node, path string) {
 	kind, body := yamlnode.Text(n, "kind"), n
 	switch {
 	case strings.HasSuffix(kind, "List"):
 		for i, item := range yamlnode.Present(yamlnode.Get(n, "items")) {
-			c.find(item, yamlnode.IndexPath(yamlnode.KeyPath(path, "items"), i))
+			c.collectRuleSets(item, yamlnode.IndexPath(yamlnode.KeyPath(path, "items"), i))
 		}
 		return
 	case kind != "" && kind != "PrometheusRule", !c.checkMapping(n, path):
@@ -116,10 +116,10 @@ func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what 
 
 type ruleChecker struct {
 	checker
-	metric   func(string) bool
-	standIns template.FuncMap
-	sets     []ruleSet
-	recorded map[string]bool // names recorded by rules in this file
+	metricExists func(string) bool
+	stubFuncs    template.FuncMap
+	sets         []ruleSet
+	recorded     map[string]bool // names recorded by rules in this file
 }
 
 // checkKeys records a problem for each key of n that is not in keys.
@@ -144,8 +144,8 @@ var ownMetricName = regexp.MustCompile(`\betcd_(?:monitor|apiserver:)[a-zA-Z0-9_
 
 var histogramSuffix = regexp.MustCompile(`_(bucket|sum|count)$`)
 
-// quoted matches the string literals in a PromQL expression, such as label values.
-var quoted = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`]*`")
+// stringLiteral matches the string literals in a PromQL expression, such as label values.
+var stringLiteral = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`]*`")
 
 func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 	c.checkKeys(r, path, "alert", "record", "expr", "for", "keep_firing_for", "labels", "annotations", "debug", "update_entries_limit")
@@ -169,9 +169,9 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 	// The native rules use the exporter's recorded series if they exist, but also work without them.
 	native := yamlnode.Text(yamlnode.Get(r, "labels"), "origin") == rulefile.Native ||
 		strings.HasPrefix(yamlnode.Text(r, "record"), "etcd_server:")
-	for _, name := range ownMetricName.FindAllString(quoted.ReplaceAllString(expr.Value, `""`), -1) {
+	for _, name := range ownMetricName.FindAllString(stringLiteral.ReplaceAllString(expr.Value, `""`), -1) {
 		base := histogramSuffix.ReplaceAllString(name, "")
-		if !c.recorded[name] && !c.metric(name) && !c.metric(base) && !strings.Contains(name, ":") {
+		if !c.recorded[name] && !c.metricExists(name) && !c.metricExists(base) && !strings.Contains(name, ":") {
 			c.fail(expr, path+".expr", "there is no metric %s", name)
 		}
 		optional := native && strings.HasPrefix(name, "etcd_monitor:")

@@ -7,11 +7,11 @@ import (
 	"text/template/parse"
 )
 
-// trial detects templates that run or expand without limit. text/template has no limits and cannot be
+// sandbox detects templates that run or expand without limit. text/template has no limits and cannot be
 // interrupted, so the sandbox runs instrumented copies that charge each value, iteration and call to a
 // budget. It ignores other errors, which would quote the inserted code; running the original template reports
 // them.
-type trial struct {
+type sandbox struct {
 	base   *template.Template // holds the functions and the callable templates
 	budget *budget
 }
@@ -23,9 +23,9 @@ const (
 	leaveFunction = "_leave"
 )
 
-// newTrial returns a sandbox for templates that use the given functions and call the given templates. It
+// newSandbox returns a sandbox for templates that use the given functions and call the given templates. It
 // instruments copies, so the callable templates are not modified. Runs fail once ctx is done.
-func newTrial(ctx context.Context, functions template.FuncMap, callable []*template.Template) (*trial, error) {
+func newSandbox(ctx context.Context, functions template.FuncMap, callable []*template.Template) (*sandbox, error) {
 	b := &budget{interrupted: ctx.Err}
 	base := template.New("").Option("missingkey=zero").Funcs(functions).Funcs(b.functions())
 	for _, t := range callable {
@@ -35,12 +35,12 @@ func newTrial(ctx context.Context, functions template.FuncMap, callable []*templ
 			return nil, err
 		}
 	}
-	return &trial{base: base, budget: b}, nil
+	return &sandbox{base: base, budget: b}, nil
 }
 
 // run executes the template text with data. It returns an error if the template exceeds a limit or the run
 // cannot be completed.
-func (t *trial) run(text string, data any) error {
+func (t *sandbox) run(text string, data any) error {
 	all, err := t.base.Clone()
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (t *trial) run(text string, data any) error {
 }
 
 // instrumentNew instruments the templates that the parsed text has defined or redefined.
-func (t *trial) instrumentNew(all []*template.Template) {
+func (t *sandbox) instrumentNew(all []*template.Template) {
 	for _, one := range all {
 		if known := t.base.Lookup(one.Name()); known == nil || known.Tree != one.Tree {
 			instrumentList(one.Root)

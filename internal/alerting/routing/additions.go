@@ -12,11 +12,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 )
 
-// ours matches only the alerts from the bundled rules.
-var ours = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + strings.Join(rulefile.Names, "|") + `"`}
+// bundledAlertMatchers matches only the alerts from the bundled rules.
+var bundledAlertMatchers = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + strings.Join(rulefile.Names, "|") + `"`}
 
-// prefix is prepended to receiver names and YAML anchors, so that they do not clash with those in the user's file.
-const prefix = "etcd-"
+// namePrefix is prepended to receiver names and YAML anchors, so that they do not clash with those in the user's file.
+const namePrefix = "etcd-"
 
 const additionsPreface = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
 # the same name in your file, and put the route before your own. None of it touches other alerts.
@@ -29,27 +29,27 @@ const inhibitionsPreface = `# Optional: add these to the inhibit_rules of your A
 // the bundled alerts, and the receivers, inhibition rules and templates that it needs. templates is the glob
 // pattern with which that Alertmanager finds the template files.
 func (d *Delivery) Additions(templates string) ([]byte, error) {
-	top, err := d.read()
+	top, err := d.parseConfig()
 	if err != nil {
 		return nil, err
 	}
 
-	route := yamlnode.Mapping("matchers", matchers(ours...))
+	route := yamlnode.Mapping("matchers", matchers(bundledAlertMatchers...))
 	route.Content = append(route.Content, yamlnode.Get(top, "route").Content...)
 	yamlnode.Descend(route, func(n *yaml.Node) {
 		n.HeadComment = "" // These comments apply only to the root route of a complete file.
 		switch {
 		case n.Kind == yaml.AliasNode:
-			n.Value = prefix + n.Value
+			n.Value = namePrefix + n.Value
 		case n.Anchor != "":
-			n.Anchor = prefix + n.Anchor
+			n.Anchor = namePrefix + n.Anchor
 		case yamlnode.Text(n, "receiver") != "":
-			yamlnode.Set(n, "receiver", prefix+yamlnode.Text(n, "receiver"))
+			yamlnode.Set(n, "receiver", namePrefix+yamlnode.Text(n, "receiver"))
 		}
 	})
 
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
-		yamlnode.Set(receiver, "name", prefix+yamlnode.Text(receiver, "name"))
+		yamlnode.Set(receiver, "name", namePrefix+yamlnode.Text(receiver, "name"))
 		for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
 			yamlnode.Set(email, "require_tls", true) // The user's file may override this default.
 		}
@@ -66,13 +66,13 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 // Mutes is like Additions, but for users who deliver the bundled alerts with their own routes and receivers.
 // Its route only discards the helper alerts, which exist to inhibit other alerts.
 func (d *Delivery) Mutes() ([]byte, error) {
-	top, err := d.read()
+	top, err := d.parseConfig()
 	if err != nil {
 		return nil, err
 	}
 
-	route := yamlnode.Mapping("matchers", matchers(append(slices.Clone(ours), `severity = "none"`)...), "receiver", prefix+"nobody")
-	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Sequence(yamlnode.Mapping("name", prefix+"nobody")),
+	route := yamlnode.Mapping("matchers", matchers(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...), "receiver", namePrefix+"nobody")
+	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Sequence(yamlnode.Mapping("name", namePrefix+"nobody")),
 		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
 	additions.HeadComment = additionsPreface
 	return yamlnode.Dump(additions)
@@ -81,7 +81,7 @@ func (d *Delivery) Mutes() ([]byte, error) {
 // Inhibitions returns only the inhibition rules. It replaces Mutes for rules rendered without helper alerts,
 // which need no route.
 func (d *Delivery) Inhibitions() ([]byte, error) {
-	top, err := d.read()
+	top, err := d.parseConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (d *Delivery) Inhibitions() ([]byte, error) {
 	return yamlnode.Dump(additions)
 }
 
-func (d *Delivery) read() (*yaml.Node, error) {
+func (d *Delivery) parseConfig() (*yaml.Node, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(d.Config, &doc); err != nil {
 		return nil, fmt.Errorf("parse the Alertmanager configuration: %w", err)

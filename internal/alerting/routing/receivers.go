@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// receivers removes the receivers of disabled channels and fills in the settings of the rest. In the bundled
+// configureReceivers removes the receivers of disabled channels and fills in the settings of the rest. In the bundled
 // file, "webhook" points to etcd-monitor itself, whereas alerts.webhook in the user's configuration points to
 // a third-party service.
-func (r *renderer) receivers() {
+func (r *renderer) configureReceivers() {
 	all := yamlnode.Get(r.top, "receivers")
 	var kept []*yaml.Node
 	for _, n := range yamlnode.Items(all) {
@@ -27,10 +27,10 @@ func (r *renderer) receivers() {
 				kept = append(kept, n)
 			}
 		case "webhook":
-			kept = append(kept, r.webhooks(n)...)
+			kept = append(kept, r.webhookReceivers(n)...)
 		default:
 			if r.enabled(name) {
-				r.receiver(name, n)
+				r.configureReceiver(name, n)
 				kept = append(kept, n)
 			}
 		}
@@ -38,12 +38,12 @@ func (r *renderer) receivers() {
 	all.Content = kept
 }
 
-func (r *renderer) receiver(name string, n *yaml.Node) {
+func (r *renderer) configureReceiver(name string, n *yaml.Node) {
 	c := yamlnode.Items(yamlnode.Get(n, name+"_configs"))[0]
 	switch name {
 	case "pagerduty":
 		p := r.alerts.PagerDuty
-		yamlnode.Set(c, "routing_key_file", r.file(p.KeyFile, "alerts.pagerduty.integration_key", "pagerduty_key", p.Key))
+		yamlnode.Set(c, "routing_key_file", r.secretFile(p.KeyFile, "alerts.pagerduty.integration_key", "pagerduty_key", p.Key))
 	case "slack":
 		s := r.alerts.Slack
 		yamlnode.Drop(c, "channel")
@@ -59,15 +59,15 @@ func (r *renderer) receiver(name string, n *yaml.Node) {
 	}
 }
 
-// webhooks creates the receivers for the webhook and console channels by copying the bundled webhook receiver.
-func (r *renderer) webhooks(shipped *yaml.Node) []*yaml.Node {
+// webhookReceivers creates the receivers for the webhook and console channels by copying the bundled webhook receiver.
+func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 	var made []*yaml.Node
 	if w := r.alerts.Webhook; w.Enabled {
-		n := yamlnode.Clone(shipped)
+		n := yamlnode.Clone(bundled)
 		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]
 		yamlnode.Drop(c, "url", "http_config")
 		c.HeadComment, c.Content[0].HeadComment = "", ""
-		yamlnode.Set(c, "url_file", r.file("", "alerts.webhook.url", "webhook_url", w.URL))
+		yamlnode.Set(c, "url_file", r.secretFile("", "alerts.webhook.url", "webhook_url", w.URL))
 		if h := r.headers(); h != nil {
 			yamlnode.Set(c, "http_config", h)
 		}
@@ -75,7 +75,7 @@ func (r *renderer) webhooks(shipped *yaml.Node) []*yaml.Node {
 	}
 
 	if r.alerts.Console.Enabled {
-		n := yamlnode.Clone(shipped)
+		n := yamlnode.Clone(bundled)
 		yamlnode.Set(n, "name", "console")
 		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]
 		yamlnode.Set(c, "url", strings.TrimSuffix(r.o.ConsoleURL, "/")+"/api/v1/alerts/webhook")
@@ -89,9 +89,9 @@ func (r *renderer) webhooks(shipped *yaml.Node) []*yaml.Node {
 	return made
 }
 
-// authorization splits an Authorization header into the type and credentials for Alertmanager's authorization
+// splitAuthorization splits an Authorization header into the type and credentials for Alertmanager's authorization
 // setting. ok is false for other headers, and for a value without a type.
-func authorization(name string, value config.Secret) (kind, credentials string, ok bool) {
+func splitAuthorization(name string, value config.Secret) (kind, credentials string, ok bool) {
 	kind, credentials, ok = strings.Cut(value.Reveal(), " ")
 	return kind, credentials, ok && strings.EqualFold(name, "authorization")
 }
@@ -105,12 +105,12 @@ func (r *renderer) headers() *yaml.Node {
 	out, others := yamlnode.Mapping(), yamlnode.Mapping()
 	for _, name := range slices.Sorted(maps.Keys(h)) {
 		key := "alerts.webhook.headers." + name
-		if kind, credentials, ok := authorization(name, h[name]); ok {
-			file := r.file("", key, "webhook_credentials", config.Secret(credentials))
+		if kind, credentials, ok := splitAuthorization(name, h[name]); ok {
+			file := r.secretFile("", key, "webhook_credentials", config.Secret(credentials))
 			yamlnode.Set(out, "authorization", yamlnode.Mapping("type", kind, "credentials_file", file))
 			continue
 		}
-		file := r.file("", key, "webhook_header_"+strings.ToLower(name), h[name])
+		file := r.secretFile("", key, "webhook_header_"+strings.ToLower(name), h[name])
 		yamlnode.Set(others, name, yamlnode.Mapping("files", yamlnode.List(file)))
 	}
 	if len(others.Content) > 0 {

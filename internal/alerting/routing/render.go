@@ -61,15 +61,15 @@ func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 	r := &renderer{top: doc.Content[0], alerts: a, o: o, secrets: map[string]config.Secret{}}
 	required := requirements(a)
 	doc.HeadComment, r.top.HeadComment, r.top.Content[0].HeadComment = withRequirements(preface, required), "", ""
-	if err := labelRoutes(r.top, o.Site); err != nil {
+	if err := applySiteLabels(r.top, o.Site); err != nil {
 		return nil, fmt.Errorf("alertmanager.yml: %w", err)
 	}
 
-	r.global()
-	r.routes()
-	r.receivers()
-	if len(r.inline) > 0 {
-		return nil, fmt.Errorf("%w (%s)", ErrSecrets, strings.Join(r.inline, ", "))
+	r.configureGlobal()
+	r.configureRoutes()
+	r.configureReceivers()
+	if len(r.inlineSecretKeys) > 0 {
+		return nil, fmt.Errorf("%w (%s)", ErrSecrets, strings.Join(r.inlineSecretKeys, ", "))
 	}
 	out, err := yamlnode.Dump(&doc)
 	if err != nil {
@@ -86,23 +86,23 @@ const preface = `# Alertmanager configuration for etcd-monitor's alerts. Do not 
 
 // renderer edits the YAML tree of the bundled Alertmanager configuration.
 type renderer struct {
-	top     *yaml.Node
-	alerts  config.Alerts
-	o       Options
-	secrets map[string]config.Secret
-	inline  []string // configuration keys whose inline secret has no file
+	top              *yaml.Node
+	alerts           config.Alerts
+	o                Options
+	secrets          map[string]config.Secret
+	inlineSecretKeys []string // configuration keys whose inline secret has no file
 }
 
-// file returns the path of the file that holds a secret. If no path is given, it chooses one in SecretsDir
+// secretFile returns the path of the file that holds a secret. If no path is given, it chooses one in SecretsDir
 // and records the secret to be written there. It returns "" if the secret or SecretsDir is empty.
-func (r *renderer) file(given, key, name string, secret config.Secret) string {
+func (r *renderer) secretFile(given, key, name string, secret config.Secret) string {
 	switch {
 	case given != "":
 		return given
 	case secret == "":
 		return ""
 	case r.o.SecretsDir == "":
-		r.inline = append(r.inline, key)
+		r.inlineSecretKeys = append(r.inlineSecretKeys, key)
 		return ""
 	}
 	path := filepath.Join(r.o.SecretsDir, name)
@@ -135,7 +135,7 @@ func (r *renderer) catchAll() string {
 	return "nobody"
 }
 
-func (r *renderer) global() {
+func (r *renderer) configureGlobal() {
 	g := yamlnode.Get(r.top, "global")
 	e := r.alerts.Email
 	yamlnode.Drop(g, "smtp_auth_username", "smtp_auth_password_file")
@@ -145,7 +145,7 @@ func (r *renderer) global() {
 		yamlnode.Set(g, "smtp_from", e.From)
 		if e.Username != "" {
 			yamlnode.Set(g, "smtp_auth_username", e.Username)
-			yamlnode.Set(g, "smtp_auth_password_file", r.file(e.PasswordFile, "alerts.email.password", "smtp_password", e.Password))
+			yamlnode.Set(g, "smtp_auth_password_file", r.secretFile(e.PasswordFile, "alerts.email.password", "smtp_password", e.Password))
 		}
 		if !e.RequireTLS {
 			yamlnode.Set(g, "smtp_require_tls", false)
@@ -156,7 +156,7 @@ func (r *renderer) global() {
 
 	s := r.alerts.Slack
 	if s.Enabled {
-		yamlnode.Set(g, "slack_api_url_file", r.file(s.URLFile, "alerts.slack.webhook_url", "slack_url", s.URL))
+		yamlnode.Set(g, "slack_api_url_file", r.secretFile(s.URLFile, "alerts.slack.webhook_url", "slack_url", s.URL))
 	} else {
 		yamlnode.Drop(g, "slack_api_url_file")
 	}
@@ -166,16 +166,16 @@ func (r *renderer) global() {
 	}
 }
 
-func (r *renderer) routes() {
+func (r *renderer) configureRoutes() {
 	top := yamlnode.Get(r.top, "route")
 	yamlnode.Set(top, "receiver", r.catchAll())
-	yamlnode.Set(top, "group_interval", duration(r.alerts.DedupWindow))
+	yamlnode.Set(top, "group_interval", formatDuration(r.alerts.DedupWindow))
 	if r.alerts.RepeatInterval > 0 {
-		yamlnode.Set(top, "repeat_interval", duration(r.alerts.RepeatInterval))
+		yamlnode.Set(top, "repeat_interval", formatDuration(r.alerts.RepeatInterval))
 	}
 	for _, route := range yamlnode.Items(yamlnode.Get(top, "routes")) {
 		if yamlnode.Text(route, "receiver") == "watchdog" {
-			yamlnode.Set(route, "receiver", r.watchdog())
+			yamlnode.Set(route, "receiver", r.watchdogReceiver())
 		}
 		severity := severityOf(route)
 		if severity == "" {
@@ -188,14 +188,14 @@ func (r *renderer) routes() {
 			yamlnode.Drop(route, "group_interval")
 		}
 		if severity == "info" {
-			yamlnode.Set(route, "group_interval", duration(max(30*time.Minute, r.alerts.DedupWindow)))
+			yamlnode.Set(route, "group_interval", formatDuration(max(30*time.Minute, r.alerts.DedupWindow)))
 		}
-		r.channels(route, r.alerts.Routes[severity])
+		r.setRouteChannels(route, r.alerts.Routes[severity])
 	}
 }
 
-// watchdog returns the name of the receiver for the watchdog alert.
-func (r *renderer) watchdog() string {
+// watchdogReceiver returns the name of the receiver for the watchdog alert.
+func (r *renderer) watchdogReceiver() string {
 	switch {
 	case r.alerts.WatchdogFile != "":
 		return "watchdog"
@@ -217,8 +217,8 @@ func severityOf(route *yaml.Node) string {
 	return ""
 }
 
-// channels makes a per-severity route deliver to the given channels, or to the catch-all receiver if there are none.
-func (r *renderer) channels(route *yaml.Node, channels []string) {
+// setRouteChannels makes a per-severity route deliver to the given channels, or to the catch-all receiver if there are none.
+func (r *renderer) setRouteChannels(route *yaml.Node, channels []string) {
 	if len(channels) == 0 {
 		channels = []string{r.catchAll()}
 	}
@@ -237,8 +237,8 @@ func (r *renderer) channels(route *yaml.Node, channels []string) {
 	}
 }
 
-// duration formats d for Alertmanager, using the largest unit that divides it evenly.
-func duration(d time.Duration) string {
+// formatDuration formats d for Alertmanager, using the largest unit that divides it evenly.
+func formatDuration(d time.Duration) string {
 	for _, u := range []struct {
 		unit time.Duration
 		name string

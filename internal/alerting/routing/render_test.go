@@ -60,7 +60,7 @@ func everything() config.Alerts {
 }
 
 // A configuration with the values of the default file results in that file.
-func TestAlertmanagerIsTheDefault(t *testing.T) {
+func TestRenderWithDefaultsMatchesBundledFile(t *testing.T) {
 	got, err := routing.Render(bundled, everything(), routing.Options{ConsoleURL: "http://etcd-monitor.example.com:8080"})
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestAlertmanagerIsTheDefault(t *testing.T) {
 	}
 }
 
-func TestGroupIntervals(t *testing.T) {
+func TestGroupIntervalFollowsDedupWindow(t *testing.T) {
 	for name, c := range map[string]struct{ config, critical, warning string }{
 		"unset":              {config: "{}", critical: "1m", warning: "5m"},
 		"the example":        {config: read(t, "../../../config.example.yaml"), critical: "1m", warning: "5m"},
@@ -163,7 +163,7 @@ func only(channel string) func(*config.Alerts) {
 
 // Alertmanager accepts the rendered configuration. It sends alerts only to
 // enabled channels, and contains no secrets.
-func TestAlertmanagerOfAConfiguration(t *testing.T) {
+func TestRenderedConfigRoutesToEnabledChannels(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	amtool := buildtest.Tool(t, "amtool")
@@ -212,7 +212,7 @@ func TestAlertmanagerOfAConfiguration(t *testing.T) {
 }
 
 // A secret without a file is rejected, and the error names its key.
-func TestAlertmanagerTakesNoSecrets(t *testing.T) {
+func TestRenderRejectsInlineSecretsWithoutDir(t *testing.T) {
 	a := everything()
 	renderings["secrets in the configuration"].change(&a)
 	_, err := routing.Render(bundled, a, routing.Options{})

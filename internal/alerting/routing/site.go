@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// labelRoutes replaces the cluster label with the site's labels in the group_by lists, inhibition rules and
+// applySiteLabels replaces the cluster label with the site's labels in the group_by lists, inhibition rules and
 // templates of the bundled Alertmanager configuration.
-func labelRoutes(top *yaml.Node, site promql.Site) error {
+func applySiteLabels(top *yaml.Node, site promql.Site) error {
 	var identity []*yaml.Node
 	for _, label := range site.Identity() {
 		identity = append(identity, yamlnode.Of(label))

@@ -19,7 +19,7 @@ func requirements(a config.Alerts) []string {
 	if a.Webhook.Enabled {
 		all = append(all, "alerts.webhook requires Alertmanager 0.26"+refused+"url_file.")
 		for name, value := range a.Webhook.Headers {
-			if _, _, ok := authorization(name, value); !ok {
+			if _, _, ok := splitAuthorization(name, value); !ok {
 				all = append(all, "alerts.webhook.headers requires Alertmanager 0.28"+refused+"http_headers.")
 				break
 			}

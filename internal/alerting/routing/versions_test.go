@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-func TestSettingsNameTheirAlertmanager(t *testing.T) {
+func TestRenderListsRequiredAlertmanagerVersions(t *testing.T) {
 	hook := func(header string, value config.Secret) config.Alerts {
 		headers := map[string]config.Secret{header: value}
 		return config.Alerts{Webhook: config.Webhook{Enabled: true, URL: "http://localhost:1", Headers: headers}}

@@ -9,10 +9,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// packagedConfig is the exporter's configuration path in the commands that the bundled alerts suggest.
+// defaultConfigPath is the exporter's configuration path in the commands that the bundled alerts suggest.
 // Without a configuration file, a command run on the wrong host would report on whatever is listening at the
 // default endpoint.
-const packagedConfig = "/etc/etcd-monitor/etcd-monitor.yml"
+const defaultConfigPath = "/etc/etcd-monitor/etcd-monitor.yml"
 
 // The commands in the bundled alerts fetch the exporter's events from this URL and path.
 const (
@@ -20,13 +20,13 @@ const (
 	eventsPath         = "/api/v1/events"
 )
 
-// notPlain matches characters that may be special in YAML or in a template. A colon is special only before a
+// specialChars matches characters that may be special in YAML or in a template. A colon is special only before a
 // space, so only a trailing colon is matched: spaces inside the word are escaped.
-var notPlain = regexp.MustCompile(`[^\w/.:-]+|:$`)
+var specialChars = regexp.MustCompile(`[^\w/.:-]+|:$`)
 
 // withConfigFile replaces the configuration path in the commands that the alerts suggest.
 func withConfigFile(rules []byte, path string) []byte {
-	return replaceWord(rules, packagedConfig, path)
+	return replaceWord(rules, defaultConfigPath, path)
 }
 
 // withExporterURL replaces the exporter's URL in the commands that the alerts suggest.
@@ -37,7 +37,7 @@ func withExporterURL(rules []byte, base string) []byte {
 // replaceWord replaces an argument in the alerts' commands. It escapes the replacement so that the shell,
 // YAML and templates all treat it as literal text.
 func replaceWord(rules []byte, old, replacement string) []byte {
-	word := notPlain.ReplaceAllStringFunc(display.ShellQuote(replacement), func(text string) string {
+	word := specialChars.ReplaceAllStringFunc(display.ShellQuote(replacement), func(text string) string {
 		var escaped []byte
 		for _, b := range []byte(text) {
 			escaped = fmt.Appendf(escaped, `\x%02x`, b)

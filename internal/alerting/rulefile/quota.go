@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// noQuota is the placeholder expression in the apiserver rules that Quotas.Apply replaces.
-const noQuota = "vector(0)"
+// quotaPlaceholder is the placeholder expression in the apiserver rules that Quotas.Apply replaces.
+const quotaPlaceholder = "vector(0)"
 
 // minQuota is the smallest accepted quota, in bytes. It is below any real quota, but high enough to catch a
 // size given without a unit.
@@ -50,7 +50,7 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 	if len(q) == 0 {
 		return nil, errors.New("no quota was specified")
 	}
-	if bytes.Count(text, []byte(" "+noQuota+"\n")) != 1 {
+	if bytes.Count(text, []byte(" "+quotaPlaceholder+"\n")) != 1 {
 		return nil, errors.New("only the apiserver rules accept a quota")
 	}
 
@@ -58,17 +58,17 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 	for _, cluster := range slices.Sorted(maps.Keys(q)) {
 		expr := fmt.Sprintf("vector(%d)", q[cluster])
 		if cluster != "" {
-			expr = ofCluster(expr, cluster)
+			expr = labelQuota(expr, cluster)
 		}
 		series = append(series, expr)
 	}
-	return bytes.Replace(text, []byte(" "+noQuota+"\n"), []byte(" "+strings.Join(series, " or ")+"\n"), 1), nil
+	return bytes.Replace(text, []byte(" "+quotaPlaceholder+"\n"), []byte(" "+strings.Join(series, " or ")+"\n"), 1), nil
 }
 
-// ofCluster wraps a quota expression so that its `name` label holds the cluster's name. It also sets the
+// labelQuota wraps a quota expression so that its `name` label holds the cluster's name. It also sets the
 // `cluster` label, which released versions used for this, but only if the targets have that label. Otherwise
 // it would override an external label with the same name.
-func ofCluster(quota, cluster string) string {
+func labelQuota(quota, cluster string) string {
 	// Escape $, which label_replace would treat as a reference to a capture group.
 	named := fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, quota, strings.ReplaceAll(cluster, "$", "$$"))
 	labelled := fmt.Sprintf(`label_replace(%s, "cluster", "$1", "name", "(.+)")`, named)

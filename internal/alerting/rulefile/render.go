@@ -42,9 +42,9 @@ type Options struct {
 
 // Render returns a rule file for Prometheus.
 func Render(files fs.FS, name string, o Options) ([]byte, error) {
-	text, err := bundled(files, name)
+	text, err := readBundled(files, name)
 	if !o.Site.IsDefault() || o.StatusPage != "" {
-		text, err = forSite(files, name, o.Site, o.StatusPage)
+		text, err = renderForSite(files, name, o.Site, o.StatusPage)
 	}
 	if err == nil && o.NoHelpers {
 		text, err = withoutHelpers(text, o.Watchdog)
@@ -73,7 +73,7 @@ func FileName(name string) string {
 	}[name]
 }
 
-func bundled(files fs.FS, name string) ([]byte, error) {
+func readBundled(files fs.FS, name string) ([]byte, error) {
 	if FileName(name) == "" {
 		return nil, fmt.Errorf("unknown rule set %q: use one of %s", name, strings.Join(Names, ", "))
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// limited maps each configurable limit to the native rules that use it. A rule is identified by its recorded
+// rulesByLimit maps each configurable limit to the native rules that use it. A rule is identified by its recorded
 // series, or by its alert name and severity.
-var limited = map[string][]string{
+var rulesByLimit = map[string][]string{
 	config.ThresholdMaxLeaderChangesPerHour: {"EtcdServerLeaderFlapping warning"},
 	config.ThresholdMaxPendingProposals:     {"EtcdServerProposalsPending warning"},
 	config.ThresholdDBQuotaRatioWarning:     {"EtcdServerDatabaseNearQuota warning"},
@@ -45,8 +45,8 @@ func Form(files fs.FS, name string) ([]byte, error) {
 	return yamlnode.Dump(top)
 }
 
-// forSite returns a rule file with the labels and limits of a site.
-func forSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
+// renderForSite returns a rule file with the labels and limits of a site.
+func renderForSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
 	top, err := readForm(files, name)
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func forSite(files fs.FS, name string, site promql.Site, statusPage string) ([]b
 }
 
 func readForm(files fs.FS, name string) (*yaml.Node, error) {
-	source, err := bundled(files, name)
+	source, err := readBundled(files, name)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func readForm(files fs.FS, name string) (*yaml.Node, error) {
 	top := doc.Content[0]
 	for _, group := range yamlnode.Items(yamlnode.Get(top, "groups")) {
 		for _, rule := range yamlnode.Items(yamlnode.Get(group, "rules")) {
-			if err := errors.Join(formExpression(name, rule), formAnnotations(name, rule)); err != nil {
+			if err := errors.Join(parameterizeExpr(name, rule), parameterizeAnnotations(name, rule)); err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", FileName(name), rule.Line, err)
 			}
 		}
@@ -89,14 +89,14 @@ func readForm(files fs.FS, name string) (*yaml.Node, error) {
 	return top, nil
 }
 
-func formExpression(name string, rule *yaml.Node) (err error) {
+func parameterizeExpr(name string, rule *yaml.Node) (err error) {
 	id := yamlnode.Text(rule, "record")
 	if id == "" {
 		id = yamlnode.Text(rule, "alert") + " " + yamlnode.Text(yamlnode.Get(rule, "labels"), "severity")
 	}
 	options := promql.Options{Native: name == Native, Limits: map[string]float64{}}
 	for _, limit := range config.NativeLimits() {
-		if slices.Contains(limited[limit.Name], id) {
+		if slices.Contains(rulesByLimit[limit.Name], id) {
 			options.Limits[limit.Name] = limit.Value
 		}
 	}
@@ -107,7 +107,7 @@ func formExpression(name string, rule *yaml.Node) (err error) {
 	return err
 }
 
-func formAnnotations(name string, rule *yaml.Node) (err error) {
+func parameterizeAnnotations(name string, rule *yaml.Node) (err error) {
 	annotations := yamlnode.Get(rule, "annotations")
 	if annotations == nil {
 		return nil

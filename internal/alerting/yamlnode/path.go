@@ -7,8 +7,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// maxKey is the maximum number of characters of a key that are included in a path.
-const maxKey = 100
+// maxKeyLen is the maximum number of characters of a key that are included in a path.
+const maxKeyLen = 100
 
 // Each calls do with every key of a mapping, its value and its path.
 func Each(n *yaml.Node, path string, do func(k, v *yaml.Node, path string)) {
@@ -40,8 +40,8 @@ func Walk(n *yaml.Node, kind yaml.Kind, path, key string, do func(n *yaml.Node, 
 
 // KeyPath appends key to a dotted path, truncating the key if it is very long.
 func KeyPath(path, key string) string {
-	if len(key) > maxKey {
-		key = fmt.Sprintf("%.*s...", maxKey, key)
+	if len(key) > maxKeyLen {
+		key = fmt.Sprintf("%.*s...", maxKeyLen, key)
 	}
 	if path == "" {
 		return key
