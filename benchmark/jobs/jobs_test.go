@@ -37,9 +37,9 @@ func pushTarget(t *testing.T) (string, <-chan pushed) {
 	return s.URL, seen
 }
 
-// TestScheduledBenchmarks tests that clusters are benchmarked in turn, never
+// TestScheduledBenchmarksRunSequentially tests that clusters are benchmarked in turn, never
 // concurrently, with the safety limits, and that results are pushed.
-func TestScheduledBenchmarks(t *testing.T) {
+func TestScheduledBenchmarksRunSequentially(t *testing.T) {
 	url, seen := pushTarget(t)
 	clusters := []config.Cluster{{Name: "a"}, {Name: "b"}}
 	b := New(slog.New(slog.DiscardHandler), nil, func() []config.Cluster { return clusters })
