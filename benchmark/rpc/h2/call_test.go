@@ -56,7 +56,7 @@ func unconnected(e *cannedPeer) *conn {
 }
 
 // Requests that are too large for one write are sent in several.
-func TestSeveralWrites(t *testing.T) {
+func TestFlushSendsRequestsLargerThanOneWrite(t *testing.T) {
 	e := &cannedPeer{}
 	c := unconnected(e)
 	for _, call := range calls(5) {

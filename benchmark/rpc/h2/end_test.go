@@ -24,7 +24,7 @@ func limit(d time.Duration) func(*rpc.Target) {
 
 // After GOAWAY, the server finishes the calls that it has accepted. The others
 // end as unsent, and so do later ones.
-func TestGoAway(t *testing.T) {
+func TestGoAwayLetsAcceptedCallsFinish(t *testing.T) {
 	away := make(chan struct{})
 	c := dial(t, scripted(t, func(p *peer) {
 		first, second := p.request(), p.request()
@@ -60,7 +60,7 @@ func TestGoAway(t *testing.T) {
 	}
 }
 
-func TestGoAwayWithoutCalls(t *testing.T) {
+func TestGoAwayClosesIdleConnection(t *testing.T) {
 	c := dial(t, scripted(t, func(p *peer) {
 		p.answer(p.request(), "ok")
 		p.must(p.WriteGoAway(1, http2.ErrCodeEnhanceYourCalm, nil))
@@ -73,7 +73,7 @@ func TestGoAwayWithoutCalls(t *testing.T) {
 }
 
 // If a call ends in Flush, a blocked Receive returns it.
-func TestReceiveIsWoken(t *testing.T) {
+func TestFlushWakesBlockedReceive(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := dial(t, scripted(t, func(p *peer) {
 			p.must(p.WriteGoAway(p.request(), http2.ErrCodeNo, nil))
@@ -108,7 +108,7 @@ func TestReceiveIsWoken(t *testing.T) {
 }
 
 // When a connection is lost, its calls end. Those that were still queued end as unsent.
-func TestConnectionBreaks(t *testing.T) {
+func TestBrokenConnectionFailsAllCalls(t *testing.T) {
 	for name, test := range map[string]struct {
 		end  func(p *peer)
 		text string
@@ -134,7 +134,7 @@ func TestConnectionBreaks(t *testing.T) {
 
 // Close ends Receive and the remaining calls. It may be called from any
 // goroutine, and repeatedly.
-func TestClose(t *testing.T) {
+func TestCloseFailsPendingCalls(t *testing.T) {
 	c := dial(t, scripted(t, (*peer).linger), nil)
 	for _, call := range calls(3) {
 		c.Send(call)
@@ -159,7 +159,7 @@ func TestClose(t *testing.T) {
 
 // A call without a response times out, and its stream is cancelled. A late
 // response is ignored.
-func TestDeadline(t *testing.T) {
+func TestCallTimesOutAndCancelsStream(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const timeout = 5 * time.Second
 		cancelled := make(chan http2.ErrCode, 1)
@@ -190,7 +190,7 @@ func TestDeadline(t *testing.T) {
 }
 
 // Calls also time out in the queue, and while they wait for a window.
-func TestDeadlineOfWaitingCalls(t *testing.T) {
+func TestQueuedAndBlockedCallsTimeOut(t *testing.T) {
 	const timeout = 5 * time.Second
 	for name, setting := range map[string]http2.Setting{
 		"in the queue": {ID: http2.SettingMaxConcurrentStreams, Val: 0},
@@ -224,7 +224,7 @@ func TestDeadlineOfWaitingCalls(t *testing.T) {
 
 // The server may notice the timeout of a call first. grpc-go then resets the stream and cancels its handler,
 // whose status can arrive before the reset.
-func TestServerCancelsLate(t *testing.T) {
+func TestCancelAfterTimeoutIsDeadlineExceeded(t *testing.T) {
 	for name, cancel := range map[string]func(*peer, uint32){
 		"reset":  reset(http2.ErrCodeCancel),
 		"status": func(p *peer, id uint32) { p.headers(id, true, slices.Concat(opening, []string{"grpc-status", "1"})...) },
@@ -245,7 +245,7 @@ func TestServerCancelsLate(t *testing.T) {
 	}
 }
 
-func TestNoDeadline(t *testing.T) {
+func TestCallSucceedsWithoutTimeout(t *testing.T) {
 	c := dial(t, scripted(t, (*peer).serve), limit(0))
 	if got := do(t, c, call())[0]; got.Code != codes.OK {
 		t.Errorf("%s %q", got.Code, got.Message)
@@ -253,7 +253,7 @@ func TestNoDeadline(t *testing.T) {
 }
 
 // A peer that has disappeared does not answer pings; one that is only slow does.
-func TestPings(t *testing.T) {
+func TestPingsDetectDeadPeerButNotSlowPeer(t *testing.T) {
 	// Silence counts from the first tick after the last data.
 	for name, test := range map[string]struct {
 		engine  Engine
@@ -298,7 +298,7 @@ func TestPings(t *testing.T) {
 
 // The peer's pings are answered while calls are in flight, at the next tick at
 // the latest.
-func TestPeersPings(t *testing.T) {
+func TestPeerPingsAreAcknowledged(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := dial(t, scripted(t, func(p *peer) {
 			id := p.request()
@@ -321,7 +321,7 @@ func TestPeersPings(t *testing.T) {
 }
 
 // When all stream IDs are used up, the connection ends after its last call.
-func TestStreamIDsExhausted(t *testing.T) {
+func TestConnectionEndsWhenStreamIDsRunOut(t *testing.T) {
 	c := dial(t, scripted(t, (*peer).serve), nil)
 	c.nextStreamID = maxStreamID - 2
 	for _, got := range do(t, c, calls(3)...) {
@@ -335,7 +335,7 @@ func TestStreamIDsExhausted(t *testing.T) {
 }
 
 // Calls may be sent and received by different goroutines.
-func TestConcurrentUse(t *testing.T) {
+func TestConcurrentSendAndReceive(t *testing.T) {
 	c := dial(t, scripted(t, (*peer).serve), nil)
 	const total = 5000
 	free := make(chan *rpc.Call, 32)

@@ -159,7 +159,7 @@ func TestEnginesAgreeOnLatency(t *testing.T) {
 }
 
 // Receive appends to a list that already has calls, and still reports the end of the connection.
-func TestEnginesAppend(t *testing.T) {
+func TestReceiveAppendsInBothEngines(t *testing.T) {
 	_, url := grpcServer(t, echoKV)
 	for _, e := range engines() {
 		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: url, Timeout: time.Minute, InFlight: 1})

@@ -41,7 +41,7 @@ func roundTrip(t *testing.T, c rpc.Conn) {
 	}
 }
 
-func TestEtcd(t *testing.T) {
+func TestRoundTripToEtcdWithAndWithoutTLS(t *testing.T) {
 	suite.Integration(t)
 	for name, o := range map[string]etcdtest.TLS{
 		"plain": {}, "TLS": {Client: true}, "mutual TLS": {Client: true, ClientAuth: true},
@@ -53,7 +53,7 @@ func TestEtcd(t *testing.T) {
 	}
 }
 
-func TestErrorsOfEtcd(t *testing.T) {
+func TestCallReturnsEtcdErrorCodeAndMessage(t *testing.T) {
 	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	c := dial(t, cl.Endpoints()[0], nil)
@@ -72,7 +72,7 @@ func authenticate(t *testing.T, cl *etcdtest.Cluster, name, password string) str
 }
 
 // Calls have the current token, which may change on an open connection.
-func TestAuth(t *testing.T) {
+func TestCallsSendCurrentAuthToken(t *testing.T) {
 	suite.Integration(t)
 	const password = "secret"
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: password}})
@@ -100,7 +100,7 @@ func TestAuth(t *testing.T) {
 	}
 }
 
-func TestTLSFailures(t *testing.T) {
+func TestDialReportsTLSErrors(t *testing.T) {
 	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true}})
 	noCertificate := cl.TLSConfig()
@@ -128,7 +128,7 @@ func TestTLSFailures(t *testing.T) {
 }
 
 // Dial fails if the server does not negotiate HTTP/2.
-func TestTLSWithoutHTTP2(t *testing.T) {
+func TestDialFailsIfTLSDoesNotNegotiateHTTP2(t *testing.T) {
 	s := httptest.NewUnstartedServer(http.NotFoundHandler())
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.StartTLS()
@@ -149,7 +149,7 @@ func TestTLSWithoutHTTP2(t *testing.T) {
 }
 
 // Connections survive a freeze of their member, and end when it is stopped or killed.
-func TestMemberFails(t *testing.T) {
+func TestConnectionSurvivesFreezeButNotExit(t *testing.T) {
 	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	m := cl.Member(0)

@@ -72,7 +72,7 @@ func echo(t *testing.T, c rpc.Conn, largest int) {
 	}
 }
 
-func TestWindows(t *testing.T) {
+func TestCallsSucceedWithSmallWindowUpdates(t *testing.T) {
 	for name, test := range map[string]struct {
 		by      uint32
 		largest int
@@ -88,7 +88,7 @@ func TestWindows(t *testing.T) {
 }
 
 // Calls share the connection's window. If it is used up, they wait for a window update.
-func TestWindowOfConnection(t *testing.T) {
+func TestCallsShareConnectionWindow(t *testing.T) {
 	const each = 40000 // two calls do not fit into 65535 bytes
 	c := dial(t, scripted(t, func(p *peer) {
 		p.request()
@@ -118,7 +118,7 @@ func TestWindowOfConnection(t *testing.T) {
 
 // A change of the initial window applies to open streams, too, whose windows may
 // become negative.
-func TestInitialWindowChanges(t *testing.T) {
+func TestInitialWindowChangeAppliesToOpenStreams(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := dial(t, scripted(t, func(p *peer) {
 			sent := 0
@@ -154,7 +154,7 @@ func TestInitialWindowChanges(t *testing.T) {
 }
 
 // Frames are as large as the peer allows.
-func TestFrameSize(t *testing.T) {
+func TestDataFramesUsePeerMaxFrameSize(t *testing.T) {
 	sizes := make(chan int, 100)
 	c := dial(t, scripted(t, func(p *peer) {
 		p.must(p.WriteWindowUpdate(0, 1<<24))
@@ -180,7 +180,7 @@ func TestFrameSize(t *testing.T) {
 }
 
 // A header block that is larger than a frame is split.
-func TestLongToken(t *testing.T) {
+func TestLongTokenIsSplitAcrossFrames(t *testing.T) {
 	token := strings.Repeat("~", 40000)
 	got := make(chan string, 1)
 	c := dial(t, scripted(t, func(p *peer) {
@@ -202,7 +202,7 @@ func TestLongToken(t *testing.T) {
 }
 
 // A response may be larger than the windows, because they are renewed.
-func TestLargeResponse(t *testing.T) {
+func TestResponseMayExceedFlowControlWindows(t *testing.T) {
 	const size = connWindow + 3<<20 + 12345
 	want := pattern(size)
 	c := dial(t, scripted(t, func(p *peer) {
@@ -233,7 +233,7 @@ func TestLargeResponse(t *testing.T) {
 }
 
 // Calls beyond the peer's limit are queued. A limit of 0 queues all.
-func TestMaxConcurrentStreams(t *testing.T) {
+func TestCallsQueueBeyondMaxConcurrentStreams(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := dial(t, scripted(t, func(p *peer) {
 			p.must(p.WritePing(false, [8]byte{}))
@@ -274,7 +274,7 @@ func TestMaxConcurrentStreams(t *testing.T) {
 }
 
 // The HPACK table is no larger than the peer allows.
-func TestHeaderTableSize(t *testing.T) {
+func TestEncoderRespectsPeerHeaderTableSize(t *testing.T) {
 	for _, size := range []uint32{0, 33, 100, 300, 1 << 20} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			c := dial(t, scripted(t, func(p *peer) {
@@ -301,7 +301,7 @@ func TestHeaderTableSize(t *testing.T) {
 }
 
 // The peer decodes the headers of each call correctly, whatever was sent before.
-func TestHeadersOfCalls(t *testing.T) {
+func TestRequestHeadersFollowMethodAndToken(t *testing.T) {
 	type seen struct{ path, token string }
 	got := make(chan seen, 1)
 	var token string
@@ -337,7 +337,7 @@ func TestHeadersOfCalls(t *testing.T) {
 }
 
 // The same header block has another meaning after the table has changed.
-func TestHeadersOfResponses(t *testing.T) {
+func TestResponseHeadersFollowHPACKTableChanges(t *testing.T) {
 	c := dial(t, scripted(t, func(p *peer) {
 		for _, status := range []string{"0", "", "", "5", "", ""} {
 			id := p.request()
@@ -359,7 +359,7 @@ func TestHeadersOfResponses(t *testing.T) {
 }
 
 // Requests that are too large for one write are sent without waiting for a response.
-func TestLargeRequests(t *testing.T) {
+func TestLargeRequestsArePipelined(t *testing.T) {
 	c := dial(t, scripted(t, func(p *peer) {
 		p.must(p.WriteWindowUpdate(0, 1<<30))
 		p.answer(p.request(), "ok")

@@ -72,7 +72,7 @@ func expectEcho(t *testing.T, got *rpc.Call) {
 }
 
 // Calls of all sizes work with all settings of a grpc-go server.
-func TestGRPCServers(t *testing.T) {
+func TestCallsWorkWithVariousGRPCServerOptions(t *testing.T) {
 	var batches [][]*rpc.Call
 	for _, size := range []int{0, 100, 20000, 300000} {
 		batch := reads(t, 30, size)
@@ -105,7 +105,7 @@ func TestGRPCServers(t *testing.T) {
 }
 
 // Codes and messages are decoded correctly.
-func TestGRPCCodes(t *testing.T) {
+func TestGRPCStatusIsDecoded(t *testing.T) {
 	_, url := grpcServer(t, func(_ context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
 		return nil, status.Error(codes.Code(r.Limit), string(r.Key))
 	})
@@ -126,7 +126,7 @@ func TestGRPCCodes(t *testing.T) {
 }
 
 // The server receives the timeout and the token of a call.
-func TestGRPCMetadata(t *testing.T) {
+func TestGRPCServerReceivesTimeoutAndToken(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		type seen struct {
 			left  time.Duration
@@ -158,7 +158,7 @@ func TestGRPCMetadata(t *testing.T) {
 }
 
 // A timeout has the same result if the server notices it first.
-func TestGRPCDeadline(t *testing.T) {
+func TestGRPCServerTimeoutIsDeadlineExceeded(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		released := make(chan struct{}, 100)
 		_, url := grpcServer(t, func(ctx context.Context, _ *pb.RangeRequest) (*pb.RangeResponse, error) {
@@ -181,7 +181,7 @@ func TestGRPCDeadline(t *testing.T) {
 }
 
 // A server that stops gracefully finishes the calls that it has accepted.
-func TestGRPCGracefulStop(t *testing.T) {
+func TestGRPCGracefulStopFinishesAcceptedCalls(t *testing.T) {
 	var mu sync.Mutex
 	taken, release := 0, make(chan struct{})
 	s, url := grpcServer(t, func(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
@@ -218,7 +218,7 @@ func TestGRPCGracefulStop(t *testing.T) {
 
 // If the server closes a connection because of its age, each call either succeeds
 // or ends as unsent.
-func TestGRPCMaxAge(t *testing.T) {
+func TestGRPCMaxConnectionAgeLosesNoCalls(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var handled atomic.Int64
 		_, url := grpcServer(t, func(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {

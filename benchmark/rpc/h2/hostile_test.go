@@ -120,7 +120,7 @@ func setting(id http2.SettingID, v uint32) func(*peer, uint32) {
 	return func(p *peer, _ uint32) { p.must(p.WriteSettings(http2.Setting{ID: id, Val: v})) }
 }
 
-func TestViolations(t *testing.T) {
+func TestProtocolViolationsCloseConnection(t *testing.T) {
 	for name, test := range violations {
 		t.Run(name, func(t *testing.T) {
 			told := make(chan http2.ErrCode, 1)
@@ -151,7 +151,7 @@ func TestViolations(t *testing.T) {
 }
 
 // Dial fails if the server does not speak HTTP/2.
-func TestDialFails(t *testing.T) {
+func TestDialFailsWithoutHTTP2Handshake(t *testing.T) {
 	answer := func(s string) func(net.Conn) {
 		return func(c net.Conn) {
 			_, _ = io.WriteString(c, s)
@@ -218,7 +218,7 @@ func memory() uint64 {
 
 // If a peer does not read, calls time out, buffers do not grow with the number of
 // calls, and Close does not block.
-func TestPeerThatDoesNotRead(t *testing.T) {
+func TestCallsTimeOutIfPeerDoesNotRead(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const timeout = 400 * time.Millisecond // All calls end before the missing response to a ping ends the connection.
 		hold := make(chan struct{})
@@ -250,7 +250,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 }
 
 // A peer that sends pings or settings without reading the responses is disconnected.
-func TestPeerFloods(t *testing.T) {
+func TestFloodingPeerIsDisconnected(t *testing.T) {
 	for name, ask := range map[string]func(*peer) error{
 		"pings":    func(p *peer) error { return p.WritePing(false, [8]byte{}) },
 		"settings": func(p *peer) error { return p.WriteSettings() },
@@ -272,7 +272,7 @@ func TestPeerFloods(t *testing.T) {
 }
 
 // Data of ended calls is dropped, but the connection's window is still renewed.
-func TestDataOfEndedCalls(t *testing.T) {
+func TestDiscardedDataRenewsConnectionWindow(t *testing.T) {
 	c := dial(t, scripted(t, func(p *peer) {
 		ids := []uint32{p.request(), p.request()}
 		p.must(p.WriteRSTStream(ids[0], http2.ErrCodeCancel))

@@ -152,7 +152,7 @@ func reset(code http2.ErrCode) func(*peer, uint32) {
 	return func(p *peer, id uint32) { p.must(p.WriteRSTStream(id, code)) }
 }
 
-func TestAnswers(t *testing.T) {
+func TestResponsesMapToCallResults(t *testing.T) {
 	for name, test := range answers {
 		t.Run(name, func(t *testing.T) {
 			c := dial(t, scripted(t, func(p *peer) {
@@ -182,7 +182,7 @@ func TestAnswers(t *testing.T) {
 }
 
 // A refused call is repeated only once. Unsent would make the caller repeat it forever.
-func TestRefusedTwice(t *testing.T) {
+func TestRefusedStreamIsRetriedOnlyOnce(t *testing.T) {
 	refuse := reset(http2.ErrCodeRefusedStream)
 	c := dial(t, scripted(t, func(p *peer) {
 		refuse(p, p.request())
@@ -200,7 +200,7 @@ func TestRefusedTwice(t *testing.T) {
 
 // If the response arrives before the whole request was sent, the stream is reset
 // and the rest is not sent.
-func TestAnsweredEarly(t *testing.T) {
+func TestEarlyResponseStopsSendingRequest(t *testing.T) {
 	c := dial(t, scripted(t, func(p *peer) {
 		d, _ := next[*http2.DataFrame](p)
 		p.headers(d.StreamID, true, append(opening, "grpc-status", "8", "grpc-message", "too much")...)
@@ -231,7 +231,7 @@ func TestAnsweredEarly(t *testing.T) {
 }
 
 // Streams that we end are reset, unlike those that the peer has ended.
-func TestResets(t *testing.T) {
+func TestOnlyLocallyEndedStreamsAreReset(t *testing.T) {
 	for name, want := range map[string]bool{
 		"valid": false, "trailers only": false, "reset: internal": false, "end of stream without trailers": false,
 		"two messages": true, "compressed": true, "HTML": true, "headers in the middle": true,

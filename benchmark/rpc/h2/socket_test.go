@@ -34,7 +34,7 @@ func connect(t *testing.T) (ours, theirs net.Conn) {
 
 // Write keeps the order and never blocks, even if the peer does not read or the
 // system has no non-blocking writes.
-func TestSocket(t *testing.T) {
+func TestSocketWritesInOrderWithoutBlocking(t *testing.T) {
 	for name, prepare := range map[string]func(*socket){
 		"non-blocking": func(*socket) {}, "blocking": func(s *socket) { s.raw = nil },
 	} {
@@ -68,7 +68,7 @@ func TestSocket(t *testing.T) {
 }
 
 // After an error, writes fail and drained gets the error.
-func TestSocketBreaks(t *testing.T) {
+func TestSocketWritesFailAfterError(t *testing.T) {
 	ours, theirs := connect(t)
 	s := newSocket(ours)
 	drained := make(chan error, 1)
@@ -99,7 +99,7 @@ type dribble struct{ net.Conn }
 func (d dribble) Read(p []byte) (int, error) { return d.Conn.Read(p[:min(len(p), 3)]) }
 
 // TLS works on top of records, and reads do not block if whole returns true.
-func TestRecords(t *testing.T) {
+func TestTLSReadDoesNotBlockWithBufferedRecord(t *testing.T) {
 	cert := httptest.NewUnstartedServer(http.NotFoundHandler())
 	cert.StartTLS()
 	defer cert.Close()
