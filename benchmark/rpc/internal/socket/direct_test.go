@@ -25,7 +25,7 @@ func pair() (ours, theirs net.Conn, stop func(), err error) {
 	return ours, theirs, func() { _, _ = ours.Close(), theirs.Close() }, err
 }
 
-func TestDirectIsAConn(t *testing.T) {
+func TestDirectConformsToNetConn(t *testing.T) {
 	nettest.TestConn(t, func() (net.Conn, net.Conn, func(), error) {
 		ours, theirs, stop, err := pair()
 		return Direct(ours), Direct(theirs), stop, err
@@ -33,7 +33,7 @@ func TestDirectIsAConn(t *testing.T) {
 }
 
 // Errors are classified by their type and shown to users, so they must be those of package net.
-func TestDirectHasTheSameErrors(t *testing.T) {
+func TestDirectReturnsSameErrorsAsNetConn(t *testing.T) {
 	for name, spoil := range map[string]func(ours, theirs net.Conn) error{
 		"closed":   func(ours, _ net.Conn) error { return ours.Close() },
 		"too late": func(ours, _ net.Conn) error { return ours.SetDeadline(time.Unix(1, 0)) },
@@ -66,7 +66,7 @@ func TestDirectHasTheSameErrors(t *testing.T) {
 	}
 }
 
-func TestDirectLeavesOtherConnections(t *testing.T) {
+func TestDirectDoesNotWrapPipes(t *testing.T) {
 	if c, _ := net.Pipe(); Direct(c) != c {
 		t.Error("a pipe was wrapped")
 	}
