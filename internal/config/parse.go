@@ -109,8 +109,8 @@ func SyntaxError(text []byte) error {
 }
 
 // Misprint finds the first key or value under n that contains a misleading character, such as a curly quote
-// or a no-break space (see textfile.Misprint). Quoted values are skipped, because their content is assumed to
-// be intentional. The message is "" if nothing is found.
+// or a no-break space (see textfile.FindLookalike). Quoted values are skipped, because their content is
+// assumed to be intentional. The message is "" if nothing is found.
 func Misprint(n *yaml.Node) (line, column int, message string) {
 	const quoted = yaml.DoubleQuotedStyle | yaml.SingleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle
 	if n.Kind == yaml.ScalarNode && n.Style&quoted == 0 {

@@ -37,7 +37,7 @@ func Block(lines ...string) string {
 	return shell + heredocShellArgs + "'" + end + "'\n" + defineFail + "\n" + body + "\n" + end
 }
 
-// IsBlock reports whether command was produced by [Block] or [Following].
+// IsBlock reports whether command was produced by [Block] or [SkipIfLastFailed].
 func IsBlock(command string) bool {
 	command = strings.TrimPrefix(command, lastStatusPrefix)
 	return strings.HasPrefix(command, "sh"+heredocShellArgs) || strings.HasPrefix(command, "bash"+heredocShellArgs)

@@ -14,7 +14,8 @@ const DefaultDataDir = "/var/lib/etcd"
 // Parked is the directory that static pod manifests are moved to in order to stop their pods.
 const Parked = "/root"
 
-// These commands move a manifest to ParkingDir and back. A failed earlier attempt may have moved it there already.
+// These commands move a manifest to the [Parked] directory and back. A failed earlier attempt may have moved
+// it there already.
 const (
 	parkManifest   = "[ ! -e {manifest} ] || mv {manifest} " + Parked
 	unparkManifest = "mv {parked} {manifests}"

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestWithTimeoutAbandonsBlockedAccess: an access that blocks is given up, few of them stay behind, and the file can be
-// read again once its file system responds.
+// TestWithTimeoutAbandonsBlockedAccess checks that a blocked access times out, that the number of blocked
+// accesses is limited, and that the file is readable again once its file system responds.
 func TestWithTimeoutAbandonsBlockedAccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		responds := make(chan struct{})

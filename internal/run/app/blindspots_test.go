@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestMonitoringBlindSpotsAreReported has the blind spots that are not a failed request; for those, see TestSweep.
+// TestMonitoringBlindSpotsAreReported covers blind spots other than failed requests, which TestSweep covers.
 func TestMonitoringBlindSpotsAreReported(t *testing.T) {
 	t.Parallel()
 	with := func(texts sweepTexts, face, text string) sweepTexts {

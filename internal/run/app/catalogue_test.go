@@ -20,7 +20,8 @@ import (
 // releases are those of etcd that are supported. The last one is linked into the test binary.
 var releases = []string{"3.4", "3.5", "3.6", "3.7"}
 
-// TestCataloguedFaultsAreDetected runs each fault of the catalogue that names a release for it.
+// TestCataloguedFaultsAreDetected injects each catalogued fault whose quick field names an etcd release, on
+// that release.
 func TestCataloguedFaultsAreDetected(t *testing.T) {
 	suite.Alone(t)
 	t.Parallel()

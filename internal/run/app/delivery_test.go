@@ -21,8 +21,8 @@ func TestAlertsAreDeliveredToCorrectChannels(t *testing.T) {
 	breakAndMend(t, quick)
 }
 
-// TestSoakAlertsArriveWithinDocumentedTimes is the same with the unmodified rules, and checks the documented times;
-// make soak runs it.
+// TestSoakAlertsArriveWithinDocumentedTimes repeats the delivery test with the unmodified rules, and checks
+// the documented delays. make soak runs it.
 func TestSoakAlertsArriveWithinDocumentedTimes(t *testing.T) {
 	suite.Soak(t, "takes half an hour")
 	breakAndMend(t, real)

@@ -18,9 +18,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRemediationPolicyProposesDefragmentation: on a real cluster of every release, a policy proposes to defragment it, and
-// says so in the API, on the page, in an event and in a metric. Nothing is changed. With
-// remediation off, there is nothing of that.
+// TestRemediationPolicyProposesDefragmentation checks, on a real cluster of every release, that the proposal
+// appears in the API, the page, an event and a metric, and that the cluster is not changed. With remediation
+// disabled, no proposal appears.
 func TestRemediationPolicyProposesDefragmentation(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

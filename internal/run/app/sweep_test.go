@@ -74,7 +74,8 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestSweepFailedNonEtcdRequestsAreReported is the same for other servers than etcd. Their clients use real sockets, and so real time.
+// TestSweepFailedNonEtcdRequestsAreReported repeats TestSweep for servers other than etcd. Their clients use
+// real sockets, so the test runs in real time.
 func TestSweepFailedNonEtcdRequestsAreReported(t *testing.T) {
 	suite.Integration(t)
 	sweepDNS(t)
