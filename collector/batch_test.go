@@ -54,8 +54,8 @@ func (b *timedBatches) scrape(t *testing.T, timeout time.Duration) time.Duration
 	return time.Since(arrived)
 }
 
-// TestFloodIsBounded: 200 scrapes a second all get a new round in time, from a bounded number of batches.
-func TestFloodIsBounded(t *testing.T) {
+// TestScrapeFloodRunsBoundedNumberOfBatches: 200 scrapes a second all get a new round in time, from a bounded number of batches.
+func TestScrapeFloodRunsBoundedNumberOfBatches(t *testing.T) {
 	for name, c := range map[string]struct{ observing, encoding, spread time.Duration }{
 		"members hang":          {observing: 5 * time.Second, encoding: time.Millisecond},
 		"the CPU is short":      {observing: 100 * time.Millisecond, encoding: time.Second},
@@ -85,8 +85,8 @@ func TestFloodIsBounded(t *testing.T) {
 	}
 }
 
-// TestShortTimeoutHasItsOwnBatch: a scrape that runs out of time does not end the observation of a longer one.
-func TestShortTimeoutHasItsOwnBatch(t *testing.T) {
+// TestShortTimeoutScrapeGetsSeparateBatch: a scrape that runs out of time does not end the observation of a longer one.
+func TestShortTimeoutScrapeGetsSeparateBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newTimedBatches(5*time.Second, 0)
 		var wg sync.WaitGroup
@@ -102,9 +102,9 @@ func TestShortTimeoutHasItsOwnBatch(t *testing.T) {
 	})
 }
 
-// TestBatchEndsWithItsLastScrape: a client that disconnects ends nothing for the others, and a
+// TestDisconnectDoesNotCancelSharedBatch: a client that disconnects ends nothing for the others, and a
 // batch for which nobody waits does not begin.
-func TestBatchEndsWithItsLastScrape(t *testing.T) {
+func TestDisconnectDoesNotCancelSharedBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newTimedBatches(time.Second, 0)
 		disconnect := func() {
@@ -135,9 +135,9 @@ func TestBatchEndsWithItsLastScrape(t *testing.T) {
 	})
 }
 
-// TestManyScrapesAreAnswered: 500 concurrent scrapes, most of which are never
+// TestConcurrentScrapesShareOneResponse: 500 concurrent scrapes, most of which are never
 // read, need only a few observations and encodings in total.
-func TestManyScrapesAreAnswered(t *testing.T) {
+func TestConcurrentScrapesShareOneResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sc := scenarios()[0]
 		const scrapes = 500

@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/collector"
 )
 
-// TestFromOutside tests what a program of another module can do: it cannot import the
+// TestHandlerIsUsableFromOtherModules tests what a program of another module can do: it cannot import the
 // package that defines a View.
-func TestFromOutside(t *testing.T) {
+func TestHandlerIsUsableFromOtherModules(t *testing.T) {
 	e, err := collector.New(collector.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -33,9 +33,9 @@ func TestFromOutside(t *testing.T) {
 	}
 }
 
-// TestCompress tests that responses are compressed for clients that accept it, and errors
+// TestCompressGzipsOnlySuccessfulResponses tests that responses are compressed for clients that accept it, and errors
 // for none.
-func TestCompress(t *testing.T) {
+func TestCompressGzipsOnlySuccessfulResponses(t *testing.T) {
 	for _, test := range []struct {
 		accepted, coding string
 		status           int

@@ -1,6 +1,6 @@
 package collector
 
-// This file is a faster replacement for expfmt's text encoders. TestEncoder checks that the output
+// This file is a faster replacement for expfmt's text encoders. TestEncoderMatchesExpfmt checks that the output
 // is identical.
 //
 // With expfmt, a scrape of 1,002 simulated members takes 15 % more CPU time (0.86 s instead of

@@ -13,9 +13,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// TestEncoder checks that our encoder writes, byte for byte, what expfmt would,
+// TestEncoderMatchesExpfmt checks that our encoder writes, byte for byte, what expfmt would,
 // in each format for which it is used.
-func TestEncoder(t *testing.T) {
+func TestEncoderMatchesExpfmt(t *testing.T) {
 	s := newSink()
 	s.cluster = newClusterLabels(promql.Site{}, "a \"quoted\\\n\" cluster", nil)
 	f := gauge("x", "Help of \"many\" \\ signs,\nand lines.", "cluster", "member")

@@ -45,10 +45,10 @@ func seriesOf(t *testing.T, text string) []parsed {
 	return all
 }
 
-// TestAPanicCostsOneCollector: after a panic, that collector reports success 0
+// TestPanicAffectsOnlyOneCollector: after a panic, that collector reports success 0
 // and keeps the series it already had. All others are complete, and only the
 // log says where it happened.
-func TestAPanicCostsOneCollector(t *testing.T) {
+func TestPanicAffectsOnlyOneCollector(t *testing.T) {
 	sc := scenarios()[1]
 	whole := seriesOf(t, sc.scrape(t))
 
@@ -136,7 +136,7 @@ func TestEachCollectorCanBeSwitchedOff(t *testing.T) {
 	}
 }
 
-func TestDefaultCollectors(t *testing.T) {
+func TestAllCollectorsButHashAreOnByDefault(t *testing.T) {
 	for _, i := range Infos() {
 		if off := i.Name == "hash"; i.Default == off {
 			t.Errorf("%s is on by default: %t", i.Name, i.Default)
@@ -163,7 +163,7 @@ func TestUnknownCollectorsAreRejected(t *testing.T) {
 	}
 }
 
-func TestReloaded(t *testing.T) {
+func TestReloadedUpdatesReloadMetrics(t *testing.T) {
 	e, err := New(Options{})
 	if err != nil {
 		t.Fatal(err)

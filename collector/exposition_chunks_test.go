@@ -14,9 +14,9 @@ import (
 // measured matches values that differ between expositions.
 var measured = regexp.MustCompile(`(?m)^(etcd_monitor_scrape_collector_duration_seconds\{.*\}) .*$`)
 
-// TestEncodedByCluster: text written one cluster at a time equals the text of
+// TestPerClusterEncodingMatchesExpfmt: text written one cluster at a time equals the text of
 // all series together, whatever the order of the clusters.
-func TestEncodedByCluster(t *testing.T) {
+func TestPerClusterEncodingMatchesExpfmt(t *testing.T) {
 	all := scenarios()
 	many := all[0]
 	many.name, many.views = "many", manyViews()

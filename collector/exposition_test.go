@@ -30,7 +30,7 @@ func eachScenario(t *testing.T, check func(t *testing.T, sc scenario, families [
 	}
 }
 
-func TestLint(t *testing.T) {
+func TestMetricsPassPromlint(t *testing.T) {
 	eachScenario(t, func(t *testing.T, _ scenario, families []*dto.MetricFamily) {
 		problems, err := promlint.NewWithMetricFamilies(families).Lint()
 		if err != nil {
@@ -90,8 +90,8 @@ func TestSeriesHaveTheDeclaredLabels(t *testing.T) {
 	})
 }
 
-// TestTextParsesBack: parsing the text returns the families that were gathered.
-func TestTextParsesBack(t *testing.T) {
+// TestTextFormatRoundTrips: parsing the text returns the families that were gathered.
+func TestTextFormatRoundTrips(t *testing.T) {
 	eachScenario(t, func(t *testing.T, sc scenario, families []*dto.MetricFamily) {
 		parser := expfmt.NewTextParser(model.UTF8Validation)
 		parsed, err := parser.TextToMetricFamilies(strings.NewReader(sc.scrape(t)))

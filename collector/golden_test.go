@@ -82,9 +82,9 @@ func fromAnotherCluster(a answer) answer {
 	return a.status(func(st *cluster.Status) { st.ClusterID = 0xbad })
 }
 
-// TestExposition compares what an HTTP client gets, byte for byte. After an
+// TestExpositionMatchesGoldenFiles compares what an HTTP client gets, byte for byte. After an
 // intended change, `go test ./collector -update` rewrites the files.
-func TestExposition(t *testing.T) {
+func TestExpositionMatchesGoldenFiles(t *testing.T) {
 	for _, sc := range scenarios() {
 		t.Run(sc.name, func(t *testing.T) {
 			golden(t, filepath.Join("testdata", sc.name+".prom"), withoutVolatile(sc.scrape(t)))

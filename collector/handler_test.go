@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-func TestScrapeTime(t *testing.T) {
+func TestScrapeTimeFollowsTimeoutHeader(t *testing.T) {
 	const none = 0
 	for _, tt := range []struct {
 		name   string
@@ -56,9 +56,9 @@ func TestScrapeTime(t *testing.T) {
 	}
 }
 
-// TestSourceGetsTheDeadline: the observation ends in time for Prometheus'
+// TestHandlerPassesScrapeDeadlineToSource: the observation ends in time for Prometheus'
 // scrape timeout.
-func TestSourceGetsTheDeadline(t *testing.T) {
+func TestHandlerPassesScrapeDeadlineToSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, err := New(Options{})
 		if err != nil {
@@ -79,9 +79,9 @@ func TestSourceGetsTheDeadline(t *testing.T) {
 	})
 }
 
-// TestOneTarget: a handler for one cluster shows only that cluster, without
+// TestTargetHandlerServesOnlyOneCluster: a handler for one cluster shows only that cluster, without
 // other clusters and without the exporter's own metrics.
-func TestOneTarget(t *testing.T) {
+func TestTargetHandlerServesOnlyOneCluster(t *testing.T) {
 	sc := scenarios()[0]
 	sc.probes.Observe("other", "m1", "write", time.Millisecond)
 	sc.views[0].LabelNames = []string{"env"}
@@ -105,8 +105,8 @@ type brokenWriter struct{ *httptest.ResponseRecorder }
 
 func (brokenWriter) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 
-// TestClientGoes: a client that aborts a scrape causes no log message.
-func TestClientGoes(t *testing.T) {
+// TestClientDisconnectIsNotLogged: a client that aborts a scrape causes no log message.
+func TestClientDisconnectIsNotLogged(t *testing.T) {
 	e, err := New(Options{})
 	if err != nil {
 		t.Fatal(err)

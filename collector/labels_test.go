@@ -20,7 +20,7 @@ import (
 )
 
 // A site that chose one of our labels would get it twice on a series, and lose the whole scrape.
-func TestOurLabelsAreTaken(t *testing.T) {
+func TestExportedLabelsAreReserved(t *testing.T) {
 	for _, f := range allFamilies() {
 		for _, label := range f.labels {
 			if label != promql.Cluster && !slices.Contains(config.TakenLabels, label) {
@@ -45,7 +45,7 @@ func atSite(t *testing.T) (*Exporter, []fleet.View) {
 	return e, []fleet.View{prod, lab, bare}
 }
 
-func TestEverySeriesOfAClusterHasItsIdentity(t *testing.T) {
+func TestEveryClusterSeriesHasIdentityLabels(t *testing.T) {
 	identities := map[string]map[string]string{
 		"prod": {"etcd": "prod", "cluster": "paris", "team": "d\"b\n"},
 		"lab":  {"etcd": "lab", "cluster": "rome"},
@@ -103,7 +103,7 @@ func scrapeAs(t *testing.T, h http.Handler, format expfmt.Format) map[string]*dt
 }
 
 // The library cannot read OpenMetrics, so this compares with what it writes for the families of protobuf.
-func TestIdentityInOpenMetrics(t *testing.T) {
+func TestOpenMetricsIncludesIdentityLabels(t *testing.T) {
 	e, views := atSite(t)
 	format := expfmt.NewFormat(expfmt.TypeOpenMetrics)
 	var got bytes.Buffer

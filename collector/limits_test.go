@@ -71,7 +71,7 @@ func checkLabelsFit(t *testing.T, values map[string][]string) {
 	}
 }
 
-func TestLabelsOfEveryFindingFit(t *testing.T) {
+func TestFindingLabelsStayWithinLimits(t *testing.T) {
 	for _, e := range checktest.Examples {
 		for members := 1; members <= limits.Members; members++ {
 			checkLabelsFit(t, labelsOf(t, nil, withLongNames(e.Cluster, members)))
@@ -79,7 +79,7 @@ func TestLabelsOfEveryFindingFit(t *testing.T) {
 	}
 }
 
-func TestLongAddressesFitAndStayDistinct(t *testing.T) {
+func TestLongAddressLabelsFitAndStayDistinct(t *testing.T) {
 	domain := strings.Join(limits.Names("domain", 3), ".")
 	down := func(a *cluster.Answer, l *cluster.ListedMember) {
 		checktest.Killed(a, l)
@@ -97,7 +97,7 @@ func TestLongAddressesFitAndStayDistinct(t *testing.T) {
 	}
 }
 
-func TestWithoutProseOnlyTextsAreMissing(t *testing.T) {
+func TestDisablingProseRemovesOnlyText(t *testing.T) {
 	for _, e := range checktest.Examples {
 		without := labelsOf(t, map[string]bool{proseCollectorName: false}, e.Cluster.Judged())
 

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestMargin(t *testing.T) {
+func TestResponseMarginGrowsWithLag(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tt := range []struct {
 		name               string
@@ -24,7 +24,7 @@ func TestMargin(t *testing.T) {
 	}
 }
 
-func TestLags(t *testing.T) {
+func TestLagTrackerReturnsRecentMaximum(t *testing.T) {
 	var l lagTracker
 	start := time.Unix(1_800_000_000, 0)
 	for _, step := range []struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // A stuck exporter shows the reason for which EtcdMonitorScrapeErrors pages, and blames nothing on etcd.
-func TestScrapeOfStuckExporter(t *testing.T) {
+func TestStuckExporterReportsQuorumUnknown(t *testing.T) {
 	labels := labelsOf(t, nil, fleet.View{Verdict: cluster.Verdict{Cluster: "prod", QuorumUnknown: cluster.UnknownStuck}})
 
 	if reasons := labels[quorumUnknown.name+" reason"]; !slices.Equal(reasons, []string{"stuck"}) {
