@@ -29,8 +29,8 @@ func TestAllOutputsAgreeUnderRandomFaults(t *testing.T) {
 	walk(t, 3, 8, time.Minute) // others use the machine, too
 }
 
-// TestSoakWalk takes 200 steps with three members, and with five.
-func TestSoakWalk(t *testing.T) {
+// TestSoakOutputsAgreeDuringRandomFaultWalk takes 200 steps with three members, and with five.
+func TestSoakOutputsAgreeDuringRandomFaultWalk(t *testing.T) {
 	suite.Soak(t, "takes an hour")
 
 	for _, members := range []int{3, 5} {
