@@ -7,7 +7,7 @@ import (
 
 // A rejected request is not evidence about the quorum, but the member's other responses still
 // count.
-func TestJudgeAccess(t *testing.T) { check(t, access) }
+func TestJudgeAuthAndPermissionErrors(t *testing.T) { check(t, access) }
 
 // noLogin: no credentials, on etcd 3.5 and later.
 func noLogin(m ID) reply { return down(m, ReasonAuth).noMemberList(ReasonAuth).neverSeen() }
@@ -113,7 +113,7 @@ var access = []row{
 		m2 up 0, confirmed 0, partition -, refused`},
 }
 
-func TestJudgeConnections(t *testing.T) { check(t, connections) }
+func TestJudgeConnectionFailures(t *testing.T) { check(t, connections) }
 
 var connections = []row{
 	{"TLS fails with all: the quorum is unknown", noList.round(
@@ -186,7 +186,7 @@ var connections = []row{
 }
 
 // A distant member that had no time to respond is not down, even if another member did respond.
-func TestHurriedMember(t *testing.T) {
+func TestShortTimeoutDoesNotMarkMemberDown(t *testing.T) {
 	for after, want := range map[time.Duration]Opt[bool]{100 * time.Millisecond: {}, 2 * time.Second: Known(false)} {
 		distant := frozen(m2)
 		distant.StatusFailure.After, distant.Read.Failure.After = after, after
@@ -198,7 +198,7 @@ func TestHurriedMember(t *testing.T) {
 }
 
 // A round of a millisecond says nothing about the members.
-func TestHurriedRound(t *testing.T) {
+func TestShortRoundReportsDeadlineTooShort(t *testing.T) {
 	for after, want := range map[time.Duration]Unknown{time.Millisecond: UnknownDeadlineTooShort, 2 * time.Second: UnknownNoAnswer} {
 		late := Answer{Endpoint: "http://a:2379", Configured: true, StatusFailure: &Failure{Reason: ReasonTimeout, After: after}}
 		late.Read = Read{Outcome: ReadFailed, Failure: *late.StatusFailure}

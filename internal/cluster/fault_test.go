@@ -168,7 +168,7 @@ func TestAlarmsAreUnknownWithoutAnswers(t *testing.T) {
 
 // A read that was cut short proves nothing: with 200 ms between members it
 // takes 1.7 s on a follower, and every election takes longer than a second.
-func TestJudgeDeadlines(t *testing.T) { check(t, deadlineRows) }
+func TestJudgeTreatsShortReadsAsInconclusive(t *testing.T) { check(t, deadlineRows) }
 
 var deadlineRows = []row{
 	{"a second, in the middle of an election", three.round(

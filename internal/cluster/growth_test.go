@@ -64,7 +64,7 @@ func TestGrowthOf(t *testing.T) {
 
 // The file size stays constant, and a negative rate represents a compaction. A typical cycle rises
 // by 20 bytes per second on average, with a net growth of 2.
-func TestGrowthOfTheSpaceInUse(t *testing.T) {
+func TestGrowthInUseAveragesOverCompactions(t *testing.T) {
 	t.Parallel()
 	afterThreeCompactions := func(rates ...int64) []int64 {
 		return append([]int64{30, -24, 30, 30, -54, 30, 30, -54}, rates...)
@@ -96,7 +96,7 @@ func TestGrowthOfTheSpaceInUse(t *testing.T) {
 	}
 }
 
-func TestGrowthOfPointsOutOfOrder(t *testing.T) {
+func TestGrowthOfHandlesOutOfOrderPoints(t *testing.T) {
 	t.Parallel()
 	points := sizesWithRates(5, 5, 100)
 	points[3].At = points[2].At

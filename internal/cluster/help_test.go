@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestEveryReasonIsExplained(t *testing.T) {
+func TestEveryReasonHasHelpText(t *testing.T) {
 	check := func(name, help string) {
 		if !strings.HasSuffix(help, ".") {
 			t.Errorf("the help of %q is %q, want a sentence", name, help)

@@ -49,7 +49,7 @@ func replayKeys(h *KeyHistory, steps ...keyStep) (falls []string, now time.Time)
 	return falls, now
 }
 
-func TestKeyFalls(t *testing.T) {
+func TestKeyHistoryDetectsKeyCountDrops(t *testing.T) {
 	const minute, hour = time.Minute, time.Hour
 	restarted := func(r KeyReading) KeyReading { r.Started = Known(2.0); return r }
 	behind := func(r KeyReading) KeyReading { r.Confirmed = false; return r }
@@ -121,7 +121,7 @@ func TestKeyFalls(t *testing.T) {
 	}
 }
 
-func TestKeysLost(t *testing.T) {
+func TestKeyHistoryCountsRecentlyLostKeys(t *testing.T) {
 	usual := allKeys(time.Minute, 5000, 10)
 	for _, c := range []struct {
 		name  string
@@ -144,7 +144,7 @@ func TestKeysLost(t *testing.T) {
 }
 
 // A missing or implausible metric must not be read as zero keys.
-func TestKeyReadingNeedsBothNumbers(t *testing.T) {
+func TestKeyReadingNeedsKeyCountAndRevision(t *testing.T) {
 	revision := DigestValue{Name: DigestCurrentRevision, Value: 7}
 	for _, values := range [][]DigestValue{
 		nil, {revision}, {{Name: DigestKeys, Value: 5}}, {revision, {Name: DigestKeys, Value: -1}}, {revision, {Name: DigestKeys, Value: math.NaN()}},

@@ -136,7 +136,7 @@ func (r round) dropping(voters, learners, unstarted int) round {
 }
 
 // Which member list is used.
-func TestJudgeChoosesTheList(t *testing.T) { check(t, lists) }
+func TestJudgeChoosesMostReliableMemberList(t *testing.T) { check(t, lists) }
 
 var lists = []row{
 	{"that of a confirmed member, not of the one that claims to be ahead", three.round(

@@ -2,7 +2,7 @@ package cluster
 
 import "testing"
 
-func TestNextFailure(t *testing.T) {
+func TestNextFailureDescribesFailureTolerance(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		round round

@@ -26,7 +26,7 @@ func TestOptMethods(t *testing.T) {
 
 // Opt.V is 0 or false if the value is unknown, so all code must use the accessors in opt.go. This
 // check needs no type information, because no other field is named V.
-func TestOptIsReadThroughItsMethods(t *testing.T) {
+func TestNoCodeReadsOptValueDirectly(t *testing.T) {
 	const root = "../.."
 	files, checked := token.NewFileSet(), 0
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {

@@ -6,7 +6,7 @@ import (
 )
 
 // These cases cover proxies, load balancers and duplicate endpoints.
-func TestJudgeEndpoints(t *testing.T) { check(t, endpoints) }
+func TestJudgeProxiesAndDuplicateEndpoints(t *testing.T) { check(t, endpoints) }
 
 const lb = "http://lb:2379"
 

@@ -72,7 +72,7 @@ func (r *revisions) round(read ...int64) {
 	r.end(r.begin(read...), func(i int) int64 { return read[i] })
 }
 
-func TestRevisionFindings(t *testing.T) {
+func TestRevisionMarkFindsRollbackAndDivergence(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		rounds [][]int64
@@ -101,7 +101,7 @@ func TestRevisionFindings(t *testing.T) {
 	}
 }
 
-func TestRevisionIsConfirmed(t *testing.T) {
+func TestRevisionFindingRequiresConfirmation(t *testing.T) {
 	r := newRevisions()
 	r.round(500, 500, 500)
 	if r.passes != 0 || r.mark.WentBack() != Known(false) || r.mark.Differs(1) != Known(false) {
@@ -133,7 +133,7 @@ func TestRevisionIsConfirmed(t *testing.T) {
 
 // The diverged member exceeds the high-water mark in every round, so only its Status reveals the
 // gap.
-func TestRevisionOfABusyCluster(t *testing.T) {
+func TestRevisionDivergenceIsFoundUnderLoad(t *testing.T) {
 	for missing, rounds := range map[int64]int{195: 2, 1: 6} {
 		r := newRevisions()
 		for i := range int64(rounds) {
@@ -156,7 +156,7 @@ func TestRevisionOfABusyCluster(t *testing.T) {
 	}
 }
 
-func TestRevisionFindingLasts(t *testing.T) {
+func TestRevisionFindingExpiresAfterAnHour(t *testing.T) {
 	r := newRevisions()
 	r.round(500, 500, 500)
 	r.round(20, 20, 20)
@@ -183,7 +183,7 @@ func TestRevisionFindingLasts(t *testing.T) {
 	}
 }
 
-func TestRevisionRoundsOverlap(t *testing.T) {
+func TestRevisionMarkIgnoresLateRounds(t *testing.T) {
 	r := newRevisions()
 	r.round(500, 500, 500)
 	slow, old, twin := r.begin(510, 510, 510), r.begin(520, 520, 520), r.begin(20, 20, 20)
@@ -207,7 +207,7 @@ func TestRevisionRoundsOverlap(t *testing.T) {
 	}
 }
 
-func TestRevisionMarkResumes(t *testing.T) {
+func TestRevisionMarkResumesOnlyForSameCluster(t *testing.T) {
 	for _, c := range []struct {
 		stored ID
 		late   bool

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestTrack counts the changes over several rounds, each one described in a word.
-func TestTrack(t *testing.T) {
+// TestTrackReportsChangesBetweenRounds counts the changes over several rounds, each one described in a word.
+func TestTrackReportsChangesBetweenRounds(t *testing.T) {
 	t.Parallel()
 	one, two := []ListedMember{{ID: 1}}, []ListedMember{{ID: 1}, {ID: 2}}
 	rounds := map[string]Verdict{
