@@ -12,7 +12,7 @@ import (
 
 // The zone of an IPv6 address is escaped in a URL, but not when dialling, and it
 // is not part of the name in the certificate.
-func TestEndpointWithZone(t *testing.T) {
+func TestIPv6ZoneIsDialledButNotInServerName(t *testing.T) {
 	const zoned = "https://[fe80::1%25nowhere]:1"
 	recorded := ""
 	d, err := NewDialer(Options{Control: func(_ context.Context, _, address string, _ syscall.RawConn) error {
@@ -36,7 +36,7 @@ func TestEndpointWithZone(t *testing.T) {
 
 // An advertised name may resolve to an address that must not be dialled. This
 // only shows when dialling, and does not mean that the member is down.
-func TestAdvertisedAddressIsChecked(t *testing.T) {
+func TestUnsafeAdvertisedAddressIsNotDialled(t *testing.T) {
 	for _, test := range []struct {
 		address  string
 		loopback bool

@@ -13,7 +13,7 @@ import (
 )
 
 // All clusters share one limit for the handshakes that only look at certificates, and none is dropped.
-func TestRechecksAreSpread(t *testing.T) {
+func TestCertificateRefreshesShareRateLimit(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const clusters, members = 20, 3
 		var dialled atomic.Int64

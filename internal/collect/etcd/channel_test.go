@@ -49,7 +49,7 @@ func connOf(t *testing.T, d *Dialer, url string) *Conn {
 
 // If a connection breaks on which calls were made before, a read is made again on
 // a new one. A write is not: it may have been carried out.
-func TestOnlyReadsAreRepeated(t *testing.T) {
+func TestOnlyReadsAreRetried(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		for _, test := range []struct {
 			name        string
@@ -85,7 +85,7 @@ func TestOnlyReadsAreRepeated(t *testing.T) {
 
 // A host may vanish while a call without a deadline is waiting, such as a
 // defragmentation.
-func TestCallsEndWithTheHost(t *testing.T) {
+func TestCallWithoutDeadlineFailsIfHostVanishes(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := connTo(t, fake.TCP(t, func(conn net.Conn) {
 			_, _ = conn.Write(fake.Preface)
@@ -101,7 +101,7 @@ func TestCallsEndWithTheHost(t *testing.T) {
 }
 
 // Streams carry messages both ways, end with the caller, and report errors.
-func TestStreams(t *testing.T) {
+func TestStreamsDeliverMessagesUntilCancelled(t *testing.T) {
 	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	c := connTo(t, e.Endpoints()[0])

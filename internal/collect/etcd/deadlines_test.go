@@ -18,7 +18,7 @@ var withPassword = Options{Cluster: config.Cluster{Auth: config.Auth{Username: "
 
 // A call to a frozen member ends by itself. The times are written out, so that a changed constant
 // fails too.
-func TestDeadlines(t *testing.T) {
+func TestCallsToFrozenMemberTimeOut(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		want time.Duration
@@ -66,7 +66,7 @@ func TestDeadlines(t *testing.T) {
 }
 
 // Each login costs the cluster a proposal, so one that failed is repeated only after five seconds.
-func TestPauseAfterAFailedLogin(t *testing.T) {
+func TestFailedLoginIsRetriedAfterFiveSeconds(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		member := fake.New(t, 1).Server(0)
 		member.Tell(fake.Script{Before: func(context.Context, string) error { return rpctypes.ErrGRPCInvalidAuthToken }})

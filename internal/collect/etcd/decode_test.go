@@ -23,7 +23,7 @@ func plausible() *pb.StatusResponse {
 	}
 }
 
-func TestValidStatus(t *testing.T) {
+func TestStatusOfDecodesValidResponse(t *testing.T) {
 	got, problem := statusOf(plausible(), time.Millisecond)
 	want := cluster.Status{
 		ClusterID: 1, MemberID: 2, Version: "3.7.3", StorageVersion: "3.7.0", Leader: 2, Term: 4,
@@ -38,7 +38,7 @@ func TestValidStatus(t *testing.T) {
 
 // An impossible number is treated as unknown and listed as rejected; the other
 // fields are kept.
-func TestAbsurdNumbersAreRejected(t *testing.T) {
+func TestStatusOfRejectsImpossibleNumbers(t *testing.T) {
 	for field, spoil := range map[string]func(*pb.StatusResponse){
 		"dbSize":           func(r *pb.StatusResponse) { r.DbSize = -5 },
 		"dbSizeInUse":      func(r *pb.StatusResponse) { r.DbSizeInUse = math.MaxInt64 },
@@ -65,7 +65,7 @@ func TestAbsurdNumbersAreRejected(t *testing.T) {
 
 // The size in use cannot be twice the size of the file, but may be ahead by one
 // commit.
-func TestMoreInUseThanThereIs(t *testing.T) {
+func TestSizeInUseFarAboveDBSizeIsRejected(t *testing.T) {
 	r := plausible()
 	r.DbSizeInUse = r.DbSize + 1
 	if st, _ := statusOf(r, 0); !st.DBInUse.OK {
@@ -78,7 +78,7 @@ func TestMoreInUseThanThereIs(t *testing.T) {
 }
 
 // A response without IDs, or with a term that raft can never reach, is useless.
-func TestUselessStatus(t *testing.T) {
+func TestStatusOfRejectsMissingIDsAndBadTerm(t *testing.T) {
 	for what, spoil := range map[string]func(*pb.StatusResponse){
 		"no header":       func(r *pb.StatusResponse) { r.Header = nil },
 		"no cluster ID":   func(r *pb.StatusResponse) { r.Header.ClusterId = 0 },
@@ -97,7 +97,7 @@ func TestUselessStatus(t *testing.T) {
 }
 
 // The header of a read is remote input like any other.
-func TestReadThatProvesNothing(t *testing.T) {
+func TestReadWithInvalidHeaderIsNotConfirmed(t *testing.T) {
 	for what, h := range map[string]*pb.ResponseHeader{
 		"no header":       nil,
 		"no cluster ID":   {MemberId: 2},
@@ -115,7 +115,7 @@ func TestReadThatProvesNothing(t *testing.T) {
 	}
 }
 
-func TestAlarmsOfEveryVersion(t *testing.T) {
+func TestAlarmsOfParsesAllEtcdFormats(t *testing.T) {
 	got := alarmsOf([]string{
 		`memberID:9372538179322589801 alarm:NOSPACE `, // 3.4 to 3.6
 		`memberID:9372538179322589801  alarm:CORRUPT`, // 3.7, whose spaces vary
@@ -145,7 +145,7 @@ func TestAlarmsOfEveryVersion(t *testing.T) {
 
 // If a list is too long, its first members are kept, and the one that sent it;
 // the rest are only counted.
-func TestLongMemberList(t *testing.T) {
+func TestLongMemberListIsTruncated(t *testing.T) {
 	r := &pb.MemberListResponse{Header: &pb.ResponseHeader{ClusterId: 1, MemberId: 10_000}}
 	for id := range uint64(10_000) {
 		r.Members = append(r.Members, &pb.Member{ID: id + 1, Name: "m", IsLearner: id%10 == 9})
@@ -163,7 +163,7 @@ func TestLongMemberList(t *testing.T) {
 }
 
 // The same member repeated ten thousand times is one member.
-func TestRepeatedMember(t *testing.T) {
+func TestMemberListIsDeduplicated(t *testing.T) {
 	r := &pb.MemberListResponse{Header: &pb.ResponseHeader{ClusterId: 1, MemberId: 7}}
 	r.Members = slices.Repeat([]*pb.Member{{ID: 7, Name: "m"}}, 10_000)
 	if l := membersOf(r, 200); len(l.Members) != 1 || l.DroppedVoters != 0 {
@@ -173,7 +173,7 @@ func TestRepeatedMember(t *testing.T) {
 
 // Data taken from a response must not keep the whole response in memory, as lists
 // and verdicts live as long as their history.
-func TestKeptAnswersAreSmall(t *testing.T) {
+func TestDecodedValuesDoNotRetainResponse(t *testing.T) {
 	long := func() string { return strings.Repeat("x", 1<<20) }
 	var kept []any
 	before := heap()

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-func TestPlain(t *testing.T) {
+func TestPlainExplainsEtcdErrors(t *testing.T) {
 	for _, tt := range []struct {
 		method, text, want string
 	}{
@@ -30,8 +30,8 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-// TestServerError: an error in plain words can still be compared, also if it is wrapped.
-func TestServerError(t *testing.T) {
+// TestExplainedErrorStillMatchesOriginal: an error in plain words can still be compared, also if it is wrapped.
+func TestExplainedErrorStillMatchesOriginal(t *testing.T) {
 	err := fmt.Errorf("save: %w", explainError("/etcdserverpb.Maintenance/Snapshot", rpctypes.ErrGRPCPermissionDenied))
 	if !errors.Is(err, rpctypes.ErrPermissionDenied) || errors.Is(err, rpctypes.ErrNoSpace) || status.Code(err) != codes.PermissionDenied {
 		t.Errorf("%v has code %s", err, status.Code(err))

@@ -21,7 +21,7 @@ func (c *writesConn) Write(b []byte) (int, error) {
 }
 
 // Small window updates share a write, but none is lost, and nothing else waits behind them.
-func TestWindowUpdatesAreSentTogether(t *testing.T) {
+func TestSmallWindowUpdatesAreCoalesced(t *testing.T) {
 	update := func(n uint32) []byte { return binary.BigEndian.AppendUint32([]byte{0, 0, 4, 8, 0, 0, 0, 0, 1}, n) }
 	reset := []byte{0, 0, 4, 3, 0, 0, 0, 0, 1, 0, 0, 0, 8}
 	for name, c := range map[string]struct {

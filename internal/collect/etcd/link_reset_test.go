@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAPortThatResetsHasAccepted(t *testing.T) {
+func TestConnectTreatsResetAsOpenPort(t *testing.T) {
 	for errno, open := range map[syscall.Errno]bool{syscall.ECONNRESET: true, syscall.ECONNREFUSED: false, syscall.EHOSTUNREACH: false} {
 		fail := func(context.Context, string, string, syscall.RawConn) error {
 			return os.NewSyscallError("connect", errno)

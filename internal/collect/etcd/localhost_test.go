@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestDialHost: localhost leads to a program that listens only on ::1, as etcd does on hosts
+// TestDialHostReachesIPv6OnlyLocalhost: localhost leads to a program that listens only on ::1, as etcd does on hosts
 // with IPv6 only.
-func TestDialHost(t *testing.T) {
+func TestDialHostReachesIPv6OnlyLocalhost(t *testing.T) {
 	suite.Integration(t) // It needs IPv6 and the hosts file.
 	t.Parallel()
 	l, err := net.Listen("tcp6", "[::1]:0")

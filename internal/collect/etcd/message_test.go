@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-func TestOutcome(t *testing.T) {
+func TestTrailerErrorDecodesGRPCStatus(t *testing.T) {
 	for _, test := range []struct {
 		status, message string
 		code            codes.Code
@@ -38,7 +38,7 @@ func TestOutcome(t *testing.T) {
 }
 
 // The server at a port of etcd may be a proxy or a web server.
-func TestResponsesOfOthers(t *testing.T) {
+func TestHeaderErrorMapsHTTPResponsesToCodes(t *testing.T) {
 	const grpc = "application/grpc"
 	for _, test := range []struct {
 		status int

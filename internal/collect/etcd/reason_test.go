@@ -22,7 +22,7 @@ import (
 
 // Error texts of the different etcd versions, and the reasons they stand for. The
 // texts come from real members.
-func TestReasonOfAnswers(t *testing.T) {
+func TestFailureOfClassifiesServerErrors(t *testing.T) {
 	for _, test := range []struct {
 		code codes.Code
 		text string
@@ -58,7 +58,7 @@ func TestReasonOfAnswers(t *testing.T) {
 }
 
 // The reason why a connection failed is determined by the type of the error.
-func TestReasonOfConnections(t *testing.T) {
+func TestFailureOfClassifiesConnectionErrors(t *testing.T) {
 	dial := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
 	for _, test := range []struct {
 		err  error
@@ -107,7 +107,7 @@ func TestFailureTextIsBounded(t *testing.T) {
 }
 
 // Windows has its own error numbers for a connection closed by the server.
-func TestHungUpOnEverySystem(t *testing.T) {
+func TestConnectionResetIsRecognisedOnEveryOS(t *testing.T) {
 	for _, no := range []syscall.Errno{syscall.ECONNRESET, 10054} {
 		if err := (&net.OpError{Op: "read", Net: "tcp", Err: os.NewSyscallError("wsarecv", no)}); !hungUp(err) {
 			t.Errorf("%v is not recognized as a connection closed by the server", err)

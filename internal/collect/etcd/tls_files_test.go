@@ -12,10 +12,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// TestBrokenFilesAreLogged: if a file breaks, its last good content stays in
+// TestBrokenTLSFilesAreLoggedOnce: if a file breaks, its last good content stays in
 // use. This is logged once when it begins and once when it ends, not at each
 // handshake.
-func TestBrokenFilesAreLogged(t *testing.T) {
+func TestBrokenTLSFilesAreLoggedOnce(t *testing.T) {
 	t.Parallel()
 	ca, err := etcdtest.NewCA(t.TempDir(), "ca")
 	etcdtest.OK(t, err)
