@@ -37,8 +37,8 @@ func over(t *testing.T, url string, member cluster.ID, files config.TLS) (m Metr
 	return r.Members()[0], !r.sources[targetKey{url, member}].separateConn
 }
 
-// TestOneConnection: with TLS, every release of etcd serves its metrics over the connection for gRPC.
-func TestOneConnection(t *testing.T) {
+// TestMetricsShareGRPCConnectionOverTLS: with TLS, every release of etcd serves its metrics over the connection for gRPC.
+func TestMetricsShareGRPCConnectionOverTLS(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", ""} {
 		t.Run("etcd "+release, func(t *testing.T) {
@@ -58,8 +58,8 @@ func TestOneConnection(t *testing.T) {
 	}
 }
 
-// TestMetricsApart: a proxy that knows only gRPC over HTTP/2 may still lead to the metrics over HTTP/1.
-func TestMetricsApart(t *testing.T) {
+// TestMetricsFallBackToHTTP1: a proxy that knows only gRPC over HTTP/2 may still lead to the metrics over HTTP/1.
+func TestMetricsFallBackToHTTP1(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		s := unstartedServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.ProtoMajor == 2 {

@@ -37,7 +37,7 @@ process_max_fds NaN
 unknown_metric{a="\"}"} 1
 `
 
-func TestParse(t *testing.T) {
+func TestParseBuildsDigest(t *testing.T) {
 	e, err := parse(strings.NewReader(example))
 	if err != nil || e.member != 0x8e9e05c52164694d || e.quota.OK {
 		t.Fatalf("member %v, quota %v, err %v", e.member, e.quota, err)
@@ -71,8 +71,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestLinesAfterZeros: only further zeros of the same metric are skipped.
-func TestLinesAfterZeros(t *testing.T) {
+// TestParseSkipsOnlyZerosOfSameMetric: only further zeros of the same metric are skipped.
+func TestParseSkipsOnlyZerosOfSameMetric(t *testing.T) {
 	const zero = `grpc_server_handled_total{grpc_code="Aborted"} 0` + "\n"
 	for line, want := range map[string]cluster.DigestValue{
 		`grpc_server_handled_total{grpc_code="OK"} 10`: {Name: "grpc_requests_total", Value: 10},
@@ -86,9 +86,9 @@ func TestLinesAfterZeros(t *testing.T) {
 	}
 }
 
-// TestDigestIsBounded: a member with an unlimited number of label combinations takes no more
+// TestDigestSizeIsBounded: a member with an unlimited number of label combinations takes no more
 // memory than the limit.
-func TestDigestIsBounded(t *testing.T) {
+func TestDigestSizeIsBounded(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(example)
 	for i := range 10_000 {
@@ -101,9 +101,9 @@ func TestDigestIsBounded(t *testing.T) {
 	}
 }
 
-// TestNoPartialHistograms: with more peers than there is room for, each histogram is whole or
+// TestTruncationKeepsHistogramsWhole: with more peers than there is room for, each histogram is whole or
 // missing. Without its upper buckets, every quantile would be too low.
-func TestNoPartialHistograms(t *testing.T) {
+func TestTruncationKeepsHistogramsWhole(t *testing.T) {
 	const buckets = 16
 	var b strings.Builder
 	b.WriteString(example)
@@ -132,7 +132,7 @@ func TestNoPartialHistograms(t *testing.T) {
 }
 
 // The result does not depend on how the text is split, or on how its last line ends.
-func TestParseInPieces(t *testing.T) {
+func TestParseIgnoresChunkingAndLineEndings(t *testing.T) {
 	text := example + quotaMetric + " 1e+09"
 	whole, err := parse(strings.NewReader(text))
 	etcdtest.OK(t, err)
@@ -155,7 +155,7 @@ func TestParseInPieces(t *testing.T) {
 	}
 }
 
-func TestQuotaOf(t *testing.T) {
+func TestParseInterpretsQuotaMetric(t *testing.T) {
 	for _, test := range []struct {
 		text string
 		want cluster.Opt[float64]

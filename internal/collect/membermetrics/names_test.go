@@ -8,7 +8,7 @@ import (
 )
 
 // Clients choose the text that they send as their version, but it cannot make more series.
-func TestClientVersions(t *testing.T) {
+func TestInvalidClientVersionsCountAsOther(t *testing.T) {
 	e, err := parse(strings.NewReader(`etcd_server_client_requests_total{client_api_version="3.6",type="unary"} 8
 etcd_server_client_requests_total{client_api_version="3.6",type="stream"} 4
 etcd_server_client_requests_total{client_api_version="made up",type="unary"} 1

@@ -16,7 +16,7 @@ import (
 
 // The quota is read from the members' own metrics only if their Status does not
 // include it.
-func TestQuotaOfReleases(t *testing.T) {
+func TestQuotaIsReadFromMetricsOnOldReleases(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const quota = 16 << 20
@@ -55,7 +55,7 @@ func TestQuotaOfReleases(t *testing.T) {
 
 // Metrics that were read for a digest or for another caller are not read again for
 // the quota. Those read for the quota do not store a digest.
-func TestOneReadingForDigestAndQuota(t *testing.T) {
+func TestDigestAndQuotaShareOneRequest(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var requests atomic.Int32
 		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {

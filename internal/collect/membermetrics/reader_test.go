@@ -22,9 +22,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestDigestOfRealMembers: digests are read, also updated by other readers of the metrics,
+// TestDigestsAreReadFromRealMembers: digests are read, also updated by other readers of the metrics,
 // and attributed to the right member.
-func TestDigestOfRealMembers(t *testing.T) {
+func TestDigestsAreReadFromRealMembers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{MetricsListener: true})
@@ -57,7 +57,7 @@ func TestDigestOfRealMembers(t *testing.T) {
 
 // Several URLs on one host can be the places where different releases of a distribution
 // serve metrics: if one works, the others are no failure.
-func TestMetricsURLsOfOneHost(t *testing.T) {
+func TestOneWorkingMetricsURLPerHostIsEnough(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		works := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, example) })
 		missing := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) })
@@ -82,7 +82,7 @@ func TestMetricsURLsOfOneHost(t *testing.T) {
 
 // The metrics of a member that replaced another one are its own, as soon as the old one is
 // removed.
-func TestDigestOfReplacedMember(t *testing.T) {
+func TestDigestFollowsReplacedMember(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var serves atomic.Value
 		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -135,7 +135,7 @@ func TestOneDigestPerMember(t *testing.T) {
 
 // Metrics URLs do not identify the member. A request for the metrics of one member
 // identifies it first, and does not wait for a URL that does not respond.
-func TestMetricsURLsWithoutDigests(t *testing.T) {
+func TestMetricsURLsAreIdentifiedOnDemand(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		f.Expose(example + quotaMetric + " 1e+09\n")
@@ -245,7 +245,7 @@ func metricsBases(e *etcdtest.Cluster) []string {
 
 // A renewed certificate of a metrics URL is noticed, although the connection for the metrics
 // is still the first one.
-func TestRenewedCertificateOfMetricsURL(t *testing.T) {
+func TestRenewedMetricsCertificateIsDetected(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		ca, err := etcdtest.NewCA(t.TempDir(), "metrics")
 		etcdtest.OK(t, err)

@@ -19,7 +19,7 @@ import (
 
 // Anything other than the member's metrics is a failure with a reason, and
 // takes limited time.
-func TestFailures(t *testing.T) {
+func TestRefreshReportsFailureReasons(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		serve := func(h http.HandlerFunc) Target { return Target{URL: fake.Handler(t, h), Member: 7} }
 		good := serve(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "process_open_fds 7\n") })
@@ -75,7 +75,7 @@ func TestFailures(t *testing.T) {
 }
 
 // Close cancels all requests and waits for those in the background.
-func TestCloseWhileReading(t *testing.T) {
+func TestCloseCancelsRunningRequests(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		began, ended := make(chan struct{}, 3), make(chan struct{}, 3)
 		base := fake.Handler(t, func(w http.ResponseWriter, r *http.Request) {
