@@ -88,7 +88,7 @@ func (j *judgement) alertsOf(r *rule, c *scrapedCluster, members []labels) (all 
 		a.cluster, a.identifiesCluster = c.identity.String(), c.set.canHaveLabel(r, j.site.Label())
 	}
 	if r.copiesFaultLabels() {
-		members = members[:1] // Its many label combinations would outnumber all other alerts.
+		members = members[:1] // Otherwise this helper's variants would outnumber all other alerts.
 	}
 
 	copies := filter(j.copies[r], func(one loadedCopy) bool { return j.covers(one, c.markers[0]) })

@@ -92,7 +92,8 @@ func (c *client) apiV2(ctx context.Context, name string, parameters url.Values, 
 
 var reloadMetric = regexp.MustCompile(`(?m)^alertmanager_config_last_reload_successful ([01])$`)
 
-// reloadFailed reads Alertmanager's metrics, because its API shows only the configuration that is in use.
+// reloadFailed reports whether Alertmanager's last configuration reload failed. It reads /metrics, because
+// the API shows only the configuration in use.
 func (c *client) reloadFailed(ctx context.Context) (bool, error) {
 	body, err := c.read(ctx, "/metrics", nil)
 	if err != nil { // A proxy that forwards only the API may return any kind of error.

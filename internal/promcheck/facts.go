@@ -62,8 +62,8 @@ type setFacts struct {
 	err error
 	// recorded is non-empty if the server stores any of the set's recorded series.
 	recorded []sample
-	// markers, starts and leaders are the series that identify clusters, give process start times and
-	// identify leaders. They keep all their target labels.
+	// markers holds the series that identify clusters (see markerSeries), starts the process start times, and
+	// leaders the series that show which member is the leader. All three keep their target labels.
 	markers, starts, leaders []sample
 	// failures holds the series in which the exporter reports why it could not read from etcd.
 	failures []sample

@@ -23,9 +23,9 @@ type exporterFailure struct {
 	advice string
 }
 
-// exporterFailure returns the failure that prevents the cluster's exporters from producing all series. It returns
-// the zero value if any exporter reports no failure, because the series must then be getting dropped after
-// they are exported.
+// exporterFailure returns the failure that prevents the cluster's exporters from producing all series. It
+// returns the zero value if at least one exporter has no failure, which means that the missing series are
+// dropped after export.
 func (c *scrapedCluster) exporterFailure() (found exporterFailure) {
 	var exporters []string
 	for _, w := range c.markers {

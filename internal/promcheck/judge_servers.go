@@ -170,7 +170,7 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 	}
 }
 
-// exporters returns `up` for the targets of etcd-monitor itself.
+// exporters returns the `up` series of the etcd-monitor targets.
 func (j *judgement) exporters() []sample {
 	known := addresses(j.sets[slices.Index(rules.Names, rules.Exporter)].markers)
 	return filter(j.ourTargets(), func(s sample) bool { return known[s.Labels.address()] })

@@ -196,8 +196,8 @@ func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool,
 	})
 }
 
-// canHaveLabel reports whether a rule's result can have the label. It caches [ruleSet.keeps], which walks many
-// queries and returns the same result for every target.
+// canHaveLabel reports whether a rule's result can have the label. It caches [ruleSet.keepsLabel], which
+// walks many queries and returns the same result for every target.
 func (s *ruleSet) canHaveLabel(r *rule, label string) bool {
 	kept, known := r.labelCache.Load(label)
 	if !known {

@@ -17,8 +17,8 @@ type scrapeFailure struct {
 // statusPattern returns a pattern that matches scrape errors with one of the given HTTP status codes.
 func statusPattern(codes string) string { return `status( code[^0-9]*| )(` + codes + `)\b` }
 
-// scrapeFailures lists the known scrape errors. The first matching entry applies. TestRealScrapeErrorsAreClassified triggers the
-// errors in a real Prometheus.
+// scrapeFailures lists the known scrape errors. The first matching entry applies.
+// TestRealScrapeErrorsAreClassified triggers these errors in a real Prometheus.
 var scrapeFailures = []scrapeFailure{
 	{
 		reason: "needs_http", pattern: "HTTP response to HTTPS client|does not look like a TLS handshake",
@@ -103,7 +103,8 @@ var scrapeFailures = []scrapeFailure{
 	},
 }
 
-// classifyScrapeError classifies a target's last scrape error.
+// classifyScrapeError returns the first entry in scrapeFailures that matches the target's last error, or a
+// generic failure if none does.
 func classifyScrapeError(t target) scrapeFailure {
 	// Remove URLs, so that words in them cannot match an error pattern.
 	message := strings.TrimSpace(anyURL.ReplaceAllString(t.LastError, ""))

@@ -26,7 +26,7 @@ const (
 )
 
 // coverage determines when the routes send notifications by testing every minute of the next week, then every
-// hour for the rest of a year. If the time intervals cannot be parsed, it returns always along with the
+// hour up to a year ahead. If the time intervals cannot be parsed, it returns the value `always` and the
 // error.
 func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 	ends = filter(ends, r.notifies)
