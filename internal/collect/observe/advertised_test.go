@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestWrongAdvertisedURLShows: every member is configured and healthy, but one
+// TestWrongAdvertisedURLIsReported: every member is configured and healthy, but one
 // advertises a URL that leads to another member.
-func TestWrongAdvertisedURLShows(t *testing.T) {
+func TestWrongAdvertisedURLIsReported(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
 		c := newObserver(t, f.Endpoints())
@@ -41,7 +41,7 @@ func TestWrongAdvertisedURLShows(t *testing.T) {
 
 // A URL that was checked while its member was down must not be reported as wrong after the member
 // recovers.
-func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
+func TestAdvertisedURLIsRecheckedAfterRecovery(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
 		c := newObserver(t, f.Endpoints())
@@ -61,7 +61,7 @@ func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
 
 // Two members fail, and their advertised addresses lead to a different cluster, as when two sites
 // use the same private addresses. That cluster's responses must not change the verdict.
-func TestOthersAnswerAtAdvertisedURLs(t *testing.T) {
+func TestOtherClusterAtAdvertisedURLsIsIgnored(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f, other := newFake(t, 3), fake.Fleet(t, 2, 5)[1]
 		c := newObserver(t, f.Endpoints())

@@ -54,7 +54,7 @@ func wantNoSecrets(t *testing.T, v cluster.Verdict) {
 
 // Without credentials, etcd rejects our calls. This shows that a member is
 // running, but not whether there is a quorum.
-func TestNoCredentials(t *testing.T) {
+func TestQuorumIsUnknownWithoutCredentials(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
@@ -86,7 +86,7 @@ func TestNoCredentials(t *testing.T) {
 	}
 }
 
-func TestPassword(t *testing.T) {
+func TestPasswordAuthentication(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Auth: users})
@@ -190,7 +190,7 @@ func keptToken(t *testing.T, e *etcdtest.Cluster) {
 }
 
 // A user who authenticates with a certificate can do so without a quorum.
-func TestCommonName(t *testing.T) {
+func TestClientCertificateAuthentication(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	trap, err := net.Listen("tcp", "127.0.0.1:0")
@@ -242,9 +242,9 @@ func TestCommonName(t *testing.T) {
 	})
 }
 
-// TestLearnerWithPassword: a learner accepts no logins, but the tokens of the others. After a
+// TestLearnerIsReachableWithPasswordAuth: a learner accepts no logins, but the tokens of the others. After a
 // restart, it has forgotten them.
-func TestLearnerWithPassword(t *testing.T) {
+func TestLearnerIsReachableWithPasswordAuth(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Learners: 1, Auth: users})

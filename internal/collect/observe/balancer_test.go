@@ -28,10 +28,10 @@ func labels(v cluster.Verdict) []string {
 	return all
 }
 
-// TestGateway: one endpoint, behind which each connection may reach another
+// TestMembersStayStableBehindGateway: one endpoint, behind which each connection may reach another
 // member. The member that answers changes, but the member list and the state of
 // the members do not.
-func TestGateway(t *testing.T) {
+func TestMembersStayStableBehindGateway(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
@@ -89,7 +89,7 @@ func TestGateway(t *testing.T) {
 
 // A load balancer must be detected even if identifying a member requires a login, so that its
 // endpoint is not attributed to one member.
-func TestGatewayWithPassword(t *testing.T) {
+func TestGatewayIsDetectedWithPasswordAuth(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Auth: users})
@@ -101,7 +101,7 @@ func TestGatewayWithPassword(t *testing.T) {
 
 // The proxy sends each call to a different member and returns a synthetic member list. We can
 // confirm a quorum through it, but cannot identify the cluster or prove a quorum loss.
-func TestGRPCProxy(t *testing.T) {
+func TestGRPCProxyConfirmsQuorumButNotItsLoss(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})

@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestCertificatesAreSeen covers certificates that endpoints present, trusted or
+// TestPresentedAndLocalCertificatesAreListed covers certificates that endpoints present, trusted or
 // not, and those in the configured files.
-func TestCertificatesAreSeen(t *testing.T) {
+func TestPresentedAndLocalCertificatesAreListed(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	end := time.Now().Add(5 * time.Hour).Truncate(time.Second)
@@ -54,7 +54,7 @@ func TestCertificatesAreSeen(t *testing.T) {
 }
 
 // Nothing is dialled here.
-func TestPeerAddressesWithoutAMemberList(t *testing.T) {
+func TestPeerAddressesFallBackToEndpoints(t *testing.T) {
 	endpoints := []string{"https://10.0.0.1:2379", "https://10.0.0.2:443", "http://10.0.0.3:2379", "https://127.0.0.1:2379"}
 	c := &Observer{opts: Options{Cluster: config.Cluster{DiscoverMembers: true, Endpoints: endpoints}}}
 	if got := c.peerAddresses(); len(got) != 1 || got[0].URL != "https://10.0.0.1:2380" {
@@ -62,9 +62,9 @@ func TestPeerAddressesWithoutAMemberList(t *testing.T) {
 	}
 }
 
-// TestPeerAddresses: peer URLs come from the member list, so they are checked like any
+// TestPeerAddressesExcludeUnsafeURLs: peer URLs come from the member list, so they are checked like any
 // other remote input. Nothing is dialled here.
-func TestPeerAddresses(t *testing.T) {
+func TestPeerAddressesExcludeUnsafeURLs(t *testing.T) {
 	c := &Observer{opts: Options{Cluster: config.Cluster{DiscoverMembers: true}}}
 	c.peers = []cluster.ListedMember{
 		{ID: 1, PeerURLs: []string{"https://10.0.0.1:2380", "https://etcd-1.example:2380", "http://10.0.0.1:2381"}},

@@ -43,7 +43,7 @@ func answersOnly(left map[string]int) func(context.Context, string) error {
 
 // Each call of a round has its own deadline. The times are written out, so that a changed
 // constant fails too.
-func TestDeadlinesOfARound(t *testing.T) {
+func TestEachCallInRoundHasItsOwnDeadline(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		script fake.Script     // of m0, which is asked for the list
@@ -110,7 +110,7 @@ func wantTakes(t *testing.T, want time.Duration, do func()) {
 }
 
 // The connections that look for a load balancer delay only the first round.
-func TestDeadlineOfTheBalancerCheck(t *testing.T) {
+func TestBalancerCheckDelaysOnlyFirstRound(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		f.Server(0).Tell(fake.Script{Before: answersOnly(map[string]int{callStatus: 1})})
@@ -125,7 +125,7 @@ func TestDeadlineOfTheBalancerCheck(t *testing.T) {
 
 // A rollback is reported once further reads confirm it. Each read may take two seconds, and the
 // whole check eight.
-func TestDeadlinesOfTheRevisionCheck(t *testing.T) {
+func TestRevisionCheckTimesOutOnSilentMembers(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		silent   int // of five members, after the round's own read
@@ -158,7 +158,7 @@ func TestDeadlinesOfTheRevisionCheck(t *testing.T) {
 }
 
 // A background request that times out becomes a blind spot.
-func TestDeadlinesOutsideOfRounds(t *testing.T) {
+func TestBackgroundTimeoutBecomesBlindSpot(t *testing.T) {
 	for _, test := range []struct {
 		subject cluster.Subject
 		after   time.Duration

@@ -28,7 +28,7 @@ func discoveredEndpoints(c *Observer) map[cluster.ID]*endpoint {
 // One endpoint is enough to find every running member. A member that never
 // started has no address. When a member is removed, its connection is closed.
 // (Not parallel, because it counts goroutines.)
-func TestDiscovery(t *testing.T) {
+func TestDiscoveryFindsAndForgetsMembers(t *testing.T) {
 	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Learners: 1, Unstarted: 1})
 	c := newObserver(t, e.Endpoints()[:1])
@@ -64,7 +64,7 @@ func TestDiscovery(t *testing.T) {
 // An advertised address may be wrong, or work only in the member's own network.
 // Then the state of the member is unknown, no other member is mistaken for it,
 // and later rounds do not wait for it.
-func TestAdvertisedAddress(t *testing.T) {
+func TestBadAdvertisedURLLeavesMemberUnknown(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
 		c := newObserver(t, f.Endpoints()[:1])
@@ -131,7 +131,7 @@ func fakeMember(t *testing.T) string {
 }
 
 // Another cluster that answered for a while leaves no trace at the endpoint.
-func TestEndpointThatReturnsFromAnotherCluster(t *testing.T) {
+func TestEndpointRecoversAfterClusterIDMismatch(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())
@@ -156,7 +156,7 @@ func TestEndpointThatReturnsFromAnotherCluster(t *testing.T) {
 
 // If a member advertises several URLs, each of them is tried. The one that works
 // is kept.
-func TestMemberIsFoundAtAnyURL(t *testing.T) {
+func TestMemberIsFoundAtAnyAdvertisedURL(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		dead, astray, urls := deadEndpoint(t), fakeMember(t), f.Endpoints()
@@ -174,7 +174,7 @@ func TestMemberIsFoundAtAnyURL(t *testing.T) {
 
 // A member list may contain any address: the password is not sent there without
 // TLS.
-func TestPasswordStaysWithConfiguredEndpoints(t *testing.T) {
+func TestPasswordIsNotSentToPlaintextDiscoveredURL(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 2)
 		for _, s := range f.Servers() {
@@ -199,7 +199,7 @@ func advertiseFake(f *fake.Cluster, urls map[int]string) {
 }
 
 // Which of a member's advertised URLs are dialled.
-func TestDialable(t *testing.T) {
+func TestDialableURLsExcludeUnsafeAddresses(t *testing.T) {
 	for _, test := range []struct {
 		name             string
 		loopback, secure bool

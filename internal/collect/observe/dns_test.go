@@ -67,7 +67,7 @@ func deadEndpoint(t *testing.T) string {
 
 // Endpoints that fail, each in a different way, among three good ones. Each gets
 // its own reason, and the good ones are not affected.
-func TestBadEndpointsAmongGoodOnes(t *testing.T) {
+func TestBadEndpointsDoNotAffectGoodOnes(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
 		web := fake.TCP(t, func(c net.Conn) {
@@ -111,7 +111,7 @@ func TestBadEndpointsAmongGoodOnes(t *testing.T) {
 
 // A member that we cannot reach is down as seen from here, but
 // that does not suggest a partition.
-func TestUnreachableMember(t *testing.T) {
+func TestUnreachableMemberIsDownNotPartitioned(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, test := range []struct {
@@ -145,7 +145,7 @@ func TestUnreachableMember(t *testing.T) {
 
 // While the name server does not respond, that is the reported reason, not the
 // member.
-func TestSilentNameServer(t *testing.T) {
+func TestNameServerTimeoutIsReportedAsDNS(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := newObserver(t, []string{"http://etcd.invalid:2379"}, func(o *Options) {
 			o.resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {

@@ -13,11 +13,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestDualStack: members have an IPv4 and an IPv6 address and advertise both. A
+// TestDualStackMembersAreCountedOnce: members have an IPv4 and an IPv6 address and advertise both. A
 // firewall drops what is sent to the IPv4 address that m2 advertises, which etcd lists
 // first. Whichever addresses are configured, there are three healthy members, each of
 // them once.
-func TestDualStack(t *testing.T) {
+func TestDualStackMembersAreCountedOnce(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	o := etcdtest.DualStack(t, "http://"+silent(t).Addr().String())
@@ -60,7 +60,7 @@ func TestDualStack(t *testing.T) {
 // One host name resolves to several members, as with a headless Kubernetes Service, and the
 // connection reaches one of them. The other members are unreachable from here, but must not be
 // reported as down.
-func TestOneNameSeveralAddresses(t *testing.T) {
+func TestMembersBehindOneDNSNameAreNeverDown(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ports := []int{etcdtest.DualPort(t), etcdtest.DualPort(t), etcdtest.DualPort(t)}

@@ -16,7 +16,7 @@ import (
 // Endpoints are added and removed while rounds are running. An endpoint that
 // stays keeps its connection. Removing one does not disturb a round that is using
 // it, and no member is reported as down.
-func TestSetEndpoints(t *testing.T) {
+func TestSetEndpointsDoesNotDisturbRunningRounds(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		endpoints := newFake(t, 3).Endpoints()
 		c := newObserver(t, nil, func(o *Options) { o.Cluster.DiscoverMembers = false })
@@ -77,7 +77,7 @@ func TestSetEndpoints(t *testing.T) {
 
 // A list of endpoints may change to those of another cluster. Then that cluster
 // is monitored, and what was known of the other one is dropped.
-func TestSetEndpointsOfAnotherCluster(t *testing.T) {
+func TestSetEndpointsSwitchesToAnotherCluster(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		one, other := newFake(t, 3).Endpoints(), fake.Fleet(t, 2, 1)[1]
 		c := newObserver(t, one)
@@ -97,7 +97,7 @@ func TestSetEndpointsOfAnotherCluster(t *testing.T) {
 	})
 }
 
-func TestSetInvalidEndpoints(t *testing.T) {
+func TestSetEndpointsRejectsInvalidURL(t *testing.T) {
 	c := newObserver(t, []string{"http://127.0.0.1:1"})
 	before := c.currentEndpoints()
 	if err := c.SetEndpoints([]string{"http://127.0.0.1:2", "http://%zz"}); err == nil {
@@ -110,7 +110,7 @@ func TestSetInvalidEndpoints(t *testing.T) {
 
 // A round that ends late may still report a member that has been replaced. That
 // does not mean that there is a load balancer.
-func TestLateRoundOfAReplacedMember(t *testing.T) {
+func TestLateRoundDoesNotImplyLoadBalancer(t *testing.T) {
 	t.Parallel()
 	began, e := time.Now(), &endpoint{}
 	answers := func(id cluster.ID) cluster.Answer {

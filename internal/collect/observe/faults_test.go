@@ -14,9 +14,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestMembershipIsCountedFromTheList: learners do not vote, members that never
+// TestVotersAreCountedFromMemberList: learners do not vote, members that never
 // started do, and endpoints are not members.
-func TestMembershipIsCountedFromTheList(t *testing.T) {
+func TestVotersAreCountedFromMemberList(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Learners: 1, Unstarted: 1})
@@ -43,7 +43,7 @@ func port(endpoint string) string { return endpoint[len(endpoint)-5:] }
 
 // A "permission denied" error from connecting must not be mistaken for etcd denying a read, which
 // has the same text and would confirm a quorum.
-func TestConnectionThatIsNotPermitted(t *testing.T) {
+func TestDialPermissionErrorDoesNotProveQuorum(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 1)
 		f.Server(0).Tell(fake.Script{Before: func(context.Context, string) error {

@@ -57,7 +57,7 @@ func wantBoundedHeap(t *testing.T, f func()) {
 }
 
 // A member may send any content in well-formed messages.
-func TestMemberThatLies(t *testing.T) {
+func TestBogusResponsesDoNotAffectOtherMembers(t *testing.T) {
 	type verdict = cluster.Verdict
 	isUp := func(want cluster.Opt[bool]) func(*testing.T, verdict, cluster.Member) {
 		return func(t *testing.T, _ verdict, liar cluster.Member) {
@@ -142,7 +142,7 @@ func TestMemberThatLies(t *testing.T) {
 
 // The member that is asked for the list may name any members at any addresses. We
 // dial only this host's, as long as the configured endpoints are on this host.
-func TestMemberListThatLies(t *testing.T) {
+func TestBogusMemberListIsHandledSafely(t *testing.T) {
 	urls := slices.Repeat([]string{"http://169.254.169.254:80"}, 500)
 	urls = append(urls, "http://127.0.0.1:1")
 	strangers := map[string][]*pb.Member{
@@ -204,7 +204,7 @@ func wantSafeLabels(t *testing.T, v cluster.Verdict) {
 
 // The cost of a list grows with its length, not with its square, because the
 // observer is locked meanwhile. Parsing a URL takes an allocation or two.
-func TestMemberListOfOneName(t *testing.T) {
+func TestSharedMemberURLsHaveLinearCost(t *testing.T) {
 	var list []cluster.ListedMember
 	for id := range maxMembers {
 		m := cluster.ListedMember{ID: cluster.ID(id + 1), Name: "m"}
@@ -229,7 +229,7 @@ func TestMemberListOfOneName(t *testing.T) {
 
 // If a list cannot be decoded, other members are asked, no matter how many have
 // the same problem.
-func TestMemberListThatCannotBeDecoded(t *testing.T) {
+func TestUndecodableMemberListIsFetchedElsewhere(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, s := range f.Servers()[:2] {

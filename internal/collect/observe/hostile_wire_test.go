@@ -103,7 +103,7 @@ func newObserverWith(t *testing.T, f *fake.Cluster, url string) *Observer {
 }
 
 // A server that is not a member does not affect the others, and costs us little.
-func TestServerThatIsNotAMember(t *testing.T) {
+func TestNonEtcdServerDoesNotAffectMembers(t *testing.T) {
 	for name, test := range nonEtcdServers(t) {
 		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
@@ -123,7 +123,7 @@ func TestServerThatIsNotAMember(t *testing.T) {
 }
 
 // A response that is empty or cannot be decoded counts as a failure.
-func TestAnswersOfGarbage(t *testing.T) {
+func TestGarbageResponseIsReportedAsInvalid(t *testing.T) {
 	for name, answer := range map[string]string{
 		"garbage": "\xff\xff\xff\xff", "empty": "", "truncated": "\x0a\x10\x08\x01", "nested groups": strings.Repeat("\x0b", 1<<16),
 	} {
@@ -141,7 +141,7 @@ func TestAnswersOfGarbage(t *testing.T) {
 
 // A server that stalls costs the round one timeout, not the sum of several, and
 // another member is asked for the member list.
-func TestServerThatStalls(t *testing.T) {
+func TestStalledServerDelaysRoundByOneTimeout(t *testing.T) {
 	drip := func(w http.ResponseWriter, r *http.Request) {
 		announce(w, 100, 0)
 		for range 100 {
@@ -181,7 +181,7 @@ func TestServerThatStalls(t *testing.T) {
 
 // A server that closes every connection is not flooded with attempts: they are
 // made only for the calls of a round, with growing pauses.
-func TestUselessServerIsNotFlooded(t *testing.T) {
+func TestReconnectsToBrokenServerAreLimited(t *testing.T) {
 	var connections atomic.Int64
 	count := func(f func(net.Conn)) func(net.Conn) {
 		return func(c net.Conn) {

@@ -106,7 +106,7 @@ var misbehave = []func(*testing.T, *fake.Server){
 // Ten thousand rounds with members that refuse, reset, hang and return, each in
 // turn, leave nothing behind. (Not parallel, because it measures the whole
 // process.)
-func TestNoLeaks(t *testing.T) {
+func TestNoLeaksInManyRounds(t *testing.T) {
 	suite.Rules(t)
 	simulated.Run(t, func(t *testing.T) { noLeaks(t, 67, 10) })
 }
@@ -181,7 +181,7 @@ func noLeaks(t *testing.T, clients, rounds int) {
 
 // Closing an Observer releases everything, even while rounds and probes are
 // running and members hang.
-func TestCloseInTheMiddle(t *testing.T) {
+func TestCloseDuringRoundReleasesResources(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		network := &countedNetwork{Network: simulated.Network(t)}

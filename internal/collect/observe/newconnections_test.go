@@ -35,7 +35,7 @@ func wantNewConnections(t *testing.T, c *Observer, want cluster.Reason) {
 	}
 }
 
-func TestNewConnections(t *testing.T) {
+func TestNewConnectionFailuresAreDetected(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		wire  fake.Wire
@@ -81,7 +81,7 @@ func TestNewConnections(t *testing.T) {
 	}
 }
 
-func TestOurOwnLackOfDescriptorsProvesNothing(t *testing.T) {
+func TestLocalEMFILEIsNotBlamedOnMember(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var exhausted atomic.Bool
 		control := func(context.Context, string, string, syscall.RawConn) error {
@@ -98,7 +98,7 @@ func TestOurOwnLackOfDescriptorsProvesNothing(t *testing.T) {
 	})
 }
 
-func TestRenewedServerCertificateLocksOut(t *testing.T) {
+func TestBadRenewedServerCertificateIsDetected(t *testing.T) {
 	for _, want := range []cluster.Reason{cluster.ReasonTLSNameMismatch, cluster.ReasonTLSExpired, cluster.ReasonTLSUnknownCA} {
 		simulate(t, string(want), func(t *testing.T) {
 			f := newFake(t, 1)
@@ -134,7 +134,7 @@ func TestRenewedServerCertificateLocksOut(t *testing.T) {
 }
 
 // With TLS 1.3, our side of this handshake succeeds.
-func TestRenewedClientCertificateLocksOut(t *testing.T) {
+func TestBadRenewedClientCertificateIsDetected(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true}})

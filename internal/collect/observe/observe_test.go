@@ -209,7 +209,7 @@ func leaderOf(t *testing.T, e *etcdtest.Cluster) (leader, a, b int) {
 }
 
 // If an election interrupts a read, the whole waiting time counts.
-func TestReadDuringElection(t *testing.T) {
+func TestReadLatencyIncludesElectionRetry(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const election = 300 * time.Millisecond
 		f := fake.New(t, 1)

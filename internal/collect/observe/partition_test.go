@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPartitions cuts a link between members in one direction. TestScenarios cuts both.
-func TestPartitions(t *testing.T) {
+// TestOneWayPartitionKeepsQuorum cuts a link between members in one direction. TestFaultScenariosOnFakeCluster cuts both.
+func TestOneWayPartitionKeepsQuorum(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
@@ -44,9 +44,9 @@ func TestPartitions(t *testing.T) {
 	eventuallyHealthy(t, c)
 }
 
-// TestAlarmDisarmedDuringAPartition: a member that is cut off still has the alarms as they
+// TestStaleAlarmOfIsolatedMemberIsIgnored: a member that is cut off still has the alarms as they
 // were. Only what confirmed members report counts.
-func TestAlarmDisarmedDuringAPartition(t *testing.T) {
+func TestStaleAlarmOfIsolatedMemberIsIgnored(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true, QuotaBytes: 16 << 20})
@@ -66,12 +66,12 @@ func TestAlarmDisarmedDuringAPartition(t *testing.T) {
 	}
 }
 
-// TestLeaderIsolatedIsNoSplitBrain starts a round about every 50 ms while a
+// TestIsolatedLeaderIsNotSplitBrain starts a round about every 50 ms while a
 // leader is cut off, another one is elected and the first one returns. For a
 // while, two members claim to be the leader, in the same term. Some observers
 // have the timeout of a usual scrape, and wait for the isolated member; the
 // others have 1.2 s, so that new rounds start all the time.
-func TestLeaderIsolatedIsNoSplitBrain(t *testing.T) {
+func TestIsolatedLeaderIsNotSplitBrain(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
@@ -137,8 +137,8 @@ func observeEvery(ctx context.Context, c *Observer, interval, limit time.Duratio
 	}
 }
 
-// TestSlowPeers: 200 ms between the members is slow, but nothing is wrong.
-func TestSlowPeers(t *testing.T) {
+// TestPeerLatencyIsNotReportedAsPartition: 200 ms between the members is slow, but nothing is wrong.
+func TestPeerLatencyIsNotReportedAsPartition(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-func TestMembersRestoredApartKeepTheirOwnNames(t *testing.T) {
+func TestSeparatelyRestoredMembersKeepTheirNames(t *testing.T) {
 	for name, writes := range map[string]int64{"before any write": 0, "after writes": 1} {
 		simulate(t, name, func(t *testing.T) {
 			names := []string{"a", "b", "c"}
@@ -63,7 +63,7 @@ func TestUnlistedPeersGetNoCredentials(t *testing.T) {
 	}
 }
 
-func TestUnlistedPeersAreNotAskedAgainstTheConfiguration(t *testing.T) {
+func TestAskUnlistedPeersRequiresDiscovery(t *testing.T) {
 	peers := []cluster.UnlistedPeer{{Name: "m2"}}
 	if err := AskUnlistedPeers(t.Context(), config.Cluster{}, peers); err == nil {
 		t.Error("nothing says that the peers were not asked")

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-func TestPeerPortsAreTriedOnlyInTrouble(t *testing.T) {
+func TestPeerPortsAreCheckedOnlyWhenNeeded(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
 		scriptAll(f, fake.Script{List: func(r *pb.MemberListResponse) {

@@ -19,7 +19,7 @@ import (
 
 // Every probe that is due during a stall is recorded with its waiting time, although only a few
 // requests are sent.
-func TestProbeCountsTheSlotsOfAStall(t *testing.T) {
+func TestProbeRecordsEverySampleDueDuringStall(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f, c := readyToProbe(t, 1)
 		end := time.Now().Add(12 * time.Second)
@@ -44,7 +44,7 @@ func TestProbeCountsTheSlotsOfAStall(t *testing.T) {
 }
 
 // Waiting for our own earlier request must not make a slow member look slower.
-func TestProbeOfASteadyDelay(t *testing.T) {
+func TestProbeDoesNotInflateConstantLatency(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const delay = 5 * slot / 2
 		f, c := readyToProbe(t, 1)
@@ -84,7 +84,7 @@ func TestWriteProbeReportsItsSlowerRequest(t *testing.T) {
 
 // An election interrupts reads, and clients retry them. To clients this is just a
 // slow read, so it is counted as a normal sample.
-func TestProbeOutlastsAnElection(t *testing.T) {
+func TestProbeRetriesDuringElection(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 1)
 		c := newObserver(t, f.Endpoints())
@@ -114,7 +114,7 @@ func TestProbeOutlastsAnElection(t *testing.T) {
 
 // If the clock is set back by an hour, the lease must still be renewed in time. Simulated time
 // has no monotonic reading, so this test uses the real clock, and calls without a deadline.
-func TestLeaseAgesByTheMonotonicClock(t *testing.T) {
+func TestLeaseRenewalUsesMonotonicClock(t *testing.T) {
 	t.Parallel()
 	f := fake.New(t, 1)
 	c := newObserver(t, f.Endpoints(), func(o *Options) { o.Cluster.DialTimeout = startsWithin })

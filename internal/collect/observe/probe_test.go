@@ -100,7 +100,7 @@ const slot = 200 * ms
 
 // This test checks the load that probes put on real members and the data that they leave behind.
 // TestProbeSchedule checks their timing.
-func TestProbes(t *testing.T) {
+func TestProbeLoadAndWritesOnRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})

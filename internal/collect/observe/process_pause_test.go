@@ -10,7 +10,7 @@ import (
 
 // No response is read in these rounds. Whether the timeouts count against the members depends on
 // when this process was paused.
-func TestADeadlineThatPassesInOurPauseProvesNothing(t *testing.T) {
+func TestTimeoutDuringProcessPauseIsInconclusive(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		paused time.Duration // from the start of the round

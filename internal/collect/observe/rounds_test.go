@@ -117,7 +117,7 @@ func TestFirstCallerGetsARoundAtOnce(t *testing.T) {
 
 // A scrape that waits only a millisecond must not make the cluster look dead to
 // others.
-func TestImpatientCallersCutNoRoundShort(t *testing.T) {
+func TestShortDeadlineDoesNotCancelRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(500 * ms)
 		a := &arrival{deadline: ms}
@@ -201,7 +201,7 @@ func TestLongRoundsOverlap(t *testing.T) {
 }
 
 // If the running round is old enough, the next one starts at once.
-func TestOldRoundIsJoinedAtOnce(t *testing.T) {
+func TestNewRoundStartsAtOnceIfRunningOneIsOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(5*time.Second, 10*ms)
 		a := &arrival{at: time.Second}
@@ -215,7 +215,7 @@ func TestOldRoundIsJoinedAtOnce(t *testing.T) {
 
 // Two replicas of Prometheus scrape every ten seconds, five seconds apart. Each
 // scrape gets its own round, and there are no others.
-func TestOffsetReplicasHaveTheirOwnRounds(t *testing.T) {
+func TestStaggeredScrapesGetSeparateRounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(5 * ms)
 		var callers []*arrival

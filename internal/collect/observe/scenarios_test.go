@@ -141,7 +141,7 @@ var scenarios = []scenario{
 	},
 }
 
-func TestScenarios(t *testing.T) {
+func TestFaultScenariosOnFakeCluster(t *testing.T) {
 	for _, s := range scenarios {
 		simulate(t, s.name, func(t *testing.T) {
 			if took := s.play(t, fakeStage(t, s)); took != s.took {
@@ -152,7 +152,7 @@ func TestScenarios(t *testing.T) {
 }
 
 // Real etcd meets the same expectations, so tests may rely on the faults of the fake.
-func TestScenariosOnEtcd(t *testing.T) {
+func TestFaultScenariosOnRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {

@@ -32,7 +32,7 @@ func TestShortDeadlineDoesNotAffectOthers(t *testing.T) {
 }
 
 // A round ends at the latest deadline of its callers.
-func TestRoundEndsWithItsLastCaller(t *testing.T) {
+func TestRoundEndsAtLatestCallerDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(time.Hour)
 		l.arrive(t, &arrival{deadline: time.Second}, &arrival{at: 2 * time.Second, deadline: time.Second})
@@ -46,7 +46,7 @@ func TestRoundEndsWithItsLastCaller(t *testing.T) {
 // A caller whose deadline ends before its round can start gets the answers so far
 // of the newest running round. Members that answer others must not look silent to
 // it.
-func TestRoundThatNeverBegan(t *testing.T) {
+func TestTimedOutCallerGetsNewestPartialRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(5 * time.Second)
 		hasty, third := &arrival{at: 100 * ms, deadline: 100 * ms}, &arrival{at: 600 * ms, deadline: 800 * ms}
@@ -62,7 +62,7 @@ func TestRoundThatNeverBegan(t *testing.T) {
 }
 
 // PartialRound starts no round, and returns the answers of a running one.
-func TestSoFar(t *testing.T) {
+func TestPartialRoundDoesNotStartRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(time.Second)
 		if _, ok := l.rounds.partial(); ok || len(l.starts) != 0 {
@@ -79,7 +79,7 @@ func TestSoFar(t *testing.T) {
 }
 
 // A scrape whose client has already disconnected causes no calls.
-func TestLateCallerStartsNothing(t *testing.T) {
+func TestCancelledCallerDoesNotStartRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(time.Second)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -92,7 +92,7 @@ func TestLateCallerStartsNothing(t *testing.T) {
 
 // Close releases all callers, even those without a deadline whose round will
 // never start.
-func TestCloseLetsCallersGo(t *testing.T) {
+func TestCloseUnblocksWaitingCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(time.Second)
 		var wg sync.WaitGroup
@@ -120,7 +120,7 @@ func cost(c *fake.Cluster, before map[string]int) map[string]int {
 
 // In a healthy cluster, a round costs each member one Status and one read, and
 // the whole cluster one member list.
-func TestSteadyStateCost(t *testing.T) {
+func TestHealthyRoundMakesMinimalCalls(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const rounds = 20
 		f := fake.New(t, 3)
@@ -139,7 +139,7 @@ func TestSteadyStateCost(t *testing.T) {
 
 // Members that were found through the configured one do not cost more than that
 // either.
-func TestSteadyStateCostOfDiscovered(t *testing.T) {
+func TestDiscoveredMembersNeedNoExtraCalls(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 5)
 		c := newObserver(t, f.Endpoints()[:1])
@@ -158,7 +158,7 @@ func TestSteadyStateCostOfDiscovered(t *testing.T) {
 // has changed but not the term, Status may have been answered before the read,
 // and all members are asked again. The following round costs the same as any
 // other.
-func TestCostOfAnElection(t *testing.T) {
+func TestElectionRepeatsStatusOnlyIfInconsistent(t *testing.T) {
 	const first, again = 3, 6
 	lags := func(leader, term uint64) fake.Script {
 		return fake.Script{Status: func(r *pb.StatusResponse) { r.Leader, r.RaftTerm = leader, term }}
@@ -202,7 +202,7 @@ func TestCostOfAnElection(t *testing.T) {
 
 // Twenty concurrent scrapers share their rounds, and each still gets one that
 // started after its request.
-func TestManyScrapersCostLittle(t *testing.T) {
+func TestConcurrentScrapersShareRounds(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())
@@ -239,7 +239,7 @@ func TestManyScrapersCostLittle(t *testing.T) {
 
 // Two scrapers that alternate cannot share rounds, and cost no more than one
 // round each.
-func TestOffsetScrapersCostOneRoundEach(t *testing.T) {
+func TestAlternatingScrapersUseOneRoundEach(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const turns = 10
 		f := fake.New(t, 3)
@@ -260,7 +260,7 @@ func TestOffsetScrapersCostOneRoundEach(t *testing.T) {
 
 // A scrape with a short timeout reports what each member has answered so far, and
 // for a silent one how long it has been waiting.
-func TestPartialObservation(t *testing.T) {
+func TestShortTimeoutReturnsPartialObservation(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())

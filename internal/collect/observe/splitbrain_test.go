@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestTwoClustersInOneList: endpoints of two clusters are configured as one. The
+// TestMixedClusterEndpointsAreSplitBrain: endpoints of two clusters are configured as one. The
 // metrics describe the one to which most endpoints belong.
-func TestTwoClustersInOneList(t *testing.T) {
+func TestMixedClusterEndpointsAreSplitBrain(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	big := etcdtest.New(t, etcdtest.Options{})
@@ -32,10 +32,10 @@ func TestTwoClustersInOneList(t *testing.T) {
 	}.check(t, "the larger one is dead", judge(t, c))
 }
 
-// TestForceNewCluster: a follower is cut off and started as a separate cluster.
+// TestForceNewClusterIsDetectedAsSplitBrain: a follower is cut off and started as a separate cluster.
 // The cluster ID and the member names stay the same, and both halves accept
 // writes indefinitely.
-func TestForceNewCluster(t *testing.T) {
+func TestForceNewClusterIsDetectedAsSplitBrain(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
@@ -51,9 +51,9 @@ func TestForceNewCluster(t *testing.T) {
 	}
 }
 
-// TestClone: one data directory is started on two addresses. Both processes have
+// TestClonedMemberIsDetectedAsSplitBrain: one data directory is started on two addresses. Both processes have
 // the same cluster ID and the same member ID.
-func TestClone(t *testing.T) {
+func TestClonedMemberIsDetectedAsSplitBrain(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
@@ -77,9 +77,9 @@ func TestClone(t *testing.T) {
 	}
 }
 
-// TestCloneInTheSameTerm: both clones agree on leader and term. Only their data
+// TestCloneInSameTermIsDetectedAfterWrite: both clones agree on leader and term. Only their data
 // differ: writes to one are missing in the other.
-func TestCloneInTheSameTerm(t *testing.T) {
+func TestCloneInSameTermIsDetectedAfterWrite(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
@@ -94,9 +94,9 @@ func TestCloneInTheSameTerm(t *testing.T) {
 	expect{"members": 2, "split_leaders": true, "split_ids": false}.check(t, "after a write", judge(t, c))
 }
 
-// TestDuplicateEndpoints: several endpoints of the same member count as one
+// TestDuplicateEndpointsCountAsOneMember: several endpoints of the same member count as one
 // member, however busy it is.
-func TestDuplicateEndpoints(t *testing.T) {
+func TestDuplicateEndpointsCountAsOneMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
@@ -108,10 +108,10 @@ func TestDuplicateEndpoints(t *testing.T) {
 	}
 }
 
-// TestCaughtUpFromSnapshot: a member was away for so long that it caught up from a raft
+// TestSnapshotCatchUpIsNotSplitBrain: a member was away for so long that it caught up from a raft
 // snapshot. Until the next write, it reports the right leader, but the term and the
 // applied index from before.
-func TestCaughtUpFromSnapshot(t *testing.T) {
+func TestSnapshotCatchUpIsNotSplitBrain(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true, ExtraFlags: []string{"--snapshot-count=20", "--snapshot-catchup-entries=10"}})

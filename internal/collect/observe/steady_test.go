@@ -57,9 +57,9 @@ func (b *balancer) drop() {
 	b.open = nil
 }
 
-// TestSteadyBehindALoadBalancer: from the first round on, nothing that is known of the
+// TestVerdictIsStableBehindLoadBalancer: from the first round on, nothing that is known of the
 // members depends on which of them answers, and an alarm is seen through any of them.
-func TestSteadyBehindALoadBalancer(t *testing.T) {
+func TestVerdictIsStableBehindLoadBalancer(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 5)
 		var nowhere []string

@@ -67,7 +67,7 @@ func expired() time.Time { return time.Now().Add(-time.Minute) }
 
 // Members that serve TLS and advertise http are found all the same, and never contacted without
 // TLS.
-func TestAdvertisesHTTP(t *testing.T) {
+func TestAdvertisedHTTPURLsAreDialledWithTLS(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		ca := newCA(t, "ca")
 		pair := issue(t, ca, etcdtest.Cert{Name: "server", Hosts: []string{"127.0.0.1"}})
@@ -97,7 +97,7 @@ func TestAdvertisesHTTP(t *testing.T) {
 // A cluster that requires client certificates serves clients that have one.
 // Others get the reason, the same in every round, and nothing is claimed about
 // members that could not be asked.
-func TestClientCertificates(t *testing.T) {
+func TestClientCertificateErrorsAreClassified(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{TLS: etcdtest.TLS{Client: true, ClientAuth: true, Peer: true}})
@@ -177,7 +177,7 @@ func rotated(t *testing.T, e *etcdtest.Cluster, good, old etcdtest.KeyPair) {
 
 // How different server certificates are judged. The member is restarted with one
 // after the other, while the same Observer monitors it.
-func TestServerCertificates(t *testing.T) {
+func TestServerCertificateErrorsAreClassified(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true}})
@@ -237,7 +237,7 @@ func fails(t *testing.T, c *Observer, want cluster.Reason) {
 }
 
 // The wrong scheme is an error in our configuration, not a failure of etcd.
-func TestWrongScheme(t *testing.T) {
+func TestWrongSchemeIsReportedAsTLSError(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	secure := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true}})

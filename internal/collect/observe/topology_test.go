@@ -53,10 +53,10 @@ func whileObserved(t *testing.T, c *Observer, when string, want func(*testing.T,
 	}
 }
 
-// TestBehindALoadBalancer: one address leads to five members, which advertise
+// TestMembersBehindLoadBalancerAreNeverDown: one address leads to five members, which advertise
 // addresses of their own private network. That these do not answer must not count
 // against any member.
-func TestBehindALoadBalancer(t *testing.T) {
+func TestMembersBehindLoadBalancerAreNeverDown(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 5)
 		inside := map[int]string{}
@@ -99,7 +99,7 @@ func TestBehindALoadBalancer(t *testing.T) {
 }
 
 // Seven members tolerate three failures, but not four.
-func TestSevenMembers(t *testing.T) {
+func TestSevenMembersTolerateThreeFailures(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 7)
 		c := newObserver(t, f.Endpoints()[:1])
@@ -116,10 +116,10 @@ func TestSevenMembers(t *testing.T) {
 	})
 }
 
-// TestOneNameForAllMembers: all members advertise the same name, which is also
+// TestSharedAdvertisedURLLeavesOthersUnknown: all members advertise the same name, which is also
 // the configured one. It leads to one of them, and does not show the state of the
 // others.
-func TestOneNameForAllMembers(t *testing.T) {
+func TestSharedAdvertisedURLLeavesOthersUnknown(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, s := range f.Servers() {
@@ -141,9 +141,9 @@ func TestOneNameForAllMembers(t *testing.T) {
 	})
 }
 
-// TestSharedAddress: each member advertises its own address and that of a load balancer, which is
+// TestMembersAreQueriedAtTheirUniqueURLs: each member advertises its own address and that of a load balancer, which is
 // also the configured one. Each member is queried at its own.
-func TestSharedAddress(t *testing.T) {
+func TestMembersAreQueriedAtTheirUniqueURLs(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		balancer := newBalancer(t, f.Endpoints()...).url
@@ -166,9 +166,9 @@ func TestSharedAddress(t *testing.T) {
 	})
 }
 
-// TestEachCallBalanced: a proxy sends each call to the next member. There is a
+// TestPerCallBalancerLeavesMembersUnknown: a proxy sends each call to the next member. There is a
 // quorum, and no time series may alternate between members.
-func TestEachCallBalanced(t *testing.T) {
+func TestPerCallBalancerLeavesMembersUnknown(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		var calls atomic.Uint64
@@ -197,11 +197,11 @@ func (e *endpoint) isScattered() bool {
 	return e.balancedPerCall
 }
 
-// TestRestoredWhileWatched: a cluster is restored from a snapshot under its old
+// TestObserverFollowsRestoredCluster: a cluster is restored from a snapshot under its old
 // addresses, while one member of the old cluster is still running. These are two
 // clusters. When that member is stopped, its silent endpoint must not keep the
 // old cluster alive.
-func TestRestoredWhileWatched(t *testing.T) {
+func TestObserverFollowsRestoredCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
@@ -231,9 +231,9 @@ func TestRestoredWhileWatched(t *testing.T) {
 	eventuallyHealthy(t, c)
 }
 
-// TestReplacedWhileWatched: a member is replaced by another one with the same
+// TestObserverFollowsReplacedMember: a member is replaced by another one with the same
 // name and address.
-func TestReplacedWhileWatched(t *testing.T) {
+func TestObserverFollowsReplacedMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
@@ -254,9 +254,9 @@ func TestReplacedWhileWatched(t *testing.T) {
 	}
 }
 
-// TestMovedWhileWatched: a member gets another address, and nothing answers at the
+// TestObserverFollowsMemberToNewAddress: a member gets another address, and nothing answers at the
 // configured one any more.
-func TestMovedWhileWatched(t *testing.T) {
+func TestObserverFollowsMemberToNewAddress(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
 		c := newObserver(t, f.Endpoints())
@@ -287,9 +287,9 @@ func TestMovedWhileWatched(t *testing.T) {
 	})
 }
 
-// TestRollingRestartUnderLoad: members are restarted one after the other, with an
+// TestRollingRestartUnderLoadKeepsQuorum: members are restarted one after the other, with an
 // election in between. The quorum is never lost.
-func TestRollingRestartUnderLoad(t *testing.T) {
+func TestRollingRestartUnderLoadKeepsQuorum(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
@@ -311,9 +311,9 @@ func TestRollingRestartUnderLoad(t *testing.T) {
 	eventuallyHealthy(t, c)
 }
 
-// TestDistantMembers: three sites with a latency of 250 ms in each direction, and
+// TestHighLatencyClusterIsHealthy: three sites with a latency of 250 ms in each direction, and
 // matching timeouts.
-func TestDistantMembers(t *testing.T) {
+func TestHighLatencyClusterIsHealthy(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true, Heartbeat: 500 * time.Millisecond, Election: 5 * time.Second})
@@ -330,10 +330,10 @@ func TestDistantMembers(t *testing.T) {
 	scrapes.Wait()
 }
 
-// TestRestartWithoutAQuorumBesideAMember: on Kubernetes the endpoint is 127.0.0.1,
+// TestQuorumLossIsDetectedFromLocalEndpoint: on Kubernetes the endpoint is 127.0.0.1,
 // which no member advertises. A monitor that starts while the quorum is lost must
 // notice by itself that the other members should be reachable from here.
-func TestRestartWithoutAQuorumBesideAMember(t *testing.T) {
+func TestQuorumLossIsDetectedFromLocalEndpoint(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
 		beside := newBalancer(t, f.Server(0).URL).url

@@ -188,7 +188,7 @@ func TestReleasesWithoutCredentials(t *testing.T) {
 
 // A 3.4 member answers MemberList without a quorum, whatever the request says, so
 // only the read is decisive. Its failure must be classified as a timeout.
-func TestReadOfOldRelease(t *testing.T) {
+func TestQuorumLossIsDetectedOnEtcd34WithAuth(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Binary: etcdtest.Binary(t, "3.4"), Auth: users})

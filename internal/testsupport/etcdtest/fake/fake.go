@@ -8,7 +8,7 @@
 //	c.Server(2).Kill()
 //
 // Tell and Wire change only what the clients of one member see. Kill, Freeze and
-// Isolate also cause elections and cost the quorum. TestScenarios in package
+// Isolate also cause elections and cost the quorum. TestFaultScenariosOnFakeCluster in package
 // observe compares that with etcd.
 //
 // The members store no keys; for real etcd, use package
