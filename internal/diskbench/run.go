@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// Defaults of a Config.
+// Default values for the fields of Config.
 const (
 	DefaultDuration = 30 * time.Second
 	DefaultTimeout  = 5 * time.Second
@@ -27,18 +27,18 @@ const (
 )
 
 const (
-	// pollInterval is how often the writer is checked for a call that hangs.
+	// pollInterval is how often the writer is checked for a hung system call.
 	pollInterval = 100 * time.Millisecond
 	// interruptGrace is how long the writer gets to remove its segment after an interrupt.
 	interruptGrace = time.Second
 )
 
-// Config describes a run. All durations must be positive.
+// Config holds the settings for a benchmark run. All durations must be positive.
 type Config struct {
 	Dir      string
 	Duration time.Duration
-	Timeout  time.Duration // of each call; one that takes longer ends the run
-	P99      time.Duration // the maximum 99th percentile of syncs that passes
+	Timeout  time.Duration // per system call; exceeding it ends the run
+	P99      time.Duration // highest p99 sync latency that still passes
 	Force    bool          // run even on the disk of a running member
 
 	Warn     func(text string)                        // is called before the first write
@@ -47,8 +47,8 @@ type Config struct {
 	sync func(*os.File) error // replaces fdatasync in tests
 }
 
-// Run measures the disk with c.Dir. If it is interrupted or a call fails, it returns the results
-// so far with the error. The report has no Schema if the measurement did not begin.
+// Run benchmarks the disk that holds c.Dir. If the run is interrupted or a system call fails, it returns the
+// partial results along with the error. The report's Schema is empty if the measurement never started.
 func Run(ctx context.Context, c Config) (Report, error) {
 	r, err := c.measure(ctx)
 	r.conclude(ctx, err)
@@ -61,7 +61,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	}
 
 	target, err := textfile.Await(ctx, func() (volume, error) {
-		return textfile.Promptly(c.Dir, func() (volume, error) { return inspect(c.Dir) })
+		return textfile.WithTimeout(c.Dir, func() (volume, error) { return inspectDir(c.Dir) })
 	})
 	if err != nil {
 		return Report{}, err
@@ -72,7 +72,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	warnings, err := c.admit(target, found)
+	warnings, err := c.checkSafeToRun(target, found)
 	if err != nil {
 		return Report{}, err
 	}
@@ -100,14 +100,14 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	return r, err
 }
 
-// volume describes the file system with the directory.
+// volume describes the file system that holds the benchmark directory.
 type volume struct {
-	fileSystem string // its type; empty if unknown
-	inMemory   bool   // a sync reaches no disk
+	fileSystem string // file system type; empty if unknown
+	inMemory   bool   // true if syncs never reach a disk
 }
 
-// inspect checks that a benchmark can run in the directory.
-func inspect(dir string) (volume, error) {
+// inspectDir checks that a benchmark can run in the directory.
+func inspectDir(dir string) (volume, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -118,41 +118,41 @@ func inspect(dir string) (volume, error) {
 		return volume{}, fmt.Errorf("%q is not a directory: specify a directory on the disk that you want to measure", dir)
 	}
 
-	// A user who cannot write there should not first be advised to add --force.
+	// Check write access first, so that a user who lacks it is not advised to add --force.
 	if err := disk.Writable(dir + "/.etcd-monitor-benchmark"); err != nil {
 		return volume{}, fmt.Errorf("cannot write to the directory: %w", err)
 	}
 	return volumeOf(dir), nil
 }
 
-// neighbours is the result of the search for members that use the same disk.
+// neighbours is the result of searching for running etcd members that use the benchmarked disk.
 type neighbours struct {
-	members   []string // a description of each
-	elsewhere []string // the members of this host that use other disks
-	unchecked []string // the reasons why there may be others
+	members      []string // descriptions of the members on the same disk
+	onOtherDisks []string // descriptions of this host's members on other disks
+	unchecked    []string // reasons why the search may have missed members
 }
 
-// admit returns the warnings about a run, or an error if it could harm a member.
-func (c Config) admit(target volume, found neighbours) ([]string, error) {
+// checkSafeToRun returns the warnings to show before a run, or an error if the run could harm an etcd member.
+func (c Config) checkSafeToRun(target volume, found neighbours) ([]string, error) {
 	const risk = "The benchmark would slow the member down and could cause elections. " +
 		"Stop the member first, or add --force if it is not the leader and the other members are healthy"
 	warnings := []string{}
 
 	if len(found.members) > 0 {
-		text := fmt.Sprintf("a running etcd member uses the disk of %q: %s", c.Dir, summary(found.members))
+		text := fmt.Sprintf("a running etcd member uses the disk of %q: %s", c.Dir, joinFirstFew(found.members))
 		if !c.Force {
 			return nil, fmt.Errorf("%s\n%s", text, risk)
 		}
 		warnings = append(warnings, text+"; the member and the benchmark will slow each other down")
 	}
 
-	if len(found.members) == 0 && len(found.elsewhere) > 0 {
+	if len(found.members) == 0 && len(found.onOtherDisks) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%q is not on the disk that the running etcd member uses, so the result does not apply to that member: %s",
-			c.Dir, summary(found.elsewhere)))
+			c.Dir, joinFirstFew(found.onOtherDisks)))
 	}
 	if len(found.members) == 0 && len(found.unchecked) > 0 {
-		text := fmt.Sprintf("could not check whether a running etcd member uses the disk of %q: %s", c.Dir, summary(found.unchecked))
-		if wal := walAround(c.Dir); wal != "" && !c.Force {
+		text := fmt.Sprintf("could not check whether a running etcd member uses the disk of %q: %s", c.Dir, joinFirstFew(found.unchecked))
+		if wal := enclosingWALDir(c.Dir); wal != "" && !c.Force {
 			return nil, fmt.Errorf("%s\n%q is the WAL of a member that may be running. %s", text, wal, risk)
 		}
 		warnings = append(warnings, text)
@@ -167,8 +167,8 @@ func (c Config) admit(target volume, found neighbours) ([]string, error) {
 	return warnings, nil
 }
 
-// walAround returns the log of the data directory that dir is or is in, or "".
-func walAround(dir string) string {
+// enclosingWALDir returns the WAL directory of the etcd data directory that is or contains dir, or "" if there is none.
+func enclosingWALDir(dir string) string {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
@@ -184,8 +184,8 @@ func walAround(dir string) string {
 	}
 }
 
-// summary joins the first few texts.
-func summary(texts []string) string {
+// joinFirstFew joins the first three texts and appends a count of the rest.
+func joinFirstFew(texts []string) string {
 	const shown = 3
 	if len(texts) <= shown {
 		return strings.Join(texts, "; ")

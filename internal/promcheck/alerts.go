@@ -11,24 +11,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// faultLabels are those whose values are known only when an alert fires.
+// faultLabels lists the labels whose values are not known until an alert fires.
 var faultLabels = []string{"alarm", "code", "file", "member", "op", "peer", "storage", "subject", "via"}
 
-// possibleAlert is an alert as Alertmanager may receive it.
+// possibleAlert is an alert that could fire, with the labels that Alertmanager would receive.
 type possibleAlert struct {
 	rule *rule
-	// cluster is the identity of the cluster from whose series it comes, and "" if none is known.
+	// cluster identifies the cluster whose series trigger the alert. It is "" if no cluster is known.
 	cluster string
-	// named says that the alert names this cluster, unlike one about an exporter.
-	named bool
-	// own are its labels in Prometheus, and labels those with which it is sent, unless it is dropped.
-	own, labels labels
-	dropped     bool
-	// open has the labels that can have any value.
-	open []string
+	// identifiesCluster is true if the alert's labels identify the cluster. It is false for alerts about an exporter.
+	identifiesCluster bool
+	// promLabels holds the alert's labels in Prometheus. labels holds the labels sent to Alertmanager, unless
+	// relabelling drops the alert.
+	promLabels, labels labels
+	dropped            bool
+	// wildcardLabels lists the labels that can have any value.
+	wildcardLabels []string
 }
 
-// severity is the one with which the alert is sent, unless the site has names of its own for that.
+// severity returns the alert's severity after relabelling, or the rule's severity if the site uses custom
+// severity names.
 func (a possibleAlert) severity() cluster.Severity {
 	if sent := cluster.Severity(a.labels["severity"]); slices.Contains(severities, sent) {
 		return sent
@@ -38,25 +40,26 @@ func (a possibleAlert) severity() cluster.Severity {
 
 func (a possibleAlert) canMatch(all matchers) bool {
 	return !slices.ContainsFunc(all, func(m *match.Matcher) bool {
-		return !m.Matches(a.labels[m.Name]) && !slices.Contains(a.open, m.Name)
+		return !m.Matches(a.labels[m.Name]) && !slices.Contains(a.wildcardLabels, m.Name)
 	})
 }
 
 func (a possibleAlert) mustMatch(all matchers) bool {
-	return a.canMatch(all) && !slices.ContainsFunc(all, func(m *match.Matcher) bool { return slices.Contains(a.open, m.Name) })
+	return a.canMatch(all) && !slices.ContainsFunc(all, func(m *match.Matcher) bool { return slices.Contains(a.wildcardLabels, m.Name) })
 }
 
-// possibleAlerts returns what the rules can send about each member of each cluster.
+// possibleAlerts returns every alert that the rules can raise for each member of each cluster.
 func (j *judgement) possibleAlerts() (all []possibleAlert) {
 	for _, set := range j.sets {
 		loaded := slices.ContainsFunc(j.rules.value, set.owns)
-		clusters := filter(j.clusters, func(c *scraped) bool { return c.set == set })
+		clusters := filter(j.clusters, func(c *scrapedCluster) bool { return c.set == set })
 		if len(clusters) == 0 && (len(j.clusters) == 0 || loaded) {
-			clusters = []*scraped{{set: set, witnesses: []sample{{}}}}
+			clusters = []*scrapedCluster{{set: set, markers: []sample{{}}}}
 		}
 
-		// If the server lists no rule of the set, the alerts for people are followed as they are bundled.
-		followed := filter(set.writers[alerts], func(r *rule) bool { return len(j.copies[r]) > 0 || !loaded && !r.isHelper() })
+		// If the server lists none of the set's rules, trace the bundled alerts instead, except for the
+		// helper alerts.
+		followed := filter(set.writers[alertsMetric], func(r *rule) bool { return len(j.copies[r]) > 0 || !loaded && !r.isHelper() })
 		for _, c := range clusters {
 			members := c.memberLabels()
 			for _, r := range followed {
@@ -68,44 +71,44 @@ func (j *judgement) possibleAlerts() (all []possibleAlert) {
 }
 
 // memberLabels returns the labels of one series of each member, as the rules see them.
-func (c *scraped) memberLabels() (all []labels) {
-	for _, w := range c.witnesses {
-		if w.Labels[nameLabel] == c.witnesses[0].Labels[nameLabel] {
+func (c *scrapedCluster) memberLabels() (all []labels) {
+	for _, w := range c.markers {
+		if w.Labels[nameLabel] == c.markers[0].Labels[nameLabel] {
 			series := w.Labels.without(nameLabel, "server_id", "member_id", "cluster_id", "version", "storage_version")
-			all = append(all, with(series, c.identity))
+			all = append(all, mergeLabels(series, c.identity))
 		}
 	}
 	return all
 }
 
-func (j *judgement) alertsOf(r *rule, c *scraped, members []labels) (all []possibleAlert) {
+func (j *judgement) alertsOf(r *rule, c *scrapedCluster, members []labels) (all []possibleAlert) {
 	a := possibleAlert{rule: r}
-	a.open = filter(faultLabels, func(name string) bool { return r.Labels[name] == "" && c.set.canHave(r, name) })
+	a.wildcardLabels = filter(faultLabels, func(name string) bool { return r.Labels[name] == "" && c.set.canHaveLabel(r, name) })
 	if c.identity != nil {
-		a.cluster, a.named = c.identity.String(), c.set.canHave(r, j.site.Label())
+		a.cluster, a.identifiesCluster = c.identity.String(), c.set.canHaveLabel(r, j.site.Label())
 	}
-	if r.standsForOthers() {
-		members = members[:1] // It has so many faults that it would outnumber all other alerts.
+	if r.copiesFaultLabels() {
+		members = members[:1] // Otherwise this helper's variants would outnumber all other alerts.
 	}
 
-	copies := filter(j.copies[r], func(one copyOf) bool { return j.covers(one, c.witnesses[0]) })
+	copies := filter(j.copies[r], func(one loadedCopy) bool { return j.covers(one, c.markers[0]) })
 	if len(j.copies[r]) == 0 {
-		copies = []copyOf{{loadedRule: loadedRule{Labels: r.Labels}}}
+		copies = []loadedCopy{{loadedRule: loadedRule{Labels: r.Labels}}}
 	}
 
 	var seen []labels
 	for _, series := range members {
 		kept := maps.Clone(series)
-		maps.DeleteFunc(kept, func(name, _ string) bool { return !c.set.canHave(r, name) })
+		maps.DeleteFunc(kept, func(name, _ string) bool { return !c.set.canHaveLabel(r, name) })
 		if slices.ContainsFunc(seen, func(other labels) bool { return maps.Equal(other, kept) }) {
 			continue
 		}
 		seen = append(seen, kept)
 
 		for _, ofRule := range ruleLabels(copies, series) {
-			for _, fault := range c.set.faultsOf(r) {
-				a.own = j.alertLabels(r, with(kept, fault), ofRule)
-				a.labels, a.dropped = j.send(a.own)
+			for _, fault := range c.set.faultLabelSets(r) {
+				a.promLabels = j.alertLabels(r, mergeLabels(kept, fault), ofRule)
+				a.labels, a.dropped = j.outgoingLabels(a.promLabels)
 				all = append(all, a)
 			}
 		}
@@ -113,11 +116,12 @@ func (j *judgement) alertsOf(r *rule, c *scraped, members []labels) (all []possi
 	return all
 }
 
-// faultsOf returns each value of the labels that the fault chooses from a known list.
-func (s *ruleSet) faultsOf(r *rule) (all []labels) {
+// faultLabelSets returns the possible values of those alert labels that depend on the fault and come from a fixed
+// list, such as the alarm type.
+func (s *ruleSet) faultLabelSets(r *rule) (all []labels) {
 	switch {
-	case r.standsForOthers():
-		for _, other := range s.writers[alerts] {
+	case r.copiesFaultLabels():
+		for _, other := range s.writers[alertsMetric] {
 			if !other.isHelper() && other.Labels["type"] != "monitoring" {
 				all = append(all, labels{"kind": other.Labels["kind"], "fault_severity": other.Labels["severity"]})
 			}
@@ -125,20 +129,21 @@ func (s *ruleSet) faultsOf(r *rule) (all []labels) {
 		return all
 	case strings.HasSuffix(r.Alert, "AlarmActive"):
 		return []labels{{"alarm": "NOSPACE"}, {"alarm": "CORRUPT"}}
-	case r.Labels["type"] == "high_latency" && s.canHave(r, "op") && !s.canHave(r, "job"):
+	case r.Labels["type"] == "high_latency" && s.canHaveLabel(r, "op") && !s.canHaveLabel(r, "job"):
 		return []labels{{"op": "write"}, {"op": "read_linearizable"}, {"op": "read_serializable"}}
 	}
 	return []labels{nil}
 }
 
-// ruleLabels returns the labels of each loaded copy of a rule that reads a series. Thanos lists one for each
-// server, with the external labels of that one, so those count that have the most in common with the series.
-func ruleLabels(copies []copyOf, series labels) (best []labels) {
+// ruleLabels returns the labels of the loaded copies of a rule that would read the given series. Thanos lists
+// one copy per server, with that server's external labels, so the copies that share the most labels with the
+// series are chosen.
+func ruleLabels(copies []loadedCopy, series labels) (best []labels) {
 	most := 0
 	for _, c := range copies {
 		shared := 0
 		for name, value := range c.Labels {
-			if name != "namespace" && value == series[name] { // Each release of the chart adds its namespace.
+			if name != "namespace" && value == series[name] { // Each Helm release adds its own namespace label.
 				shared++
 			}
 		}
@@ -156,7 +161,7 @@ func ruleLabels(copies []copyOf, series labels) (best []labels) {
 // labelTemplate matches the templates that only copy a label.
 var labelTemplate = regexp.MustCompile(`{{ *(\$labels|\.Labels|\$externalLabels|\.ExternalLabels)\.(\w+) *}}`)
 
-// alertLabels returns the labels that an alert has in Prometheus: those of its rule override those of the result.
+// alertLabels returns an alert's labels in Prometheus. The rule's labels override those of the query result.
 func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 	copied := func(template string) string {
 		parts := labelTemplate.FindStringSubmatch(template)
@@ -166,7 +171,7 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 		return result[parts[2]]
 	}
 
-	alert := with(result, ofRule)
+	alert := mergeLabels(result, ofRule)
 	for name, value := range ofRule {
 		if !strings.Contains(value, "{{") {
 			continue
@@ -183,25 +188,27 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 	return alert
 }
 
-// send adds the external labels that an alert lacks, and relabels it.
-func (j *judgement) send(own labels) (sent labels, dropped bool) {
+// outgoingLabels returns an alert's labels as Prometheus would send them, after adding missing external labels and
+// applying alert relabelling.
+func (j *judgement) outgoingLabels(own labels) (sent labels, dropped bool) {
 	alerting := j.settings.value.Alerting
-	sent, kept := alerting.Relabelling.Apply(with(j.settings.value.Global.ExternalLabels, own))
-	if kept && j.destination != nil {
-		sent, kept = j.destination.Apply(sent)
+	sent, kept := alerting.Relabelling.Apply(mergeLabels(j.settings.value.Global.ExternalLabels, own))
+	if kept && j.destRelabelling != nil {
+		sent, kept = j.destRelabelling.Apply(sent)
 	}
 	return sent, !kept
 }
 
-// goesElsewhere reports whether an alert is dropped for the given Alertmanager, but not for another.
-func (j *judgement) goesElsewhere(a possibleAlert) bool {
+// goesToOtherAlertmanager reports whether relabelling drops an alert for the Alertmanager being checked but keeps it
+// for another.
+func (j *judgement) goesToOtherAlertmanager(a possibleAlert) bool {
 	if !a.dropped {
 		return false
 	}
 
 	alerting := j.settings.value.Alerting
-	sent, kept := alerting.Relabelling.Apply(with(j.settings.value.Global.ExternalLabels, a.own))
-	return kept && slices.ContainsFunc(alerting.Alertmanagers, func(d destination) bool {
+	sent, kept := alerting.Relabelling.Apply(mergeLabels(j.settings.value.Global.ExternalLabels, a.promLabels))
+	return kept && slices.ContainsFunc(alerting.Alertmanagers, func(d alertmanagerConfig) bool {
 		if d.Relabelling == nil {
 			return true
 		}
@@ -210,12 +217,12 @@ func (j *judgement) goesElsewhere(a possibleAlert) bool {
 	})
 }
 
-// sent returns the alerts of the chosen rules that leave Prometheus.
-func (j *judgement) sent(chosen func(*rule) bool) []possibleAlert {
+// sentAlerts returns the alerts of the chosen rules that relabelling does not drop.
+func (j *judgement) sentAlerts(chosen func(*rule) bool) []possibleAlert {
 	return filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && chosen(a.rule) })
 }
 
-// namesOf returns the different names of alerts.
+// namesOf returns the distinct names of the alerts, sorted.
 func namesOf(all []possibleAlert) (names []string) {
 	for _, a := range all {
 		names = append(names, a.rule.Alert)

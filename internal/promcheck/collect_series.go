@@ -13,19 +13,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// parallelQueries leaves most of the 20 that Prometheus runs by default (--query.max-concurrency) to its rules.
-const parallelQueries = 4
+// maxParallelQueries limits concurrent queries. Prometheus allows 20 by default (--query.max-concurrency), and
+// most of those should remain free for rule evaluation.
+const maxParallelQueries = 4
 
-// queries has the text of each query by the place for its result.
+// queries maps the destination of each result to its PromQL query.
 type queries map[*[]sample]string
 
-// ask runs the queries until one fails.
-func (p *prometheus) ask(ctx context.Context, all queries) error {
+// runQueries runs the queries concurrently and stops at the first error.
+func (p *prometheus) runQueries(ctx context.Context, all queries) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
 	var running sync.WaitGroup
-	slots := make(chan struct{}, parallelQueries)
+	slots := make(chan struct{}, maxParallelQueries)
 	for into, query := range all {
 		slots <- struct{}{}
 		running.Go(func() {
@@ -41,44 +42,45 @@ func (p *prometheus) ask(ctx context.Context, all queries) error {
 	return context.Cause(ctx)
 }
 
-// series finds the clusters of a set, and then asks which of their targets have each input.
-func (p *prometheus) series(ctx context.Context, set *setFacts, loaded bool) (err error) {
+// collectSeries finds the clusters that a rule set monitors, then queries which of their targets expose each input metric.
+func (p *prometheus) collectSeries(ctx context.Context, set *setFacts, loaded bool) (err error) {
 	if !loaded {
-		records := filter(slices.Collect(maps.Keys(set.writers)), func(name string) bool { return name != alerts })
+		records := filter(slices.Collect(maps.Keys(set.writers)), func(name string) bool { return name != alertsMetric })
 		set.recorded, err = p.query(ctx, "group by (__name__) ({"+oneOf(nameLabel, records)+"})")
-		// Nearly every site has API servers, with many series, but few use that set.
+		// Skip the apiserver set if it is unused. Nearly every site has API servers with many series, but few
+		// load these rules.
 		if err != nil || set.name == rules.APIServer && len(set.recorded) == 0 {
 			return err
 		}
 	}
 
-	for _, name := range witnesses[set.name] {
-		found, err := p.query(ctx, p.witnessQuery(set.name, name))
+	for _, name := range markerSeries[set.name] {
+		found, err := p.query(ctx, p.markerQuery(set.name, name))
 		if err != nil {
 			return err
 		}
-		set.witnesses = append(set.witnesses, found...)
+		set.markers = append(set.markers, found...)
 	}
-	if len(set.witnesses) == 0 {
+	if len(set.markers) == 0 {
 		return nil
 	}
-	return p.inputs(ctx, set)
+	return p.collectInputs(ctx, set)
 }
 
-func (p *prometheus) witnessQuery(set, name string) string {
+func (p *prometheus) markerQuery(set, name string) string {
 	switch set {
 	case rules.Native:
 		// Programs that only link etcd's packages, such as its proxy, export these gauges as 0.
 		return selector(name, p.site.Selector) + " > 0"
 	case rules.APIServer:
-		return p.byTarget(name)
+		return p.countByTarget(name)
 	}
 	return name
 }
 
-func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
-	// Metrics such as process_open_fds are read only in the jobs of the set, as every program has them.
-	all, scope := queries{}, []string{oneOf("job", valuesOf("job", set.witnesses))}
+func (p *prometheus) collectInputs(ctx context.Context, set *setFacts) error {
+	// Every program exposes metrics such as process_open_fds, so restrict the queries to the set's jobs.
+	all, scope := queries{}, []string{oneOf("job", valuesOf("job", set.markers))}
 	switch set.name {
 	case rules.Exporter:
 		all[&set.starts] = memberStart
@@ -92,22 +94,23 @@ func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
 
 	results := make([][]sample, len(set.inputs))
 	for i, input := range set.inputs {
-		matchers := []string{oneOfMany(input)}
+		matchers := []string{narrowingMatcher(input)}
 		if !hasPrefix(input, exporterPrefix, "push_") { // These may come through a Pushgateway.
 			matchers = append(matchers, scope...)
 		}
-		all[&results[i]] = p.byTarget(selector(input, matchers...))
+		all[&results[i]] = p.countByTarget(selector(input, matchers...))
 	}
 
-	err := p.ask(ctx, all)
+	err := p.runQueries(ctx, all)
 	for i, input := range set.inputs {
 		set.present[input] = results[i]
 	}
 	return err
 }
 
-// oneOfMany returns a matcher that spares the server most series of a large metric, or "".
-func oneOfMany(input string) string {
+// narrowingMatcher returns a matcher that selects only a few series of a high-cardinality metric, to reduce the load
+// on the server. It returns "" for other metrics.
+func narrowingMatcher(input string) string {
 	switch {
 	case strings.HasSuffix(input, "_bucket"):
 		return `le="+Inf"`
@@ -117,37 +120,38 @@ func oneOfMany(input string) string {
 	return ""
 }
 
-func (p *prometheus) byTarget(selector string) string {
+func (p *prometheus) countByTarget(selector string) string {
 	return fmt.Sprintf("count by (%s, job, instance, server_version) (%s)", strings.Join(p.site.Identity(), ", "), selector)
 }
 
-// noCompanion leaves out the jobs of programs that are only named after etcd.
-const noCompanion = `job!~".*etcd.*(operator|backup|defrag|druid).*"`
+// excludeRelatedJobs excludes jobs that have "etcd" in their name but scrape other programs, such as operators.
+const excludeRelatedJobs = `job!~".*etcd.*(operator|backup|defrag|druid).*"`
 
-// up asks for the targets that may be ours. Every server has the series `up`, unlike the list of targets.
+// up queries the `up` series of targets that may be etcd-monitor or etcd. Every server provides these series,
+// but not every server has a target list.
 func (p *prometheus) up(ctx context.Context, sets []*setFacts) (up upSeries, err error) {
 	const seen = "group by (job, instance) (last_over_time(%s[1d]) or last_over_time(%s[1d]))"
 	all := queries{
 		&up.seen:    fmt.Sprintf(seen, buildInfo, selector(serverID, p.site.Selector)),
-		&up.guessed: selector("up", promql.Guess, noCompanion) + ` or up{instance=~".*:(2379|2381)"}`,
+		&up.guessed: selector("up", promql.DefaultJobMatcher, excludeRelatedJobs) + ` or up{instance=~".*:(2379|2381)"}`,
 	}
 	if p.site.Selector != "" {
 		all[&up.selected], all[&up.guessed] = selector("up", p.site.Selector), `up{job=~".*etcd.monitor.*"}`
 	}
-	if err := p.ask(ctx, all); err != nil {
+	if err := p.runQueries(ctx, all); err != nil {
 		return upSeries{}, err
 	}
 
 	for _, set := range sets {
-		up.seen = append(up.seen, set.witnesses...)
+		up.seen = append(up.seen, set.markers...)
 	}
 	if len(up.seen) > 0 {
-		up.ofJobs, err = p.query(ctx, selector("up", oneOf("job", valuesOf("job", up.seen))))
+		up.inSameJobs, err = p.query(ctx, selector("up", oneOf("job", valuesOf("job", up.seen))))
 	}
 	return up, err
 }
 
-// selector returns a name with those matchers that are not empty.
+// selector builds a PromQL selector from a metric name and the non-empty matchers.
 func selector(name string, matchers ...string) string {
 	if matchers = filter(matchers, func(m string) bool { return m != "" }); len(matchers) > 0 {
 		return name + "{" + strings.Join(matchers, ",") + "}"
@@ -164,7 +168,7 @@ func oneOf(label string, values []string) string {
 	return fmt.Sprintf("%s=~%q", label, strings.Join(quoted, "|"))
 }
 
-// valuesOf returns the different values of a label, with "" if a sample lacks it.
+// valuesOf returns the distinct values of a label, including "" if any sample lacks the label.
 func valuesOf(label string, samples []sample) []string {
 	var values []string
 	for _, s := range samples {

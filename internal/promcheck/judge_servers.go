@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// The limits that docs/stability.md and docs/prometheus.md name.
+// Supported versions, intervals and timeouts, as documented in docs/stability.md and docs/prometheus.md.
 const (
 	oldestPrometheus   = "2.42"
 	oldestAlertmanager = "0.25"
@@ -24,16 +24,17 @@ const (
 )
 
 const (
-	// lookback is how long Prometheus sees a sample by default. At longer intervals, series have gaps.
+	// lookback is Prometheus's default lookback delta. Series have gaps if samples are further apart than this.
 	lookback = model.Duration(5 * time.Minute)
 	day      = 24 * time.Hour
 )
 
-// judgeServers finds a failed reload and an old version, which explain much of what else is found.
+// judgeServers reports failed configuration reloads and unsupported versions, which are often the cause of
+// other findings.
 func (j *judgement) judgeServers() {
 	own := j.prometheus
 	if j.settings.err != nil && own.reloadFailed.err != nil {
-		own.version.err = errNotReported // Other servers count their own versions, or make one up for Grafana.
+		own.version.err = errNotReported // Other servers use their own version numbers, or fake one for Grafana.
 	}
 	j.judgeServer("Prometheus", own, oldestPrometheus, "promtool check config")
 
@@ -42,12 +43,12 @@ func (j *judgement) judgeServers() {
 	}
 }
 
-func (j *judgement) judgeServer(name string, s state, oldest, checker string) {
+func (j *judgement) judgeServer(name string, s serverState, oldest, checker string) {
 	switch {
 	case s.reloadFailed.err != nil:
-		j.skipUnlessOffered(subjectServers, "the last reload of "+name, s.reloadFailed.err)
+		j.skipOptional(subjectServers, "the last reload of "+name, s.reloadFailed.err)
 	case s.reloadFailed.value:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeReloadFailed, Severity: cluster.Critical,
 			Text:   fmt.Sprintf("The last reload of %s failed. It is still using an earlier configuration and may fail to restart.", name),
 			Advice: fmt.Sprintf("Find the error in its log or with `%s FILE`, then fix it and reload.", checker),
@@ -56,18 +57,18 @@ func (j *judgement) judgeServer(name string, s state, oldest, checker string) {
 
 	switch version := minorVersion(s.version.value); {
 	case s.version.err != nil:
-		j.skipUnlessOffered(subjectServers, "the version of "+name, s.version.err)
+		j.skipOptional(subjectServers, "the version of "+name, s.version.err)
 	case version == nil:
-		j.skipUnlessOffered(subjectServers, "the version of "+name, errNotReported)
+		j.skipOptional(subjectServers, "the version of "+name, errNotReported)
 	case slices.Compare(version, minorVersion(oldest)) < 0:
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeVersionUnsupported, Severity: cluster.Warning, Advice: "Upgrade it: it may reject the bundled files.",
-			Text: fmt.Sprintf("%s %s is older than %s, the oldest supported version.", name, foreign(s.version.value), oldest),
+			Text: fmt.Sprintf("%s %s is older than %s, the oldest supported version.", name, sanitize(s.version.value), oldest),
 		})
 	}
 }
 
-// minorVersion returns the first two numbers of a version, or nil.
+// minorVersion returns the major and minor numbers of a version, or nil if it cannot be parsed.
 func minorVersion(text string) []int {
 	var major, minor int
 	if _, err := fmt.Sscanf(strings.TrimPrefix(text, "v"), "%d.%d", &major, &minor); err != nil {
@@ -76,25 +77,25 @@ func minorVersion(text string) []int {
 	return []int{major, minor}
 }
 
-// skipUnlessOffered lists something as not checked. If the server or its proxy does not offer it at all, the
-// exit code stays, as scripts for such servers rely on it.
-func (j *judgement) skipUnlessOffered(subject, what string, err error) {
-	j.note(Unchecked{
+// skipOptional lists an item as not checked. If the server or its proxy does not provide the information
+// at all, the exit code is unaffected, because scripts that check such servers rely on it.
+func (j *judgement) skipOptional(subject, what string, err error) {
+	j.addUnchecked(Unchecked{
 		Subject: subject, Reason: fmt.Sprintf("%s: %v", what, err),
 		Allowed: errors.Is(err, errNoEndpoint) || errors.Is(err, errDenied) || errors.Is(err, errNotReported),
 	})
 }
 
-// judgeIntervals finds scrapes and evaluations at a pace for which the rules are not made.
+// judgeIntervals reports scrape and evaluation intervals that the rules do not support.
 func (j *judgement) judgeIntervals() {
 	for _, set := range j.sets {
 		for _, l := range j.rules.value {
 			if l.interval > longestInterval && set.owns(l) {
-				j.find(Finding{
+				j.addFinding(Finding{
 					Code: codeEvaluationInterval, Severity: criticalIf(l.interval >= lookback),
 					Text:   fmt.Sprintf("The evaluation interval of these groups is %s, so alerts are late or do not fire.", l.interval),
 					Advice: fmt.Sprintf("Set `evaluation_interval`, or the `interval` of the groups, to at most %s.", longestInterval),
-				}, foreign(l.group))
+				}, sanitize(l.group))
 			}
 		}
 	}
@@ -113,10 +114,10 @@ func (j *judgement) judgeIntervals() {
 	}
 
 	switch {
-	case j.targets.err != nil: // A large server has too long a list.
-		j.note(Unchecked{Subject: subjectServers, Reason: fmt.Sprint("scrape intervals: ", j.targets.err), Allowed: true})
+	case j.targets.err != nil: // The target list of a large server may exceed the size limit.
+		j.addUnchecked(Unchecked{Subject: subjectServers, Reason: fmt.Sprint("scrape intervals: ", j.targets.err), Allowed: true})
 	case len(listed) == 0 && len(ours) > 0:
-		j.skipUnlessOffered(subjectServers, "scrape intervals", errNotReported)
+		j.skipOptional(subjectServers, "scrape intervals", errNotReported)
 	}
 }
 
@@ -124,22 +125,22 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 	interval, intervalErr := model.ParseDuration(t.ScrapeInterval)
 	timeout, timeoutErr := model.ParseDuration(t.ScrapeTimeout)
 	if intervalErr != nil || timeoutErr != nil {
-		j.skipUnlessOffered(subjectServers, "scrape intervals", errNotReported)
+		j.skipOptional(subjectServers, "scrape intervals", errNotReported)
 		return
 	}
 
 	job := t.Labels.only("job").String()
 	if interval < shortestInterval || interval > longestInterval {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeScrapeInterval, Severity: criticalIf(interval >= lookback),
 			Text:   fmt.Sprintf("The scrape interval of these jobs is %s, which the rules do not support.", interval),
 			Advice: fmt.Sprintf("Set `scrape_interval` to between %s and %s.", shortestInterval, longestInterval),
 		}, job)
 	}
 
-	// A timeout cannot be longer than its interval.
+	// The scrape timeout cannot exceed the scrape interval.
 	if isExporter && timeout < min(shortestTimeout, interval) {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeScrapeTimeout, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("The scrape timeout of these jobs is %s, but a scrape takes longer when the quorum is lost.", timeout),
 			Advice: fmt.Sprintf("Set `scrape_timeout` to at least %s.", shortestTimeout),
@@ -147,7 +148,8 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 	}
 }
 
-// judgeLabelLimit finds a limit that a healthy cluster stays within, but the text of a cause does not.
+// judgeLabelLimit reports a label_value_length_limit that is high enough while the cluster is healthy, but
+// too low for the label that describes the cause of a fault.
 func (j *judgement) judgeLabelLimit(exporter target) {
 	limit := j.settings.value.labelLimit(exporter.ScrapePool)
 	if limit <= 0 || limit >= cluster.MaxLabelValue {
@@ -155,10 +157,10 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 	}
 
 	switch {
-	case j.withoutProse.err != nil:
-		j.skip(subjectServers, "whether the exporter's labels fit label_value_length_limit: %v", j.withoutProse.err)
-	case !addresses(j.withoutProse.value)[exporter.Labels.address()]:
-		j.find(Finding{
+	case j.proseDisabled.err != nil:
+		j.skip(subjectServers, "whether the exporter's labels fit label_value_length_limit: %v", j.proseDisabled.err)
+	case !addresses(j.proseDisabled.value)[exporter.Labels.address()]:
+		j.addFinding(Finding{
 			Code: codeScrapeLimit, Severity: cluster.Critical,
 			Text: fmt.Sprintf("These jobs limit label values to %d bytes, "+
 				"so their scrapes can fail when the exporter reports the cause of a fault.", limit),
@@ -168,13 +170,13 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 	}
 }
 
-// exporters returns `up` for the targets of etcd-monitor itself.
+// exporters returns the `up` series of the etcd-monitor targets.
 func (j *judgement) exporters() []sample {
-	known := addresses(j.sets[slices.Index(rules.Names, rules.Exporter)].witnesses)
+	known := addresses(j.sets[slices.Index(rules.Names, rules.Exporter)].markers)
 	return filter(j.ourTargets(), func(s sample) bool { return known[s.Labels.address()] })
 }
 
-// judgeForeignRules finds the alerts of etcd's mixin that count the exporter as a member, because of the name of its job.
+// judgeForeignRules reports etcd mixin alerts that mistake the exporter for an etcd member because of its job name.
 func (j *judgement) judgeForeignRules() {
 	exporters := j.exporters()
 	for _, l := range j.rules.value {
@@ -188,7 +190,7 @@ func (j *judgement) judgeForeignRules() {
 
 		for _, up := range exporters {
 			if slices.ContainsFunc(query.Selectors(), func(s promql.Selector) bool { return s.Reads(up.Labels) }) {
-				j.find(Finding{
+				j.addFinding(Finding{
 					Code: codeExporterTakenForEtcd, Severity: cluster.Warning,
 					Text:   "Third-party alerts mistake the exporter for an etcd member, so they report an etcd outage when the exporter stops.",
 					Advice: "Give the exporter's job a name without \"etcd\", or remove these alerts, because the bundled rules replace them.",

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// targetKey identifies a target among those of all sites.
+// targetKey returns a key that identifies a target uniquely across all sites.
 func (f *facts) targetKey(l labels) string {
 	return l.only(append(f.site.Identity(), "job", "instance")...).String()
 }
@@ -20,15 +20,16 @@ func addresses(samples []sample) map[string]bool {
 	return all
 }
 
-// ourTargets returns `up` for the targets of etcd-monitor and etcd. One that has never answered counts if
-// its name is telling, or if no other program answers in its job.
+// ourTargets returns the `up` series of the etcd-monitor and etcd targets. A target that has never responded
+// is included if its job name or port suggests etcd, or if it is in a job where only etcd-monitor or etcd
+// responds.
 func (f *facts) ourTargets() []sample {
 	up, seen := f.up.value, addresses(f.up.value.seen)
 	other := func(s sample) bool { return s.Value != 0 && !seen[s.Labels.address()] }
-	shared := valuesOf("job", filter(up.ofJobs, other))
+	shared := valuesOf("job", filter(up.inSameJobs, other))
 
 	guessed := filter(up.guessed, func(s sample) bool { return !other(s) })
-	ofJobs := filter(up.ofJobs, func(s sample) bool {
+	ofJobs := filter(up.inSameJobs, func(s sample) bool {
 		return seen[s.Labels.address()] || f.site.Selector == "" && !slices.Contains(shared, s.Labels["job"])
 	})
 
@@ -69,45 +70,46 @@ func (j *judgement) judgeTargets() {
 	for _, s := range ours {
 		t := Target{Labels: s.Labels.without(nameLabel), Up: s.Value != 0}
 		if !t.Up {
-			j.explain(&t, failing[j.targetKey(s.Labels)], criticalIf(!answers[job(s)]))
+			j.reportDownTarget(&t, failing[j.targetKey(s.Labels)], criticalIf(!answers[job(s)]))
 		}
 		j.report.Targets = append(j.report.Targets, t)
 	}
 	j.judgeEmptyTargets()
 }
 
-// explain says why a target is down. listed is its entry in the list of targets, or the zero value.
-func (j *judgement) explain(t *Target, listed target, severity cluster.Severity) {
+// reportDownTarget adds a finding that explains why a target is down. listed is the target's entry in the server's
+// target list, or the zero value if it has none.
+func (j *judgement) reportDownTarget(t *Target, listed target, severity cluster.Severity) {
 	item := j.targetKey(t.Labels)
-	c := cause{
+	c := scrapeFailure{
 		reason: "unknown", text: "the reason is unknown, because this server does not list them as failing",
 		advice: "Check the server that scrapes them. A removed target can remain visible for five minutes.",
 	}
 	switch {
 	case listed.LastError != "":
-		c, t.Error = causeOf(listed), foreign(listed.LastError)
+		c, t.Error = classifyScrapeError(listed), sanitize(listed.LastError)
 		item += ": " + t.Error
 	case j.targets.err != nil:
 		j.skip(subjectTargets, "cannot determine why they are down: %v", j.targets.err)
 	}
 
 	t.Reason = c.reason
-	j.find(Finding{Code: codeTargetDown, Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
+	j.addFinding(Finding{Code: codeTargetDown, Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
 }
 
-// judgeEmptyTargets finds the targets from which so little arrives that no cluster is seen.
+// judgeEmptyTargets reports targets that are up but expose none of the series that identify a cluster.
 func (j *judgement) judgeEmptyTargets() {
 	var witnesses []sample
 	for _, set := range j.sets {
 		if set.err != nil {
-			return // judgeSeries reports it.
+			return // judgeSeries reports this error.
 		}
-		witnesses = append(witnesses, set.witnesses...)
+		witnesses = append(witnesses, set.markers...)
 	}
 
 	up := j.up.value
 	useful, ours, guessed := addresses(witnesses), addresses(slices.Concat(up.seen, up.selected)), addresses(up.guessed)
-	for _, s := range slices.Concat(up.selected, up.guessed, up.ofJobs) {
+	for _, s := range slices.Concat(up.selected, up.guessed, up.inSameJobs) {
 		address := s.Labels.address()
 		if s.Value == 0 || useful[address] || !ours[address] && !guessed[address] {
 			continue
@@ -119,6 +121,6 @@ func (j *judgement) judgeEmptyTargets() {
 		if !ours[address] {
 			f.Severity = Info
 		}
-		j.find(f, j.targetKey(s.Labels))
+		j.addFinding(f, j.targetKey(s.Labels))
 	}
 }

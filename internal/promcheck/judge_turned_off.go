@@ -2,26 +2,26 @@ package promcheck
 
 import "slices"
 
-// outageKinds are the pages that must reach somebody. Other alerts stay quiet while one of them fires, so
-// turning one off can hide an outage.
+// outageKinds lists the kinds of critical alert that must be delivered. Other alerts are suppressed while one
+// of these is firing, so turning one off can hide an outage.
 var outageKinds = []string{"alarm_active", "cluster_unreachable", "monitor_down", "quorum_lost", "quorum_unknown", "split_brain"}
 
-// judgeTurnedOff takes alerts of one severity that reach nobody. It notes those that a site has turned off
-// by name, and returns the others.
+// judgeTurnedOff examines undelivered alerts of one severity. It reports those that the site has deliberately
+// turned off by name, and returns the rest.
 func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possibleAlert) {
-	// A list of all names loses the whole severity, just as a route for that severity would.
+	// Turning off every alert of a severity by name is treated the same as discarding that severity.
 	notified := map[string]bool{}
 	for _, a := range j.alerts {
 		sameSeverity := a.rule.severity() == undelivered[0].rule.severity()
 		if sameSeverity && !notified[a.cluster] {
-			notified[a.cluster] = j.reachesSomebody(a)
+			notified[a.cluster] = j.isDelivered(a)
 		}
 	}
 
 	var off []possibleAlert
 	for _, a := range undelivered {
-		required := a.rule.pages() && slices.Contains(outageKinds, a.rule.Labels["kind"])
-		if !required && notified[a.cluster] && j.reachesSomebody(j.renamed(a)) {
+		required := a.rule.isCritical() && slices.Contains(outageKinds, a.rule.Labels["kind"])
+		if !required && notified[a.cluster] && j.isDelivered(j.withUnmatchedName(a)) {
 			off = append(off, a)
 		} else {
 			lost = append(lost, a)
@@ -29,7 +29,7 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 	}
 
 	if len(off) > 0 {
-		j.find(Finding{
+		j.addFinding(Finding{
 			Code: codeAlertsTurnedOff, Severity: Info, Text: "Some alerts are turned off by name.",
 			Advice: "If that is not intended, route them to a receiver with a channel.",
 		}, namesOf(off)...)
@@ -37,13 +37,13 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 	return lost
 }
 
-// renamed returns an alert as it would be sent under a name that no route or relabelling mentions.
-func (j *judgement) renamed(a possibleAlert) possibleAlert {
-	a.labels, a.dropped = j.send(with(a.own, labels{"alertname": unheardOf}))
+// withUnmatchedName returns an alert as it would be sent under a name that no route or relabelling mentions.
+func (j *judgement) withUnmatchedName(a possibleAlert) possibleAlert {
+	a.labels, a.dropped = j.outgoingLabels(mergeLabels(a.promLabels, labels{"alertname": unmatchedValue}))
 	return a
 }
 
-// reachesSomebody reports whether an alert gets to a channel at any time.
-func (j *judgement) reachesSomebody(a possibleAlert) bool {
-	return j.coverageOf(j.endsOf(a)) != never
+// isDelivered reports whether an alert reaches a notification channel at least some of the time.
+func (j *judgement) isDelivered(a possibleAlert) bool {
+	return j.coverageOf(j.routesFor(a)) != never
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// rule is one of our rules, as its file has it.
+// rule is a bundled recording or alerting rule, as defined in its rule file.
 type rule struct {
 	Record        string            `yaml:"record"`
 	Alert         string            `yaml:"alert"`
@@ -28,16 +28,16 @@ type rule struct {
 
 	group  string
 	query  promql.Query
-	normal promql.Normal
-	// fixed has the labels that all series of the rule have, with their name.
-	fixed labels
-	// kept has whether its result can have a label, by the name of that.
-	kept sync.Map
+	normal promql.NormalForms
+	// fixedLabels holds the labels, including __name__, that are the same on every series that the rule produces.
+	fixedLabels labels
+	// labelCache caches, by label name, whether the rule's result can have that label.
+	labelCache sync.Map
 }
 
 func (r *rule) name() string { return cmp.Or(r.Alert, r.Record) }
 
-// title tells alerts of one name apart.
+// title returns the rule's name. For an alert it appends the severity, to distinguish alerts with the same name.
 func (r *rule) title() string {
 	if r.Alert == "" {
 		return r.Record
@@ -47,20 +47,21 @@ func (r *rule) title() string {
 
 func (r *rule) severity() cluster.Severity { return cluster.Severity(r.Labels["severity"]) }
 
-func (r *rule) pages() bool { return r.severity() == cluster.Critical }
+func (r *rule) isCritical() bool { return r.severity() == cluster.Critical }
 
-// standsForOthers reports whether an alert takes its labels kind and fault_severity from another one.
-func (r *rule) standsForOthers() bool { return r.isHelper() && r.Labels["kind"] == "" }
+// copiesFaultLabels reports whether the rule is a helper alert that copies its kind and fault_severity labels
+// from another alert.
+func (r *rule) copiesFaultLabels() bool { return r.isHelper() && r.Labels["kind"] == "" }
 
 func (r *rule) isHelper() bool { return r.Alert != "" && r.Labels["severity"] == "none" }
 
-// prepare sets the fields that are not in the file.
+// prepare parses the expression and sets the derived fields.
 func (r *rule) prepare(group string) (err error) {
-	r.group, r.fixed = group, labels{nameLabel: cmp.Or(r.Record, alerts), "alertname": r.Alert}
-	maps.Copy(r.fixed, r.Labels)
+	r.group, r.fixedLabels = group, labels{nameLabel: cmp.Or(r.Record, alertsMetric), "alertname": r.Alert}
+	maps.Copy(r.fixedLabels, r.Labels)
 
 	query := r.Expr
-	if more, ok := hiddenNeeds[r.title()]; ok {
+	if more, ok := implicitInputs[r.title()]; ok {
 		query = fmt.Sprintf("(%s\n) and on () (%s)", query, more)
 	}
 	if r.query, err = promql.Parse(query); err != nil {
@@ -98,15 +99,15 @@ func readRules(set string, site promql.Site) ([]*rule, error) {
 	return all, nil
 }
 
-// ruleSet is a rule file, with what follows from its queries.
+// ruleSet is a bundled rule file, with the dependencies derived from its queries.
 type ruleSet struct {
 	name  string
 	rules []*rule
-	// inputs are the scraped series that its rules, annotations and dashboards read, sorted.
+	// inputs is the sorted list of scraped series that the set's rules, annotations and dashboards read.
 	inputs []string
-	// readers has the alerts whose expression reads an input, also through recorded series.
+	// readers maps each input to the alerts that read it, directly or through recorded series.
 	readers map[string][]string
-	// writers has the rules by the name of the series that they write.
+	// writers maps each series name to the rules that produce that series.
 	writers map[string][]*rule
 }
 
@@ -122,69 +123,71 @@ func readSet(name string, site promql.Site) (*ruleSet, error) {
 
 	s := &ruleSet{name: name, rules: all, readers: map[string][]string{}, writers: map[string][]*rule{}}
 	for _, r := range all {
-		s.writers[r.fixed[nameLabel]] = append(s.writers[r.fixed[nameLabel]], r)
+		s.writers[r.fixedLabels[nameLabel]] = append(s.writers[r.fixedLabels[nameLabel]], r)
 	}
-	for _, r := range s.writers[alerts] {
-		// The warnings about missing input read a series only to notice its absence.
+	for _, r := range s.writers[alertsMetric] {
+		// The metrics_missing alerts read a series only to detect its absence.
 		if !strings.HasSuffix(r.Labels["kind"], "metrics_missing") {
-			s.noteReader(r.Alert, r, map[*rule]bool{})
+			s.addReader(r.Alert, r, map[*rule]bool{})
 		}
 	}
 
 	s.inputs = slices.DeleteFunc(unique(slices.AppendSeq(names, maps.Keys(s.readers))), func(input string) bool {
-		return isWritten(input) || name != rules.Exporter && strings.HasPrefix(input, exporterPrefix)
+		return isRuleOutput(input) || name != rules.Exporter && strings.HasPrefix(input, exporterPrefix)
 	})
 	return s, nil
 }
 
-// isWritten reports whether a series comes from rules, and not from a target.
-func isWritten(name string) bool {
-	return strings.Contains(name, ":") || strings.HasPrefix(name, alerts)
+// isRuleOutput reports whether a series is produced by rules rather than scraped from a target.
+func isRuleOutput(name string) bool {
+	return strings.Contains(name, ":") || strings.HasPrefix(name, alertsMetric)
 }
 
-func (s *ruleSet) noteReader(alert string, r *rule, seen map[*rule]bool) {
+func (s *ruleSet) addReader(alert string, r *rule, seen map[*rule]bool) {
 	if seen[r] {
 		return
 	}
 	seen[r] = true
 
 	for _, selector := range r.query.Selectors() {
-		// A record reads alerts only to keep each of them open, which needs no input of the others.
-		if r.Record != "" && selector.Name == alerts {
+		// Recording rules read ALERTS only to keep each alert firing, so one alert does not depend on the
+		// inputs of the others.
+		if r.Record != "" && selector.Name == alertsMetric {
 			continue
 		}
 
 		input := inputOf(selector)
 		s.readers[input] = unique(append(s.readers[input], alert))
 		for _, source := range s.sources(selector) {
-			s.noteReader(alert, source, seen)
+			s.addReader(alert, source, seen)
 		}
 	}
 }
 
 // sources returns the rules whose series a selector reads.
 func (s *ruleSet) sources(selector promql.Selector) []*rule {
-	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.Admits(r.fixed) })
+	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.MayMatch(r.fixedLabels) })
 }
 
-// supply returns whether a rule can have a result without the absent inputs and the broken rules. The
-// rules on the path to it are no source, because a rule that reads itself only prolongs a result.
-func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Supply {
+// supply determines whether a rule can still produce a result without the absent inputs and the broken rules.
+// Rules already in path do not count as sources, because a rule that reads its own output can only prolong a
+// result.
+func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Availability {
 	path = append(path, r)
-	return r.query.Supply(func(selector promql.Selector) promql.Supply {
-		if !isWritten(selector.Name) {
+	return r.query.Availability(func(selector promql.Selector) promql.Availability {
+		if !isRuleOutput(selector.Name) {
 			if input := inputOf(selector); absent[input] {
-				return promql.Supply{Empty: true, Lacks: []string{input}}
+				return promql.Availability{Empty: true, Missing: []string{input}}
 			}
-			return promql.Supply{}
+			return promql.Availability{}
 		}
 
-		supply := promql.Supply{Empty: true}
+		supply := promql.Availability{Empty: true}
 		for _, source := range s.sources(selector) {
 			switch {
 			case !supply.Empty, slices.Contains(path, source):
 			case broken[source]:
-				supply = supply.Or(promql.Supply{Empty: true, Lacks: []string{source.name()}})
+				supply = supply.Or(promql.Availability{Empty: true, Missing: []string{source.name()}})
 			default:
 				supply = supply.Or(s.supply(source, absent, broken, path...))
 			}
@@ -193,21 +196,22 @@ func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool,
 	})
 }
 
-// canHave caches [ruleSet.keeps], which walks many queries and has the same result for every target.
-func (s *ruleSet) canHave(r *rule, label string) bool {
-	kept, known := r.kept.Load(label)
+// canHaveLabel reports whether a rule's result can have the label. It caches [ruleSet.keepsLabel], which
+// walks many queries and returns the same result for every target.
+func (s *ruleSet) canHaveLabel(r *rule, label string) bool {
+	kept, known := r.labelCache.Load(label)
 	if !known {
-		kept = s.keeps(r, label)
-		r.kept.Store(label, kept)
+		kept = s.keepsLabel(r, label)
+		r.labelCache.Store(label, kept)
 	}
 	return kept.(bool)
 }
 
-// keeps reports whether the result of a rule can have a label of the scraped series.
-func (s *ruleSet) keeps(r *rule, label string, path ...*rule) bool {
-	return !slices.Contains(path, r) && r.query.Keeps(label, func(selector promql.Selector) bool {
-		return !isWritten(selector.Name) || slices.ContainsFunc(s.sources(selector), func(source *rule) bool {
-			return s.keeps(source, label, append(path, r)...)
+// keepsLabel reports whether a label on the scraped series can be carried through to the rule's result.
+func (s *ruleSet) keepsLabel(r *rule, label string, path ...*rule) bool {
+	return !slices.Contains(path, r) && r.query.KeepsLabel(label, func(selector promql.Selector) bool {
+		return !isRuleOutput(selector.Name) || slices.ContainsFunc(s.sources(selector), func(source *rule) bool {
+			return s.keepsLabel(source, label, append(path, r)...)
 		})
 	})
 }

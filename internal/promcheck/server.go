@@ -18,20 +18,21 @@ import (
 )
 
 const (
-	// maxResponse is the maximum size of a response in bytes. The list of all targets is the largest.
-	maxResponse = 64 << 20
-	// maxParameters keeps a URL well below the 8 KiB that nginx accepts by default (large_client_header_buffers).
-	maxParameters = 4096
+	// maxResponseBytes is the maximum size of a response in bytes. The list of all targets is the largest.
+	maxResponseBytes = 64 << 20
+	// maxQueryStringBytes is the maximum length of a query string in bytes; longer ones are sent by POST. It keeps
+	// URLs well below nginx's default limit of 8 KiB (large_client_header_buffers).
+	maxQueryStringBytes = 4096
 )
 
 var (
-	// errNoEndpoint is the error for a part of Prometheus' API that a server does not have.
+	// errNoEndpoint is returned if the server does not implement an endpoint of the Prometheus API.
 	errNoEndpoint  = errors.New("the server does not have this endpoint")
 	errDenied      = errors.New("access denied: check the credentials and the tenant")
 	errNotReported = errors.New("not reported by this server")
 )
 
-// Server is a Prometheus or an Alertmanager, with its login.
+// Server holds the URL, credentials and TLS settings of a Prometheus or Alertmanager server.
 type Server struct {
 	URL, Tenant                       string
 	Username, PasswordFile, TokenFile string
@@ -39,7 +40,7 @@ type Server struct {
 	InsecureSkipVerify                bool
 }
 
-// Validate returns the mistakes that can be found without reading a file.
+// Validate checks the settings for errors that can be detected without reading any files.
 func (s Server) Validate() error {
 	switch u, err := url.Parse(s.URL); {
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", strings.ContainsAny(s.URL, "?#"):
@@ -56,7 +57,7 @@ func (s Server) Validate() error {
 	return nil
 }
 
-// client reads from one server.
+// client is an HTTP client for one Prometheus or Alertmanager server.
 type client struct {
 	base   string
 	http   *http.Client
@@ -81,12 +82,12 @@ func (s Server) client() (c *client, err error) {
 	}
 
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.TLSClientConfig, transport.MaxIdleConnsPerHost = settings, parallelQueries
-	c = &client{base: strings.TrimRight(s.URL, "/"), http: webclient.New(transport, 0, maxResponse), header: http.Header{}}
-	return c, c.login(s)
+	transport.TLSClientConfig, transport.MaxIdleConnsPerHost = settings, maxParallelQueries
+	c = &client{base: strings.TrimRight(s.URL, "/"), http: webclient.New(transport, 0, maxResponseBytes), header: http.Header{}}
+	return c, c.setAuthHeaders(s)
 }
 
-func (c *client) login(s Server) (err error) {
+func (c *client) setAuthHeaders(s Server) (err error) {
 	var secret string
 	if file := cmp.Or(s.TokenFile, s.PasswordFile); file != "" {
 		if secret, err = textfile.Secret(file); err != nil {
@@ -112,7 +113,7 @@ func (c *client) login(s Server) (err error) {
 // read returns the body of a successful response.
 func (c *client) read(ctx context.Context, path string, parameters url.Values) ([]byte, error) {
 	method, address, form := http.MethodGet, c.base+path, ""
-	if encoded := parameters.Encode(); len(encoded) > maxParameters {
+	if encoded := parameters.Encode(); len(encoded) > maxQueryStringBytes {
 		method, form = http.MethodPost, encoded
 	} else if encoded != "" {
 		address += "?" + encoded
@@ -133,10 +134,10 @@ func (c *client) read(ctx context.Context, path string, parameters url.Values) (
 	if err != nil || response.StatusCode == http.StatusOK {
 		return body, err
 	}
-	return nil, c.rejection(response.StatusCode, string(body))
+	return nil, c.statusError(response.StatusCode, string(body))
 }
 
-func (c *client) rejection(status int, body string) error {
+func (c *client) statusError(status int, body string) error {
 	switch {
 	// VictoriaMetrics answers an unknown path with status 400.
 	case status == http.StatusNotFound, status == http.StatusNotImplemented, strings.Contains(body, "unsupported path"):
@@ -144,17 +145,17 @@ func (c *client) rejection(status int, body string) error {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return fmt.Errorf("HTTP status %d: %w", status, errDenied)
 	}
-	return fmt.Errorf("HTTP status %d: %s", status, c.quote(body))
+	return fmt.Errorf("HTTP status %d: %s", status, c.redact(body))
 }
 
-func (c *client) quote(text string) string {
+func (c *client) redact(text string) string {
 	for _, secret := range c.secrets {
 		text = strings.ReplaceAll(text, secret, "***")
 	}
-	return foreign(text)
+	return sanitize(text)
 }
 
-// api reads the data of an endpoint of Prometheus' API.
+// api calls a Prometheus API endpoint and decodes the response's data field into data.
 func (c *client) api(ctx context.Context, path string, parameters url.Values, data any) error {
 	body, err := c.read(ctx, path, parameters)
 	if err == nil {
@@ -166,8 +167,9 @@ func (c *client) api(ctx context.Context, path string, parameters url.Values, da
 	return nil
 }
 
-// decode rejects a partial response, in which anything would seem to be missing. Thanos and Mimir mark
-// one with warnings, and VictoriaMetrics with isPartial.
+// decode unmarshals the data field of an API response. It rejects partial responses, because omitted data
+// would be reported as missing. Thanos and Mimir mark a partial response with warnings, and VictoriaMetrics
+// with isPartial.
 func (c *client) decode(body []byte, data any) error {
 	var answer struct {
 		Status    string
@@ -181,7 +183,7 @@ func (c *client) decode(body []byte, data any) error {
 
 	warnings := filter(answer.Warnings, func(w string) bool { return !strings.HasPrefix(w, "PromQL ") })
 	if answer.IsPartial || len(warnings) > 0 {
-		return fmt.Errorf("the server returned a partial response: %s", c.quote(cmp.Or(strings.Join(warnings, "; "), "isPartial")))
+		return fmt.Errorf("the server returned a partial response: %s", c.redact(cmp.Or(strings.Join(warnings, "; "), "isPartial")))
 	}
 	return json.Unmarshal(answer.Data, data)
 }

@@ -20,12 +20,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 )
 
-// maxTemplateFiles is the maximum size of all template files together, in bytes.
-const maxTemplateFiles = 2 << 20
+// maxTemplateBytes is the maximum size of all template files together, in bytes.
+const maxTemplateBytes = 2 << 20
 
-// checkTemplates executes every template with realistic alerts. Alertmanager accepts patterns
-// that match no file, and kube-prometheus-stack sets one by default: they are reported only
-// if something else is wrong with the templates.
+// checkTemplates executes every template with realistic alerts. Glob patterns that match no file are reported
+// only if the templates have another problem, because Alertmanager accepts such patterns and
+// kube-prometheus-stack sets one by default.
 func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 	list, before := yamlnode.Get(top, "templates"), len(c.problems)
 	var globs, files []string
@@ -53,7 +53,7 @@ func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 		return
 	}
 
-	c.execute(ctx, top, globs)
+	c.executeTemplates(ctx, top, globs)
 	if len(c.problems) > before {
 		for i, glob := range unmatched {
 			c.fail(yamlnode.Items(list)[i], yamlnode.IndexPath("templates", i), "%s: file not found", glob)
@@ -61,7 +61,7 @@ func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 	}
 }
 
-// checkTemplateFiles rejects what Alertmanager's parser would read without end.
+// checkTemplateFiles rejects non-regular and oversized files, which Alertmanager's parser might never finish reading.
 func checkTemplateFiles(files []string) error {
 	var size int64
 	for _, file := range files {
@@ -74,19 +74,20 @@ func checkTemplateFiles(files []string) error {
 		}
 
 		size += info.Size()
-		if size > maxTemplateFiles {
-			return fmt.Errorf("%s: the template files exceed the combined limit of %d MiB", file, maxTemplateFiles>>20)
+		if size > maxTemplateBytes {
+			return fmt.Errorf("%s: the template files exceed the combined limit of %d MiB", file, maxTemplateBytes>>20)
 		}
 	}
 	return nil
 }
 
-// execute executes the templates in the receivers, which use those in the files.
-func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string) {
+// executeTemplates loads the template files that match globs, then runs every template in the receivers with sample
+// notifications.
+func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs []string) {
 	var parsed *texttemplate.Template
 	t, err := template.FromGlobs(globs, func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
 	if err == nil {
-		c.trial, err = newTrial(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
+		c.sandbox, err = newSandbox(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
 	}
 	if err != nil {
 		c.fail(yamlnode.Get(top, "templates"), "templates", "%s", err)
@@ -108,19 +109,20 @@ func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string)
 			execute = t.ExecuteHTMLString
 		}
 		for _, s := range samples(t) {
-			if !c.try(n, path, n.Value, s.data) {
+			if !c.runInSandbox(n, path, n.Value, s.data) {
 				return
 			}
 			if _, err := execute(n.Value, s.data); err != nil {
-				c.fail(n, path, "the template fails with %s: %s", s.name, short(err))
+				c.fail(n, path, "the template fails with %s: %s", s.name, trimTemplateError(err))
 				return
 			}
 		}
 	})
 }
 
-// short returns the error of a template without the repeated part.
-func short(err error) string {
+// trimTemplateError returns a template error's message without the redundant "template:" prefix and, for an unnamed
+// template, its position.
+func trimTemplateError(err error) string {
 	s := strings.TrimPrefix(err.Error(), "template: ")
 	if before, after, ok := strings.Cut(s, ": "); ok && strings.HasPrefix(before, ":") {
 		return after
@@ -128,14 +130,14 @@ func short(err error) string {
 	return s
 }
 
-// sample is one possible input of a template.
+// sample is a sample notification with which templates are tested.
 type sample struct {
 	name string
 	data *template.Data
 }
 
-// samples returns notifications like those from Alertmanager: one alert,
-// several alerts with little in common, one without labels, and a resolved one.
+// samples returns realistic notifications: a single alert, several alerts with few common labels, an alert
+// with only a name, and a resolved alert.
 func samples(t *template.Template) []sample {
 	since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	full := model.Alert{

@@ -1,5 +1,5 @@
-// Package routing renders the bundled configuration of Alertmanager and its templates with the channels
-// and labels of a site. Package rules embeds those files, and passes them in.
+// Package routing renders the bundled Alertmanager configuration and templates with a site's notification
+// channels and labels. Package rules embeds the files and passes them in.
 package routing
 
 import (
@@ -21,36 +21,34 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Delivery is a configuration for Alertmanager, with the secrets it needs.
+// Delivery is a rendered Alertmanager configuration and the secrets that it needs.
 type Delivery struct {
 	Config []byte
-	// Secrets maps absolute file names to the secrets that have to be written
-	// there. Config refers to these files.
+	// Secrets maps absolute file paths to the secrets that the caller must write to them. Config refers to
+	// these files.
 	Secrets map[string]config.Secret
-	// Requirements has a sentence for each setting that needs a later Alertmanager than 0.25.
+	// Requirements contains a sentence for each setting that needs an Alertmanager version later than 0.25.
 	Requirements []string
 }
 
-// Options are settings that are not in the configuration.
+// Options holds the rendering settings that are not part of config.Alerts.
 type Options struct {
 	// ConsoleURL is the URL at which Alertmanager reaches etcd-monitor, without
 	// an API path.
 	ConsoleURL string
-	// SecretsDir is the directory for secrets that the configuration contains
-	// itself. If it is "", the configuration must not contain any.
+	// SecretsDir is the directory to which inline secrets from etcd-monitor's configuration are to be
+	// written. If it is "", inline secrets are an error.
 	SecretsDir string
-	// Site has the labels by which alerts are grouped and muted.
+	// Site provides the labels by which alerts are grouped and inhibited.
 	Site promql.Site
 }
 
-// ErrSecrets is the error for a configuration that contains secrets when no
-// directory is given for them. Alertmanager's configuration must not contain
-// secrets.
+// ErrSecrets is returned if etcd-monitor's configuration contains inline secrets and SecretsDir is empty.
+// Secrets are never written into the Alertmanager configuration.
 var ErrSecrets = errors.New("cannot embed secrets in the Alertmanager configuration: store them in files, or specify a directory to write them to")
 
-// Render returns a configuration for Alertmanager: our default one,
-// limited to the enabled channels, and with the addresses, files and intervals
-// from a.
+// Render returns the bundled Alertmanager configuration, reduced to the enabled channels and filled in with
+// the addresses, files and intervals from a.
 func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 	text, err := fs.ReadFile(files, "alertmanager.yml")
 	if err != nil {
@@ -63,15 +61,15 @@ func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 	r := &renderer{top: doc.Content[0], alerts: a, o: o, secrets: map[string]config.Secret{}}
 	required := requirements(a)
 	doc.HeadComment, r.top.HeadComment, r.top.Content[0].HeadComment = withRequirements(preface, required), "", ""
-	if err := labelRoutes(r.top, o.Site); err != nil {
+	if err := applySiteLabels(r.top, o.Site); err != nil {
 		return nil, fmt.Errorf("alertmanager.yml: %w", err)
 	}
 
-	r.global()
-	r.routes()
-	r.receivers()
-	if len(r.inline) > 0 {
-		return nil, fmt.Errorf("%w (%s)", ErrSecrets, strings.Join(r.inline, ", "))
+	r.configureGlobal()
+	r.configureRoutes()
+	r.configureReceivers()
+	if len(r.inlineSecretKeys) > 0 {
+		return nil, fmt.Errorf("%w (%s)", ErrSecrets, strings.Join(r.inlineSecretKeys, ", "))
 	}
 	out, err := yamlnode.Dump(&doc)
 	if err != nil {
@@ -86,25 +84,25 @@ const preface = `# Alertmanager configuration for etcd-monitor's alerts. Do not 
 # Requires Alertmanager 0.25; 0.34.1 or later is recommended. The directory
 # "templates" must be next to this file. Secrets are in the files named below.`
 
-// renderer modifies the default configuration.
+// renderer edits the YAML tree of the bundled Alertmanager configuration.
 type renderer struct {
-	top     *yaml.Node
-	alerts  config.Alerts
-	o       Options
-	secrets map[string]config.Secret
-	inline  []string // keys with a secret that has no file
+	top              *yaml.Node
+	alerts           config.Alerts
+	o                Options
+	secrets          map[string]config.Secret
+	inlineSecretKeys []string // configuration keys whose inline secret has no file
 }
 
-// file returns the file name for a secret: the given one, or a new one that is
-// to be written.
-func (r *renderer) file(given, key, name string, secret config.Secret) string {
+// secretFile returns the path of the file that holds a secret. If no path is given, it chooses one in SecretsDir
+// and records the secret to be written there. It returns "" if the secret or SecretsDir is empty.
+func (r *renderer) secretFile(given, key, name string, secret config.Secret) string {
 	switch {
 	case given != "":
 		return given
 	case secret == "":
 		return ""
 	case r.o.SecretsDir == "":
-		r.inline = append(r.inline, key)
+		r.inlineSecretKeys = append(r.inlineSecretKeys, key)
 		return ""
 	}
 	path := filepath.Join(r.o.SecretsDir, name)
@@ -127,7 +125,7 @@ func (r *renderer) enabled(channel string) bool {
 	return r.alerts.Console.Enabled
 }
 
-// catchAll returns the channel for alerts that match no route for a severity.
+// catchAll returns the channel for alerts that match none of the per-severity routes.
 func (r *renderer) catchAll() string {
 	for _, channel := range []string{"slack", "email", "webhook", "pagerduty", "console"} {
 		if r.enabled(channel) {
@@ -137,7 +135,7 @@ func (r *renderer) catchAll() string {
 	return "nobody"
 }
 
-func (r *renderer) global() {
+func (r *renderer) configureGlobal() {
 	g := yamlnode.Get(r.top, "global")
 	e := r.alerts.Email
 	yamlnode.Drop(g, "smtp_auth_username", "smtp_auth_password_file")
@@ -147,7 +145,7 @@ func (r *renderer) global() {
 		yamlnode.Set(g, "smtp_from", e.From)
 		if e.Username != "" {
 			yamlnode.Set(g, "smtp_auth_username", e.Username)
-			yamlnode.Set(g, "smtp_auth_password_file", r.file(e.PasswordFile, "alerts.email.password", "smtp_password", e.Password))
+			yamlnode.Set(g, "smtp_auth_password_file", r.secretFile(e.PasswordFile, "alerts.email.password", "smtp_password", e.Password))
 		}
 		if !e.RequireTLS {
 			yamlnode.Set(g, "smtp_require_tls", false)
@@ -158,7 +156,7 @@ func (r *renderer) global() {
 
 	s := r.alerts.Slack
 	if s.Enabled {
-		yamlnode.Set(g, "slack_api_url_file", r.file(s.URLFile, "alerts.slack.webhook_url", "slack_url", s.URL))
+		yamlnode.Set(g, "slack_api_url_file", r.secretFile(s.URLFile, "alerts.slack.webhook_url", "slack_url", s.URL))
 	} else {
 		yamlnode.Drop(g, "slack_api_url_file")
 	}
@@ -168,16 +166,16 @@ func (r *renderer) global() {
 	}
 }
 
-func (r *renderer) routes() {
+func (r *renderer) configureRoutes() {
 	top := yamlnode.Get(r.top, "route")
 	yamlnode.Set(top, "receiver", r.catchAll())
-	yamlnode.Set(top, "group_interval", duration(r.alerts.DedupWindow))
+	yamlnode.Set(top, "group_interval", formatDuration(r.alerts.DedupWindow))
 	if r.alerts.RepeatInterval > 0 {
-		yamlnode.Set(top, "repeat_interval", duration(r.alerts.RepeatInterval))
+		yamlnode.Set(top, "repeat_interval", formatDuration(r.alerts.RepeatInterval))
 	}
 	for _, route := range yamlnode.Items(yamlnode.Get(top, "routes")) {
 		if yamlnode.Text(route, "receiver") == "watchdog" {
-			yamlnode.Set(route, "receiver", r.watchdog())
+			yamlnode.Set(route, "receiver", r.watchdogReceiver())
 		}
 		severity := severityOf(route)
 		if severity == "" {
@@ -190,14 +188,14 @@ func (r *renderer) routes() {
 			yamlnode.Drop(route, "group_interval")
 		}
 		if severity == "info" {
-			yamlnode.Set(route, "group_interval", duration(max(30*time.Minute, r.alerts.DedupWindow)))
+			yamlnode.Set(route, "group_interval", formatDuration(max(30*time.Minute, r.alerts.DedupWindow)))
 		}
-		r.channels(route, r.alerts.Routes[severity])
+		r.setRouteChannels(route, r.alerts.Routes[severity])
 	}
 }
 
-// watchdog returns the receiver of the dead man's switch.
-func (r *renderer) watchdog() string {
+// watchdogReceiver returns the name of the receiver for the watchdog alert.
+func (r *renderer) watchdogReceiver() string {
 	switch {
 	case r.alerts.WatchdogFile != "":
 		return "watchdog"
@@ -207,7 +205,7 @@ func (r *renderer) watchdog() string {
 	return "nobody"
 }
 
-// severityOf returns the severity that a route handles, "" for other routes.
+// severityOf returns the severity that a route matches, or "" if it is not a per-severity route.
 func severityOf(route *yaml.Node) string {
 	for _, s := range config.Severities {
 		for _, m := range yamlnode.Items(yamlnode.Get(route, "matchers")) {
@@ -219,9 +217,8 @@ func severityOf(route *yaml.Node) string {
 	return ""
 }
 
-// channels sets the receivers for the routes of a severity to the enabled
-// channels. Without any, the catch-all receiver handles the severity.
-func (r *renderer) channels(route *yaml.Node, channels []string) {
+// setRouteChannels makes a per-severity route deliver to the given channels, or to the catch-all receiver if there are none.
+func (r *renderer) setRouteChannels(route *yaml.Node, channels []string) {
 	if len(channels) == 0 {
 		channels = []string{r.catchAll()}
 	}
@@ -240,8 +237,8 @@ func (r *renderer) channels(route *yaml.Node, channels []string) {
 	}
 }
 
-// duration formats a duration for Alertmanager.
-func duration(d time.Duration) string {
+// formatDuration formats d for Alertmanager, using the largest unit that divides it evenly.
+func formatDuration(d time.Duration) string {
 	for _, u := range []struct {
 		unit time.Duration
 		name string

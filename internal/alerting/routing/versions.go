@@ -6,8 +6,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// requirements returns a sentence for each setting that Alertmanager 0.25, the oldest that the manual
-// names, cannot use. Writing a URL in place of its file would suit that version, but reveal a secret.
+// requirements returns a sentence for each setting that does not work in Alertmanager 0.25, the oldest
+// version in the manual. That version would accept an inline URL instead of url_file, but this would reveal a
+// secret.
 func requirements(a config.Alerts) []string {
 	const refused = ": earlier versions fail to start if the configuration contains "
 	var all []string
@@ -18,7 +19,7 @@ func requirements(a config.Alerts) []string {
 	if a.Webhook.Enabled {
 		all = append(all, "alerts.webhook requires Alertmanager 0.26"+refused+"url_file.")
 		for name, value := range a.Webhook.Headers {
-			if _, _, ok := authorization(name, value); !ok {
+			if _, _, ok := splitAuthorization(name, value); !ok {
 				all = append(all, "alerts.webhook.headers requires Alertmanager 0.28"+refused+"http_headers.")
 				break
 			}

@@ -14,8 +14,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// limited names the native rules in which each limit stands: recorded series, or alerts with their severity.
-var limited = map[string][]string{
+// rulesByLimit maps each configurable limit to the native rules that use it. A rule is identified by its recorded
+// series, or by its alert name and severity.
+var rulesByLimit = map[string][]string{
 	config.ThresholdMaxLeaderChangesPerHour: {"EtcdServerLeaderFlapping warning"},
 	config.ThresholdMaxPendingProposals:     {"EtcdServerProposalsPending warning"},
 	config.ThresholdDBQuotaRatioWarning:     {"EtcdServerDatabaseNearQuota warning"},
@@ -31,10 +32,10 @@ var limited = map[string][]string{
 	config.LimitRequestDuration:             {"EtcdServerGRPCRequestsSlow warning"},
 }
 
-// statusURL is the annotation that links to the status page. In a form, it lacks the page's address.
+// statusURL is the annotation that links to the status page. In the output of Form, it contains only the path.
 const statusURL = "status_url"
 
-// Form returns a rule file with a slot wherever sites differ, for the Helm chart to fill.
+// Form returns a rule file with placeholders for all site-specific values, which the Helm chart fills in.
 func Form(files fs.FS, name string) ([]byte, error) {
 	top, err := readForm(files, name)
 	if err != nil {
@@ -44,8 +45,8 @@ func Form(files fs.FS, name string) ([]byte, error) {
 	return yamlnode.Dump(top)
 }
 
-// forSite returns a rule file with the labels and limits of a site.
-func forSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
+// renderForSite returns a rule file with the labels and limits of a site.
+func renderForSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
 	top, err := readForm(files, name)
 	if err != nil {
 		return nil, err
@@ -68,7 +69,7 @@ func forSite(files fs.FS, name string, site promql.Site, statusPage string) ([]b
 }
 
 func readForm(files fs.FS, name string) (*yaml.Node, error) {
-	source, err := bundled(files, name)
+	source, err := readBundled(files, name)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +81,7 @@ func readForm(files fs.FS, name string) (*yaml.Node, error) {
 	top := doc.Content[0]
 	for _, group := range yamlnode.Items(yamlnode.Get(top, "groups")) {
 		for _, rule := range yamlnode.Items(yamlnode.Get(group, "rules")) {
-			if err := errors.Join(formExpression(name, rule), formAnnotations(name, rule)); err != nil {
+			if err := errors.Join(parameterizeExpr(name, rule), parameterizeAnnotations(name, rule)); err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", FileName(name), rule.Line, err)
 			}
 		}
@@ -88,14 +89,14 @@ func readForm(files fs.FS, name string) (*yaml.Node, error) {
 	return top, nil
 }
 
-func formExpression(name string, rule *yaml.Node) (err error) {
+func parameterizeExpr(name string, rule *yaml.Node) (err error) {
 	id := yamlnode.Text(rule, "record")
 	if id == "" {
 		id = yamlnode.Text(rule, "alert") + " " + yamlnode.Text(yamlnode.Get(rule, "labels"), "severity")
 	}
 	options := promql.Options{Native: name == Native, Limits: map[string]float64{}}
 	for _, limit := range config.NativeLimits() {
-		if slices.Contains(limited[limit.Name], id) {
+		if slices.Contains(rulesByLimit[limit.Name], id) {
 			options.Limits[limit.Name] = limit.Value
 		}
 	}
@@ -106,7 +107,7 @@ func formExpression(name string, rule *yaml.Node) (err error) {
 	return err
 }
 
-func formAnnotations(name string, rule *yaml.Node) (err error) {
+func parameterizeAnnotations(name string, rule *yaml.Node) (err error) {
 	annotations := yamlnode.Get(rule, "annotations")
 	if annotations == nil {
 		return nil
@@ -125,8 +126,9 @@ func formAnnotations(name string, rule *yaml.Node) (err error) {
 	return nil
 }
 
-// statusPath returns the page that an alert links to. Only an alert on what the exporter has observed is
-// sure to have a name of a cluster that the exporter knows.
+// statusPath returns the path of the status page that an alert links to. Only alerts based on the exporter's
+// observations link to a cluster's page, because other alerts may use a cluster name that the exporter does
+// not know.
 func statusPath(name string, rule *yaml.Node) string {
 	if subject := yamlnode.Text(yamlnode.Get(rule, "labels"), "type"); name != Exporter || subject == "monitoring" || subject == "benchmark" {
 		return "/"

@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	// Beat is the resolution with which Pauses notices that time passes.
-	Beat = 250 * time.Millisecond
-	// pausesKept is for how long a pause is remembered.
-	pausesKept = 2 * time.Minute
+	// PauseCheckInterval is the interval at which Pauses checks that the process is running.
+	PauseCheckInterval = 250 * time.Millisecond
+	// pauseRetention is how long a pause is remembered after it ends.
+	pauseRetention = 2 * time.Minute
 )
 
-// Pauses notices when this process itself did not run, as on a paused virtual machine. All answers
-// then seem late. The zero value is ready to use.
+// Pauses detects periods in which this process was not running, for example on a suspended virtual machine.
+// Such a pause makes all responses appear slow. The zero value is ready to use.
 type Pauses struct {
 	mu     sync.Mutex // guards the fields below
-	last   time.Time  // when the process was last seen to run
+	last   time.Time  // when the process was last seen running
 	recent []pause
 }
 
@@ -26,24 +26,25 @@ type pause struct{ from, to time.Time }
 
 // Watch looks for pauses until ctx ends.
 func (p *Pauses) Watch(ctx context.Context) {
-	ticker := time.NewTicker(Beat)
+	ticker := time.NewTicker(PauseCheckInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			p.Saw(time.Now())
+			p.RecordRunning(time.Now())
 		}
 	}
 }
 
-// Saw notes that the process ran at that time. It counts as paused since the last call if that was long before.
-func (p *Pauses) Saw(at time.Time) {
+// RecordRunning records that the process was running at the given time. A gap of more than two check intervals since
+// the previous call counts as a pause.
+func (p *Pauses) RecordRunning(at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.recent = slices.DeleteFunc(p.recent, func(old pause) bool { return at.Sub(old.to) > pausesKept })
-	if !p.last.IsZero() && at.Sub(p.last) > 2*Beat {
+	p.recent = slices.DeleteFunc(p.recent, func(old pause) bool { return at.Sub(old.to) > pauseRetention })
+	if !p.last.IsZero() && at.Sub(p.last) > 2*PauseCheckInterval {
 		p.recent = append(p.recent, pause{p.last, at})
 	}
 	if at.After(p.last) {
@@ -51,9 +52,10 @@ func (p *Pauses) Saw(at time.Time) {
 	}
 }
 
-// Overlapping returns the whole length of the pauses that overlap a period.
+// Overlapping returns the total duration of the pauses that overlap the given period, including their parts
+// outside it.
 func (p *Pauses) Overlapping(from, to time.Time) (length time.Duration) {
-	p.Saw(time.Now()) // After a pause, the caller may run before Watch does.
+	p.RecordRunning(time.Now()) // After a pause, the caller may run before Watch does.
 
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -8,11 +8,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// Markdown returns the report in GitHub's Markdown, in which untrusted text stays text.
+// Markdown renders the report as GitHub Flavored Markdown, with untrusted text escaped.
 func (r Report) Markdown() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", escape(textfile.Visible(r.Title)))
-	for _, s := range r.visible() {
+	for _, s := range r.sanitisedSections() {
 		if s.Title != "" {
 			fmt.Fprintf(&b, "\n## %s\n", s.Title)
 		}
@@ -33,16 +33,16 @@ func (it Item) writeMarkdown(b *strings.Builder) {
 		it.Word = "**" + it.Word + "**: "
 	}
 
-	fmt.Fprintf(b, "* %s%s\n", it.Word, listItem(it.Text))
+	fmt.Fprintf(b, "* %s%s\n", it.Word, escapeListItem(it.Text))
 	for _, detail := range it.Details {
 		if IsBlock(detail) {
-			b.WriteString(fenced(detail))
+			b.WriteString(codeBlock(detail))
 			continue
 		}
-		fmt.Fprintf(b, "  * %s\n", listItem(detail))
+		fmt.Fprintf(b, "  * %s\n", escapeListItem(detail))
 	}
 	if len(it.Commands) > 0 {
-		b.WriteString(fenced(strings.Join(it.Commands, "\n")))
+		b.WriteString(codeBlock(strings.Join(it.Commands, "\n")))
 	}
 	if it.Runbook != "" {
 		fmt.Fprintf(b, "  * [Runbook](%s)\n", it.Runbook)
@@ -64,8 +64,9 @@ func markdownTable(rows [][]string) string {
 	return b.String()
 }
 
-// fenced returns commands as a code block in a list item. No line of them can end the block.
-func fenced(commands string) string {
+// codeBlock formats commands as a code block inside a list item. The fence is longer than any run of backticks
+// in the commands, so they cannot close the block.
+func codeBlock(commands string) string {
 	fence := "```"
 	for strings.Contains(commands, fence) {
 		fence += "`"
@@ -74,32 +75,32 @@ func fenced(commands string) string {
 }
 
 var (
-	// escapes covers what has a meaning within a line, including the beginnings of automatic
-	// links and of formulas. Other punctuation stays, because the source is also read as it is.
-	escapes = strings.NewReplacer(
-		`\u`, `\u`, `\x`, `\x`, // as textfile.Visible writes them; a backslash before a letter has no meaning
+	// markdownEscaper escapes inline Markdown syntax, including the prefixes of autolinks and formulas. Other
+	// punctuation is left alone, because the Markdown is also read unrendered.
+	markdownEscaper = strings.NewReplacer(
+		`\u`, `\u`, `\x`, `\x`, // keep textfile.Visible's escapes; a backslash before a letter is literal
 		`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "~", `\~`, "[", `\[`, "]", `\]`, "|", `\|`, "#", `\#`, "$", `\$`, "@", `\@`,
 		"://", `\://`, "www.", `www\.`, "&", "&amp;", "<", "&lt;", ">", "&gt;", "\n", "&#10;", "\t", "&#9;",
 	)
-	// reference matches the links to etcd and Kubernetes that reports give as their sources.
-	reference = regexp.MustCompile(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
-	// listMarker matches a beginning whose last character would start a list or a rule.
+	// referenceURLPattern matches the links to etcd and Kubernetes that reports give as their sources.
+	referenceURLPattern = regexp.MustCompile(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
+	// listMarker matches a line prefix that Markdown would treat as the start of a list or a horizontal rule.
 	listMarker = regexp.MustCompile(`^([-+]|\d+[.)]( |$))`)
 )
 
-// escape returns Markdown that is rendered as text itself, because reports contain untrusted
-// names from etcd. Only references become links.
+// escape escapes text so that Markdown renders it literally, because reports contain untrusted names from
+// etcd. Only etcd and Kubernetes reference URLs become links.
 func escape(text string) string {
 	words := strings.Split(text, " ")
 	for i, word := range words {
-		words[i] = escapes.Replace(word)
-		if reference.MatchString(word) {
+		words[i] = markdownEscaper.Replace(word)
+		if referenceURLPattern.MatchString(word) {
 			words[i] = "<" + word + ">"
 		}
 	}
 	text = strings.Join(words, " ")
 
-	// Spaces at the ends would be dropped, or would begin a code block.
+	// Leading and trailing spaces would be dropped or would start a code block.
 	if rest, ok := strings.CutPrefix(text, " "); ok {
 		text = "&#32;" + rest
 	}
@@ -109,8 +110,8 @@ func escape(text string) string {
 	return text
 }
 
-// listItem is escape for the text of a list item, at whose beginning more has a meaning.
-func listItem(text string) string {
+// escapeListItem escapes the text of a list item, including any leading list marker.
+func escapeListItem(text string) string {
 	text = escape(text)
 	marker := strings.TrimSuffix(listMarker.FindString(text), " ")
 	if marker == "" {

@@ -5,8 +5,7 @@ import (
 	"text/tabwriter"
 )
 
-// Aligned aligns the columns of each table in a text. Tabs separate the cells, and a line without
-// any ends a table.
+// Aligned aligns the tab-separated columns in text. A line without tabs ends a table.
 func Aligned(text string) string {
 	var padded, trimmed strings.Builder
 	table := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
@@ -19,8 +18,8 @@ func Aligned(text string) string {
 	return trimmed.String()
 }
 
-// oneLine keeps the text of a cell from ending its cell or its row.
-var oneLine = strings.NewReplacer("\t", " ", "\n", " ", "\v", " ", "\f", " ")
+// cellSanitiser replaces the characters that would end a cell or row with spaces.
+var cellSanitiser = strings.NewReplacer("\t", " ", "\n", " ", "\v", " ", "\f", " ")
 
 // Table returns one line for each row, with aligned columns.
 func Table(rows [][]string) []string {
@@ -34,7 +33,7 @@ func Table(rows [][]string) []string {
 			if i > 0 {
 				text.WriteByte('\t')
 			}
-			text.WriteString(oneLine.Replace(cell))
+			text.WriteString(cellSanitiser.Replace(cell))
 		}
 		text.WriteByte('\n')
 	}

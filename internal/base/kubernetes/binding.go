@@ -2,8 +2,8 @@ package kubernetes
 
 import "github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 
-// Binding names an object that another one is deleted after, although it has no owner reference to it.
-// It is zero if there is none, or if the value is encrypted.
+// Binding identifies an object whose deletion causes a dependent object to be deleted, even though there is
+// no owner reference between them. It is zero if there is no such object or the value is encrypted.
 type Binding struct {
 	Namespace, Name string
 	UID             string // may be empty
@@ -20,16 +20,16 @@ func ClaimOf(volume []byte) Binding {
 		}
 	}
 
-	claim := member(member(volume, "spec"), "claimRef")
+	claim := jsonField(jsonField(volume, "spec"), "claimRef")
 	return Binding{
-		Namespace: string(unquoted(member(claim, "namespace"))),
-		Name:      string(unquoted(member(claim, "name"))),
-		UID:       string(unquoted(member(claim, "uid"))),
+		Namespace: string(unquoted(jsonField(claim, "namespace"))),
+		Name:      string(unquoted(jsonField(claim, "name"))),
+		UID:       string(unquoted(jsonField(claim, "uid"))),
 	}
 }
 
-// AccountOf returns the ServiceAccount whose token is in a Secret. Its namespace is that of the Secret,
-// and is left empty.
+// AccountOf returns the ServiceAccount that a token Secret belongs to. Namespace is left empty, because it is
+// always the Secret's namespace.
 func AccountOf(secret []byte) Binding {
 	return Binding{
 		Name: annotation(secret, "kubernetes.io/service-account.name"),
@@ -40,7 +40,7 @@ func AccountOf(secret []byte) Binding {
 func annotation(value []byte, name string) string {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
-		return string(unquoted(member(member(member(value, "metadata"), "annotations"), name)))
+		return string(unquoted(jsonField(jsonField(jsonField(value, "metadata"), "annotations"), name)))
 	}
 
 	for f := range wire.Fields(wire.Find(message, 1).Bytes) {

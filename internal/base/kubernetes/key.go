@@ -13,12 +13,12 @@ type Name struct {
 	Name      string
 }
 
-// String returns such as "deployments.apps shop/web".
+// String formats the name as, for example, "deployments.apps shop/web".
 func (n Name) String() string {
 	return n.Resource.String() + " " + strings.TrimPrefix(n.Namespace+"/"+n.Name, "/")
 }
 
-// ControlPlane has the prefixes of the API servers of one cluster, each with a slash at its end.
+// ControlPlane lists the key prefixes used by one Kubernetes cluster's API servers. Each prefix ends with a slash.
 type ControlPlane []string
 
 // Contains reports whether a key has one of the prefixes.
@@ -26,28 +26,30 @@ func (c ControlPlane) Contains(key string) bool {
 	return slices.ContainsFunc(c, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// systemNamespace ends a key of every control plane, since the API server refuses to delete it.
-const systemNamespace = "/namespaces/kube-system"
+// kubeSystemKeySuffix is the key suffix of the kube-system namespace. Every control plane has this key, because
+// the API server refuses to delete that namespace.
+const kubeSystemKeySuffix = "/namespaces/kube-system"
 
-// MarksControlPlane reports whether [ControlPlanes] needs a key.
-func MarksControlPlane(key []byte) bool { return bytes.HasSuffix(key, []byte(systemNamespace)) }
+// MarksControlPlane reports whether key is a kube-system namespace key, which [ControlPlanes] uses to detect
+// a control plane.
+func MarksControlPlane(key []byte) bool { return bytes.HasSuffix(key, []byte(kubeSystemKeySuffix)) }
 
 // ControlPlanes finds control planes by their keys alone, since all values may be encrypted.
 func ControlPlanes(keys []string) []ControlPlane {
 	var prefixes []string
 	for _, key := range keys {
-		if prefix, ok := strings.CutSuffix(key, systemNamespace); ok {
+		if prefix, ok := strings.CutSuffix(key, kubeSystemKeySuffix); ok {
 			prefixes = append(prefixes, prefix+"/")
 		}
 	}
-	slices.Sort(prefixes) // an enclosing one comes first
+	slices.Sort(prefixes) // a parent prefix sorts before its children
 
 	var found []ControlPlane
 	for _, prefix := range slices.Compact(prefixes) {
 		// A custom resource or a namespace can be called namespaces too.
 		isObject := func(outer ControlPlane) bool {
 			name, ok := outer.Name(prefix + "namespaces/kube-system")
-			return ok && (name.Resource.Group != "" || builtInNames[name.Resource])
+			return ok && (name.Resource.Group != "" || builtInResources[name.Resource])
 		}
 		if slices.ContainsFunc(found, isObject) {
 			continue
@@ -62,24 +64,25 @@ func ControlPlanes(keys []string) []ControlPlane {
 	return found
 }
 
-// builtInNames has the resources of builtIn.
-var builtInNames = func() map[Resource]bool {
+// builtInResources is the set of all built-in resources.
+var builtInResources = func() map[Resource]bool {
 	found := map[Resource]bool{}
-	for _, r := range builtIn {
+	for _, r := range builtInByDirectory {
 		found[r] = true
 	}
 	return found
 }()
 
-// Name returns the object that a key belongs to. The group is empty for a resource that has none
-// in its keys and is not known as built in. ok is false for a key that has another form.
+// Name parses key into the name of the object stored under it. The group is empty if the key contains no
+// group and the resource is not a known built-in one. ok is false if key is not an object key.
 func (c ControlPlane) Name(key string) (n Name, ok bool) {
 	at := slices.IndexFunc(c, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	if at < 0 {
 		return Name{}, false
 	}
 
-	// A group has a dot, and a resource has none. Aggregated API servers often repeat their group.
+	// Group names contain a dot and resource names do not. Aggregated API servers often repeat their group in
+	// the key.
 	parts := strings.Split(key[len(c[at]):], "/")
 	for len(parts) > 2 && strings.Contains(parts[0], ".") {
 		n.Resource.Group, parts = parts[0], parts[1:]
@@ -90,9 +93,9 @@ func (c ControlPlane) Name(key string) (n Name, ok bool) {
 
 	n.Resource.Name = parts[0]
 	if n.Resource.Group == "" {
-		if r, twoParts := builtIn[parts[0]+"/"+parts[1]]; twoParts {
+		if r, twoParts := builtInByDirectory[parts[0]+"/"+parts[1]]; twoParts {
 			n.Resource, parts = r, parts[1:]
-		} else if r, known := builtIn[parts[0]]; known {
+		} else if r, known := builtInByDirectory[parts[0]]; known {
 			n.Resource = r
 		}
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
-// Metadata is what decides how an object is deleted. It shares no memory with the value.
+// Metadata holds the metadata fields that determine how an object is deleted. It shares no memory with the
+// value it was parsed from.
 type Metadata struct {
 	UID string
 	// Terminating is true if the object has a deletionTimestamp.
@@ -23,11 +24,12 @@ type Owner struct {
 	Controller      bool
 }
 
-// ParseMetadata returns the zero value if the value is encrypted, or not an object.
+// ParseMetadata extracts the Metadata from a stored object. It returns the zero Metadata if the value is
+// encrypted or is not an object.
 func ParseMetadata(value []byte) Metadata {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
-		return jsonMetadata(member(value, "metadata"))
+		return jsonMetadata(jsonField(value, "metadata"))
 	}
 
 	var m Metadata
@@ -51,19 +53,19 @@ func ParseMetadata(value []byte) Metadata {
 
 func jsonMetadata(text []byte) Metadata {
 	var m Metadata
-	for key, value := range members(text) {
+	for key, value := range jsonFields(text) {
 		switch string(key) {
 		case "uid":
 			m.UID = string(unquoted(value))
 		case "deletionTimestamp":
 			m.Terminating = string(value) != "null"
 		case "ownerReferences":
-			for entry := range elements(value) {
+			for entry := range jsonElements(value) {
 				m.Owners = append(m.Owners, Owner{
-					Kind:       string(unquoted(member(entry, "kind"))),
-					Name:       string(unquoted(member(entry, "name"))),
-					UID:        string(unquoted(member(entry, "uid"))),
-					Controller: string(member(entry, "controller")) == "true",
+					Kind:       string(unquoted(jsonField(entry, "kind"))),
+					Name:       string(unquoted(jsonField(entry, "name"))),
+					UID:        string(unquoted(jsonField(entry, "uid"))),
+					Controller: string(jsonField(entry, "controller")) == "true",
 				})
 			}
 		}
@@ -71,19 +73,19 @@ func jsonMetadata(text []byte) Metadata {
 	return m
 }
 
-// Allocations returns what the API server has allocated for the Service in a value, and gives to
-// no other while it exists: "address 10.0.0.7" and "node port 30080". The API server allocates a
-// node port for all protocols at once.
+// Allocations returns the cluster IPs and node ports that the API server has reserved exclusively for a
+// stored Service, as in "address 10.0.0.7" and "node port 30080". A node port is reserved for all protocols
+// at once.
 func Allocations(service []byte) []string {
 	var found []string
 	address := func(text []byte) {
 		if len(text) > 0 && string(text) != "None" {
-			found = appendNew(found, "address "+string(text))
+			found = appendUnique(found, "address "+string(text))
 		}
 	}
 	port := func(text string) {
 		if text != "" && text != "0" {
-			found = appendNew(found, "node port "+text)
+			found = appendUnique(found, "node port "+text)
 		}
 	}
 
@@ -101,30 +103,30 @@ func Allocations(service []byte) []string {
 		return found
 	}
 
-	spec := member(service, "spec")
-	for entry := range elements(member(spec, "ports")) {
-		port(string(member(entry, "nodePort")))
+	spec := jsonField(service, "spec")
+	for entry := range jsonElements(jsonField(spec, "ports")) {
+		port(string(jsonField(entry, "nodePort")))
 	}
-	address(unquoted(member(spec, "clusterIP")))
-	for entry := range elements(member(spec, "clusterIPs")) {
+	address(unquoted(jsonField(spec, "clusterIP")))
+	for entry := range jsonElements(jsonField(spec, "clusterIPs")) {
 		address(unquoted(entry))
 	}
-	port(string(member(spec, "healthCheckNodePort")))
+	port(string(jsonField(spec, "healthCheckNodePort")))
 	return found
 }
 
-func appendNew(list []string, text string) []string {
+func appendUnique(list []string, text string) []string {
 	if slices.Contains(list, text) {
 		return list
 	}
 	return append(list, text)
 }
 
-// EncryptionKey names the key that a value is encrypted with, as PROVIDER:VERSION:NAME, or returns
-// "" if it is not encrypted. KMS v2 adds the ID of the key in the KMS, which changes when that is
-// rotated. KMS v1 stores no such ID.
+// EncryptionKey identifies the key that value is encrypted with, as PROVIDER:VERSION:NAME, or returns "" if
+// value is not encrypted. For KMS v2 it appends the KMS key ID, which changes when the key is rotated. KMS v1
+// stores no such ID.
 func EncryptionKey(value []byte) string {
-	rest, encrypted := bytes.CutPrefix(value, encryptedMark)
+	rest, encrypted := bytes.CutPrefix(value, encryptedPrefix)
 	if !encrypted {
 		return ""
 	}
@@ -140,17 +142,17 @@ func EncryptionKey(value []byte) string {
 	return name
 }
 
-// protobufMessage returns the object in the envelope of protobuf.
+// protobufMessage unwraps the object from Kubernetes' protobuf envelope. ok is false if value is not protobuf.
 func protobufMessage(value []byte) (message []byte, ok bool) {
-	envelope, ok := bytes.CutPrefix(value, protobufMark)
+	envelope, ok := bytes.CutPrefix(value, protobufPrefix)
 	if !ok {
 		return nil, false
 	}
 	return wire.Find(envelope, 2).Bytes, true
 }
 
-// elements returns the elements of a JSON array as they are written. It ends at the first mistake.
-func elements(text []byte) iter.Seq[[]byte] {
+// jsonElements iterates over the raw elements of a JSON array. It stops at the first syntax error.
+func jsonElements(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		rest, ok := bytes.CutPrefix(text, []byte("["))
 		for ok {

@@ -13,21 +13,21 @@ import (
 var functions string
 
 var (
-	definedName  = regexp.MustCompile(`(?m)^(\w+)\(\) \{`)
-	isDefinition = regexp.MustCompile(`^\w+\(\) \{\n`)
+	functionNamePattern = regexp.MustCompile(`(?m)^(\w+)\(\) \{`)
+	functionDefPattern  = regexp.MustCompile(`^\w+\(\) \{\n`)
 )
 
-// Script returns the commands of a step as one block, which begins with the functions that they call or define.
-// Commands that are all in words stay as they are.
+// Script combines a step's commands into one shell block, preceded by the functions that they call or define.
+// If commands contains only written instructions, it is returned unchanged.
 func Script(commands ...string) []string {
-	if !slices.ContainsFunc(commands, func(command string) bool { return !display.InWords(command) }) {
+	if !slices.ContainsFunc(commands, func(command string) bool { return !display.IsInstruction(command) }) {
 		return commands
 	}
 
 	var definitions, lines []string
 	for _, command := range commands {
 		switch {
-		case !isDefinition.MatchString(command):
+		case !functionDefPattern.MatchString(command):
 			lines = append(lines, command)
 		case !slices.Contains(definitions, command):
 			definitions = append(definitions, command)
@@ -35,7 +35,7 @@ func Script(commands ...string) []string {
 	}
 
 	for _, function := range slices.Backward(strings.Split(strings.TrimSpace(functions), "\n\n")[1:]) {
-		call := regexp.MustCompile(`\b` + definedName.FindStringSubmatch(function)[1] + `\b`)
+		call := regexp.MustCompile(`\b` + functionNamePattern.FindStringSubmatch(function)[1] + `\b`)
 		if slices.ContainsFunc(slices.Concat(definitions, lines), call.MatchString) {
 			definitions = slices.Insert(definitions, 0, function)
 		}
@@ -46,14 +46,15 @@ func Script(commands ...string) []string {
 	}
 	lines = append(lines, reportSuccess(commands))
 
-	body := strings.Join(slices.Concat(definitions, confine(lines)), "\n")
+	body := strings.Join(slices.Concat(definitions, confineToBlock(lines)), "\n")
 	if strings.Contains(body, newline) {
 		body = defineNewline + "\n" + body
 	}
 	return []string{display.Block(enterBlock, body)}
 }
 
-// reportSuccess returns the last line of a step. It leaves the standard output to the commands, for scripts that parse it.
+// reportSuccess returns the last line of a step, which prints a success message. The message goes to stderr
+// so that scripts can parse the commands' stdout.
 func reportSuccess(commands []string) string {
 	message := "The step has succeeded."
 	if words, isLeft := strings.CutPrefix(commands[len(commands)-1], "# "); isLeft {
@@ -62,7 +63,7 @@ func reportSuccess(commands []string) string {
 	return Call("echo", message) + " >&2"
 }
 
-// Call returns the command that calls a program, or a function of functions.sh, with literal arguments.
+// Call returns a command line that runs a program, or a function from functions.sh, with shell-quoted arguments.
 func Call(name string, args ...string) string {
 	words := []string{name}
 	for _, arg := range args {
@@ -71,8 +72,9 @@ func Call(name string, args ...string) string {
 	return strings.Join(words, " ")
 }
 
-// DefineIsStopped returns the shell function is_stopped. It also asks the platform, because the member that
-// [Site.Stop] would stop may have another data directory than the plan assumes.
+// DefineIsStopped returns the definition of the shell function is_stopped. Besides checking that dataDir is
+// unused, the function queries the platform, because the member that [Site.Stop] stops may use a different
+// data directory than the plan assumes.
 func DefineIsStopped(s Site, dataDir string) string {
 	var ask []string
 	switch p := s.Name.row(); {
@@ -85,5 +87,5 @@ func DefineIsStopped(s Site, dataDir string) string {
 	case s.Name == Compose:
 		ask = []string{"! docker compose ps -q --status running SERVICE | grep -q ."}
 	}
-	return display.Function("is_stopped", append([]string{Call("is_unused", dataDir) + " || return 1"}, s.fill(ask)...)...)
+	return display.Function("is_stopped", append([]string{Call("is_unused", dataDir) + " || return 1"}, s.fillPlaceholders(ask)...)...)
 }

@@ -6,19 +6,20 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// Normal has the forms in which queries are compared, since each server prints them in its own way.
-type Normal struct {
-	// Exact is equal for queries that differ only in spelling.
+// NormalForms holds the normalised forms of a query. Queries are compared in these forms because each server
+// formats them differently.
+type NormalForms struct {
+	// Exact is the same for queries that differ only in formatting or label order.
 	Exact string
-	// Shape lacks all labels and numbers, so it is equal for one query with the settings of two sites.
+	// Shape omits all labels, numbers and strings, so it stays the same when a query is adapted to another site.
 	Shape string
 }
 
 // Normalize returns the normal forms of a query.
-func Normalize(query string) (Normal, error) {
+func Normalize(query string) (NormalForms, error) {
 	expr, err := parseQuery(query)
 	if err != nil {
-		return Normal{}, err
+		return NormalForms{}, err
 	}
 
 	walk(expr, func(node parser.Node) {
@@ -41,7 +42,7 @@ func Normalize(query string) (Normal, error) {
 			node.Val = ""
 		}
 	})
-	return Normal{Exact: exact, Shape: expr.String()}, nil
+	return NormalForms{Exact: exact, Shape: expr.String()}, nil
 }
 
 func labelLists(node parser.Node) []*[]string {

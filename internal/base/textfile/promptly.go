@@ -8,42 +8,42 @@ import (
 )
 
 const (
-	// accessTimeout is how long the access to a small file may take.
+	// accessTimeout is the timeout for accessing a small file.
 	accessTimeout = 5 * time.Second
-	// maxStuck is how many accesses to one file may have stayed behind before further ones fail
-	// at once, because each holds a thread. With only one, a file that replaces the blocked one
-	// could not be read.
-	maxStuck = 8
+	// maxBlockedAccesses is the maximum number of timed-out accesses to one file that may still be blocked. Each holds
+	// an OS thread, so further accesses fail immediately. A limit of one would prevent reading a new file
+	// that has replaced the blocked one.
+	maxBlockedAccesses = 8
 )
 
-// ErrBlocked is the reason of an error of Promptly.
+// ErrBlocked is the error that [WithTimeout] wraps when a file access times out.
 var ErrBlocked = errors.New("reading the file timed out after " + accessTimeout.String() + ": check that its file system is responding")
 
-// stuck counts, by file, the accesses that have stayed behind and not ended yet.
-var stuck = counts{of: map[string]int{}}
+// blockedAccesses counts, per file name, the accesses that have timed out and are still blocked.
+var blockedAccesses = accessCounts{byName: map[string]int{}}
 
-type counts struct {
-	mu sync.Mutex // guards of
-	of map[string]int
+type accessCounts struct {
+	mu     sync.Mutex // guards byName
+	byName map[string]int
 }
 
-// add returns the new count.
-func (c *counts) add(name string, n int) int {
+// add adds n to the count for name and returns the new count.
+func (c *accessCounts) add(name string, n int) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.of[name] += n
-	if c.of[name] == 0 {
-		delete(c.of, name)
+	c.byName[name] += n
+	if c.byName[name] == 0 {
+		delete(c.byName, name)
 	}
-	return c.of[name]
+	return c.byName[name]
 }
 
-// Promptly returns the result of an access to the named file, or a *fs.PathError with ErrBlocked
-// if it blocks, as on a network disk whose server is down. Nothing can end such an access: it
-// stays behind, so it must only read.
-func Promptly[T any](name string, access func() (T, error)) (T, error) {
+// WithTimeout runs access on the named file and returns its result. If access blocks, as on a network file
+// system whose server is down, it returns a *fs.PathError that wraps ErrBlocked. A blocked access cannot be
+// cancelled and keeps running in the background, so it must be read-only.
+func WithTimeout[T any](name string, access func() (T, error)) (T, error) {
 	var none, value T
-	if stuck.add(name, 0) >= maxStuck {
+	if blockedAccesses.add(name, 0) >= maxBlockedAccesses {
 		return none, &fs.PathError{Op: "read", Path: name, Err: ErrBlocked}
 	}
 
@@ -59,10 +59,10 @@ func Promptly[T any](name string, access func() (T, error)) (T, error) {
 	case <-time.After(accessTimeout):
 	}
 
-	stuck.add(name, 1)
+	blockedAccesses.add(name, 1)
 	go func() {
 		<-done
-		stuck.add(name, -1)
+		blockedAccesses.add(name, -1)
 	}()
 	return none, &fs.PathError{Op: "read", Path: name, Err: ErrBlocked}
 }

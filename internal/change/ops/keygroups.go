@@ -81,7 +81,7 @@ func takeSample(ctx context.Context, read rangeReader, sample *census.Sample) er
 		if !page.GetMore() {
 			return nil
 		}
-		seen, before, enough := sample.Enough()
+		seen, before, enough := sample.SkippableRange()
 		if !enough {
 			continue
 		}

@@ -9,24 +9,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Events are those that should have expired.
+// Events counts the Kubernetes events that should have expired.
 type Events struct {
 	// Endless events have no lease, so that they never expire.
 	Endless int `json:"endless"`
-	// Overdue events ended longer ago than twice their lease lasts. etcd renews all leases
-	// when the leader changes.
+	// Overdue events last occurred more than twice their lease's TTL ago. This can happen because etcd renews
+	// all leases when the leader changes.
 	Overdue int `json:"overdue"`
 }
 
-// Releases are Secrets of Helm.
+// Releases counts the Secrets in which Helm stores releases.
 type Releases struct {
 	Secrets int   `json:"secrets"`
 	Bytes   int64 `json:"bytes"`
 }
 
-// countEvents counts the events in these directories, for their control plane and for all. It
-// compares them with the latest object, so that the result does not depend on when the database
-// is counted.
+// countEvents counts the endless and overdue events in the given directories, per control plane and in total.
+// Ages are measured from the newest object's creation time, so the result does not depend on when the census
+// runs.
 func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
 	for i := range c.all {
 		k := &c.all[i]
@@ -38,15 +38,15 @@ func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
 		if l, ok := c.leases[k.lease]; !ok {
 			plane.Events.Endless++
 			all.Events.Endless++
-		} else if k.last > 0 && int64(k.last)+2*l.ttl < c.created {
+		} else if k.lastOccurred > 0 && int64(k.lastOccurred)+2*l.ttl < c.newestCreation {
 			plane.Events.Overdue++
 			all.Events.Overdue++
 		}
 	}
 }
 
-// countOldReleases finds the Secrets of Helm in these directories by their names:
-// sh.helm.release.v1.NAME.v12.
+// countOldReleases counts the superseded Helm release Secrets in the given directories. It recognises them by
+// names such as sh.helm.release.v1.NAME.v12.
 func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 	type release struct {
 		directory uint32
@@ -86,24 +86,25 @@ func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 	}
 }
 
-// advice says what can be cleaned up, and how. No command contains a part of a key, and each
-// ends its line, so that it can be copied.
+// advice returns notes on what can be cleaned up and how. The commands never include text from a key, and
+// each comes at the end of its line so that it is easy to copy.
 //
-// kubectl reaches one control plane, which need not be the one that was counted. Unless there
-// can be no doubt, the commands therefore fail until the user has chosen a context.
+// kubectl may be pointing at a different control plane from the one that was counted. Unless the control
+// plane is unambiguous, the commands therefore contain a placeholder and fail until the user fills in a
+// context.
 func (k *Kubernetes) advice() []string {
-	if len(k.ControlPlanes) == 1 && slices.Contains([]string{"/registry/", openShiftCore}, k.ControlPlanes[0].Name) {
+	if len(k.ControlPlanes) == 1 && slices.Contains([]string{"/registry/", openShiftCorePrefix}, k.ControlPlanes[0].Name) {
 		return k.ControlPlanes[0].advice("kubectl")
 	}
 
 	var notes []string
 	for _, p := range k.ControlPlanes {
 		for _, note := range p.advice("kubectl --context=CONTEXT") {
-			notes = append(notes, fmt.Sprintf("In control plane %s: %s", plain(p.Name), note))
+			notes = append(notes, fmt.Sprintf("In control plane %s: %s", quoteIfNeeded(p.Name), note))
 		}
 	}
-	if n := len(notes) - manyRows; n > 0 {
-		notes = append(notes[:manyRows], fmt.Sprintf("Use -w json to see %s about smaller control planes.", display.Count(n, "more finding")))
+	if n := len(notes) - longTableRows; n > 0 {
+		notes = append(notes[:longTableRows], fmt.Sprintf("Use -w json to see %s about smaller control planes.", display.Count(n, "more finding")))
 	}
 	if len(notes) > 0 {
 		notes = append(notes, "kubectl connects to one control plane at a time. "+
@@ -116,7 +117,7 @@ func (o *Objects) advice(kubectl string) (notes []string) {
 	if r := o.OldReleases; r.Secrets > 0 {
 		notes = append(notes, fmt.Sprintf("Old Helm releases use %s in %s. Use helm upgrade --history-max to keep fewer. "+
 			"Only helm rollback needs them. To delete them: %s delete secrets -A -l owner=helm,status=superseded",
-			size(r.Bytes), display.Count(r.Secrets, "Secret"), kubectl))
+			formatSize(r.Bytes), display.Count(r.Secrets, "Secret"), kubectl))
 	}
 	if n := o.Events.Endless; n > 0 {
 		notes = append(notes, fmt.Sprintf("Without a lease, %s will never expire. "+

@@ -12,11 +12,11 @@ import (
 	"unicode/utf8"
 )
 
-// diffFormat is the version of the format of a diff. Increase it when a field changes its meaning.
+// diffFormat is the version of the diff JSON format. Increase it when a field changes its meaning.
 const diffFormat = 1
 
-// Diff is the difference between the current keys of two backups. Its sizes are those of key and
-// value, without the numbers that etcd stores with them, which change with every write.
+// Diff is the difference between the current keys of two backups. Its sizes count only keys and values, not
+// etcd's metadata, which changes with every write.
 type Diff struct {
 	Format int        `json:"diff_format"`
 	Old    DiffBackup `json:"old"`
@@ -26,24 +26,25 @@ type Diff struct {
 	// ValuesOnly means that the backups have different histories, so their revisions and leases
 	// were not compared, and no key counts as recreated or rewritten.
 	ValuesOnly bool `json:"values_only"`
-	// Prefix is that of all keys that were compared.
+	// Prefix is set if only the keys with this prefix were compared.
 	Prefix   string   `json:"prefix,omitempty"`
 	Warnings []string `json:"warnings"`
 
 	Changes
 	Unchanged int64 `json:"unchanged_keys"`
-	// Encrypted is how many of the changed and recreated keys Kubernetes has encrypted.
+	// Encrypted is the number of changed or recreated keys whose values Kubernetes has encrypted.
 	Encrypted int64 `json:"encrypted_keys"`
 
-	// ControlPlanes have the keys of Kubernetes, and Prefixes all others, each key once. Groups
-	// without a difference are left out, and those with the most keys come first.
+	// ControlPlanes covers the Kubernetes keys and Prefixes covers all others, so each key is counted once.
+	// Both omit unchanged groups and are sorted by the number of differing keys, highest first.
 	ControlPlanes []ControlPlaneDiff `json:"control_planes"`
 	Prefixes      []GroupDiff        `json:"prefixes"`
-	// Keys are those that differ, by name. It is nil unless they were requested.
+	// Keys lists the keys that differ, sorted by name. It is nil unless the list was requested.
 	Keys []KeyDiff `json:"keys,omitzero"`
 }
 
-// DiffBackup is one of the two backups. Cluster, ClusterID and TakenAt are from its record, if it has one.
+// DiffBackup describes one of the two backups. Cluster, ClusterID and TakenAt come from the backup's metadata
+// record, if it has one.
 type DiffBackup struct {
 	File      string    `json:"file"`
 	Cluster   string    `json:"cluster,omitempty"`
@@ -58,7 +59,7 @@ type DiffBackup struct {
 type Changes struct {
 	Added   Amount `json:"added"`
 	Deleted Amount `json:"deleted"`
-	// Changed keys have another value.
+	// Changed keys have a different value.
 	Changed Amount `json:"changed"`
 	// Recreated keys were deleted and created again, with any value.
 	Recreated Amount `json:"recreated"`
@@ -75,10 +76,10 @@ type Amount struct {
 
 // KeyDiff is a key that differs. Its size and revision are 0 in a backup that does not have it.
 type KeyDiff struct {
-	// Key is quoted, with escapes, if it is not valid UTF-8. Base64 then has its bytes.
+	// Key is quoted and escaped if it is not valid UTF-8. In that case, Base64 holds the raw bytes.
 	Key    string `json:"key"`
 	Base64 string `json:"key_base64,omitempty"`
-	// Change is the name of a field of [Changes] in JSON.
+	// Change is the kind of change, named after the matching JSON field of [Changes].
 	Change      string `json:"change"`
 	OldBytes    uint32 `json:"old_bytes"`
 	NewBytes    uint32 `json:"new_bytes"`
@@ -97,7 +98,7 @@ const (
 	keyRewritten = "rewritten"
 )
 
-// changeKinds are in the order of the text.
+// changeKinds lists the kinds of change in the order of the text output.
 var changeKinds = []string{keyAdded, keyDeleted, keyChanged, keyRecreated, keyRewritten}
 
 // The values of [Diff.Clusters].
@@ -107,7 +108,7 @@ const (
 	clustersUnknown   = "unknown"
 )
 
-func (c *Changes) of(kind string) *Amount {
+func (c *Changes) byKind(kind string) *Amount {
 	switch kind {
 	case keyAdded:
 		return &c.Added
@@ -123,13 +124,13 @@ func (c *Changes) of(kind string) *Amount {
 
 func (c *Changes) add(o Changes) {
 	for _, kind := range changeKinds {
-		c.of(kind).add(*o.of(kind))
+		c.byKind(kind).add(*o.byKind(kind))
 	}
 }
 
 func (c *Changes) total() (sum Amount) {
 	for _, kind := range changeKinds {
-		sum.add(*c.of(kind))
+		sum.add(*c.byKind(kind))
 	}
 	return sum
 }
@@ -140,16 +141,16 @@ func (a *Amount) add(o Amount) {
 	a.NewBytes += o.NewBytes
 }
 
-// Diff compares the keys with a prefix in the two backups that were read. With listKeys, the result
-// has each key that differs. The Differ cannot be used afterwards.
+// Diff compares the keys under prefix in the two backups that were read. If listKeys is true, the result
+// lists every key that differs. The Differ cannot be used afterwards.
 func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 	r := &Diff{Format: diffFormat, Old: d.backups[0], New: d.backups[1], Warnings: []string{}}
 	r.Prefix, _ = jsonName(prefix)
-	r.compareOrigins(d.diverged())
+	r.compareClusters(d.diverged())
 
 	var differing []namedStates
 	if listKeys {
-		differing = make([]namedStates, 0, len(d.states)) // growing it would leave several times as much garbage
+		differing = make([]namedStates, 0, len(d.states)) // preallocated, because growing it creates several times as much garbage
 	}
 
 	var buffer []byte
@@ -172,8 +173,8 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 			byDirectory[at] = &Changes{}
 		}
 		amount := Amount{Keys: 1, OldBytes: int64(k[0].size), NewBytes: int64(k[1].size)}
-		byDirectory[at].of(kind).add(amount)
-		r.of(kind).add(amount)
+		byDirectory[at].byKind(kind).add(amount)
+		r.byKind(kind).add(amount)
 		if (kind == keyChanged || kind == keyRecreated) && (k[0].encrypted || k[1].encrypted) {
 			r.Encrypted++
 		}
@@ -182,13 +183,14 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 	}
 
-	r.group(d.tree.directories, byDirectory)
+	r.groupChanges(d.tree.directories, byDirectory)
 	if prefix != "" && r.Old.Keys+r.New.Keys == 0 {
-		r.warn("neither backup has a key with the prefix %s", plain(prefix))
+		r.warn("neither backup has a key with the prefix %s", quoteIfNeeded(prefix))
 	}
 	if listKeys {
 		r.Keys = keyDiffs(differing, r.ValuesOnly)
-		// Otherwise, the garbage of printing could grow to the size of the list and the states together.
+		// Free the states first. Otherwise the GC would let the garbage from printing grow as large as the
+		// list and the states combined.
 		d.states = nil
 		runtime.GC()
 	}
@@ -227,7 +229,7 @@ type namedStates struct {
 	states *keyStates
 }
 
-// keyDiffs returns the differences of these keys, sorted by their bytes as in etcd.
+// keyDiffs converts the differing keys to KeyDiffs, sorted bytewise as in etcd.
 func keyDiffs(differing []namedStates, valuesOnly bool) []KeyDiff {
 	slices.SortFunc(differing, func(a, b namedStates) int { return strings.Compare(a.name, b.name) })
 	list := make([]KeyDiff, len(differing))
@@ -247,7 +249,7 @@ func keyDiffs(differing []namedStates, valuesOnly bool) []KeyDiff {
 	return list
 }
 
-// jsonName returns a name as it is, if JSON can keep it. Otherwise it returns it quoted, and in base64.
+// jsonName returns name unchanged if it is valid UTF-8. Otherwise it returns the quoted name and its base64 encoding.
 func jsonName(name string) (text, encoded string) {
 	if utf8.ValidString(name) {
 		return name, ""
@@ -255,9 +257,9 @@ func jsonName(name string) (text, encoded string) {
 	return strconv.Quote(name), base64.StdEncoding.EncodeToString([]byte(name))
 }
 
-// diverged reports whether the keys prove that neither backup continues the history of the other.
-// If one does, whatever it dates to a revision that the other has reached is there too. This needs
-// no old revisions, so compactions do not matter.
+// diverged reports whether the keys prove that neither backup continues the history of the other. In a shared
+// history, every creation or write in the newer backup at a revision that the older backup has reached must
+// also be in the older one. The check uses only current keys, so compactions do not affect it.
 func (d *Differ) diverged() bool {
 	for _, k := range d.states {
 		for i := range k {
@@ -277,8 +279,9 @@ func (d *Differ) diverged() bool {
 	return false
 }
 
-// compareOrigins notes whether the backups are of one cluster, and in the right order.
-func (r *Diff) compareOrigins(diverged bool) {
+// compareClusters sets r.Clusters and r.ValuesOnly, and warns if the backups may be from different clusters or
+// in the wrong order.
+func (r *Diff) compareClusters(diverged bool) {
 	before, after := r.Old, r.New
 	recorded := before.ClusterID != "" && after.ClusterID != ""
 	const valuesOnly = "only values are compared, not revisions"
@@ -288,7 +291,7 @@ func (r *Diff) compareOrigins(diverged bool) {
 	case recorded && before.ClusterID != after.ClusterID:
 		r.Clusters = clustersDifferent
 		r.warn("the backups are from different clusters, or the cluster was restored between them: OLD is from %s and NEW is from %s; %s",
-			before.origin(), after.origin(), valuesOnly)
+			before.describeCluster(), after.describeCluster(), valuesOnly)
 	case diverged:
 		r.warn("the backups have different histories: either they are from different clusters, or the cluster was restored or lost data between them; %s",
 			valuesOnly)
@@ -296,13 +299,14 @@ func (r *Diff) compareOrigins(diverged bool) {
 		r.warn("it is unknown whether the backups are from the same cluster, because only ctl snapshot save records the cluster ID")
 	case before.Cluster != after.Cluster:
 		r.warn("it is unknown whether the backups are from the same cluster: the cluster IDs match, but OLD is from %s and NEW is from %s",
-			before.origin(), after.origin())
+			before.describeCluster(), after.describeCluster())
 	default:
 		r.Clusters = clustersSame
 	}
 	r.ValuesOnly = diverged || r.Clusters == clustersDifferent
 
-	// Without an ID, the date may be that of a copy. In different histories, only dates give an order.
+	// Without a cluster ID, the date may only be when the file was copied. If the histories differ, only the
+	// dates can order the backups.
 	const swapped = "if the arguments are swapped, the keys shown as added were actually deleted"
 	higher := before.Revision > after.Revision
 	switch {
@@ -315,12 +319,12 @@ func (r *Diff) compareOrigins(diverged bool) {
 	}
 }
 
-// origin names the cluster of a backup.
-func (b DiffBackup) origin() string {
+// describeCluster returns the name and ID of the backup's cluster, for display.
+func (b DiffBackup) describeCluster() string {
 	if b.ClusterID == "" {
-		return cmp.Or(plain(b.Cluster), clustersUnknown)
+		return cmp.Or(quoteIfNeeded(b.Cluster), clustersUnknown)
 	}
-	return strings.TrimSpace(fmt.Sprintf("%s (ID %s)", plain(b.Cluster), plain(b.ClusterID)))
+	return strings.TrimSpace(fmt.Sprintf("%s (ID %s)", quoteIfNeeded(b.Cluster), quoteIfNeeded(b.ClusterID)))
 }
 
 func (r *Diff) warn(format string, args ...any) {

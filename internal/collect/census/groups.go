@@ -16,36 +16,37 @@ func addToGroup(groups map[string]*Group, name string, s Size) *Group {
 	return g
 }
 
-func largest(groups map[string]*Group) []Group {
+func sortedBySize(groups map[string]*Group) []Group {
 	list := make([]Group, 0, len(groups))
 	for _, g := range groups {
 		list = append(list, *g)
 	}
-	sortLargest(list)
+	sortBySize(list)
 	return list
 }
 
-// sortLargest sorts groups by the size of all revisions, the largest first.
-func sortLargest(groups []Group) {
+// sortBySize sorts groups by the size of all revisions, the largest first.
+func sortBySize(groups []Group) {
 	slices.SortFunc(groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(b.Stored(), a.Stored()), strings.Compare(a.Name, b.Name), strings.Compare(a.Prefix, b.Prefix))
 	})
 }
 
-// minListedSize returns the size from which a prefix is listed, in bytes.
+// minListedSize returns the minimum size in bytes for a prefix to be listed: 1 % of the total.
 func (c *Census) minListedSize() int64 { return max(c.Stored()/100, 1) }
 
-// prefixes returns all prefixes with at least that many bytes. It must come last, because it
-// sorts the directories, and keys refer to them by their position.
+// prefixes returns all prefixes that hold at least the given number of bytes. It must be called last, because
+// it sorts c.directories and so invalidates the keys' directory indexes.
 func (c *counter) prefixes(least int64) []Group {
 	slices.SortFunc(c.directories, func(a, b directory) int { return strings.Compare(a.path, b.path) })
 	found := []Group{}
-	split(c.directories, "", least, &found)
+	collectPrefixes(c.directories, "", least, &found)
 	return found
 }
 
-// split appends the prefix that all these directories have, and those below.
-func split(sorted []directory, prefix string, least int64, to *[]Group) {
+// collectPrefixes appends a group for prefix, which all the sorted directories share, and recurses into
+// longer prefixes. It skips prefixes that are smaller than the minimum size least, in bytes.
+func collectPrefixes(sorted []directory, prefix string, least int64, to *[]Group) {
 	g := Group{Name: prefix}
 	for i := range sorted {
 		g.add(sorted[i].Size)
@@ -71,30 +72,30 @@ func split(sorted []directory, prefix string, least int64, to *[]Group) {
 		for n < len(sorted) && strings.HasPrefix(sorted[n].path, next) {
 			n++
 		}
-		split(sorted[:n], next, least, to)
+		collectPrefixes(sorted[:n], next, least, to)
 		sorted = sorted[n:]
 		parts++
 	}
 
-	if prefix == "" || parts == 1 && len(*to) > at+1 { // it has nothing that the next one has not
+	if prefix == "" || parts == 1 && len(*to) > at+1 { // drop the root, or a prefix that only repeats its single child
 		*to = slices.Delete(*to, at, at+1)
 	}
 }
 
-// rest is the name of what no group has.
-const rest = "*"
+// restGroupName is the name of the group for keys that belong to no other group.
+const restGroupName = "*"
 
-// Heavy returns the prefixes with at least a fiftieth of all bytes that are neither of
-// Kubernetes nor below another prefix of the list, largest first. If as much is left over, it
-// comes last, as *.
-func (c *Census) Heavy() []Group {
-	left := Group{Name: rest, Size: c.Size}
+// LargePrefixes returns the non-Kubernetes prefixes that hold at least 2 % of all bytes, largest first. A prefix's
+// size excludes any longer prefixes in the result. If the remaining keys also reach 2 %, they are appended as
+// "*".
+func (c *Census) LargePrefixes() []Group {
+	left := Group{Name: restGroupName, Size: c.Size}
 	var found []Group
 	if c.Kubernetes != nil {
 		left.subtract(c.Kubernetes.Size)
 	}
 
-	for _, g := range slices.Backward(c.Prefixes) { // those below come before
+	for _, g := range slices.Backward(c.Prefixes) { // children before their parents
 		if c.Kubernetes != nil && overlaps(g.Name, c.Kubernetes.Prefixes) {
 			continue
 		}
@@ -109,7 +110,7 @@ func (c *Census) Heavy() []Group {
 		}
 	}
 
-	sortLargest(found)
+	sortBySize(found)
 	if left.Stored()*50 >= c.Stored() {
 		found = append(found, left)
 	}

@@ -8,35 +8,36 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// enoughSamples is how many entries of a range stand for the rest of it.
-const enoughSamples = 50
+// minSamples is the number of entries that must be read from a range before the rest of it is extrapolated.
+const minSamples = 50
 
-// Sample estimates a census of the current keys from a part of them, which it is given in key
-// order. It keeps no values.
+// Sample estimates a census of the current keys from a subset of them, which must be added in key order. It
+// stores no values.
 type Sample struct {
-	counter *LiveCounter     // has the directories, and groups them
-	sums    map[int]Estimate // by the position of a directory
-	stems   map[int]string   // of the first name in each directory
-	mixed   map[int]bool     // the directories that have several stems, or were skipped along with others
+	counter *LiveCounter     // tracks the directories and groups them
+	sums    map[int]Estimate // by directory index
+	stems   map[int]string   // the stem of the first key in each directory
+	mixed   map[int]bool     // directories with several stems, or skipped together with other directories
 	last    string
-	// runs has, for each directory above the last key, the entries that begin with the same byte as
-	// that key's. Skipping whole directories instead would hide what else they hold.
-	runs []run
+	// runs holds one range for each ancestor directory of the last key: the entries whose first byte matches
+	// that of the key's path segment. Skipping these ranges rather than whole directories avoids hiding other
+	// kinds of keys.
+	runs []keyRun
 }
 
-// run is a range of keys that has been read up to the last key.
-type run struct {
+// keyRun holds the totals for a range of keys, up to the last key that was added.
+type keyRun struct {
 	Estimate
 	entries int // keys and subdirectories
 }
 
-// Estimate sums up all keys with a prefix.
+// Estimate holds the estimated totals for all keys under a prefix.
 type Estimate struct {
-	Prefix string // * for the keys that no other estimate has
+	Prefix string // "*" for the keys that no other estimate covers
 	Keys   int64
-	Bytes  int64 // of the current keys and values
-	Writes int64 // since the keys were created
-	// Resource is empty unless the keys are objects of Kubernetes.
+	Bytes  int64 // size of the current keys and values
+	Writes int64 // writes since the keys were created
+	// Resource is the name of the Kubernetes resource, or "" for other keys.
 	Resource string
 	// Mixed means that the keys may be of several kinds, because they are in several directories or
 	// their names differ before the first digit.
@@ -49,25 +50,25 @@ func (e *Estimate) add(o Estimate) {
 	e.Writes += o.Writes
 }
 
-// NewSample returns a sample without keys.
+// NewSample returns an empty Sample.
 func NewSample() *Sample {
 	return &Sample{counter: NewLiveCounter(), sums: map[int]Estimate{}, stems: map[int]string{}, mixed: map[int]bool{}}
 }
 
-// Add counts the next key. Its version is how often it was written.
+// Add adds the next key. version is the number of times that the key has been written.
 func (s *Sample) Add(name, value []byte, version int64) {
 	key := string(name)
 	one := Estimate{Keys: 1, Bytes: int64(len(key) + len(value)), Writes: version}
 	at := s.count(key, one)
-	if o := kubernetes.Parse(value); kubernetes.Wrote(name, o) {
+	if o := kubernetes.Parse(value); kubernetes.WroteRevision(name, o) {
 		s.counter.recordObject(at, name, o)
 	}
 	s.noteStem(at, key)
 
-	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return !strings.HasPrefix(key, r.Prefix) })
-	for depth, start := 0, 0; start < min(len(key), maxName); depth++ {
+	s.runs = slices.DeleteFunc(s.runs, func(r keyRun) bool { return !strings.HasPrefix(key, r.Prefix) })
+	for depth, start := 0, 0; start < min(len(key), maxNameLength); depth++ {
 		if depth == len(s.runs) {
-			s.runs = append(s.runs, run{Estimate: Estimate{Prefix: key[:start+1]}})
+			s.runs = append(s.runs, keyRun{Estimate: Estimate{Prefix: key[:start+1]}})
 		}
 		entry, _, isDirectory := strings.Cut(key[start:], "/")
 		start += len(entry) + 1
@@ -80,9 +81,10 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	s.last = key
 }
 
-// noteStem compares a key with the first of its directory. A stem is a name up to its first digit, such as run- for run-17.
+// noteStem marks a directory as mixed if key has a different stem from the directory's first key. A stem is a
+// name up to its first digit, such as "run-" for "run-17".
 func (s *Sample) noteStem(directory int, key string) {
-	stem := key[len(s.counter.directories[directory].path):min(len(key), maxName)]
+	stem := key[len(s.counter.directories[directory].path):min(len(key), maxNameLength)]
 	if digit := strings.IndexAny(stem, "0123456789"); digit >= 0 {
 		stem = stem[:digit]
 	}
@@ -94,7 +96,7 @@ func (s *Sample) noteStem(directory int, key string) {
 	}
 }
 
-// count adds to the directory of a key, and returns its position.
+// count adds e to the totals of the key's directory, and returns the directory's index.
 func (s *Sample) count(key string, e Estimate) int {
 	at := s.counter.directory([]byte(key))
 	traffic := Traffic{Writes: e.Writes, Bytes: e.Bytes}
@@ -106,26 +108,28 @@ func (s *Sample) count(key string, e Estimate) int {
 	return at
 }
 
-// Enough returns the keys read so far of a range that has the last key, if they can stand for the
-// rest of that range. The range ends before end, or with the prefix of the estimate if end is "".
-func (s *Sample) Enough() (read Estimate, end string, ok bool) {
+// SkippableRange reports whether enough keys have been read to extrapolate the rest of a range that contains the last
+// key. read holds the range's totals so far. The range ends just before end or, if end is "", after the last
+// key under read.Prefix.
+func (s *Sample) SkippableRange() (read Estimate, end string, ok bool) {
 	path := s.last[:strings.LastIndexByte(s.last, '/')+1]
 	if resource := layoutOf(s.counter.directories).locate(path).prefix; resource != "" {
-		read = s.below(resource)
-		return read, "", read.Keys >= enoughSamples
+		read = s.sumUnder(resource)
+		return read, "", read.Keys >= minSamples
 	}
 
 	for _, r := range s.runs {
-		if r.entries >= enoughSamples {
+		if r.entries >= minSamples {
 			return r.Estimate, s.endOfStem(r), true
 		}
 	}
 	return Estimate{}, "", false
 }
 
-// endOfStem returns where the numbered names of a run end if its directory has shown no others, and otherwise "".
-// What follows them must be read, or the directory would pass for one kind of keys.
-func (s *Sample) endOfStem(r run) string {
+// endOfStem returns the end of a run's numbered keys if their directory has had only one stem so far, and
+// otherwise "". The keys after that point must still be read, or the directory could wrongly appear to hold
+// only one kind of key.
+func (s *Sample) endOfStem(r keyRun) string {
 	const afterDigits = string('9' + 1)
 
 	at := s.counter.directory([]byte(s.last))
@@ -136,19 +140,19 @@ func (s *Sample) endOfStem(r run) string {
 	return path + stem + afterDigits
 }
 
-// Skip counts the unread keys of a range that [Sample.Enough] has returned.
+// Skip extrapolates from read to the given number of unread keys, for a range that [Sample.Enough] has returned.
 func (s *Sample) Skip(read Estimate, keys int64) {
 	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
 	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
-	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return strings.HasPrefix(r.Prefix, read.Prefix) })
+	s.runs = slices.DeleteFunc(s.runs, func(r keyRun) bool { return strings.HasPrefix(r.Prefix, read.Prefix) })
 
 	if partlyRead := s.counter.directory([]byte(s.last)); partlyRead != at {
 		s.mixed[partlyRead] = true
 	}
 }
 
-// below sums up a directory and those below it.
-func (s *Sample) below(prefix string) Estimate {
+// sumUnder returns the totals for a directory and its subdirectories.
+func (s *Sample) sumUnder(prefix string) Estimate {
 	sum := Estimate{Prefix: prefix}
 	for i := range s.counter.directories {
 		if path := s.counter.directories[i].path; strings.HasPrefix(path, prefix) {
@@ -159,28 +163,28 @@ func (s *Sample) below(prefix string) Estimate {
 	return sum
 }
 
-// Result returns the resources of Kubernetes and the heavy prefixes of other keys, largest first.
-// People delete what it lists, so it leaves out a prefix that has resources below it or owes most
-// of its size to a longer one.
+// Result returns the Kubernetes resources and the largest other prefixes, largest first. Users may delete the
+// listed prefixes, so it omits any prefix that contains Kubernetes resources or gets most of its size from a
+// longer prefix.
 func (s *Sample) Result() []Estimate {
 	var list []Estimate
 	var ofKubernetes []string
 	resources, others := s.counter.resources(1)
 	for _, g := range resources {
-		e := s.below(g.Prefix)
+		e := s.sumUnder(g.Prefix)
 		e.Resource, e.Mixed = g.Name, false
 		list, ofKubernetes = append(list, e), append(ofKubernetes, g.Prefix)
 	}
 
-	for _, g := range s.counter.heavyPrefixes(others) {
-		e := s.below(g.Name)
-		isRoot := g.Name == rest || g.Name == "/"
+	for _, g := range s.counter.busyPrefixes(others) {
+		e := s.sumUnder(g.Name)
+		isRoot := g.Name == restGroupName || g.Name == "/"
 		if !isRoot && !overlaps(g.Name, ofKubernetes) && 2*g.Bytes > e.Bytes {
 			list = append(list, e)
 		}
 	}
 
-	if left := s.outside(list); left.Keys > 0 {
+	if left := s.sumOutside(list); left.Keys > 0 {
 		list = append(list, left)
 	}
 	slices.SortFunc(list, func(a, b Estimate) int {
@@ -189,9 +193,9 @@ func (s *Sample) Result() []Estimate {
 	return list
 }
 
-// outside sums up the keys that have none of these prefixes.
-func (s *Sample) outside(list []Estimate) Estimate {
-	left := Estimate{Prefix: rest, Mixed: true}
+// sumOutside sums up the keys that have none of these prefixes.
+func (s *Sample) sumOutside(list []Estimate) Estimate {
+	left := Estimate{Prefix: restGroupName, Mixed: true}
 	for i := range s.counter.directories {
 		contains := func(e Estimate) bool { return strings.HasPrefix(s.counter.directories[i].path, e.Prefix) }
 		if !slices.ContainsFunc(list, contains) {

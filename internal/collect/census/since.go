@@ -11,28 +11,29 @@ import (
 	"time"
 )
 
-// Growth is the difference to an earlier census. Its groups are sorted by growth, and those that
-// shrank come last. Those that did not change are left out.
+// Growth is the change since an earlier census. Its groups are sorted by growth, so the groups that shrank
+// come last. Unchanged groups are omitted.
 type Growth struct {
-	Since    time.Time `json:"since"` // when the earlier one was taken
+	Since    time.Time `json:"since"` // when the earlier census was taken
 	Writes   int64     `json:"writes"`
 	Database int64     `json:"database_bytes"` // growth of the file
 	Size               // growth of everything stored
-	// Resources and Namespaces are those of all control planes together. They are empty unless
-	// all could be compared.
+	// Resources and Namespaces are totals across all control planes. They are empty unless every control
+	// plane could be compared.
 	Resources     []Group              `json:"resources,omitempty"`
 	Namespaces    []Group              `json:"namespaces,omitempty"`
 	ControlPlanes []ControlPlaneGrowth `json:"control_planes,omitempty"`
-	// Prefixes are those whose size is known in both censuses, and Bounded the others.
+	// Prefixes lists the prefixes whose size is known in both censuses. Bounded lists the remaining prefixes,
+	// for which only bounds are known.
 	Prefixes []Group  `json:"prefixes,omitempty"`
 	Bounded  []Bounds `json:"bounded_prefixes,omitempty"`
-	// Caveats say what could not be compared, and why.
+	// Caveats explains what could not be compared, and why.
 	Caveats []string `json:"caveats,omitempty"`
 
 	// compared are the prefixes of the control planes that were compared, changed or not.
 	compared []string
-	// several is true if the two censuses have more than one control plane between them.
-	several bool
+	// multiplePlanes is true if the two censuses have more than one control plane between them.
+	multiplePlanes bool
 }
 
 // ControlPlaneGrowth is the growth of one control plane.
@@ -43,7 +44,7 @@ type ControlPlaneGrowth struct {
 	Namespaces []Group `json:"namespaces,omitempty"`
 }
 
-// Bounds is the growth of a prefix that one of the censuses does not list, with old revisions.
+// Bounds is the range of possible growth for a prefix that only one census lists. It includes old revisions.
 type Bounds struct {
 	Name    string `json:"name"`
 	AtLeast int64  `json:"min_bytes"`
@@ -61,9 +62,9 @@ func Parse(text []byte) (*Census, error) {
 	switch {
 	case c.Format <= 0:
 		return nil, errors.New("not a census: expected the output of ctl census -w json")
-	case c.Format > format:
+	case c.Format > censusFormat:
 		return nil, fmt.Errorf("the census was written in format %d by a newer version of etcd-monitor, "+
-			"but this version only reads formats up to %d: use the newer version", c.Format, format)
+			"but this version only reads formats up to %d: use the newer version", c.Format, censusFormat)
 	case decoder.More():
 		return nil, errors.New("unexpected text after the census: the file must contain one census only")
 	case c.Prefixes == nil:
@@ -74,19 +75,19 @@ func Parse(text []byte) (*Census, error) {
 	return &c, nil
 }
 
-// Compare notes in c what grew since an earlier census.
+// Compare sets c.Growth to the change since an earlier census of the same cluster.
 func (c *Census) Compare(earlier *Census) error {
-	if err := c.follows(earlier); err != nil {
+	if err := c.checkFollows(earlier); err != nil {
 		return err
 	}
 
 	g := &Growth{Since: earlier.TakenAt, Writes: c.Revision - earlier.Revision, Database: c.Database.Total - earlier.Database.Total, Size: c.Size}
 	g.subtract(earlier.Size)
 	if c.ClusterID == "" || earlier.ClusterID == "" {
-		g.caveat("It is unknown whether both censuses are from the same cluster, because one of them has no cluster ID.")
+		g.addCaveat("It is unknown whether both censuses are from the same cluster, because one of them has no cluster ID.")
 	}
 	if earlier.TakenAt.After(c.TakenAt) {
-		g.caveat("The earlier census has the later date, although it ends at a lower revision.")
+		g.addCaveat("The earlier census has the later date, although it ends at a lower revision.")
 	}
 
 	g.compareKubernetes(earlier, c)
@@ -95,17 +96,17 @@ func (c *Census) Compare(earlier *Census) error {
 	return nil
 }
 
-// follows returns an error if the other census is not an earlier one of the same cluster.
-func (c *Census) follows(earlier *Census) error {
-	// A backup without an ID has no record either, and its date may be that of a copy.
+// checkFollows returns an error unless earlier could be an older census of the same cluster.
+func (c *Census) checkFollows(earlier *Census) error {
+	// A backup without a cluster ID has no metadata record, so its date may only be when the file was copied.
 	recorded := c.ClusterID != "" && earlier.ClusterID != ""
 
 	switch {
 	case c.Cluster != "" && earlier.Cluster != "" && c.Cluster != earlier.Cluster:
-		return fmt.Errorf("the saved census is from cluster %s, not %s", plain(earlier.Cluster), plain(c.Cluster))
+		return fmt.Errorf("the saved census is from cluster %s, not %s", quoteIfNeeded(earlier.Cluster), quoteIfNeeded(c.Cluster))
 	case recorded && c.ClusterID != earlier.ClusterID:
 		return fmt.Errorf("the saved census has cluster ID %s, not %s: it is from another cluster, or from before a restore",
-			plain(earlier.ClusterID), plain(c.ClusterID))
+			quoteIfNeeded(earlier.ClusterID), quoteIfNeeded(c.ClusterID))
 	case earlier.Revision > c.Revision:
 		return fmt.Errorf("the saved census must be the older one, but it is at revision %d and the current census is at revision %d",
 			earlier.Revision, c.Revision)
@@ -116,12 +117,12 @@ func (c *Census) follows(earlier *Census) error {
 	return nil
 }
 
-func (g *Growth) caveat(format string, args ...any) {
+func (g *Growth) addCaveat(format string, args ...any) {
 	g.Caveats = append(g.Caveats, fmt.Sprintf(format, args...))
 }
 
-// comparePrefixes compares every prefix that one of the censuses lists. That the other one does
-// not list it says little: it may only be small beside another prefix.
+// comparePrefixes compares every prefix that either census lists. A prefix that is missing from one census
+// was not necessarily empty: it may just have been too small to be listed.
 func (g *Growth) comparePrefixes(earlier, now *Census) {
 	var names []string
 	for _, c := range []*Census{earlier, now} {
@@ -133,15 +134,15 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 	names = slices.Compact(names)
 	readable := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !survivesJSON(name) })
 	if len(readable) < len(names) {
-		g.caveat("Prefixes that are not valid UTF-8 are not compared, because JSON does not preserve their names.")
+		g.addCaveat("Prefixes that are not valid UTF-8 are not compared, because JSON does not preserve their names.")
 	}
 
 	for _, name := range readable {
-		was, wasUnknown := earlier.below(name)
-		change, isUnknown := now.below(name)
+		was, wasUnknown := earlier.sizeUnder(name)
+		change, isUnknown := now.sizeUnder(name)
 		change.subtract(was)
 		switch {
-		case name == "": // it is the total
+		case name == "": // the empty prefix is the total
 		case wasUnknown == 0 && isUnknown == 0:
 			if change != (Size{}) {
 				g.Prefixes = append(g.Prefixes, Group{Name: name, Size: change})
@@ -150,22 +151,22 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 			g.Bounded = append(g.Bounded, Bounds{name, change.Stored() - wasUnknown, change.Stored() + isUnknown})
 		}
 	}
-	sortLargest(g.Prefixes)
+	sortBySize(g.Prefixes)
 	slices.SortStableFunc(g.Bounded, func(a, b Bounds) int { return cmp.Compare(b.AtLeast, a.AtLeast) })
 }
 
-// compareKubernetes compares the control planes whose keys both censuses have grouped alike.
+// compareKubernetes compares the control planes whose keys are grouped the same way in both censuses.
 func (g *Growth) compareKubernetes(earlier, now *Census) {
 	was, is := cmp.Or(earlier.Kubernetes, &Kubernetes{}), cmp.Or(now.Kubernetes, &Kubernetes{})
 	switch {
 	case len(was.Prefixes)+len(is.Prefixes) == 0:
 		return
-	case earlier.Format < format:
-		g.caveat("Resources and namespaces are not compared, because the earlier census has format %d, "+
+	case earlier.Format < censusFormat:
+		g.addCaveat("Resources and namespaces are not compared, because the earlier census has format %d, "+
 			"which groups them differently. Run a new census of the earlier backup.", earlier.Format)
 		return
 	case earlier.Truncated || now.Truncated:
-		g.caveat("Resources and namespaces are not compared, because one of the databases has too many directories to count them exactly.")
+		g.addCaveat("Resources and namespaces are not compared, because one of the databases has too many directories to count them exactly.")
 		return
 	}
 
@@ -177,15 +178,15 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 			pairs[p.Name] = pair
 		}
 	}
-	g.several = len(pairs) > 1
+	g.multiplePlanes = len(pairs) > 1
 
-	doubtful := slices.Concat(regrouped(earlier, now), regrouped(now, earlier))
+	doubtful := slices.Concat(regroupedPrefixes(earlier, now), regroupedPrefixes(now, earlier))
 	var skipped []string
 	var resources, namespaces []Group
 	for name, pair := range pairs {
 		prefixes := slices.Concat(pair[0].Prefixes, pair[1].Prefixes)
 		if slices.ContainsFunc(prefixes, func(p string) bool { return overlaps(p, doubtful) }) {
-			skipped = append(skipped, plain(name))
+			skipped = append(skipped, quoteIfNeeded(name))
 			continue
 		}
 		g.compared = append(g.compared, prefixes...)
@@ -200,16 +201,16 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 
 	if len(skipped) > 0 {
 		slices.Sort(skipped)
-		g.caveat("Resources and namespaces of %s are not compared, because the two censuses found different API server prefixes there.",
+		g.addCaveat("Resources and namespaces of %s are not compared, because the two censuses found different API server prefixes there.",
 			strings.Join(skipped, ", "))
 		return
 	}
 	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)
 }
 
-// regrouped returns the prefixes of API servers in one census whose keys the other one may have
-// counted for something else.
-func regrouped(one, other *Census) (prefixes []string) {
+// regroupedPrefixes returns the first census's API server prefixes whose keys the second census may have
+// grouped differently.
+func regroupedPrefixes(one, other *Census) (prefixes []string) {
 	if one.Kubernetes == nil {
 		return nil
 	}
@@ -222,7 +223,7 @@ func regrouped(one, other *Census) (prefixes []string) {
 	}
 	for _, p := range one.Kubernetes.ControlPlanes {
 		for _, prefix := range p.Prefixes {
-			if !survivesJSON(prefix) || owners[prefix] != p.Name && !other.hasNothing(prefix) {
+			if !survivesJSON(prefix) || owners[prefix] != p.Name && !other.isEmptyUnder(prefix) {
 				prefixes = append(prefixes, prefix)
 			}
 		}
@@ -230,13 +231,14 @@ func regrouped(one, other *Census) (prefixes []string) {
 	return prefixes
 }
 
-func (c *Census) hasNothing(prefix string) bool {
-	s, unknown := c.below(prefix)
+func (c *Census) isEmptyUnder(prefix string) bool {
+	s, unknown := c.sizeUnder(prefix)
 	return s == Size{} && unknown == 0
 }
 
-// growthOf compares resources by their keys, because their names can depend on whether a value
-// could be read. It leaves out names that no API server accepts and JSON does not keep.
+// growthOf returns the growth of a control plane. It matches resources by key prefix, because their names can
+// depend on whether a value could be parsed. It omits names with invalid UTF-8, which no API server accepts
+// and JSON does not preserve.
 func growthOf(name string, was, is ControlPlane) ControlPlaneGrowth {
 	names := map[string]string{}
 	for _, r := range is.Resources {
@@ -252,7 +254,8 @@ func growthOf(name string, was, is ControlPlane) ControlPlaneGrowth {
 	return p
 }
 
-// difference compares two complete lists by name.
+// difference returns the change in size of each group that changed, matching groups by name. Both lists must
+// be complete.
 func difference(was, is []Group) []Group {
 	grown := map[string]*Group{}
 	for _, g := range is {
@@ -261,5 +264,5 @@ func difference(was, is []Group) []Group {
 	for _, g := range was {
 		addToGroup(grown, g.Name, Size{}).subtract(g.Size)
 	}
-	return slices.DeleteFunc(largest(grown), func(g Group) bool { return g.Size == Size{} || !survivesJSON(g.Name) })
+	return slices.DeleteFunc(sortedBySize(grown), func(g Group) bool { return g.Size == Size{} || !survivesJSON(g.Name) })
 }

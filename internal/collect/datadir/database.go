@@ -13,38 +13,37 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Database is the state of an etcd database. The names of its buckets and keys are those in etcd's
-// server/storage/schema/bucket.go.
+// Database summarises an etcd database. The bucket and key names come from etcd's server/storage/schema/bucket.go.
 type Database struct {
-	File string // where it can be opened
-	// Applied is the last raft entry that was applied to it. etcd 3.4 does not record every entry
-	// that changes no key.
+	File string // path of the database, or of its copy if it was locked
+	// Applied is the index of the last applied raft entry. etcd 3.4 does not always record entries that
+	// change no key.
 	Applied   uint64
 	Revision  int64
 	Compacted int64 // Changes up to this revision may have been removed; 0 if none were.
-	// Version is that of the cluster, such as 3.5.0 for every release of 3.5; "" if it is unknown.
+	// Version is the cluster version, such as 3.5.0 for any 3.5 release, or "" if it is unknown.
 	Version string
 	Members []cluster.ListedMember
 	Alarms  []cluster.Alarm
 }
 
-// The numbers of the fields in a stored change (mvccpb.KeyValue).
+// Protobuf field numbers of mvccpb.KeyValue.
 const (
 	keyField      = 1
 	revisionField = 3
 	valueField    = 5
 )
 
-// revisionSize is the size of a revision in a database: its number, an underscore, and the position
-// in its transaction. A further byte marks a deletion.
+// revisionSize is the length in bytes of a stored revision: the main revision, an underscore and the
+// sub-revision. An extra byte marks a tombstone.
 const revisionSize = 17
 
 func revisionOf(stored []byte) int64 { return int64(binary.BigEndian.Uint64(stored)) }
 
-// ReadDatabase visits everything in a database, so that it fails if etcd could not read a part. If a
+// ReadDatabase reads every key in a database, so it fails if any part would be unreadable for etcd. If a
 // running member has locked the file, it reads a copy, which it leaves in the directory work.
 func ReadDatabase(file, work string) (Database, error) {
-	d := Database{File: file, Revision: 1} // etcd begins at 1, but no key says so.
+	d := Database{File: file, Revision: 1} // An empty database is at revision 1, but does not store that.
 	err := view(d.File, d.read)
 
 	if errors.Is(err, errLocked) {
@@ -59,34 +58,34 @@ func ReadDatabase(file, work string) (Database, error) {
 func (d *Database) read(tx *bbolt.Tx) error {
 	return tx.ForEach(func(name []byte, _ *bbolt.Bucket) error {
 		bucket := string(name)
-		return each(tx, bucket, func(key, value []byte) error { return d.note(bucket, key, value) })
+		return forEachInBucket(tx, bucket, func(key, value []byte) error { return d.recordKeyValue(bucket, key, value) })
 	})
 }
 
 // alarmTypes are the values of etcdserverpb.AlarmType.
 var alarmTypes = map[uint64]string{1: cluster.NoSpace, 2: cluster.Corrupt}
 
-func (d *Database) note(bucket string, key, value []byte) error {
+func (d *Database) recordKeyValue(bucket string, key, value []byte) error {
 	switch bucket {
 	case "key":
-		return d.noteChange(key, value)
+		return d.recordChange(key, value)
 	case "members":
-		return d.noteMember(key, value)
+		return d.recordMember(key, value)
 	case "meta":
-		d.noteMeta(string(key), value)
+		d.recordMeta(string(key), value)
 	case "cluster":
 		if string(key) == "clusterVersion" {
 			d.Version = string(value)
 		}
 	case "alarm":
-		if alarm, _ := numbers(key); alarmTypes[alarm[2]] != "" {
+		if alarm, _ := decodeFields(key); alarmTypes[alarm[2]] != "" {
 			d.Alarms = append(d.Alarms, cluster.Alarm{Member: cluster.ID(alarm[1]), Type: alarmTypes[alarm[2]]})
 		}
 	}
 	return nil
 }
 
-func (d *Database) noteChange(place, change []byte) error {
+func (d *Database) recordChange(place, change []byte) error {
 	if len(place) < revisionSize {
 		return fmt.Errorf("key %x is not a valid revision", place)
 	}
@@ -101,14 +100,14 @@ func (d *Database) noteChange(place, change []byte) error {
 	return nil
 }
 
-func (d *Database) noteMember(_, value []byte) error {
-	var m cluster.ListedMember // Its fields have the names that etcd uses.
+func (d *Database) recordMember(_, value []byte) error {
+	var m cluster.ListedMember // The field names match etcd's JSON.
 	err := json.Unmarshal(value, &m)
 	d.Members = append(d.Members, m)
 	return err
 }
 
-func (d *Database) noteMeta(key string, value []byte) {
+func (d *Database) recordMeta(key string, value []byte) {
 	if len(value) < 8 {
 		return
 	}
@@ -126,21 +125,21 @@ func (d *Database) noteMeta(key string, value []byte) {
 // Members returns the member list in a database, without reading the rest.
 func Members(file string) ([]cluster.ListedMember, error) {
 	var d Database
-	if err := view(file, func(tx *bbolt.Tx) error { return each(tx, "members", d.noteMember) }); err != nil {
+	if err := view(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "members", d.recordMember) }); err != nil {
 		return nil, fmt.Errorf("read the members in %s: %w", file, err)
 	}
 	return d.Members, nil
 }
 
-// errFound ends a search.
+// errFound is a sentinel that stops an iteration at the first match.
 var errFound = errors.New("found")
 
 // StoresKubernetes reports whether Kubernetes has written to the database in a file.
 func StoresKubernetes(file string) (bool, error) {
 	err := view(file, func(tx *bbolt.Tx) error {
-		return each(tx, "key", func(_, change []byte) error {
+		return forEachInBucket(tx, "key", func(_, change []byte) error {
 			key, value := wire.Find(change, keyField).Bytes, wire.Find(change, valueField).Bytes
-			if kubernetes.Wrote(key, kubernetes.Parse(value)) {
+			if kubernetes.WroteRevision(key, kubernetes.Parse(value)) {
 				return errFound
 			}
 			return nil

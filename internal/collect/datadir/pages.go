@@ -10,8 +10,9 @@ import (
 	"io"
 )
 
-// bbolt locks a file even to read it, and etcd does not start while that lock is held. So this file reads
-// the pages of a database that etcd may want at any moment. The layout is that of bbolt's internal/common.
+// bbolt locks a file even for reading, and etcd cannot start while that lock is held. This file therefore
+// parses the pages directly, for databases that etcd may open at any moment. The layout follows bbolt's
+// internal/common.
 const (
 	boltMagic, boltVersion = 0xED0CDAED, 2
 
@@ -20,43 +21,44 @@ const (
 	metaLength              = 64 // with its checksum
 	bucketHeader            = 16
 
-	// maxTreeDepth is far above that of any real tree, and ends a circle of pages.
+	// maxTreeDepth stops the traversal if pages form a cycle. No real tree is nearly this deep.
 	maxTreeDepth = 32
-	// maxPageRun is above what the largest request that etcd can take leaves in one page.
-	maxPageRun = 256 << 20
+	// maxPageSpanBytes limits the size in bytes of a page with its overflow pages. It is more than etcd's largest
+	// possible request needs.
+	maxPageSpanBytes = 256 << 20
 )
 
-var native = binary.NativeEndian
+var nativeEndian = binary.NativeEndian
 
-// pages is a database that is read without a lock, one page at a time.
-type pages struct {
+// pageReader reads a database one page at a time, without locking it.
+type pageReader struct {
 	file      io.ReaderAt
 	pageSize  uint64
-	root, end uint64 // the page of the buckets, and the first one that is not in use
+	root, end uint64 // IDs of the root bucket's page and of the first unallocated page
 	visited   uint64
-	buffers   [2 * maxTreeDepth][]byte // by depth, so that memory does not grow with the file
+	buffers   [2 * maxTreeDepth][]byte // one per tree level, so that memory use does not grow with the file
 }
 
-// openPages chooses the later of the two valid meta pages, as bbolt does.
-func openPages(file io.ReaderAt, size int64) (*pages, error) {
+// openPages opens a database using the newest valid meta page, as bbolt does.
+func openPages(file io.ReaderAt, size int64) (*pageReader, error) {
 	if size == 0 {
 		return nil, errEmpty
 	}
 
-	var newest *pages
+	var newest *pageReader
 	var newestTransaction uint64
 	for offset := int64(0); offset <= 1<<20; offset = max(1024, 2*offset) {
 		meta := make([]byte, metaLength)
-		if _, err := file.ReadAt(meta, offset+pageHeader); Unreadable(err) {
+		if _, err := file.ReadAt(meta, offset+pageHeader); IsSystemError(err) {
 			return nil, err
 		}
 
 		sum := fnv.New64a()
 		_, _ = sum.Write(meta[:56]) // A hash never fails.
-		pageSize, transaction := uint64(native.Uint32(meta[8:])), native.Uint64(meta[48:])
-		valid := native.Uint32(meta) == boltMagic && native.Uint32(meta[4:]) == boltVersion && native.Uint64(meta[56:]) == sum.Sum64()
+		pageSize, transaction := uint64(nativeEndian.Uint32(meta[8:])), nativeEndian.Uint64(meta[48:])
+		valid := nativeEndian.Uint32(meta) == boltMagic && nativeEndian.Uint32(meta[4:]) == boltVersion && nativeEndian.Uint64(meta[56:]) == sum.Sum64()
 		if valid && pageSize >= 512 && (offset == 0 || uint64(offset) == pageSize) && (newest == nil || transaction > newestTransaction) {
-			newest, newestTransaction = &pages{file: file, pageSize: pageSize, root: native.Uint64(meta[16:]), end: native.Uint64(meta[40:])}, transaction
+			newest, newestTransaction = &pageReader{file: file, pageSize: pageSize, root: nativeEndian.Uint64(meta[16:]), end: nativeEndian.Uint64(meta[40:])}, transaction
 		}
 	}
 
@@ -69,8 +71,8 @@ func openPages(file io.ReaderAt, size int64) (*pages, error) {
 	return newest, nil
 }
 
-// each calls visit with the pairs in the wanted buckets. They are only valid until it returns.
-func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
+// each calls visit for every key-value pair in the wanted buckets. The slices are valid only during the call.
+func (p *pageReader) each(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
 	p.visited = 0
 	return p.walk(ctx, p.root, 0, func(name, header []byte) error {
 		bucket := string(name)
@@ -90,14 +92,14 @@ func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit
 			return visit(bucket, key, value)
 		}
 
-		if root := native.Uint64(header); root != 0 {
+		if root := nativeEndian.Uint64(header); root != 0 {
 			return p.walk(ctx, root, maxTreeDepth, inOrder)
 		}
-		return p.elements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket has its page in its value.
+		return p.visitElements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket is stored inline.
 	})
 }
 
-func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
+func (p *pageReader) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
 	if p.visited++; id < 2 || id >= p.end || p.visited > p.end || depth%maxTreeDepth == maxTreeDepth-1 {
 		return fmt.Errorf("invalid reference to page %d", id)
 	}
@@ -109,8 +111,8 @@ func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, 
 	if err != nil {
 		return err
 	}
-	overflow := uint64(native.Uint32(page[12:]))
-	if native.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageRun {
+	overflow := uint64(nativeEndian.Uint32(page[12:]))
+	if nativeEndian.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageSpanBytes {
 		return fmt.Errorf("page %d is corrupt", id)
 	}
 
@@ -119,10 +121,10 @@ func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, 
 			return err
 		}
 	}
-	return p.elements(ctx, page, depth, visit)
+	return p.visitElements(ctx, page, depth, visit)
 }
 
-func (p *pages) read(id, count uint64, depth int) ([]byte, error) {
+func (p *pageReader) read(id, count uint64, depth int) ([]byte, error) {
 	length := count * p.pageSize
 	if uint64(len(p.buffers[depth])) < length {
 		p.buffers[depth] = make([]byte, length)
@@ -135,27 +137,27 @@ func (p *pages) read(id, count uint64, depth int) ([]byte, error) {
 
 var errPageLayout = errors.New("a database page is corrupt")
 
-func (p *pages) elements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
+func (p *pageReader) visitElements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
 	if len(page) < pageHeader {
 		return errPageLayout
 	}
-	kind, count := native.Uint16(page[8:]), int(native.Uint16(page[10:]))
+	kind, count := nativeEndian.Uint16(page[8:]), int(nativeEndian.Uint16(page[10:]))
 	if kind != branchPage && kind != leafPage || pageHeader+count*pageElement > len(page) {
 		return errPageLayout
 	}
 
 	for i := range count {
-		element := page[pageHeader+i*pageElement:] // Its positions count from its own start.
+		element := page[pageHeader+i*pageElement:] // Offsets are relative to the element.
 		if kind == branchPage {
-			if err := p.walk(ctx, native.Uint64(element[8:]), depth+1, visit); err != nil {
+			if err := p.walk(ctx, nativeEndian.Uint64(element[8:]), depth+1, visit); err != nil {
 				return err
 			}
 			continue
 		}
 
-		key := uint64(native.Uint32(element[4:]))
-		value := key + uint64(native.Uint32(element[8:]))
-		end := value + uint64(native.Uint32(element[12:]))
+		key := uint64(nativeEndian.Uint32(element[4:]))
+		value := key + uint64(nativeEndian.Uint32(element[8:]))
+		end := value + uint64(nativeEndian.Uint32(element[12:]))
 		if end > uint64(len(element)) {
 			return errPageLayout
 		}

@@ -9,30 +9,30 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// targets reads the target file if it may have changed.
-func (s *Source) targets() Result {
+// resolveFile returns the endpoints from the target file. It rereads the file only if it may have changed.
+func (s *Source) resolveFile() Result {
 	name := s.cluster.TargetsFile
-	info, err := textfile.Promptly(name, func() (os.FileInfo, error) { return os.Stat(name) })
+	info, err := textfile.WithTimeout(name, func() (os.FileInfo, error) { return os.Stat(name) })
 	if err == nil && s.unchanged(info) {
 		return s.last
 	}
-	s.info, s.read = info, time.Now()
+	s.info, s.readAt = info, time.Now()
 	endpoints, err := config.ReadTargets(name, s.cluster.TLS.Enabled)
 	s.last = Result{endpoints, err}
 	return s.last
 }
 
-// unchanged reports whether the file is certainly the same as when it was read. If it had been
-// modified just before that, it may have been modified again with the same timestamp.
+// unchanged reports whether the file is certain not to have changed since it was last read. A file that was
+// modified just before that read does not qualify, because a second write could have the same timestamp.
 func (s *Source) unchanged(info os.FileInfo) bool {
 	return s.info != nil && os.SameFile(s.info, info) && s.info.Size() == info.Size() &&
-		s.info.ModTime().Equal(info.ModTime()) && s.read.Sub(info.ModTime()) > fileInterval
+		s.info.ModTime().Equal(info.ModTime()) && s.readAt.Sub(info.ModTime()) > fileInterval
 }
 
-// String says where the endpoints are looked up.
+// String returns the target file's path or the SRV record names.
 func (s *Source) String() string {
 	if s.Kind() == File {
 		return s.cluster.TargetsFile
 	}
-	return fmt.Sprintf("%s, %s", name(s.service(secureService), s.cluster.DNSSRV), name(s.service(plainService), s.cluster.DNSSRV))
+	return fmt.Sprintf("%s, %s", srvRecordName(s.serviceName(secureService), s.cluster.DNSSRV), srvRecordName(s.serviceName(plainService), s.cluster.DNSSRV))
 }

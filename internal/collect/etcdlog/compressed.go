@@ -10,11 +10,12 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// maxWindow limits the memory of zstd. Its levels up to 19 need 8 MiB; --long and --ultra need more.
+// maxWindow limits the zstd decoder's memory, in bytes. Compression levels up to 19 need 8 MiB; --long and
+// --ultra need more.
 const maxWindow = 8 << 20
 
-// unreadable lists the formats that are recognised only to say how to convert them.
-var unreadable = []struct {
+// unsupportedFormats lists formats that are detected only so that the error can explain how to convert them.
+var unsupportedFormats = []struct {
 	offset        int
 	magic, advice string
 }{
@@ -26,8 +27,8 @@ var unreadable = []struct {
 	{offset: 257, magic: "ustar  \x00", advice: "this is a tar archive: unpack it and pass the log files to this command"},
 }
 
-// decompress recognises compression by the first bytes, because standard input has no name. The
-// caller must call release.
+// decompress returns a reader for the decompressed contents of r. It detects the format from the magic bytes,
+// because standard input has no file name. The caller must call release.
 func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 	in, head, err := peek(r)
 	release = func() {}
@@ -38,7 +39,7 @@ func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 		r, err = gzip.NewReader(in)
 	case bytes.HasPrefix(head, []byte("BZh")):
 		r = bzip2.NewReader(in)
-	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")), bytes.HasPrefix(head, []byte("\x50\x2a\x4d\x18")): // pzstd begins with the second.
+	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")), bytes.HasPrefix(head, []byte("\x50\x2a\x4d\x18")): // pzstd output starts with the second magic number.
 		var z *zstd.Decoder
 		z, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		r, release = z, z.Close
@@ -53,7 +54,7 @@ func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
 		err = errors.New("this file needs too much memory to decompress: pipe the output of zstd -dc --long=31 into this command")
 	}
-	for _, format := range unreadable {
+	for _, format := range unsupportedFormats {
 		if bytes.HasPrefix(head[min(format.offset, len(head)):], []byte(format.magic)) {
 			err = errors.New(format.advice)
 		}
@@ -65,8 +66,8 @@ func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 	return in, release, nil
 }
 
-// peek returns the first bytes of r, and a reader of all of r. It fails only if nothing can be read:
-// a later error comes again when the reader gets there.
+// peek returns the first bytes of r, and a reader that still yields all of r. It fails only if nothing can be
+// read. A later error is returned by that reader at the position where it occurred.
 func peek(r io.Reader) (all io.Reader, head []byte, err error) {
 	head = make([]byte, 512)
 	n := 0
@@ -82,13 +83,13 @@ func peek(r io.Reader) (all io.Reader, head []byte, err error) {
 	case n == 0 && !errors.Is(err, io.EOF):
 		return nil, nil, err
 	default:
-		r = failed{err}
+		r = errorReader{err}
 	}
 	return io.MultiReader(bytes.NewReader(head), r), head, nil
 }
 
-// failed is a reader that has ended.
-type failed struct{ err error }
+// errorReader is a reader that always returns err.
+type errorReader struct{ err error }
 
 // Read implements io.Reader.
-func (f failed) Read([]byte) (int, error) { return 0, f.err }
+func (f errorReader) Read([]byte) (int, error) { return 0, f.err }

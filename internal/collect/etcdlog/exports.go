@@ -7,82 +7,85 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// The beginning of an entry of zap: as it is, in a string of JSON, and in a field of CSV.
+// The start of a zap entry: unescaped, inside a JSON string, and inside a CSV field.
 var (
 	entryStart  = []byte(`{"level":`)
 	startInJSON = []byte(`"{\"level\":`)
 	startInCSV  = []byte(`"{""level"":`)
 )
 
-// physicalLine reads a line of the input, which holds many entries if it is an export or if the line
-// breaks were lost.
-func (r *reader) physicalLine(line []byte) {
+// parseInputLine parses one input line. It can contain many entries if it comes from a log export or if the
+// line breaks were lost.
+func (r *reader) parseInputLine(line []byte) {
 	if bytes.Count(line, startInJSON) > 1 {
-		r.extract(line)
+		r.extractEntries(line)
 		return
 	}
 
 	for part := range bytes.SplitSeq(line, []byte("\r")) {
-		endOfFirst := endOfFirstText
+		endOfFirst := endOfFirstTextEntry
 		if bytes.Contains(part, entryStart) {
 			endOfFirst = endOfFirstEntry
 		}
 
 		for len(part) > 0 {
 			end := endOfFirst(part)
-			r.part(part[:end])
+			r.parseSegment(part[:end])
 			part = part[end:]
 		}
 	}
 }
 
-func (r *reader) part(text []byte) {
-	if o := r.line(text); o != notUnderstood || (!r.extract(text) && !r.extractFields(text)) {
-		r.settle(o, text)
+func (r *reader) parseSegment(text []byte) {
+	if o := r.parseLine(text); o != notUnderstood || (!r.extractEntries(text) && !r.extractFields(text)) {
+		r.classifyAndCount(o, text)
 	}
 }
 
-// exported reads a line that was taken out of an export, without its labels.
-func (r *reader) exported(text []byte) {
+// parseExportedLine parses a log line that was extracted from an export without its labels.
+func (r *reader) parseExportedLine(text []byte) {
 	r.counts.Exported++
-	r.settle(r.line(text), text)
+	r.classifyAndCount(r.parseLine(text), text)
 }
 
-// settle counts a line. If it is not of etcd, it may still be about etcd.
-func (r *reader) settle(o origin, text []byte) {
+// classifyAndCount counts a line. A line that etcd did not write is first passed to the handleOther callback, because
+// it may still be about etcd.
+func (r *reader) classifyAndCount(o lineKind, text []byte) {
 	message := r.wrapper.message
 	if message == nil {
 		message = text
 	}
-	if (o == notUnderstood || o == fromOther) && r.other(text, message) {
+	if (o == notUnderstood || o == fromOther) && r.handleOther(text, message) {
 		o = fromOther
 	}
 
-	if o == notUnderstood && signOfTrouble.Match(text) {
+	if o == notUnderstood && warningPattern.Match(text) {
 		r.counts.Missed++
 	}
 	r.count(o)
 }
 
-// severalLines reads a field of an export that holds a whole log, or an entry with its stack trace.
-func (r *reader) severalLines(text []byte, depth int) origin {
+// parseMultiline parses a multi-line field of an export, such as a whole log or an entry with its stack trace.
+func (r *reader) parseMultiline(text []byte, depth int) lineKind {
 	common := r.wrapper
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimRight(line, "\r\n")
-		r.wrapper, r.entry.Bare, r.entry.CutOff = common, false, false
-		r.settle(r.unwrap(line, depth), line)
+		r.wrapper, r.entry.NoLevel, r.entry.CutOff = common, false, false
+		r.classifyAndCount(r.unwrap(line, depth), line)
 	}
-	return nothing
+	return noEntry
 }
 
-// signOfTrouble matches the levels and the words of etcd's warnings, however an export has quoted what is around them.
-var signOfTrouble = regexp.MustCompile(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
+// warningPattern matches warning and error levels and the wording of etcd's warnings, regardless of how an
+// export has quoted them.
+var warningPattern = regexp.MustCompile(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
 	`level.{1,16}(warn|error|fatal|panic)|(warn|error|fatal|panic)(\s|\\+t)+\w+/\w+\.go:\d`)
 
-// endOfFirstText is endOfFirstEntry for the text of etcd 3.4. A key may look like an entry, but is in quotes.
-func endOfFirstText(text []byte) int {
+// endOfFirstTextEntry is like endOfFirstEntry, for the text format of etcd 3.4. It skips quoted text, because a
+// logged key can look like an entry.
+func endOfFirstTextEntry(text []byte) int {
 	begun := false
-	for i, quoted := range starts(text) {
+	for i, quoted := range entryOffsets(text) {
 		if quoted || !isTextEntry(text[i:]) {
 			continue
 		}
@@ -94,7 +97,8 @@ func endOfFirstText(text []byte) int {
 	return len(text)
 }
 
-// endOfFirstEntry returns the length of text, unless a second entry follows the first.
+// endOfFirstEntry returns the offset at which the first JSON entry ends if another entry follows it, and
+// otherwise len(text).
 func endOfFirstEntry(text []byte) int {
 	first := bytes.Index(text, entryStart)
 	if first < 0 {
@@ -112,11 +116,12 @@ func endOfFirstEntry(text []byte) int {
 	return next
 }
 
-// extract reads the entries that are quoted in an export of any layout, and reports whether it has any.
-func (r *reader) extract(line []byte) (found bool) {
+// extractEntries parses the zap entries that are embedded as JSON strings or CSV fields in a line of an export. It
+// reports whether it found any.
+func (r *reader) extractEntries(line []byte) (found bool) {
 	if _, field, ok := bytes.Cut(line, startInCSV); ok {
-		entry, _ := cutField(field)
-		r.exported(append(bytes.Clone(entryStart), entry...))
+		entry, _ := cutCSVField(field)
+		r.parseExportedLine(append(bytes.Clone(entryStart), entry...))
 		return true
 	}
 
@@ -127,33 +132,33 @@ func (r *reader) extract(line []byte) (found bool) {
 		}
 		end := start + endOfString(line[start:])
 
-		text, _ := jsontext.AppendUnquote(nil, line[start:end]) // What is cut off is counted as such.
-		r.exported(text)
+		text, _ := jsontext.AppendUnquote(nil, line[start:end]) // A truncated entry is counted as cut off later.
+		r.parseExportedLine(text)
 		line, found = line[end:], true
 	}
 }
 
-// extractFields is extract for entries that can only be recognised once their quotes are removed.
+// extractFields is like extract, for entries that can be recognised only after unquoting.
 func (r *reader) extractFields(line []byte) (found bool) {
 	for field := range quotedFields(line) {
-		if holdsEntry(field) {
-			r.exported(field)
+		if containsEntry(field) {
+			r.parseExportedLine(field)
 			found = true
 		}
 	}
 	return found
 }
 
-func holdsEntry(field []byte) bool {
-	for range starts(field) {
+func containsEntry(field []byte) bool {
+	for range entryOffsets(field) {
 		return true
 	}
-	return bytes.Contains(field, entryStart) || bytes.Contains(field, slowRequest)
+	return bytes.Contains(field, entryStart) || bytes.Contains(field, slowRequestMarker)
 }
 
 var podLabel = regexp.MustCompile(`\b(?:pod|pod_name)"?[=:] ?"([^"]+)"`)
 
-// podIn returns the pod among the labels of Loki or Fluent Bit, or nil.
+// podIn returns the pod name from Loki or Fluent Bit labels, or nil if there is none.
 func podIn(labels []byte) []byte {
 	if match := podLabel.FindSubmatch(labels); match != nil {
 		return match[1]
@@ -161,9 +166,9 @@ func podIn(labels []byte) []byte {
 	return nil
 }
 
-// nameSource finds the pod, host or file in the prefix of a tool such as stern or grep: the last word
-// that is neither a number, a time nor the name of the program.
-func (r *reader) nameSource(prefix []byte) {
+// setSourceFromPrefix sets the entry's source to the pod, host or file named in a prefix that a tool such as stern or
+// grep has added. It takes the last word that is not a number, a time or the program name.
+func (r *reader) setSourceFromPrefix(prefix []byte) {
 	if r.wrapper.source != nil {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 
 // No response is read in these rounds. Whether the timeouts count against the members depends on
 // when this process was paused.
-func TestADeadlineThatPassesInOurPauseProvesNothing(t *testing.T) {
+func TestTimeoutDuringProcessPauseIsInconclusive(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		paused time.Duration // from the start of the round
@@ -28,7 +28,7 @@ func TestADeadlineThatPassesInOurPauseProvesNothing(t *testing.T) {
 			scriptAll(f, fake.Script{Before: fake.Silent})
 
 			r, _ := c.startRound().(*round)
-			r.pauses.Saw(time.Now().Add(test.paused))
+			r.pauses.RecordRunning(time.Now().Add(test.paused))
 			ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
 			defer cancel()
 			r.run(ctx)

@@ -16,13 +16,12 @@ import (
 )
 
 const (
-	// maxDepth is how many levels of subdirectories are searched, for backups in
-	// year/month/day.
+	// maxDepth is how many levels of subdirectories are searched. It is enough for a year/month/day layout.
 	maxDepth = 3
-	// maxFiles guards against a backend like the root of a disk.
+	// maxFiles limits the size of a listing, in case the path is something like the root of a disk.
 	maxFiles = 100_000
-	// memberDirectory is the name of etcd's own directory for the data of a running
-	// member, whose database always looks new.
+	// memberDirectory is the name of the directory in which etcd keeps a member's live data. It is skipped
+	// because its database would always look like a fresh backup.
 	memberDirectory = "member"
 )
 
@@ -33,7 +32,7 @@ type Directory struct {
 	pattern string // relative to root; empty means everything
 }
 
-// At returns the backend with that path, which may be a pattern as in filepath.Match.
+// At returns the backend for a path, which may be a pattern in the syntax of filepath.Match.
 func At(path string) Directory {
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
@@ -54,17 +53,17 @@ func At(path string) Directory {
 	return Directory{root, pattern}
 }
 
-// metaCharacters begin the parts of a pattern that match more than themselves.
+// metaCharacters are the characters that start a wildcard in a pattern.
 const metaCharacters = `*?[`
 
-// escape returns the pattern that matches only that path. It uses brackets, because a backslash
-// separates directories on Windows, and escapes nothing there.
+// escape returns a pattern that matches only the given path. It escapes with brackets, because on Windows a
+// backslash is a path separator and not an escape character.
 func escape(name string) string {
 	escaped := strings.NewReplacer(`\`, `\\`, `*`, `[*]`, `?`, `[?]`, `[`, `[[]`).Replace(filepath.ToSlash(name))
 	return filepath.FromSlash(escaped)
 }
 
-// Of returns the directory of a file, and its name there.
+// Of splits the path of a file into its directory, as a backend, and its base name.
 func Of(file string) (Directory, string) {
 	return Directory{root: filepath.Dir(file)}, filepath.Base(file)
 }
@@ -79,12 +78,12 @@ func (d Directory) List(ctx context.Context) ([]File, error) {
 	return files, err
 }
 
-// walk returns the files, and what it has skipped.
+// walk returns the files in the directory, and a note for each path that it skipped.
 func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 	entries, err := os.ReadDir(d.root) // Glob would ignore an error
 	if len(entries) == 0 {
 		if point := missingMount(d.root); point != "" {
-			return nil, nil, fmt.Errorf("nothing is mounted on %s, although it is listed in %s", point, wantedMounts)
+			return nil, nil, fmt.Errorf("nothing is mounted on %s, although it is listed in %s", point, fstabPath)
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
@@ -96,7 +95,7 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 
 	l := listing{ctx: ctx, root: d.root}
 	if d.pattern == "" {
-		l.directory(d.root, maxDepth, false)
+		l.addDirectory(d.root, maxDepth, false)
 		return l.files()
 	}
 
@@ -115,12 +114,12 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 		l.add(path, -1, false, false)
 	}
 
-	// Glob is silent about a directory on the way that it cannot read.
+	// Glob silently ignores unreadable parent directories, so look for them here.
 	for above := filepath.Dir(d.pattern); above != "."; above = filepath.Dir(above) {
-		directories, _ := Directory{d.root, above}.matches() // a part of a valid pattern
+		directories, _ := Directory{d.root, above}.matches() // a prefix of a valid pattern is valid too
 		for _, path := range directories {
 			if _, err := os.ReadDir(path); errors.Is(err, fs.ErrPermission) {
-				l.unreadable(path, err)
+				l.noteUnreadable(path, err)
 			}
 		}
 	}
@@ -195,12 +194,12 @@ func (d Directory) Remove(_ context.Context, name string) error {
 type listing struct {
 	ctx   context.Context
 	root  string
-	found []found
+	found []listedFile
 
 	skipped []Note
 }
 
-type found struct {
+type listedFile struct {
 	File
 
 	info   fs.FileInfo
@@ -216,17 +215,17 @@ func (l *listing) skip(path string, reason Reason, text string) {
 	l.skipped = append(l.skipped, Note{File: l.name(path), Reason: reason, Text: text})
 }
 
-// unreadable notes what could not be looked at. Only root can read lost+found, which is at
-// the top of most volumes.
-func (l *listing) unreadable(path string, err error) {
-	if filepath.Base(path) != "lost+found" && !errors.Is(err, fs.ErrNotExist) { // removed in the meantime
+// noteUnreadable records a path that could not be read. It ignores lost+found, which exists at the top of most
+// volumes and is readable only by root.
+func (l *listing) noteUnreadable(path string, err error) {
+	if filepath.Base(path) != "lost+found" && !errors.Is(err, fs.ErrNotExist) { // a missing file was removed during the listing
 		l.skip(path, Unreadable, err.Error())
 		l.skipped[len(l.skipped)-1].cause = unreadNote("", err).Reason
 	}
 }
 
-// directory adds the content of a directory.
-func (l *listing) directory(path string, depth int, linked bool) {
+// addDirectory adds the entries of a directory to the listing, descending at most depth more levels.
+func (l *listing) addDirectory(path string, depth int, linked bool) {
 	if depth < 0 {
 		l.skip(path, NotSearched, fmt.Sprintf("it is more than %d directories deep", maxDepth))
 		return
@@ -234,7 +233,7 @@ func (l *listing) directory(path string, depth int, linked bool) {
 
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		l.unreadable(path, err)
+		l.noteUnreadable(path, err)
 	}
 	for _, e := range entries {
 		if len(l.found)+len(l.skipped) > maxFiles || l.ctx.Err() != nil {
@@ -247,7 +246,7 @@ func (l *listing) directory(path string, depth int, linked bool) {
 func (l *listing) add(path string, depth int, linked, named bool) {
 	base := filepath.Base(path)
 	if strings.HasPrefix(base, ".") {
-		if _, isRecord := Described(base); !isRecord && base != outsideDirectory {
+		if _, isRecord := DescribedBackup(base); !isRecord && base != outsideDirectory {
 			l.skip(path, NotSearched, "it is hidden")
 		}
 		return
@@ -264,20 +263,20 @@ func (l *listing) add(path string, depth int, linked, named bool) {
 
 	switch {
 	case err != nil:
-		l.unreadable(path, err)
+		l.noteUnreadable(path, err)
 	case info.IsDir() && base == memberDirectory:
 		l.skip(path, NotSearched, "it is the data directory of a member")
 	case info.IsDir():
-		l.directory(path, depth, linked)
+		l.addDirectory(path, depth, linked)
 	case info.Mode().IsRegular():
 		file := File{Name: l.name(path), Size: info.Size(), Time: info.ModTime().UTC(), Named: named}
-		l.found = append(l.found, found{File: file, info: info, linked: linked})
+		l.found = append(l.found, listedFile{File: file, info: info, linked: linked})
 	default:
 		l.skip(path, NoBackup, "it is not a regular file")
 	}
 }
 
-// files returns the files by name, each only once, and what was skipped.
+// files returns the files sorted by name and without duplicates, and the notes on skipped paths.
 func (l *listing) files() ([]File, []Note, error) {
 	if len(l.found)+len(l.skipped) > maxFiles {
 		return nil, nil, fmt.Errorf("%s has more than %d files: specify the backup directory itself, or a file name pattern", l.root, maxFiles)
@@ -287,16 +286,16 @@ func (l *listing) files() ([]File, []Note, error) {
 		size int64
 		time time.Time
 	}
-	alike := map[sizeAndTime][]found{}
+	alike := map[sizeAndTime][]listedFile{}
 	var files []File
-	for _, linked := range []bool{false, true} { // the file itself before links to it
+	for _, linked := range []bool{false, true} { // prefer a file to the links that point to it
 		for _, f := range l.found {
 			if f.linked != linked {
 				continue
 			}
 
 			key := sizeAndTime{f.Size, f.Time}
-			i := slices.IndexFunc(alike[key], func(other found) bool { return os.SameFile(other.info, f.info) })
+			i := slices.IndexFunc(alike[key], func(other listedFile) bool { return os.SameFile(other.info, f.info) })
 			switch {
 			case i < 0:
 				alike[key], files = append(alike[key], f), append(files, f.File)

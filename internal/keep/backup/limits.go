@@ -7,52 +7,54 @@ import (
 )
 
 const (
-	// maxSearch is how much of an archive is read until the database begins. A data
-	// directory has up to six log files of 64 MiB.
-	maxSearch = 512 << 20
-	// All layers of a file together may have unpackedBase bytes, and its database maxRatio more for each
-	// byte of the file. The size that a database claims is no limit, because it is part of the input.
-	unpackedBase = 2 << 30
-	maxRatio     = 10_000
+	// maxSearchBytes is how many bytes of an archive are searched for the start of the database. A data directory
+	// contains up to six log files of 64 MiB each.
+	maxSearchBytes = 512 << 20
+	// All layers of a file together may unpack to baseUnpackLimit bytes. The database may add maxUnpackRatio bytes for
+	// each byte of the file. The size that a database declares cannot serve as a limit, because it is part of
+	// the input.
+	baseUnpackLimit = 2 << 30
+	maxUnpackRatio  = 10_000
 )
 
 var (
 	errTooLong     = errors.New("the file is damaged: its content is longer than expected")
 	errSearchLimit = fmt.Errorf("%w in its first %d MiB (archives are not searched any further): unpack it first",
-		ErrNoDatabase, maxSearch>>20)
+		ErrNoDatabase, maxSearchBytes>>20)
 	errUnpackedLimit = fmt.Errorf("the unpacked data exceeds the size limit (%d GiB, "+
-		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", unpackedBase>>30, maxRatio)
+		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", baseUnpackLimit>>30, maxUnpackRatio)
 )
 
-// limits are those of a whole file, because nested archives multiply what each of them may read.
+// limits holds the unpacking limits for a whole file. Nested archives would multiply limits that applied to
+// each archive separately.
 type limits struct {
-	unpacked allowance
-	gaveUp   error // why the search of an archive has ended early; nil if none has
+	unpacked  byteBudget
+	searchErr error // why the search of an archive was abandoned, or nil
 }
 
 func newLimits() *limits {
-	return &limits{unpacked: allowance{left: unpackedBase, exceeded: errUnpackedLimit}}
+	return &limits{unpacked: byteBudget{left: baseUnpackLimit, exceeded: errUnpackedLimit}}
 }
 
-// allowance is a number of bytes that several readers share.
-type allowance struct {
+// byteBudget is a budget of bytes that is shared by several readers.
+type byteBudget struct {
 	left     int64 // negative once it is exceeded
 	exceeded error
 }
 
-func (a *allowance) err() error {
+func (a *byteBudget) err() error {
 	if a.left < 0 {
 		return a.exceeded
 	}
 	return nil
 }
 
-// limit returns a reader that fails when the allowance is exceeded, unlike io.LimitedReader, which
-// pretends that the file ends.
-func (a *allowance) limit(r io.Reader) io.Reader { return limitedReader{from: r, allowance: a} }
+// limit returns a reader that fails when the budget is exceeded, unlike io.LimitedReader, which reports the
+// end of the file.
+func (a *byteBudget) limit(r io.Reader) io.Reader { return limitedReader{from: r, byteBudget: a} }
 
 type limitedReader struct {
-	*allowance
+	*byteBudget
 
 	from io.Reader
 }

@@ -7,45 +7,45 @@ import (
 	"strings"
 )
 
-// minSealed is less than any packed database, and more than what most programs write when they
-// encrypt or compress the empty output of a command that has failed. It is in bytes.
-const minSealed = 256
+// minSealedSize is the minimum size of an encrypted or compressed backup, in bytes. It is smaller than any packed
+// database, but larger than what most programs produce from the empty output of a failed command.
+const minSealedSize = 256
 
 var (
-	// sealedExtension matches the extensions of programs that encrypt or compress. Their files
-	// need not begin with anything that we know.
+	// sealedExtension matches the file extensions of encryption and compression programs, whose files may not
+	// start with magic bytes that we recognise.
 	sealedExtension = regexp.MustCompile(`\.(enc|encrypted|crypt|cpt|aes|age|gpg|pgp|kms|xz|txz|lz|lz4|lzma|lzo|br|sz|snappy|7z|rar|z|zlib)$`)
-	// otherContent matches the names of what people keep beside their backups, also with the
-	// extensions of packing and rotation.
-	otherContent = regexp.MustCompile(`\.(log|txt|md|csv|json|ya?ml|conf|env|sh|sql|key|crt|pem|sig|md5|sha\d*)(sum)?([-.].*)?$|` +
+	// nonBackupName matches the names of other files that are commonly kept next to backups, even if
+	// compression or log rotation has added a suffix.
+	nonBackupName = regexp.MustCompile(`\.(log|txt|md|csv|json|ya?ml|conf|env|sh|sql|key|crt|pem|sig|md5|sha\d*)(sum)?([-.].*)?$|` +
 		`^(pki|certs?|certificates|manifests|static_kuberesources|kubeconfig|token|syslog|messages|readme|notes|sha\d+sums)([-_.]|$)`)
 )
 
-// temporary reports whether the name is one that programs use while they write a file.
-func temporary(name string) bool {
+// hasTemporaryName reports whether name has a suffix that programs use for a file that is still being written.
+func hasTemporaryName(name string) bool {
 	return slices.ContainsFunc([]string{partSuffix, ".partial", ".filepart", ".tmp", ".temp", "~"}, func(end string) bool { return strings.HasSuffix(name, end) })
 }
 
-// notBackupReason returns what shows that a file whose content cannot be seen is no backup, or "".
+// notBackupReason returns why the name or size of an unreadable file rules it out as a backup, or "" if it
+// may be one.
 func notBackupReason(f File) string {
 	switch {
 	case f.Named:
 		return ""
-	case otherContent.MatchString(strings.ToLower(path.Base(f.Name))):
+	case nonBackupName.MatchString(strings.ToLower(path.Base(f.Name))):
 		return "its name suggests another kind of file; if it is a backup, select it with a pattern"
-	case f.Size < minSealed:
+	case f.Size < minSealedSize:
 		return "it is too small to be a database"
 	}
 	return ""
 }
 
-// sealedByName reports whether the name says that a file is encrypted, or packed in a way that
-// we cannot unpack.
-func sealedByName(name string) bool { return sealedExtension.MatchString(strings.ToLower(name)) }
+// hasSealedExtension reports whether the file extension indicates encryption, or a format that we cannot unpack.
+func hasSealedExtension(name string) bool { return sealedExtension.MatchString(strings.ToLower(name)) }
 
-// likeBackup reports whether name and size of a file that cannot be read are those of a backup.
-func likeBackup(f File) bool {
+// looksLikeBackup reports whether the name and size of an unreadable file are typical of a backup.
+func looksLikeBackup(f File) bool {
 	base := path.Base(f.Name)
-	typical := f.Size%sector == HashSize || strings.Contains(base, ".db") || Stem(base) != base || sealedByName(base)
+	typical := f.Size%sectorSize == HashSize || strings.Contains(base, ".db") || Stem(base) != base || hasSealedExtension(base)
 	return f.Named || typical && notBackupReason(f) == ""
 }

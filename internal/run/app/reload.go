@@ -23,21 +23,21 @@ type Configuration struct {
 	Warnings []config.Warning
 }
 
-// ErrNothingToLoad is the error of a reload without a configuration file.
-var ErrNothingToLoad = errors.New("there is no configuration file to load")
+// ErrNoConfigFile is returned by Reload if there is no configuration file.
+var ErrNoConfigFile = errors.New("there is no configuration file to load")
 
-// Reload reads the configuration and applies it, either all or nothing: clusters,
-// intervals, thresholds, log level. Unchanged clusters keep their connections, history and
-// counters. Changes that require a restart are logged.
+// Reload reads the configuration and applies its clusters, intervals, thresholds and log level. If it fails,
+// nothing changes. Unchanged clusters keep their connections, history and counters. Changes that require a
+// restart are logged.
 func (a *App) Reload() error { return a.reloadFile(false) }
 
-// reloadFile is Reload. A retry does not log the same error again.
+// reloadFile implements Reload. If retry is true, an error identical to the previous one is not logged again.
 func (a *App) reloadFile(retry bool) error {
 	a.reloadMu.Lock()
 	defer a.reloadMu.Unlock()
 
 	if a.opts.Load == nil {
-		return ErrNothingToLoad
+		return ErrNoConfigFile
 	}
 
 	c, err := a.opts.Load()
@@ -99,14 +99,14 @@ func (a *App) logConfiguration(c Configuration) {
 	}
 }
 
-// poll reloads the file whenever it has changed, until ctx ends.
-func (a *App) poll(ctx context.Context) {
+// pollConfigFile reloads the file whenever it has changed, until ctx ends.
+func (a *App) pollConfigFile(ctx context.Context) {
 	if a.opts.PollInterval <= 0 || a.opts.Path == "" {
 		return
 	}
 	for background.Sleep(ctx, a.opts.PollInterval) {
 		if a.fileChanged() {
-			_ = a.reloadFile(true) // it logs the result
+			_ = a.reloadFile(true) // reloadFile logs any error
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (a *App) fileChanged() bool {
 	a.reloadMu.Lock()
 	defer a.reloadMu.Unlock()
 	if a.lastReloadError != "" {
-		_, err := textfile.Promptly(a.opts.Path, func() (os.FileInfo, error) { return os.Stat(a.opts.Path) })
+		_, err := textfile.WithTimeout(a.opts.Path, func() (os.FileInfo, error) { return os.Stat(a.opts.Path) })
 		return err == nil
 	}
 	return a.activeConfig.Load().Changed(a.opts.Path)

@@ -26,11 +26,11 @@ const (
 // sweptElsewhere has the places whose requests are not in sweepRows, each with the package and the
 // test that makes them fail.
 var sweptElsewhere = []struct{ sites, dir, test string }{
-	{"internal/keep/backup/objectstore/access/sso.go", "internal/keep/backup/objectstore/access", "TestFailingPortal"},
-	{"internal/keep/backup/objectstore/access/", "internal/keep/backup/objectstore/access", "TestFailingTokenService"},
+	{"internal/keep/backup/objectstore/access/sso.go", "internal/keep/backup/objectstore/access", "TestSSOErrorsAreReportedWithoutSecrets"},
+	{"internal/keep/backup/objectstore/access/", "internal/keep/backup/objectstore/access", "TestSTSErrorsAreReportedWithoutSecrets"},
 	{"internal/keep/backup/objectstore/", "internal/change/ctl", "TestSoakObjectStoreFaults"},
 	// Benchmarks and operations run on request, and a failed request is their result.
-	{"benchmark/", "benchmark", "TestErrors"},
+	{"benchmark/", "benchmark", "TestRejectedRequestsAreCountedByCode"},
 	{"internal/change/ops/", "internal/change/ops", "TestRun"},
 	{"internal/collect/etcd/changes.go", "internal/change/ctl", "TestLiveCensusFailsOnLeaderLoss"},
 	// These files carry the requests of others.
@@ -52,9 +52,9 @@ var requesting = regexp.MustCompile(`(?:^|\.)(` + strings.Join([]string{
 	`oidc\.New(?:Provider|RemoteKeySet)`, `Exchange`, `UserInfo`, `smtp\.\w+`, `exec\.Command\w*`,
 }, "|") + `)$`)
 
-// TestSweepKnowsTheSource finds the requests in the source of everything that this package
+// TestSweepCoversEveryRequestInSource finds the requests in the source of everything that this package
 // imports. TestSweep finds those on the wire, but only if its configurations cause them.
-func TestSweepKnowsTheSource(t *testing.T) {
+func TestSweepCoversEveryRequestInSource(t *testing.T) {
 	t.Parallel()
 	found := map[string]bool{}
 	requestSites(t, "internal/run/app", map[string]bool{}, found)

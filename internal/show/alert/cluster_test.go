@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-func TestClusterOfStoredAlerts(t *testing.T) {
+func TestStoredAlertKeepsItsCluster(t *testing.T) {
 	stored := func(cluster string) store.Record {
 		record, err := recordOf(Alert{Cluster: cluster, Firing: true, Labels: map[string]string{"cluster": "paris"}})
 		if err != nil {
@@ -22,13 +22,13 @@ func TestClusterOfStoredAlerts(t *testing.T) {
 		"":       stored(""),
 		"of 1.0": {Body: []byte(`{"Firing":true,"Labels":{"cluster":"of 1.0"}}`)},
 	} {
-		if got := store.ValuesOf[Alert]([]store.Record{record}); len(got) != 1 || got[0].Cluster != want || !got[0].Firing {
+		if got := store.DecodeRecords[Alert]([]store.Record{record}); len(got) != 1 || got[0].Cluster != want || !got[0].Firing {
 			t.Errorf("%s gives %+v, want the cluster %q", record.Body, got, want)
 		}
 	}
 }
 
-func TestAlertEndsInItsClusterAfterAChangeOfLabels(t *testing.T) {
+func TestResolvedAlertKeepsClusterAfterLabelChange(t *testing.T) {
 	configured := map[string]string{"team": "db"}
 	r := newReceiver(t, func(o *Options) {
 		o.Naming = &config.Naming{

@@ -1,9 +1,8 @@
-// Package api serves everything over HTTP: metrics of the clusters and their
-// members, the same data as JSON, a stream of events, service discovery for
-// Prometheus, the status page, and dashboards for Grafana. It receives alerts from
-// Alertmanager, and requests for operations. openapi.yaml describes it.
+// Package api serves everything over HTTP: metrics of the clusters and their members, the same data as JSON,
+// a stream of events, service discovery for Prometheus, the status page, and dashboards for Grafana. It also
+// receives alerts from Alertmanager and requests for operations. openapi.yaml describes the API.
 //
-// It shows the content of a fleet.View, and judges nothing itself.
+// The package only presents the content of a fleet.View; it does not assess a cluster's health.
 package api
 
 import (
@@ -51,7 +50,7 @@ type Alerts interface {
 	Changes() []alert.Alert
 }
 
-// Options are the data sources, settings and permissions.
+// Options holds the data sources, settings and permissions of the API.
 type Options struct {
 	Fleet        Fleet
 	Exporter     *collector.Exporter
@@ -65,33 +64,33 @@ type Options struct {
 	Archive      store.Archive // history that is no longer in memory; nil for none
 
 	Access  func() config.Access // the current permissions
-	Login   *httpserver.Login    // of users of the page; nil for none
+	Login   *httpserver.Login    // login flow for status page users; nil if disabled
 	Auditor *Auditor
 
 	Settings       config.API
-	Site           promql.Site                 // labels the targets and dashboards
+	Site           promql.Site                 // label settings for discovery targets and dashboards
 	DefaultCluster func() string               // for requests that name no cluster
-	Ctl            func(cluster string) string // the start of a command line of ctl for a cluster; nil for one without flags
-	Configuration  func() *config.File         // the active one; nil for none
+	Ctl            func(cluster string) string // returns the ctl command prefix for a cluster; nil for one without flags
+	Configuration  func() *config.File         // returns the active configuration, or nil if there is none
 	Reload         func() error                // reloads the configuration
-	ScrapeCap      func() time.Duration        // maximum duration of a scrape, whatever its header says
+	ScrapeCap      func() time.Duration        // caps the scrape timeout requested in the header
 
 	NoExport    bool     // serve no metrics
 	Dashboards  bool     // serve the Grafana dashboards
-	Prefix      string   // of all routes, as in /etcd; "" for none
-	ExternalURL *url.URL // at which clients reach etcd-monitor; nil to use that of the request
+	Prefix      string   // path prefix of all routes, such as /etcd; "" for none
+	ExternalURL *url.URL // URL at which clients reach etcd-monitor; nil to derive it from the request
 }
 
 type api struct {
 	Options
-	startTime time.Time
-	proxied   chan struct{} // a slot for each member whose metrics are being read
-	probes    sync.Map      // http.Handler by cluster name
-	limits    *limits
-	cache     responseCache
-	streams   *concurrencyLimiter // of events
-	updates   *concurrencyLimiter // streams of pages, which must not use up the slots for events
-	scopes    *scopes
+	startTime     time.Time
+	proxySlots    chan struct{} // semaphore that limits concurrent reads for /proxy
+	probeHandlers sync.Map      // http.Handler by cluster name
+	limits        *limits
+	cache         responseCache
+	eventStreams  *concurrencyLimiter // limits event streams
+	pageStreams   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
+	scopes        *scopes
 }
 
 // New returns the handler for all routes.
@@ -105,15 +104,16 @@ func newAPI(o Options) *api {
 	}
 
 	return &api{
-		Options: o, startTime: time.Now(), proxied: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
-		streams: newConcurrencyLimiter(o.Settings.MaxConcurrent), updates: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopes{},
+		Options: o, startTime: time.Now(), proxySlots: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
+		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopes{},
 	}
 }
 
-// OpenPaths returns the paths that need no authentication, even if the server requires a
-// password for all others: they only show the state of etcd-monitor itself. Without the prefix,
-// they only name the right path, which a probe that has no password must see too.
-func OpenPaths(prefix string) []string {
+// UnauthenticatedPaths returns the paths that need no authentication even if the server requires a password for all
+// others, because they only show the state of etcd-monitor itself. The unprefixed paths are included too:
+// they respond with an error that gives the correct path, which a probe without a password must be able to
+// see.
+func UnauthenticatedPaths(prefix string) []string {
 	var paths []string
 	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
 		paths = append(paths, prefix+path, path)
@@ -121,16 +121,16 @@ func OpenPaths(prefix string) []string {
 	return slices.Compact(paths)
 }
 
-// VitalPaths returns the paths that scrapes and health checks need.
-func VitalPaths(prefix string) []string {
-	return append(OpenPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
+// ScrapeAndHealthPaths returns the paths that scrapes and health checks need.
+func ScrapeAndHealthPaths(prefix string) []string {
+	return append(UnauthenticatedPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
 }
 
-// AnyHost returns a function that reports whether a request may have an unknown host name,
-// although the listener is on loopback. These are the first routes that etcd-monitor had,
-// with what the status page loads: programs read them through proxies that pass on the name
-// of their own host. All others are protected against DNS rebinding.
-func AnyHost(prefix string) func(*http.Request) bool {
+// ExemptFromHostCheck returns a function that reports whether a request is exempt from the Host header check on a
+// loopback listener. The exemption covers etcd-monitor's original routes and the files that the status page
+// loads, because programs read them through proxies that forward their own host name. All other routes are
+// protected against DNS rebinding.
+func ExemptFromHostCheck(prefix string) func(*http.Request) bool {
 	paths := []string{"/", "/metrics", "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
 	return func(r *http.Request) bool {
 		path := strings.TrimPrefix(r.URL.Path, prefix)
@@ -141,31 +141,33 @@ func AnyHost(prefix string) func(*http.Request) bool {
 const (
 	defaultTimeout    = 30 * time.Second
 	defaultConcurrent = 256
-	root              = "/api/v1"
+	apiRoot           = "/api/v1"
 )
 
-// route is one route and the permission that it requires.
+// route is an HTTP route with its handler and the permission that it requires.
 type route struct {
 	pattern    string // method and path, as in http.ServeMux
 	handler    http.Handler
-	permission permission // that the caller must have
-	// perCluster means that the route is about one cluster, and also served below /api/v1/clusters/{cluster}.
+	permission permission
+	// perCluster is true if the route is about one cluster and is also served under /api/v1/clusters/{cluster}.
 	perCluster bool
-	// page means that the route is for browsers, and not in openapi.yaml.
+	// page is true if the route is for browsers and is not listed in openapi.yaml.
 	page bool
 }
 
 func (a *api) routes() []route {
-	// Both apply the limits of the API.
-	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.limited(a.cachedHandler(f)) }
-	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler { return a.limited(a.jsonErrors(f)) }
+	// Both wrappers apply the API's rate and concurrency limits.
+	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.withLimits(a.cachedHandler(f)) }
+	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler {
+		return a.withLimits(a.jsonErrors(f))
+	}
 	table := []route{
 		{pattern: "GET /health", permission: permNone, handler: a.jsonErrors(a.health)},
 		{pattern: "GET /api/v1/cluster/status", permission: permRead, handler: read(a.status), perCluster: true},
 		{pattern: "GET /api/v1/cluster/members", permission: permRead, handler: read(withView(a.members)), perCluster: true},
-		{pattern: "GET /api/v1/cluster/members/{id}", permission: permRead, handler: read(withView(a.oneMember)), perCluster: true},
+		{pattern: "GET /api/v1/cluster/members/{id}", permission: permRead, handler: read(withView(a.getMember)), perCluster: true},
 		{pattern: "GET /api/v1/cluster/leader", permission: permRead, handler: read(a.leader), perCluster: true},
-		{pattern: "GET /api/v1/metrics/current", permission: permRead, handler: read(withView(a.current)), perCluster: true},
+		{pattern: "GET /api/v1/metrics/current", permission: permRead, handler: read(withView(a.serveCurrentMetrics)), perCluster: true},
 		{pattern: "GET /api/v1/metrics/latency", permission: permRead, handler: read(withView(a.latencies)), perCluster: true},
 		{pattern: "GET /api/v1/metrics/history", permission: permRead, handler: read(a.history), perCluster: true},
 		{pattern: "GET /api/v1/thresholds", permission: permRead, handler: read(withView(a.thresholds)), perCluster: true},
@@ -175,15 +177,15 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/events", permission: permRead, handler: read(a.events), perCluster: true},
 		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // it has its own limits
 		{pattern: "GET /api/v1/clusters", permission: permRead, handler: read(a.clusters)},
-		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.oneCluster))},
+		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.getCluster))},
 		{pattern: "GET /api/v1/silences", permission: permRead, handler: read(a.silences)},
 		{pattern: "GET /api/v1/performance/benchmark", permission: permRead, handler: read(a.benchmarks)},
 		{pattern: "POST /api/v1/performance/benchmark", permission: permChange, handler: mutate(a.startBenchmark)},
-		{pattern: "GET /api/v1/performance/benchmark/{id}", permission: permRead, handler: read(a.oneBenchmark)},
+		{pattern: "GET /api/v1/performance/benchmark/{id}", permission: permRead, handler: read(a.getBenchmark)},
 		{pattern: "DELETE /api/v1/performance/benchmark/{id}", permission: permChange, handler: mutate(a.cancelBenchmark)},
 		{pattern: "GET /api/v1/operations", permission: permRead, handler: read(a.operations)},
 		{pattern: "POST /api/v1/operations", permission: permChange, handler: mutate(a.planOperation)},
-		{pattern: "GET /api/v1/operations/{id}", permission: permRead, handler: read(a.oneOperation)},
+		{pattern: "GET /api/v1/operations/{id}", permission: permRead, handler: read(a.getOperation)},
 		{pattern: "POST /api/v1/operations/{id}/start", permission: permChange, handler: mutate(a.startOperation)},
 		{pattern: "DELETE /api/v1/operations/{id}", permission: permChange, handler: mutate(a.cancelOperation)},
 		{pattern: "GET /api/v1/remedies", permission: permRead, handler: read(withView(a.remedies)), perCluster: true},
@@ -200,16 +202,16 @@ func (a *api) routes() []route {
 	}
 	for _, r := range table {
 		if r.perCluster {
-			r.pattern = strings.Replace(r.pattern, root, root+"/clusters/{cluster}", 1)
+			r.pattern = strings.Replace(r.pattern, apiRoot, apiRoot+"/clusters/{cluster}", 1)
 			table = append(table, r)
 		}
 	}
-	return slices.Concat(table, a.pages(), a.exports(), a.profiles())
+	return slices.Concat(table, a.pageRoutes(), a.exportRoutes(), a.pprofRoutes())
 }
 
-// exports returns the routes for Prometheus. If they are disabled, they say so, which
-// explains a failing scrape.
-func (a *api) exports() []route {
+// exportRoutes returns the routes for Prometheus. If the export is disabled, the routes return an error that
+// explains why the scrape failed.
+func (a *api) exportRoutes() []route {
 	if a.NoExport {
 		var table []route
 		for _, path := range []string{"/metrics", "/probe", "/sd", "/proxy"} {
@@ -217,12 +219,12 @@ func (a *api) exports() []route {
 		}
 		return table
 	}
-	scrapes := &parameters{log: a.Logger}
+	scrapes := &parameterLogger{log: a.Logger}
 	return []route{
-		{pattern: "GET /metrics", handler: scrapes.supporting(a.Exporter.Handler(collector.HandlerOptions{
+		{pattern: "GET /metrics", handler: scrapes.logUnknown(a.Exporter.Handler(collector.HandlerOptions{
 			Source: a.Fleet.Views, Cap: a.ScrapeCap, Logger: a.Logger,
 		}), "name[]")},
-		{pattern: "GET /probe", handler: scrapes.supporting(http.HandlerFunc(a.probe), "target", "cluster", "name[]")},
+		{pattern: "GET /probe", handler: scrapes.logUnknown(http.HandlerFunc(a.probe), "target", "cluster", "name[]")},
 		{pattern: "GET /sd", handler: http.HandlerFunc(a.discovery)},
 		{pattern: "GET /proxy", handler: http.HandlerFunc(a.proxy)},
 	}
@@ -232,8 +234,8 @@ func notExported(w http.ResponseWriter, _ *http.Request) {
 	http.Error(w, "Metrics are not served: features.prometheus_export is false in the configuration.", http.StatusNotFound)
 }
 
-// newMux serves the routes, each to callers with its permission. Unknown paths and
-// methods below /api/ get errors in the format of the API.
+// newMux returns a handler that serves each route to the callers that have its permission. Unknown paths and
+// methods under /api/ get errors in the API's JSON format.
 func (a *api) newMux() http.Handler {
 	mux := http.NewServeMux()
 	methods := map[string][]string{}
@@ -264,7 +266,7 @@ func (a *api) newMux() http.Handler {
 
 // handler serves all routes. Callers see only the clusters that they may read.
 func (a *api) handler() http.Handler {
-	// Pages of other sites must not make a user's browser send changes.
+	// Reject cross-site requests that change something (CSRF protection).
 	csrf := http.NewCrossOriginProtection()
 	for _, origin := range a.Settings.CORS.Origins {
 		if origin != "*" {
@@ -275,19 +277,19 @@ func (a *api) handler() http.Handler {
 	}
 
 	deny := func(_ http.ResponseWriter, r *http.Request) error {
-		refused := refuse(http.StatusForbidden, "cross_origin", "cross-origin requests are not allowed from this page (api.cors.allowed_origins)")
-		a.Auditor.Refused(r, &refused.answer)
+		refused := newProblem(http.StatusForbidden, "cross_origin", "cross-origin requests are not allowed from this page (api.cors.allowed_origins)")
+		a.Auditor.Refused(r, &refused.response)
 		return refused
 	}
-	csrf.SetDenyHandler(a.errorsFor(deny))
+	csrf.SetDenyHandler(a.errorsByPath(deny))
 
 	everything := csrf.Handler(a.forCaller(a.newMux()))
 	shared := withRequestID(withCORS(a.Settings.CORS, everything))
-	return a.belowPrefix(splitByAPI(shared, everything))
+	return a.withPrefix(splitByAPI(shared, everything))
 }
 
-// errorsFor serves f, with errors in JSON below the API and as text elsewhere.
-func (a *api) errorsFor(f func(http.ResponseWriter, *http.Request) error) http.Handler {
+// errorsByPath wraps f so that its errors are sent as JSON on API paths and as plain text elsewhere.
+func (a *api) errorsByPath(f func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return splitByAPI(a.jsonErrors(f), httpserver.Handler(a.Logger, f))
 }
 

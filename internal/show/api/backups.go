@@ -21,8 +21,8 @@ type backupJSON struct {
 	Proven   *time.Time `json:"proven_at"`
 }
 
-// backups lists the backups of a cluster, newest first: those on disk, and with a
-// database also those that were deleted.
+// backups lists the backups of a cluster, newest first. If a history database is configured, the list
+// includes backups that have been deleted.
 func (a *api) backups(q *apiRequest) (any, error) {
 	limit := q.intParam("limit", 100, 1000)
 	view, err := q.view()
@@ -30,20 +30,20 @@ func (a *api) backups(q *apiRequest) (any, error) {
 		return nil, err
 	}
 
-	// Without the location, even a stored backup cannot be said to exist or to be gone.
+	// Unless the backup location has been read, it is unknown whether the recorded backups still exist.
 	switch {
 	case view.BackupsPending:
-		return nil, refuse(http.StatusServiceUnavailable, "not_ready", "the backups have not been checked yet").after(time.Second)
+		return nil, newProblem(http.StatusServiceUnavailable, "not_ready", "the backups have not been checked yet").withRetryAfter(time.Second)
 	case view.Backups != nil && !view.Backups.OK:
-		return nil, refuse(http.StatusServiceUnavailable, "backups_unreadable", "the backups cannot be read: %s", view.Backups.Failure).after(time.Minute)
+		return nil, newProblem(http.StatusServiceUnavailable, "backups_unreadable", "the backups cannot be read: %s", view.Backups.Failure).withRetryAfter(time.Minute)
 	}
 
 	answer := struct {
-		Cluster  string            `json:"cluster"`
-		Backups  []backupJSON      `json:"backups"`
-		Count    int               `json:"count"`
-		Location diagnose.Location `json:"location"`
-	}{Cluster: view.Verdict.Cluster, Backups: []backupJSON{}, Location: diagnose.LocationOf(&view)}
+		Cluster  string                  `json:"cluster"`
+		Backups  []backupJSON            `json:"backups"`
+		Count    int                     `json:"count"`
+		Location diagnose.BackupLocation `json:"location"`
+	}{Cluster: view.Verdict.Cluster, Backups: []backupJSON{}, Location: diagnose.BackupLocationOf(&view)}
 
 	present := map[string]bool{}
 	collect := func(b store.Backup, exists bool) {

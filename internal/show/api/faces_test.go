@@ -17,9 +17,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-// TestFacesAgree gives the evidence for each entry of the catalogue to every face. The operator has
-// its own test, and so have logs.
-func TestFacesAgree(t *testing.T) {
+// TestAllOutputsShowTheSameFinding feeds the example for each check in the catalogue to every output: the
+// page, the metrics, the API, diagnose, top and operation plans. The operator and the log analysis have their
+// own tests.
+func TestAllOutputsShowTheSameFinding(t *testing.T) {
 	t.Parallel()
 	for _, e := range checktest.Examples {
 		t.Run(string(e.ID), func(t *testing.T) {

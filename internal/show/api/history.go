@@ -10,22 +10,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// historyMetric is a metric with a history. Its name is the one in /metrics, without
-// etcd_monitor_.
+// historyMetric is a metric whose history is recorded. Its name is the same as in /metrics, without the
+// etcd_monitor_ prefix.
 type historyMetric struct {
-	name   string
-	metric store.Metric
-	member bool // it is a metric of members, and otherwise one of the cluster
+	name      string
+	metric    store.Metric
+	perMember bool // true for a per-member metric, false for a per-cluster metric
 }
 
 var historyMetrics = []historyMetric{
 	{name: "cluster_up", metric: store.Up},
 	{name: "cluster_has_quorum", metric: store.Confirmed},
-	{name: "member_up", metric: store.Up, member: true},
-	{name: "member_db_size_bytes", metric: store.Size, member: true},
-	{name: "member_db_in_use_bytes", metric: store.InUse, member: true},
-	{name: "member_raft_lag_entries", metric: store.Lag, member: true},
-	{name: "member_rtt_seconds", metric: store.RTT, member: true},
+	{name: "member_up", metric: store.Up, perMember: true},
+	{name: "member_db_size_bytes", metric: store.Size, perMember: true},
+	{name: "member_db_in_use_bytes", metric: store.InUse, perMember: true},
+	{name: "member_raft_lag_entries", metric: store.Lag, perMember: true},
+	{name: "member_rtt_seconds", metric: store.RTT, perMember: true},
 }
 
 // series is the history of a metric for one member, or for the cluster. Its points are
@@ -47,9 +47,9 @@ type historyResponse struct {
 	Series    []series  `json:"series"`
 }
 
-const maxPoints = 11_000 // of a series, as in Prometheus
+const maxPoints = 11_000 // points per series; the same limit as in Prometheus
 
-// period returns the time that is asked for: the last hour by default.
+// period returns the requested time range, which defaults to the last hour.
 func (q *apiRequest) period() (from, to time.Time) {
 	from, to, length := q.timeParam("from"), q.timeParam("to"), q.durationParam("duration", time.Hour)
 	if to.IsZero() {
@@ -94,7 +94,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 
 	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPoints), Aggregate: store.Aggregate(aggregate)}
 	past, truncated := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), from, step)}, false
-	if a.Archive != nil && (source == "storage" || source != "memory" && !store.Reach(points, from)) {
+	if a.Archive != nil && (source == "storage" || source != "memory" && !store.CoversSince(points, from)) {
 		past, truncated, err = a.readNewest(q, span, points)
 		if err != nil {
 			return nil, err
@@ -107,11 +107,11 @@ func (a *api) history(q *apiRequest) (any, error) {
 	}
 	for i := range historyMetrics {
 		c := &historyMetrics[i]
-		if !selects(wanted, c.name) {
+		if !matchesFilter(wanted, c.name) {
 			continue
 		}
 		for _, s := range c.series(&past, span.Aggregate, labels) {
-			if len(s.Points) > limit { // the newest stay
+			if len(s.Points) > limit { // keep the newest points
 				s.Points, answer.Truncated = s.Points[len(s.Points)-limit:], true
 			}
 			answer.Series = append(answer.Series, s)
@@ -137,12 +137,13 @@ func (h *historyResponse) csv() (content, error) {
 	return t, err
 }
 
-// encodeCSV encodes rows as CSV. Numbers stay numbers, and text stays text.
+// encodeCSV encodes rows as CSV. It escapes non-numeric cells so that a spreadsheet does not interpret them
+// as formulas.
 func encodeCSV(rows [][]string) (content, error) {
 	for _, row := range rows {
 		for i, cell := range row {
 			if _, err := strconv.ParseFloat(cell, 64); err != nil {
-				row[i] = store.Cell(cell)
+				row[i] = store.EscapeCell(cell)
 			}
 		}
 	}

@@ -16,23 +16,23 @@ import (
 type Operations interface {
 	// Plan plans an operation for the current state of the cluster.
 	Plan(ctx context.Context, c config.Cluster, by string, o ops.Operation) (ops.Job, error)
-	// Start runs a plan for a cluster, and returns at once.
+	// Start starts running a plan on a cluster, and returns without waiting for it to finish.
 	Start(c config.Cluster, id, by string) (ops.Job, error)
 	// List lists the plans and operations, newest first.
 	List() []ops.Job
-	// Cancel ends an operation after its current step; false if it is not running.
+	// Cancel stops an operation after its current step. It returns false if the operation is not running.
 	Cancel(id string) bool
 }
 
-// operationRequest is a request about a cluster.
+// operationRequest is the body of a request to plan an operation on a cluster.
 type operationRequest struct {
 	ops.Request
 
 	Cluster string `json:"cluster"`
 }
 
-// planOperation creates a plan. It changes nothing, but reads the cluster with the login
-// for operations, so it requires the same permission as running the plan.
+// planOperation creates a plan. It changes nothing, but it reads the cluster with the credentials for
+// operations, so it requires the same permission as running the plan.
 func (a *api) planOperation(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
 	var b operationRequest
@@ -50,18 +50,18 @@ func (a *api) planOperation(w http.ResponseWriter, r *http.Request) error {
 	}
 	o, err := b.Parse(defaults)
 	if err != nil {
-		return refuse(http.StatusBadRequest, "invalid_parameter", "%s", err)
+		return newProblem(http.StatusBadRequest, "invalid_parameter", "%s", err)
 	}
 
 	job, err := a.Operations.Plan(r.Context(), c, callerName(r), o)
 	if err != nil {
-		return refuse(http.StatusBadGateway, "cluster_unreachable", "%s", err)
+		return newProblem(http.StatusBadGateway, "cluster_unreachable", "%s", err)
 	}
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusCreated)
 }
 
-// clusterToChange returns a cluster that the caller may change. Changes to its members require
-// the role admin.
+// clusterToChange returns the configuration of the named cluster, or an error if the caller may not change
+// it. Membership changes require the admin role.
 func (a *api) clusterToChange(r *http.Request, name string, membership bool) (config.Cluster, error) {
 	if err := a.authorizeChange(r, name); err != nil {
 		return config.Cluster{}, err
@@ -81,30 +81,30 @@ func (a *api) configOf(name string) (c config.Cluster, ok bool) {
 
 func callerName(r *http.Request) string { return cmp.Or(httpserver.CallerOf(r.Context()).Name, "api") }
 
-// sendCreated sends something that the API has created, with its path below the API.
+// sendCreated responds with a newly created resource, and sets the Location header to path, which is relative
+// to the API root.
 func (a *api) sendCreated(w http.ResponseWriter, v any, path string, code int) error {
 	e, err := encode(v)
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Location", a.Prefix+root+path)
+	w.Header().Set("Location", a.Prefix+apiRoot+path)
 	w.Header().Set("Content-Type", e.contentType)
 	w.WriteHeader(code)
 	_, _ = w.Write(e.body)
 	return nil
 }
 
-var errNoOperation = refuse(http.StatusNotFound, "", "there is no such operation, or it was deleted")
+var errNoOperation = newProblem(http.StatusNotFound, "", "there is no such operation, or it was deleted")
 
 // jobOf returns an operation that the caller may see.
 func (a *api) jobOf(id string) (job ops.Job, ok bool) {
 	return find(a.Operations.List(), func(j ops.Job) bool { return j.ID == id })
 }
 
-// redacted returns an operation for the caller of r. Names of keys are only for callers who
-// may change the cluster.
+// redacted removes the key prefixes from an operation unless the caller of r may change the cluster.
 func (a *api) redacted(r *http.Request, job ops.Job) ops.Job {
-	if a.mayChangeCluster(rightsOf(r), job.Cluster) != nil {
+	if a.checkChangeCluster(rightsOf(r), job.Cluster) != nil {
 		job.Plan.Prefixes = nil
 	}
 	return job
@@ -121,7 +121,7 @@ func (a *api) operations(q *apiRequest) (any, error) {
 	}{orEmpty(list), len(list)}, nil
 }
 
-func (a *api) oneOperation(q *apiRequest) (any, error) {
+func (a *api) getOperation(q *apiRequest) (any, error) {
 	job, ok := a.jobOf(q.PathValue("id"))
 	if !ok {
 		return nil, errNoOperation
@@ -144,7 +144,7 @@ func (a *api) startOperation(w http.ResponseWriter, r *http.Request) error {
 	case errors.Is(err, ops.ErrNoJob):
 		return errNoOperation
 	case err != nil:
-		return refuse(http.StatusConflict, "operation_refused", "%s", err)
+		return newProblem(http.StatusConflict, "operation_refused", "%s", err)
 	}
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusAccepted)
 }
@@ -158,7 +158,7 @@ func (a *api) cancelOperation(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if !a.Operations.Cancel(job.ID) {
-		return refuse(http.StatusConflict, "not_running", "the operation is not running")
+		return newProblem(http.StatusConflict, "not_running", "the operation is not running")
 	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil

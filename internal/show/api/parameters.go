@@ -7,34 +7,34 @@ import (
 	"sync"
 )
 
-// Limits for the log about ignored parameters.
+// These limits bound the logging of ignored parameters.
 const (
-	maxParameters    = 20 // clients can send any number
+	maxParameters    = 20 // distinct names, since clients can send any number
 	maxParameterName = 64 // bytes
 )
 
-// parameters logs unknown parameters of scrapes, once for each. They are ignored, such
-// as collect[] of other exporters, and the response does not show that.
-type parameters struct {
+// parameterLogger logs each unknown scrape parameter once. Such parameters, for example the collect[] of other
+// exporters, are ignored without any sign of that in the response.
+type parameterLogger struct {
 	log *slog.Logger
 
 	mu     sync.Mutex // guards what follows
 	logged []string
 }
 
-// supporting serves next, which supports the named parameters.
-func (p *parameters) supporting(next http.Handler, names ...string) http.Handler {
+// logUnknown wraps next, and logs any query parameter that is not listed in names.
+func (p *parameterLogger) logUnknown(next http.Handler, names ...string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name := range r.URL.Query() {
 			if !slices.Contains(names, name) {
-				p.ignored(r.URL.Path, name)
+				p.logIgnored(r.URL.Path, name)
 			}
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-func (p *parameters) ignored(path, name string) {
+func (p *parameterLogger) logIgnored(path, name string) {
 	name = name[:min(len(name), maxParameterName)]
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -24,9 +24,8 @@ func parameter(q url.Values, name string) (string, error) {
 	}
 }
 
-// probe serves the metrics of one cluster, named by target or cluster, like a
-// multi-target exporter. The name must be a configured one; etcd-monitor never
-// connects to an address from the URL.
+// probe serves the metrics of the cluster named by the "target" or "cluster" parameter, like a multi-target
+// exporter. The cluster must be configured: etcd-monitor never connects to an address taken from the URL.
 func (a *api) probe(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	name, err := parameter(q, "target")
@@ -50,10 +49,10 @@ func (a *api) probe(w http.ResponseWriter, r *http.Request) {
 // metricsOf returns the handler for the metrics of one cluster. Concurrent scrapes of it
 // share an observation. Handlers are kept for every name that was ever configured.
 func (a *api) metricsOf(name string) http.Handler {
-	if h, ok := a.probes.Load(name); ok {
+	if h, ok := a.probeHandlers.Load(name); ok {
 		return h.(http.Handler)
 	}
-	h, _ := a.probes.LoadOrStore(name, a.Exporter.Handler(collector.HandlerOptions{
+	h, _ := a.probeHandlers.LoadOrStore(name, a.Exporter.Handler(collector.HandlerOptions{
 		Source: func(ctx context.Context) []fleet.View {
 			v, err := a.Fleet.View(ctx, name)
 			if err != nil {
@@ -66,7 +65,8 @@ func (a *api) metricsOf(name string) http.Handler {
 	return h.(http.Handler)
 }
 
-// unknownCluster does not repeat the requested name, which is untrusted input.
+// unknownCluster responds with 404 and the list of configured clusters. It does not echo the requested name,
+// which is untrusted input.
 func (a *api) unknownCluster(w http.ResponseWriter) {
 	names := slices.Sorted(slices.Values(a.Fleet.Names()))
 	http.Error(w, "there is no cluster with this name; configured clusters: "+strings.Join(names, ", "), http.StatusNotFound)

@@ -10,17 +10,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// UniformErrors returns a wrapper for the whole server. On the paths of the API, it gives the
-// form of the API to errors of code that does not know it: the checks of the server, the receiver
-// of alerts, the handlers of net/http, and panics.
+// UniformErrors returns middleware for the whole server. On API paths, it converts errors from other code to
+// the API's JSON format. This covers the server's own checks, the alert receiver, net/http's handlers and
+// panics.
 func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		uniform := withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			held := &errorHolder{Recorder: httpserver.Recorder{ResponseWriter: w}}
+			held := &errorInterceptor{Recorder: httpserver.Recorder{ResponseWriter: w}}
 			held.serve(next, r, log)
 			if p := held.problem; p != nil {
-				p.answer.Message = strings.TrimSpace(p.answer.Message)
-				sendProblem(w, r, &p.answer, p)
+				p.response.Message = strings.TrimSpace(p.response.Message)
+				sendProblem(w, r, &p.response, p)
 			}
 		}))
 
@@ -34,37 +34,38 @@ func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Hand
 	}
 }
 
-// errorHolder holds back an error that is not JSON, and passes on all other responses.
-type errorHolder struct {
+// errorInterceptor is a ResponseWriter that captures error responses that are not JSON, and passes all other
+// responses through.
+type errorInterceptor struct {
 	httpserver.Recorder
 
-	problem *problem // nil if nothing is held back
+	problem *problem // the captured error, or nil
 }
 
 // WriteHeader implements http.ResponseWriter.
-func (h *errorHolder) WriteHeader(status int) {
+func (h *errorInterceptor) WriteHeader(status int) {
 	switch {
 	case status < http.StatusBadRequest, h.Header().Get("Content-Type") == "application/json":
 		h.Recorder.WriteHeader(status)
-	case status == http.StatusServiceUnavailable: // The default code would blame the load.
-		h.problem = refuse(status, "unavailable", "")
+	case status == http.StatusServiceUnavailable: // The default code, "overloaded", would be misleading.
+		h.problem = newProblem(status, "unavailable", "")
 	default:
-		h.problem = refuse(status, "", "")
+		h.problem = newProblem(status, "", "")
 	}
 }
 
 // Write implements http.ResponseWriter.
-func (h *errorHolder) Write(b []byte) (int, error) {
+func (h *errorInterceptor) Write(b []byte) (int, error) {
 	if h.problem == nil {
 		return h.Recorder.Write(b)
 	}
-	h.problem.answer.Message += string(b)
+	h.problem.response.Message += string(b)
 	return len(b), nil
 }
 
-// serve calls next, and holds an error if that panics. Once the response has begun, only a broken
-// connection shows that it is incomplete, so the panic is left to net/http.
-func (h *errorHolder) serve(next http.Handler, r *http.Request, log *slog.Logger) {
+// serve calls next and converts a panic to a 500 error. If the response has already begun, it leaves the
+// panic to net/http, because only an aborted connection can show the client that the response is incomplete.
+func (h *errorInterceptor) serve(next http.Handler, r *http.Request, log *slog.Logger) {
 	defer func() {
 		reason := recover()
 		if reason == nil {
@@ -76,7 +77,7 @@ func (h *errorHolder) serve(next http.Handler, r *http.Request, log *slog.Logger
 
 		id := h.Header().Get(requestIDHeader)
 		log.Error("request panicked", "request_id", id, "err", reason, "stack", string(debug.Stack()))
-		h.problem = refuse(http.StatusInternalServerError, "", "")
+		h.problem = newProblem(http.StatusInternalServerError, "", "")
 	}()
 	next.ServeHTTP(h, r)
 }

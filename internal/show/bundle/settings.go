@@ -17,14 +17,14 @@ import (
 //go:embed settings.tmpl
 var settingsText string
 
-// settingsFiles are the templates in settings.tmpl that become files.
+// settingsFiles lists the templates in settings.tmpl that are each rendered to a file of the same name.
 var settingsFiles = []string{
 	"prometheus/scrape.yml", "prometheus/scrape-members.yml", "prometheus/series.txt",
 	"prometheus/remote-write.yml", "prometheus/federate.yml", "grafana/provisioning/dashboards/etcd-monitor.yml",
 }
 
-func (b Bundle) settings() ([]File, error) {
-	series, err := promcheck.Series(b.sets()...)
+func (b Bundle) renderSettings() ([]File, error) {
+	series, err := promcheck.Series(b.ruleSets()...)
 	if err != nil {
 		return nil, err
 	}
@@ -32,25 +32,25 @@ func (b Bundle) settings() ([]File, error) {
 	files := make([]File, len(settingsFiles))
 	for i, name := range settingsFiles {
 		files[i].Name = name
-		if files[i].Text, err = execute(name, data{Bundle: b, Series: series}); err != nil {
+		if files[i].Text, err = executeTemplate(name, templateData{Bundle: b, Series: series}); err != nil {
 			return nil, err
 		}
 	}
 	return files, nil
 }
 
-// Instructions returns what to add to an existing Prometheus, Alertmanager and Grafana. check is the
-// command that tells whether that has worked.
+// Instructions returns instructions for adding the bundle to an existing Prometheus, Alertmanager and
+// Grafana. check is the command that verifies the result.
 func (b Bundle) Instructions(check string) ([]byte, error) {
-	job, err := execute("job", data{Bundle: b})
+	job, err := executeTemplate("job", templateData{Bundle: b})
 	if err != nil {
 		return nil, err
 	}
-	return execute("instructions", data{Bundle: b, Check: check, Job: strings.Split(string(job), "\n")})
+	return executeTemplate("instructions", templateData{Bundle: b, Check: check, Job: strings.Split(string(job), "\n")})
 }
 
-// data is what the templates read.
-type data struct {
+// templateData is the input of the templates in settings.tmpl.
+type templateData struct {
 	Bundle
 
 	Series []string
@@ -58,8 +58,8 @@ type data struct {
 	Job    []string // the lines of the scrape job
 }
 
-func execute(name string, d data) ([]byte, error) {
-	// YAML reads a string in Go's quotes as the same text.
+func executeTemplate(name string, d templateData) ([]byte, error) {
+	// A Go-quoted string is also a valid YAML string with the same value.
 	all, err := template.New("").Funcs(template.FuncMap{"quote": strconv.Quote, "join": strings.Join}).Parse(settingsText)
 	if err != nil {
 		return nil, err
@@ -69,23 +69,26 @@ func execute(name string, d data) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// Route returns the path of one of the exporter's routes, as Prometheus must ask for it.
-func (d data) Route(name string) string { return strings.TrimSuffix(d.Exporter.Path, "/") + name }
+// Route returns the path at which Prometheus reaches one of the exporter's routes, including any prefix.
+func (d templateData) Route(name string) string {
+	return strings.TrimSuffix(d.Exporter.Path, "/") + name
+}
 
-// NeedsLogin reports whether the exporter refuses a Prometheus without credentials.
-func (d data) NeedsLogin() bool { return d.Config.Access().Reading != config.Everybody }
+// NeedsLogin reports whether Prometheus needs credentials to scrape the exporter.
+func (d templateData) NeedsLogin() bool { return d.Config.Access().Reading != config.Everybody }
 
-// SecretsDir returns where Alertmanager finds the secrets of the bundle, quoted for a shell, or "" if it has none.
-func (d data) SecretsDir() string {
+// SecretsDir returns the shell-quoted directory from which Alertmanager reads the bundle's secrets, or "" if
+// there are no secrets.
+func (d templateData) SecretsDir() string {
 	for file := range d.Delivery.Secrets {
 		return display.ShellQuote(filepath.Dir(file))
 	}
 	return ""
 }
 
-// TargetLabels returns the kept labels on which all clusters agree. On the target, they also reach the
-// alerts about the exporter itself, which have no cluster to take them from.
-func (d data) TargetLabels() map[string]string {
+// TargetLabels returns the kept labels that have the same value in all clusters. Setting them on the scrape
+// target also adds them to alerts about the exporter itself, which have no cluster to inherit them from.
+func (d templateData) TargetLabels() map[string]string {
 	labels, clusters := map[string]string{}, d.Config.Clusters()
 	for _, name := range d.Rules.Site.OfClusters {
 		value := clusters[0].Labels[name]

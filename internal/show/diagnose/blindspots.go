@@ -16,7 +16,7 @@ type BlindSpot struct {
 	Error   string          `json:"error"`
 }
 
-// BlindSpotsOf returns what could not be checked. It is empty, not nil, if there is nothing.
+// BlindSpotsOf lists the checks that could not be performed. The result is never nil.
 func BlindSpotsOf(v *fleet.View) []BlindSpot {
 	all := []BlindSpot{}
 	for _, b := range v.BlindSpots {
@@ -28,12 +28,12 @@ func BlindSpotsOf(v *fleet.View) []BlindSpot {
 // Unchecked describes the blind spots of one kind to the operator of etcd-monitor.
 type Unchecked struct {
 	Text    string
-	Details []string // one for each member or place
+	Details []string // one entry per affected member or location
 	Advice  string
 }
 
-// UncheckedOf combines neighbouring blind spots that have the same text.
-func UncheckedOf(spots []BlindSpot) []Unchecked {
+// GroupBlindSpots groups consecutive blind spots that have the same text.
+func GroupBlindSpots(spots []BlindSpot) []Unchecked {
 	var all []Unchecked
 	for _, s := range spots {
 		b := cluster.BlindSpot{Subject: s.Subject, Member: s.Member, Where: s.Where, Reason: s.Reason, Err: s.Error}
@@ -48,9 +48,9 @@ func UncheckedOf(spots []BlindSpot) []Unchecked {
 	return all
 }
 
-func blindSection(r Report) display.Section {
+func blindSpotSection(r Report) display.Section {
 	s := display.Section{Title: "Not checked"}
-	for _, u := range UncheckedOf(r.BlindSpots) {
+	for _, u := range GroupBlindSpots(r.BlindSpots) {
 		s.Items = append(s.Items, display.Item{Text: u.Text + " " + u.Advice, Details: u.Details})
 	}
 	return s

@@ -11,11 +11,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
 
-// alerts caches the alerts and silences of Alertmanager while a page is open. A
+// alertCache caches the alerts and silences of Alertmanager while a page is open. A
 // page never waits for Alertmanager.
-type alerts struct {
-	received Alerts
-	manager  Alertmanager // nil for none
+type alertCache struct {
+	received     Alerts
+	alertmanager Alertmanager // nil for none
 
 	mu       sync.Mutex // guards what follows
 	at       time.Time
@@ -30,12 +30,13 @@ const (
 	maxAlertsAge = 30 * time.Second
 )
 
-// refresh queries Alertmanager, which must be configured.
-func (a *alerts) refresh(ctx context.Context) (pause time.Duration) {
-	active, err := a.manager.Alerts()
+// refresh fetches the alerts and silences, and returns the delay until the next refresh. It must be called
+// only if an Alertmanager is configured.
+func (a *alertCache) refresh(ctx context.Context) (pause time.Duration) {
+	active, err := a.alertmanager.Alerts()
 	var silences []alert.Silence
 	if err == nil && ctx.Err() == nil {
-		silences, err = a.manager.Silences()
+		silences, err = a.alertmanager.Silences()
 	}
 	a.mu.Lock()
 	a.at, a.active, a.silences, a.err = time.Now(), active, silences, err
@@ -43,7 +44,7 @@ func (a *alerts) refresh(ctx context.Context) (pause time.Duration) {
 	return alertsInterval
 }
 
-// alertsPart is the part of a page about the alerts of its cluster.
+// alertsPart is the section of a cluster's page that lists its alerts and silences.
 type alertsPart struct {
 	Firing   []alertRow
 	Silences []string
@@ -56,16 +57,16 @@ type alertRow struct {
 	Silenced                                bool
 }
 
-// forCluster returns the alerts and silences of one cluster: those that Alertmanager
-// returns, otherwise those that it has sent to the webhook. Those may have ended: see
+// forCluster returns the alerts and silences of one cluster from Alertmanager's API. Without a recent API
+// response, it falls back to the alerts received by the webhook, which may already be resolved; see
 // alert.Receiver.Firing.
-func (a *alerts) forCluster(cluster string, now time.Time) alertsPart {
+func (a *alertCache) forCluster(cluster string, now time.Time) alertsPart {
 	a.mu.Lock()
 	at, active, silences, err := a.at, a.active, a.silences, a.err
 	a.mu.Unlock()
 
 	var p alertsPart
-	if a.manager == nil || err != nil || now.Sub(at) > maxAlertsAge {
+	if a.alertmanager == nil || err != nil || now.Sub(at) > maxAlertsAge {
 		if err != nil {
 			p.Problem = "Alertmanager does not respond. These are the alerts that it sent earlier."
 		}
@@ -85,7 +86,7 @@ func (a *alerts) forCluster(cluster string, now time.Time) alertsPart {
 		}
 	}
 	for _, s := range silences {
-		if s.Status.State == "active" && s.Concerns(cluster) {
+		if s.Status.State == "active" && s.AppliesTo(cluster) {
 			p.Silences = append(p.Silences, silenceText(s, now))
 		}
 	}

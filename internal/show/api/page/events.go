@@ -15,24 +15,24 @@ type eventRow struct {
 	Clock string
 }
 
-// shownEvents is how many events are listed at most.
-const shownEvents = 50
+// maxShownEvents is the maximum number of events that the page lists.
+const maxShownEvents = 50
 
 // eventRows lists the events, newest first.
 func eventRows(events []store.Event, now time.Time) []eventRow {
-	events = events[max(len(events)-shownEvents, 0):]
+	events = events[max(len(events)-maxShownEvents, 0):]
 	rows := make([]eventRow, 0, len(events))
 	for _, e := range slices.Backward(events) {
-		if !repeats(e, events) {
+		if !duplicatesMemberEvent(e, events) {
 			rows = append(rows, eventRow{e, formatTime(e.Time, now)})
 		}
 	}
 	return rows
 }
 
-// repeats reports whether an event says about an endpoint what another event says
-// about the member behind it.
-func repeats(e store.Event, events []store.Event) bool {
+// duplicatesMemberEvent reports whether e is an endpoint event that duplicates an up or down event for the same member
+// within 10 seconds.
+func duplicatesMemberEvent(e store.Event, events []store.Event) bool {
 	kind := store.MemberDown
 	switch e.Type {
 	case store.EndpointFailed:
@@ -58,9 +58,9 @@ var startEvents = map[check.ID]store.EventType{
 	check.MemberUnstarted:    store.MemberAdded,
 }
 
-// since says how long a finding has applied, "" if that is not known. An event may be
-// from before etcd-monitor was started.
-func since(r check.Finding, events []store.Event, now time.Time) string {
+// describeDuration describes how long a finding has applied, or returns "" if that is unknown. It prefers the time of
+// the matching event, which may predate this process.
+func describeDuration(r check.Finding, events []store.Event, now time.Time) string {
 	from := r.Since
 	if kind, ok := startEvents[r.ID]; ok {
 		for _, e := range slices.Backward(events) {

@@ -11,19 +11,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// findingsPart has what the page shows of the findings below its headline.
+// findingsPart holds the steps and remarks that the page shows under its headline.
 type findingsPart struct {
-	Steps    []display.Step // for all faults together
-	Remarks  []findingRow   // below the history
-	Versions []findingRow   // with the upgrades
+	Steps    []display.Step // combined next steps for all faults
+	Remarks  []findingRow   // shown under the history
+	Versions []findingRow   // shown with the upgrades
 }
 
 // findingRow is a finding in a list.
 type findingRow struct {
 	check.Finding
-	Sentence string     // its text, as it stands among others
+	Sentence string     // the text as worded for a list of findings
 	Merged   []check.ID // the findings that restate this one
-	Lasts    string     // for how long; "" if that is unknown
+	Lasts    string     // how long the finding has applied; "" if unknown
 	Help     string     // the name of the runbook that this server shows; "" if there is none
 }
 
@@ -33,7 +33,7 @@ func findingsPartOf(advised []check.Finding, events []store.Event, now time.Time
 
 	_, remarks := check.Split(check.Condense(advised))
 	for _, row := range findingRows(remarks, events, now) {
-		if diagnose.AboutVersions(row.Finding) {
+		if diagnose.IsVersionFinding(row.Finding) {
 			part.Versions = append(part.Versions, row)
 		} else {
 			part.Remarks = append(part.Remarks, row)
@@ -47,7 +47,7 @@ func findingRows(condensed []check.Finding, events []store.Event, now time.Time)
 		row := findingRow{Finding: f, Sentence: f.Sentence(now), Help: runbookOf(check.RunbookName(f.ID.Check().Runbook))}
 		row.Merged = check.IDsOf(f)[1:]
 		if !f.Remark && f.Ended.IsZero() {
-			row.Lasts = since(f, events, now)
+			row.Lasts = describeDuration(f, events, now)
 		}
 		rows = append(rows, row)
 	}

@@ -1,15 +1,14 @@
-// Package page serves the status page: all clusters, worst first; one cluster with
-// its problems and what to do about them; one member; the runbooks. Templates
-// render everything except the history charts. Updates arrive as server-sent
-// events, and a short script inserts them. Without scripts the page reloads itself.
-// The page is needed while etcd is in trouble, perhaps without internet access, so the
-// libraries it uses (idiomorph, uPlot) are files in this repository.
+// Package page serves the status page: an overview of all clusters, a page for each cluster with its problems
+// and next steps, a page for each member, and the runbooks. Templates render everything except the history
+// charts. Updates arrive as server-sent events, and a short script inserts them. If scripts are disabled, the
+// page reloads itself. The page is needed during etcd incidents, possibly without internet access, so its
+// libraries (idiomorph, uPlot) are vendored in this repository.
 //
-// It shows what is known before a round is over: a refused connection is known after a
-// millisecond, its effect on the quorum after two seconds. For a moment, that is less than
-// /metrics will show.
+// The page shows partial results before an observation round ends: a refused connection is detected within a
+// millisecond, but its effect on the quorum only after two seconds. The page may therefore briefly show less
+// than /metrics will.
 //
-// States and problem descriptions come from cluster.Health; nothing is judged here.
+// States and problem descriptions come from check.Health; this package does not assess health.
 package page
 
 import (
@@ -78,14 +77,14 @@ type Options struct {
 	Dashboards bool // /dashboards/ exists
 	Login      bool // users can log in at /login, and log out at /logout
 
-	Alerts       Alerts       // that Alertmanager has sent
-	Alertmanager Alertmanager // to query; nil for none
+	Alerts       Alerts       // alerts received by the webhook
+	Alertmanager Alertmanager // client for Alertmanager's API; nil if none is configured
 
 	Archive    store.Archive                      // history that is no longer in memory; nil for none
-	Benchmarks func(cluster string) []jobs.Run    // the last ones, newest first
-	Operations func(cluster string) []ops.Job     // likewise
-	Remedies   func(cluster string) remedy.Report // of the remediation policies
-	Findings   func(*fleet.View) []check.Finding  // with their steps
+	Benchmarks func(cluster string) []jobs.Run    // recent benchmark runs, newest first
+	Operations func(cluster string) []ops.Job     // recent operations, newest first
+	Remedies   func(cluster string) remedy.Report // state of the remediation policies
+	Findings   func(*fleet.View) []check.Finding  // the cluster's findings, with their steps
 	// Metrics reports whether the user may read /metrics.
 	Metrics func(r *http.Request) bool
 	// MayChange reports whether the user may start and cancel benchmarks and operations.
@@ -94,8 +93,8 @@ type Options struct {
 
 type pages struct {
 	Options
-	live   *live
-	alerts *alerts
+	live   *liveViews
+	alerts *alertCache
 }
 
 //go:embed templates/*.tmpl
@@ -106,14 +105,14 @@ var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{"asset": assetURL}).ParseFS(templateFiles, "templates/*.tmpl"))
 })
 
-// policy lets a page load files from this server only.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+// contentSecurityPolicy is the Content-Security-Policy, which lets a page load files only from this server.
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// Routes calls get for each page and for the files that pages load. Paths are as in
-// http.ServeMux.
+// Routes registers the pages, their update streams and the static files by calling get for each route. The
+// paths are http.ServeMux patterns.
 func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *http.Request) error)) {
-	p := &pages{Options: o, live: newLive(o.Fleet), alerts: &alerts{received: o.Alerts, manager: o.Alertmanager}}
+	p := &pages{Options: o, live: newLiveViews(o.Fleet), alerts: &alertCache{received: o.Alerts, alertmanager: o.Alertmanager}}
 	get("/{$}", p.fleetPage)
 	get("/clusters/{cluster}", p.clusterPage)
 	get("/clusters/{cluster}/history", p.history)
@@ -130,12 +129,12 @@ func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *ht
 	get("/clusters/{cluster}/members/{member}/live", p.memberStream)
 }
 
-// frame is a whole page, around the part that is updated.
+// frame is the template data for the page layout that surrounds the live-updated content.
 type frame struct {
 	Root    string // relative path from this page to the root, which may have a prefix
 	Part    string // name of the template for the part that is updated
 	Title   string
-	Stream  string    // path below Root, with its query; "" for a static page
+	Stream  string    // URL of the update stream, relative to Root; "" for a static page
 	Seen    time.Time // start of the oldest observation that it shows; zero for none
 	Site    *Options
 	Metrics bool
@@ -168,7 +167,7 @@ func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error 
 	}
 
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set("Content-Security-Policy", policy)
+	w.Header().Set("Content-Security-Policy", contentSecurityPolicy)
 	w.Header().Set("Cache-Control", "no-cache")
 	return httpserver.Send(w, r, whole)
 }
@@ -178,7 +177,8 @@ func renderPart(name, root string, model any) ([]byte, error) {
 	return render(name, frame{Root: root, Model: model})
 }
 
-// render executes a template. No text in the result can reorder the text around it.
+// render executes a template. It escapes bidirectional control characters, so that remote input cannot
+// reorder the surrounding text.
 func render(name string, f frame) ([]byte, error) {
 	var b strings.Builder
 	err := templates().ExecuteTemplate(&b, name, f)
@@ -194,7 +194,7 @@ func (p *pages) fleetPage(w http.ResponseWriter, r *http.Request) error {
 		return p.showCluster(w, r, "", "live")
 	}
 	query := r.URL.Query().Get("q")
-	views := matching(p.Fleet.Latest(), query)
+	views := filterViews(p.Fleet.Latest(), query)
 	var oldest time.Time
 	for i := range views {
 		if start := views[i].Verdict.Start; !start.IsZero() && (oldest.IsZero() || start.Before(oldest)) {
@@ -212,7 +212,7 @@ func (p *pages) fleetModel(views []fleet.View, query string) fleetPage {
 	return fleetPageOf(views, events, query, time.Now())
 }
 
-// view returns the cluster in the path, as recent as is available at once.
+// view returns the most recent View that is quickly available for the cluster named in the request path.
 func (p *pages) view(r *http.Request) (fleet.View, error) {
 	name := r.PathValue("cluster")
 	if !slices.Contains(p.Fleet.Names(), name) {
@@ -221,7 +221,8 @@ func (p *pages) view(r *http.Request) (fleet.View, error) {
 	return p.live.current(r.Context(), name)
 }
 
-// selectOnlyCluster reports whether there is only one cluster, and makes it that of the path.
+// selectOnlyCluster reports whether exactly one cluster is configured. If so, it sets the request's "cluster"
+// path value to that cluster.
 func (p *pages) selectOnlyCluster(r *http.Request) bool {
 	names := p.Fleet.Names()
 	if len(names) == 1 {
@@ -234,8 +235,8 @@ func (p *pages) clusterPage(w http.ResponseWriter, r *http.Request) error {
 	return p.showCluster(w, r, "../", "clusters/"+url.PathEscape(r.PathValue("cluster"))+"/live")
 }
 
-// showCluster shows the cluster in the path. root and stream are as in frame, the stream
-// without its query.
+// showCluster sends the page of the cluster named in the request path. root becomes frame.Root, and stream
+// becomes frame.Stream once the query is appended.
 func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream string) error {
 	span, err := windowOf(r.URL.Query(), time.Now(), p.Archive != nil)
 	if err != nil {
@@ -255,7 +256,7 @@ func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream
 func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clusterPage {
 	now, name := time.Now(), view.Verdict.Cluster
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}})
-	points, err := p.Fleet.History(name, now.Add(-trendLength))
+	points, err := p.Fleet.History(name, now.Add(-sparklineSpan))
 	if err != nil {
 		p.Logger.Warn("cannot read the history", "cluster", name, "err", err)
 	}
@@ -293,7 +294,7 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}, Since: span.From})
 	points, events, partial := p.withArchived(r.Context(), name, span, points, events)
 	view, _ := p.live.last(name) // empty if the cluster has just been removed
-	charts := historyOf(&view, points, events, span.From, span.To)
+	charts := chartDataOf(&view, points, events, span.From, span.To)
 	charts.Partial = partial
 	columns, err := json.Marshal(charts)
 	if err != nil {
@@ -307,14 +308,14 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 // withArchived adds history that is no longer in memory. If the archive fails, the charts
 // show only what is in memory, and partial is set.
 func (p *pages) withArchived(ctx context.Context, name string, span window, points []store.Point, events []store.Event) (_ []store.Point, _ []store.Event, partial bool) {
-	if p.Archive == nil || store.Reach(points, span.From) {
+	if p.Archive == nil || store.CoversSince(points, span.From) {
 		return points, events, false
 	}
-	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: chartPoints})
+	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: maxChartPoints})
 	if err == nil {
 		points = append(store.PointsOf(past.Rows), past.Newer(points)...)
 	}
-	old := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Since: span.From, Before: span.To, Limit: chartEvents}
+	old := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Since: span.From, Before: span.To, Limit: maxChartEvents}
 	if len(events) > 0 {
 		old.Before, old.BeforeID = events[0].Time, strconv.FormatUint(events[0].ID, 10)
 	}
@@ -324,7 +325,7 @@ func (p *pages) withArchived(ctx context.Context, name string, span window, poin
 		p.Logger.Warn("cannot read the history from the storage, charts show only what is in memory", "cluster", name, "err", err)
 	}
 	slices.Reverse(records)
-	return points, append(store.ValuesOf[store.Event](records), events...), past.Partial || err != nil
+	return points, append(store.DecodeRecords[store.Event](records), events...), past.Partial || err != nil
 }
 
 func (p *pages) memberPage(w http.ResponseWriter, r *http.Request) error {

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// batchDelay is how long a page of this many clusters waits for further updates before
-// it is rendered again, because rounds end one after the other.
+// batchDelay returns how long a page that shows the given number of clusters waits for further updates before
+// it is rendered again. The clusters' rounds finish at different times.
 func batchDelay(clusters int) time.Duration {
 	return min(50*time.Millisecond+time.Duration(clusters)*10*time.Millisecond, time.Second/2)
 }
@@ -27,7 +27,7 @@ func (p *pages) fleetStream(w http.ResponseWriter, r *http.Request) error {
 	}
 	query := r.URL.Query().Get("q")
 	var names []string
-	for _, v := range matching(p.Fleet.Latest(), query) {
+	for _, v := range filterViews(p.Fleet.Latest(), query) {
 		names = append(names, v.Verdict.Cluster)
 	}
 	return p.stream(w, r, names, func(views []fleet.View) ([]byte, error) {
@@ -39,7 +39,7 @@ func (p *pages) clusterStream(w http.ResponseWriter, r *http.Request) error {
 	return p.streamCluster(w, r, "../")
 }
 
-// streamCluster updates a page of showCluster.
+// streamCluster streams the updates for a page served by showCluster.
 func (p *pages) streamCluster(w http.ResponseWriter, r *http.Request, root string) error {
 	span, err := windowOf(r.URL.Query(), time.Now(), p.Archive != nil)
 	if err != nil {
@@ -69,9 +69,9 @@ func (p *pages) streamOne(w http.ResponseWriter, r *http.Request, render func(*f
 	return p.stream(w, r, []string{name}, func(views []fleet.View) ([]byte, error) { return render(&views[0]) })
 }
 
-// stream sends the output of render whenever it changes, as an event of type
-// "part", and after each round an event "seen" with the time, so that a page knows
-// how old it is. It ends when clusters are added or removed; the browser reconnects.
+// stream sends a "part" event whenever the output of render changes. After each round it also sends a "seen"
+// event with the time, so that the page can show the age of its data. The stream ends when clusters are added
+// or removed, and the browser then reconnects.
 func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, render func([]fleet.View) ([]byte, error)) error {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-cache")
@@ -91,7 +91,7 @@ func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, r
 		var seen time.Time
 		for configured := p.Fleet.Names(); slices.Equal(p.Fleet.Names(), configured); {
 			views, changed := p.live.views(names)
-			if newest := newestOf(views); newest.After(seen) {
+			if newest := newestViewTime(views); newest.After(seen) {
 				seen = newest
 				if len(views) < len(names) {
 					views = p.live.fillFromLatest(names, views)
@@ -106,7 +106,7 @@ func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, r
 				} else if html != nil {
 					sent = html
 				}
-				if _, err := out.Write(eventOf(html, time.Now())); err != nil {
+				if _, err := out.Write(formatUpdateEvents(html, time.Now())); err != nil {
 					return nil // the client has disconnected
 				}
 			}
@@ -124,8 +124,8 @@ func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, r
 	})
 }
 
-// newestOf returns the time of the latest View.
-func newestOf(views []fleet.View) time.Time {
+// newestViewTime returns the time of the latest View.
+func newestViewTime(views []fleet.View) time.Time {
 	var newest time.Time
 	for i := range views {
 		if at := views[i].Verdict.Start.Add(views[i].SnapshotAge); at.After(newest) {
@@ -135,8 +135,9 @@ func newestOf(views []fleet.View) time.Time {
 	return newest
 }
 
-// eventOf formats a part, if there is one, and the time as server-sent events.
-func eventOf(html []byte, now time.Time) []byte {
+// formatUpdateEvents formats the server-sent events for one update: a "part" event unless html is nil, and a "seen"
+// event with the time.
+func formatUpdateEvents(html []byte, now time.Time) []byte {
 	var b bytes.Buffer
 	if html != nil {
 		b.WriteString("event: part\n")

@@ -11,21 +11,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// topology is the picture of a cluster: its members, which of them can reach the
-// leader, and the round trips between them. Coordinates are in units of the SVG.
+// topology is the diagram of a cluster. It shows the members, which of them can reach the leader, and the
+// round-trip times between them. Coordinates are in SVG units.
 type topology struct {
 	Width, Height int
 	Links         []link
 	Nodes         []node
-	Text          string // the same as text, for screen readers
+	Text          string // text alternative for screen readers
 }
 
-// node is a member. Its position never changes.
+// node is a member in the topology diagram. Its position does not depend on its state.
 type node struct {
 	X, Y        int
 	Name, Short string
 	Note        string // its role or problem, unless it is an ordinary follower
-	NameY       int    // of the name; the note is below it
+	NameY       int    // y coordinate of the name; the note is under it
 	State       cluster.HealthState
 	Leader      bool
 	Down        bool // it does not respond, or has never started
@@ -36,12 +36,12 @@ type link struct {
 	X1, Y1, X2, Y2 int
 	Cut            bool
 	RoundTrip      string // "" if unknown
-	X, Y           int    // of the round trip's text
+	X, Y           int    // position of the round-trip time label
 }
 
 const (
 	topologyWidth, topologyHeight = 380, 230
-	longestName                   = 18
+	maxNameLength                 = 18
 )
 
 func topologyOf(view *fleet.View) topology {
@@ -78,11 +78,11 @@ func topologyOf(view *fleet.View) topology {
 		if i == leader || !cluster.IsTrue(m.Up) || !m.Confirmed.OK && !m.Learner {
 			continue
 		}
-		trip := cmp.Or(trips[pair{to.ID, m.ID}], trips[pair{m.ID, to.ID}])
+		trip := cmp.Or(trips[memberPair{to.ID, m.ID}], trips[memberPair{m.ID, to.ID}])
 		t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[leader], cluster.IsFalse(m.Confirmed) && !m.Learner, trip))
 	}
 
-	t.Text = inSentences(t.Nodes)
+	t.Text = describeNodes(t.Nodes)
 	return t
 }
 
@@ -141,19 +141,18 @@ func noteOf(m *cluster.Member, leader bool) string {
 }
 
 func shorten(name string) string {
-	if r := []rune(name); len(r) > longestName {
-		return string(r[:longestName-1]) + "…"
+	if r := []rune(name); len(r) > maxNameLength {
+		return string(r[:maxNameLength-1]) + "…"
 	}
 	return name
 }
 
-// pair is the connection from one member to another.
-type pair struct{ from, to cluster.ID }
+// memberPair is the connection from one member to another.
+type memberPair struct{ from, to cluster.ID }
 
-// roundTrips returns the mean round trips between members, as they have measured
-// them since they started.
-func roundTrips(view *fleet.View) map[pair]string {
-	trips := map[pair]string{}
+// roundTrips returns the mean round-trip times between members, as measured by each member since it started.
+func roundTrips(view *fleet.View) map[memberPair]string {
+	trips := map[memberPair]string{}
 	ids := map[string]cluster.ID{}
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
@@ -163,14 +162,14 @@ func roundTrips(view *fleet.View) map[pair]string {
 		d := &view.Digests[i]
 		for _, h := range d.Histograms {
 			if h.Name == cluster.DigestPeerRoundTrip && len(h.Labels) == 1 && h.Count > 0 {
-				trips[pair{ids[d.Member], ids[h.Labels[0]]}] = formatSeconds(cluster.Known(h.Sum / float64(h.Count)))
+				trips[memberPair{ids[d.Member], ids[h.Labels[0]]}] = formatSeconds(cluster.Known(h.Sum / float64(h.Count)))
 			}
 		}
 	}
 	return trips
 }
 
-func inSentences(nodes []node) string {
+func describeNodes(nodes []node) string {
 	var notes []string
 	by := map[string][]string{}
 	for _, n := range nodes {

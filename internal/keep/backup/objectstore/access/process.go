@@ -18,9 +18,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// process returns the keys that a program prints. As in the AWS CLI, no shell is involved.
-func process(command setting) (source, error) {
-	if !command.given() {
+// processSource returns a source that runs the credential_process command and reads the keys from its output. As in
+// the AWS CLI, no shell is involved.
+func processSource(command setting) (source, error) {
+	if !command.isSet() {
 		return nil, nil
 	}
 	words, closed := splitCommand(command.value, runtime.GOOS == "windows")
@@ -31,7 +32,7 @@ func process(command setting) (source, error) {
 		return nil, command.errorf("is empty")
 	}
 
-	return checked(command, func(ctx context.Context, _ *http.Client) (credentials.Value, error) {
+	return withValidation(command, func(ctx context.Context, _ *http.Client) (credentials.Value, error) {
 		output, err := run(ctx, words)
 		if err != nil {
 			return credentials.Value{}, err
@@ -40,8 +41,8 @@ func process(command setting) (source, error) {
 	}), nil
 }
 
-// splitCommand returns the words of a command, and whether all quotes are closed. On Windows,
-// only double quotes are quotes, and a backslash is part of a path unless one follows it.
+// splitCommand splits a command into words and reports whether all quotes are closed. On Windows, single
+// quotes are not special, and a backslash is literal unless a double quote follows it.
 func splitCommand(command string, windows bool) (words []string, closed bool) {
 	var word []rune
 	var quote rune
@@ -67,7 +68,8 @@ func splitCommand(command string, windows bool) (words []string, closed bool) {
 	return words, !begun
 }
 
-// escapes reports whether a backslash in that quote, or outside of any, quotes the next character.
+// escapes reports whether a backslash escapes the next character. quote is the enclosing quote character, or
+// 0 outside quotes.
 func escapes(quote, next rune, windows bool) bool {
 	if windows {
 		return next == '"'
@@ -75,13 +77,13 @@ func escapes(quote, next rune, windows bool) bool {
 	return quote == 0 || quote == '"' && (next == '"' || next == '\\')
 }
 
-// run returns the standard output of a program. Its errors have neither the command nor what it
-// printed, as both may contain secrets.
+// run runs a program and returns its standard output. Errors include neither the command nor its output, as
+// both may contain secrets.
 func run(ctx context.Context, words []string) ([]byte, error) {
 	var output limitedOutput
 	cmd := exec.CommandContext(ctx, expandHome(words[0]), words[1:]...)
 	cmd.Stdout = &output
-	cmd.WaitDelay = time.Second // an agent that the program leaves behind keeps the pipe open
+	cmd.WaitDelay = time.Second // a background agent started by the program may keep the pipe open
 	err := cmd.Run()
 
 	if failed, ok := errors.AsType[*exec.Error](err); ok {
@@ -92,7 +94,7 @@ func run(ctx context.Context, words []string) ([]byte, error) {
 	}
 	switch {
 	case output.exceeded:
-		return nil, fmt.Errorf("the program printed more than %d bytes", maxAnswer)
+		return nil, fmt.Errorf("the program printed more than %d bytes", maxResponseSize)
 	case err == nil || errors.Is(err, exec.ErrWaitDelay):
 		return output.data, nil
 	case ctx.Err() != nil:
@@ -101,14 +103,14 @@ func run(ctx context.Context, words []string) ([]byte, error) {
 	return nil, fmt.Errorf("the program failed (%w): run it manually to see why; its output is not shown because it may contain secrets", err)
 }
 
-// limitedOutput keeps at most maxAnswer bytes.
+// limitedOutput keeps at most maxResponseSize bytes.
 type limitedOutput struct {
 	data     []byte
 	exceeded bool
 }
 
 func (o *limitedOutput) Write(p []byte) (int, error) {
-	o.exceeded = len(o.data)+len(p) > maxAnswer
+	o.exceeded = len(o.data)+len(p) > maxResponseSize
 	if o.exceeded {
 		return 0, errors.New("too much output")
 	}

@@ -16,21 +16,21 @@ import (
 
 var regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
 
-// A service issues keys. The SDK calls it.
+// A service is the endpoint of a service that issues keys, such as STS. It is called through the AWS SDK.
 type service struct {
-	url    *string // nil: the SDK finds Amazon's host in the region
+	url    *string // if nil, the SDK derives Amazon's endpoint from the region
 	region string
 }
 
-// service returns the service with that name: the one that is configured, or else Amazon's.
+// service returns the configured endpoint of the named service, or Amazon's endpoint by default.
 func (p *profiles) service(name string, region setting) (service, error) {
 	s, err := p.endpoint(name)
 	switch {
 	case err != nil:
 		return service{}, err
-	case s.given() && config.CheckStoreURL(s.value, p.own.AllowHTTP) != nil:
+	case s.isSet() && config.CheckStoreURL(s.value, p.storeConfig.AllowHTTP) != nil:
 		return service{}, s.errorf("must be a URL like https://%s.example, without a path; http needs backup.s3.allow_http", name)
-	case s.given():
+	case s.isSet():
 		// The SDK rejects a region that cannot be part of a host, but other stores allow any name.
 		return service{url: new(strings.TrimRight(s.value, "/")), region: defaultRegion}, nil
 	case region.value != "" && !regionName.MatchString(region.value):
@@ -39,9 +39,9 @@ func (p *profiles) service(name string, region setting) (service, error) {
 	return service{region: cmp.Or(region.value, "aws-global")}, nil
 }
 
-// An exchange is the HTTP client for one call of the SDK. Errors are written from what it has
-// seen, because those of the SDK quote the parameters and the response.
-type exchange struct {
+// recordingClient is the HTTP client for one SDK call. It records the response so that we can build our own
+// error messages, because the SDK's errors quote the parameters and the response.
+type recordingClient struct {
 	client *http.Client
 
 	host   string
@@ -50,12 +50,12 @@ type exchange struct {
 	err    error // why there is no complete response
 }
 
-func newExchange(client *http.Client) *exchange {
-	return &exchange{client: client, err: errors.New("the request was not sent: check the region and the endpoint")}
+func newRecordingClient(client *http.Client) *recordingClient {
+	return &recordingClient{client: client, err: errors.New("the request was not sent: check the region and the endpoint")}
 }
 
 // Do sends a request, and reads the whole response.
-func (x *exchange) Do(request *http.Request) (*http.Response, error) {
+func (x *recordingClient) Do(request *http.Request) (*http.Response, error) {
 	x.host, x.err = request.URL.Host, nil
 	response, err := x.client.Do(request)
 	if err == nil {
@@ -64,7 +64,7 @@ func (x *exchange) Do(request *http.Request) (*http.Response, error) {
 		x.body, err = io.ReadAll(response.Body)
 	}
 
-	if failed, ok := errors.AsType[*url.Error](err); ok { // it repeats the address, with the parameters
+	if failed, ok := errors.AsType[*url.Error](err); ok { // unwrap it, as it repeats the URL with its query
 		err = failed.Err
 	}
 	if err != nil {
