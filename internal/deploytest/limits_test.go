@@ -39,6 +39,16 @@ func checkSizes(t *testing.T, all []object) {
 	}
 }
 
+// checkApplicable is for settings that an earlier release barely fitted, so it demands no room to spare.
+func checkApplicable(t *testing.T, all []object) {
+	t.Helper()
+	for _, o := range all {
+		applied, err := json.Marshal(o)
+		etcdtest.OK(t, err)
+		limits.Annotations.Check(t, identity(t, o), string(applied))
+	}
+}
+
 func TestManifestsFit(t *testing.T) {
 	files, err := filepath.Glob(absolute(t, "kubernetes/*.yaml"))
 	etcdtest.OK(t, err)
@@ -78,14 +88,20 @@ func TestRenderedRulesFit(t *testing.T) {
 
 // Tools that read one YAML document, or patch an object by its name, would miss a second object.
 func TestRulesThatFitStayInOneObject(t *testing.T) {
-	site := promql.Site{ClusterLabel: "etcd_cluster", Keep: []string{"cluster", "site", "team"}}
-	text, err := rules.Manifest{}.Render(rules.Exporter, rules.Options{Site: site})
-	etcdtest.OK(t, err)
+	// Version 1.4.0 printed one object for links up to this length.
+	links := rules.Links{Runbooks: "https://x.example/" + strings.Repeat("a", 148)}
+	for _, options := range []rules.Options{
+		{Site: promql.Site{ClusterLabel: "etcd_cluster", Keep: []string{"cluster", "site", "team"}}},
+		{Site: promql.Site{Keep: []string{"site", "team", "environment"}}, Links: links},
+	} {
+		text, err := rules.Manifest{}.Render(rules.Exporter, options)
+		etcdtest.OK(t, err)
 
-	made := documents(t, text)
-	checkSizes(t, made)
-	if len(made) != 1 {
-		t.Errorf("%d objects, want one", len(made))
+		made := documents(t, text)
+		checkApplicable(t, made)
+		if len(made) != 1 {
+			t.Errorf("%+v: %d objects, want one", options, len(made))
+		}
 	}
 }
 
@@ -160,11 +176,7 @@ func TestChartScopesAsManyNamedClustersAsBefore(t *testing.T) {
 		return render(t, "a", chart, "--values="+file, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.enabled=true")
 	}
 
-	for _, o := range withClusters(19) {
-		applied, err := json.Marshal(o)
-		etcdtest.OK(t, err)
-		limits.Annotations.Check(t, identity(t, o), string(applied))
-	}
+	checkApplicable(t, withClusters(19))
 	withClusters(50)
 }
 
