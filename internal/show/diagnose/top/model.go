@@ -197,7 +197,8 @@ func visibleRows(list []Line, room int) []Line {
 		return list[:max(room, 0)]
 	}
 	at := max(slices.IndexFunc(list, func(l Line) bool { return l.Selected }), 1)
-	from := max(min(at-room/2, len(list)-room+1), 1)
+	rowsAbove := min(room/2, room-2) // The header and the selected row take two lines.
+	from := max(min(at-rowsAbove, len(list)-room+1), 1)
 	return append([]Line{list[0]}, list[from:from+room-1]...)
 }
 

@@ -2,6 +2,7 @@ package top
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,21 @@ func TestScreenFitsAnyTerminalSize(t *testing.T) {
 		}
 		if len(lines) != size[1] || !marked && size[1] >= 10 {
 			t.Errorf("%v: %d lines, mark shown: %v", size, len(lines), marked)
+		}
+	}
+}
+
+func TestSelectedRowIsAlwaysVisible(t *testing.T) {
+	const rows = 8
+	for room := 2; room <= rows; room++ {
+		for selected := 1; selected < rows; selected++ {
+			list := make([]Line, rows)
+			list[selected].Selected = true
+
+			visible := visibleRows(list, room)
+			if len(visible) != room || !slices.ContainsFunc(visible, func(l Line) bool { return l.Selected }) {
+				t.Errorf("row %d in %d lines: %+v", selected, room, visible)
+			}
 		}
 	}
 }
