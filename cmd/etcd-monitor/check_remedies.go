@@ -53,7 +53,7 @@ func describeMode(p config.Policy, obstacles []config.Obstacle) string {
 	}
 
 	switch {
-	case slices.ContainsFunc(obstacles, config.Obstacle.Certain):
+	case slices.ContainsFunc(obstacles, config.Obstacle.AlwaysBlocks):
 		return "never (see warning)"
 	case len(obstacles) > 0:
 		return mode + " (see warning)"

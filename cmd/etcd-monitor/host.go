@@ -36,7 +36,7 @@ const localCtl = "etcd-monitor ctl --local"
 // clusters, and the details of each cluster by name. If the user has specified endpoints, it returns the
 // configuration unchanged.
 func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File) (*config.File, map[string]*localCluster) {
-	if file.NamesEndpoints() {
+	if file.HasExplicitEndpoints() {
 		return file, nil
 	}
 	base, localHost := file.Clusters()[0], local.Look(ctx)

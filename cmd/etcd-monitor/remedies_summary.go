@@ -34,8 +34,8 @@ func (r *replayFlags) summary(replay *remedy.Replay) string {
 	for _, c := range replay.Coverage() {
 		b.WriteString(coverageText(&c))
 	}
-	for i, p := range replay.Own() {
-		if reason := replay.Skips(i, name, replay.Now.Labels); reason != "" {
+	for i, p := range replay.UserPolicies() {
+		if reason := replay.SkipReason(i, name, replay.Now.Labels); reason != "" {
 			fmt.Fprintf(&b, "  %s: not tested, because %s\n", p.Name, reason)
 		}
 	}
@@ -124,8 +124,8 @@ func untestedPolicyErrors(replay *remedy.Replay) []string {
 // cluster.
 func unusedPolicyErrors(r config.Remediation, clusters []config.Cluster) []string {
 	var lines []string
-	for i, p := range r.Own() {
-		applies := func(c config.Cluster) bool { return r.Skips(i, c.Name, c.Labels) == "" }
+	for i, p := range r.UserPolicies() {
+		applies := func(c config.Cluster) bool { return r.SkipReason(i, c.Name, c.Labels) == "" }
 		if p.Mode != config.Off && !slices.ContainsFunc(clusters, applies) {
 			lines = append(lines, "the policy "+p.Name+" does not apply to any cluster, so it was not tested")
 		}

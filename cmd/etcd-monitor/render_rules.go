@@ -59,7 +59,7 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 	// The commands suggested in alerts can include the path of the configuration file. Include it only if it
 	// will still work later: it must be an absolute path to a regular file that defines endpoints.
 	stablePath := filepath.IsAbs(path) && !strings.HasPrefix(path, "/dev/")
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && stablePath && c.NamesEndpoints() {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && stablePath && c.HasExplicitEndpoints() {
 		o.ConfigFile = path
 	}
 	return o, nil

@@ -234,7 +234,7 @@ func (f *serveFlags) options(ctx context.Context, configuration app.Configuratio
 
 	o := app.Options{
 		Configuration: configuration, Collectors: f.collectorSwitches(), ExternalURL: c.ExternalURL(),
-		Events: c.KeptEvents(), Storage: c.Storage(), API: c.API(), Identity: c.Identity(), AuditLog: c.AuditLog(), Alertmanagers: c.Alertmanagers(), NoExport: !c.Export(),
+		Events: c.MaxEventHistory(), Storage: c.Storage(), API: c.API(), Identity: c.Identity(), AuditLog: c.AuditLog(), Alertmanagers: c.Alertmanagers(), NoExport: !c.Export(),
 		Dashboards: c.Dashboards(), Path: f.settings.file, PollInterval: f.pollInterval,
 		Throttled: cgroup.NewThrottling(os.DirFS("/")).SinceLastCall,
 		Web: httpserver.Options{
@@ -245,7 +245,7 @@ func (f *serveFlags) options(ctx context.Context, configuration app.Configuratio
 	}
 
 	alerts := c.Alerts().Console
-	o.Alerts = app.Alerts{TokenFile: alerts.TokenFile, Log: alerts.Enabled, Keep: c.KeptAlerts()}
+	o.Alerts = app.Alerts{TokenFile: alerts.TokenFile, Log: alerts.Enabled, Keep: c.MaxAlertHistory()}
 	if o.ExternalURL != nil {
 		o.Prefix = strings.TrimRight(o.ExternalURL.Path, "/")
 	}

@@ -28,7 +28,7 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 
 // LocalMembers is like Local, but also returns one local member of each cluster, keyed by cluster name.
 func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Member, found string, _ error) {
-	if file.NamesEndpoints() {
+	if file.HasExplicitEndpoints() {
 		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an environment variable or the configuration"))
 	}
 
@@ -102,7 +102,7 @@ func NoMemberError(here *host.Host) error {
 // responding. Otherwise it returns "". encrypted means that the caller uses TLS regardless of the
 // configuration.
 func LocalHint(ctx context.Context, file *config.File, encrypted bool) string {
-	if file.NamesEndpoints() || DefaultEndpointResponds(ctx, encrypted || file.Clusters()[0].TLS.Enabled) {
+	if file.HasExplicitEndpoints() || DefaultEndpointResponds(ctx, encrypted || file.Clusters()[0].TLS.Enabled) {
 		return ""
 	}
 	return "No etcd is responding at the default endpoint, " + config.DefaultEndpoint +

@@ -13,9 +13,9 @@ var (
 	claim     = regexp.MustCompile(`username_claim: \w+`)
 )
 
-// TestAccessDocument: the configurations in docs/access.md load unmodified and without
+// TestAccessDocExamplesLoad: the configurations in docs/access.md load unmodified and without
 // warnings, and so does the one for logins with the values of each provider in the table.
-func TestAccessDocument(t *testing.T) {
+func TestAccessDocExamplesLoad(t *testing.T) {
 	text, err := os.ReadFile("../../docs/access.md")
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestAccessDocument(t *testing.T) {
 }
 
 // Settings that cannot be combined are errors, with their position.
-func TestConflictingAccessKeys(t *testing.T) {
+func TestLoadRejectsInconsistentAuthKeys(t *testing.T) {
 	for text, says := range map[string]string{
 		"oidc: {issuer_url: 'https://a'}":                                                   "needs api.auth.oidc.client_id",
 		"oidc: {issuer_url: 'https://a', client_id: x, login: true}":                        "needs an https URL in api.external_url",

@@ -88,8 +88,8 @@ var defaultRoutes = map[string][]string{
 func (f *File) Alerts() Alerts {
 	d := f.c.doc
 	a := decode[Alerts](d, "alerts")
-	a.DedupIsDefault = !d.given("alerts.dedup_window")
-	a.Console.TokenFile = d.absolute("alertmanager.webhook_token_file")
+	a.DedupIsDefault = !d.isExplicit("alerts.dedup_window")
+	a.Console.TokenFile = d.absolutePath("alertmanager.webhook_token_file")
 	a.Routes = map[string][]string{}
 	for _, severity := range Severities {
 		channels, configured := d.settings["alerts.routes."+severity].value.([]string)
@@ -105,17 +105,17 @@ func (f *File) Alerts() Alerts {
 	return a
 }
 
-// KeptAlerts returns the number of alert state changes to keep in memory.
-func (f *File) KeptAlerts() int { return int(get[int64](f.c.doc, "monitoring.history.alerts")) }
+// MaxAlertHistory returns the number of alert state changes to keep in memory.
+func (f *File) MaxAlertHistory() int { return int(get[int64](f.c.doc, "monitoring.history.alerts")) }
 
 func (d *document) channelEnabled(channel string) bool {
 	path := "alerts." + channel + ".enabled"
 	return byPath[path] != nil && get[bool](d, path) // The name comes from the file, and may not be a channel.
 }
 
-// absolute returns the absolute path of the file that is configured at path. A relative name would not work,
+// absolutePath returns the absolute path of the file that is configured at path. A relative name would not work,
 // because the program that opens the file has a different working directory.
-func (d *document) absolute(path string) string {
+func (d *document) absolutePath(path string) string {
 	name := d.filename(path)
 	if name == "" {
 		return ""
@@ -152,7 +152,7 @@ func (d *document) checkAlerts() {
 		}
 	}
 
-	d.warnOfSlackApp()
+	d.warnSlackAppSettings()
 
 	password := d.hasValue("alerts.email.password") || d.hasValue("alerts.email.password_file")
 	if password != d.hasValue("alerts.email.username") && d.channelEnabled("email") {
@@ -170,17 +170,17 @@ func (d *document) checkAlerts() {
 	}
 }
 
-// warnOfSlackApp warns about the settings that Slack ignores if the webhook belongs to a Slack app,
+// warnSlackAppSettings warns about the settings that Slack ignores if the webhook belongs to a Slack app,
 // as all new webhooks do: https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks.
 // Only legacy custom integrations and other Slack-compatible services honour these settings.
-func (d *document) warnOfSlackApp() {
+func (d *document) warnSlackAppSettings() {
 	address := get[Secret](d, "alerts.slack.webhook_url").Reveal()
 	if !d.channelEnabled("slack") || address != "" && !strings.HasPrefix(address, "https://hooks.slack.com/") {
 		return
 	}
 	for _, name := range []string{"channel", "username", "icon_emoji"} {
-		if path := "alerts.slack." + name; d.given(path) {
-			d.ignore(d.settings[path].origin, path,
+		if path := "alerts.slack." + name; d.isExplicit(path) {
+			d.warnNoEffect(d.settings[path].origin, path,
 				"Slack ignores this setting for app webhooks: create the webhook for the right channel, and set the name and icon in the Slack app")
 		}
 	}

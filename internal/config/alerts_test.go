@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestAlerts(t *testing.T) {
+func TestAlertsDecodesChannelsAndRoutes(t *testing.T) {
 	f, warnings, err := loadText(`
 alerts:
   dedup_window: 10m
@@ -45,7 +45,7 @@ alerts:
 }
 
 // By default, alerts are only logged, and no pages are sent for warnings.
-func TestAlertsByDefault(t *testing.T) {
+func TestAlertsDefaultToConsoleOnly(t *testing.T) {
 	f, _, err := loadText("{}")
 	if err != nil {
 		t.Fatal(err)
@@ -57,13 +57,13 @@ func TestAlertsByDefault(t *testing.T) {
 	if got := fmt.Sprint(a.Routes); got != "map[critical:[console] info:[console] warning:[console]]" {
 		t.Errorf("routes %s", got)
 	}
-	if n := f.KeptAlerts(); n != 1000 {
+	if n := f.MaxAlertHistory(); n != 1000 {
 		t.Errorf("%d alerts are kept", n)
 	}
 }
 
 // An enabled channel must have everything it needs to send.
-func TestAlertsThatCannotBeSent(t *testing.T) {
+func TestLoadRejectsIncompleteAlertChannels(t *testing.T) {
 	for text, want := range map[string]string{
 		"alerts: {email: {enabled: true, smtp_server: s, from: a@b}}":                                       "1:27: alerts.email.to: is required if alerts.email.enabled is true",
 		"alerts: {email: {enabled: true, smtp_server: s, from: a@b, to: []}}":                               "1:27: alerts.email.to: is required if",
@@ -90,7 +90,7 @@ func TestAlertsThatCannotBeSent(t *testing.T) {
 }
 
 // Webhooks of Slack apps ignore channel, name and icon.
-func TestSlackAppWarnings(t *testing.T) {
+func TestSlackAppWebhookWarnsAboutIgnoredKeys(t *testing.T) {
 	for text, want := range map[string]int{
 		"webhook_url: 'https://hooks.slack.com/services/T/B/x'":                                                   0,
 		"webhook_url: 'https://hooks.slack.com/services/T/B/x', channel: '#etcd', username: a, icon_emoji: ':x:'": 3,

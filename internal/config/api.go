@@ -53,7 +53,7 @@ func (d *document) checkAllowedOrigins() {
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || origin != strings.ToLower(u.Scheme+"://"+u.Host) || strings.Contains(origin, "*") ||
 			slices.Contains([]string{"http:80", "https:443"}, u.Scheme+":"+u.Port()) {
-			d.neverWorked(d.settings[path].item(i), path, "%s can never match: use an origin like https://portal.example.com, "+
+			d.warnUnusable(d.settings[path].item(i), path, "%s can never match: use an origin like https://portal.example.com, "+
 				"in lower case and without a path, wildcard or default port", Quote(Masked(origin)))
 		}
 	}
@@ -73,8 +73,8 @@ func (f *File) DefaultCluster() string {
 // Alertmanagers returns the URL of a single Alertmanager, or the URLs of all instances of an Alertmanager cluster.
 func (f *File) Alertmanagers() []string { return get[[]string](f.c.doc, "alertmanager.urls") }
 
-// KeptEvents returns the number of events to keep in memory.
-func (f *File) KeptEvents() int { return int(get[int64](f.c.doc, "monitoring.history.events")) }
+// MaxEventHistory returns the number of events to keep in memory.
+func (f *File) MaxEventHistory() int { return int(get[int64](f.c.doc, "monitoring.history.events")) }
 
 // AuditLog reports whether changes are recorded in the audit log.
 func (f *File) AuditLog() bool { return get[bool](f.c.doc, "features.audit_logs") }
@@ -92,7 +92,7 @@ func (f *File) ThresholdOrigins(cluster string) map[string]Origin {
 			continue
 		}
 		for _, l := range thresholdSpecs {
-			origins[l.Name] = d.settings[d.inherited(path+".thresholds."+l.key)].origin
+			origins[l.Name] = d.settings[d.effectivePath(path+".thresholds."+l.key)].origin
 		}
 	}
 	return origins

@@ -64,7 +64,7 @@ func (b *Binding) Covers(name string, labels map[string]string) bool {
 	if len(b.Clusters) > 0 {
 		return slices.Contains(b.Clusters, name)
 	}
-	return includes(labels, b.Labels)
+	return matchesLabels(labels, b.Labels)
 }
 
 // Identity configures the authentication methods other than passwords and client certificates, which are set
@@ -116,7 +116,7 @@ func (f *File) Access() Access {
 
 func (d *document) bindings() []Binding {
 	var list []Binding
-	for _, path := range d.elements("api.auth.bindings") {
+	for _, path := range d.elementPaths("api.auth.bindings") {
 		list = append(list, decode[Binding](d, path))
 	}
 	return list
@@ -130,16 +130,16 @@ func (f *File) Identity() Identity {
 	return i
 }
 
-// Ways lists the authentication methods. In a binding, each user and group is prefixed with one of these names.
-var Ways = []string{"password", "certificate", "token", "oidc", "jwt", "introspection"}
+// AuthMethods lists the authentication methods. In a binding, each user and group is prefixed with one of these names.
+var AuthMethods = []string{"password", "certificate", "token", "oidc", "jwt", "introspection"}
 
-// subject validates a user or group in a binding. The prefix that names the authentication method is
+// bindingSubject validates a user or group in a binding. The prefix that names the authentication method is
 // required. Without it, a user who can choose a name at one provider could get the permissions of the user
 // with the same name at another provider.
-func subject(v any) error {
+func bindingSubject(v any) error {
 	method, name, ok := strings.Cut(v.(string), ":")
-	if !ok || name == "" || !slices.Contains(Ways, method) {
-		return fmt.Errorf("does not start with an authentication method (%s) and a colon", strings.Join(Ways, ", "))
+	if !ok || name == "" || !slices.Contains(AuthMethods, method) {
+		return fmt.Errorf("does not start with an authentication method (%s) and a colon", strings.Join(AuthMethods, ", "))
 	}
 	return nil
 }
@@ -149,26 +149,26 @@ func providerURL(v any) error {
 	if err := webURL(v); err != nil {
 		return err
 	}
-	if u, err := url.Parse(v.(string)); err == nil && u.Scheme == "http" && !localHost(u.Hostname()) {
+	if u, err := url.Parse(v.(string)); err == nil && u.Scheme == "http" && !isLocalHost(u.Hostname()) {
 		return errors.New("must use https, because credentials are sent to this URL")
 	}
 	return nil
 }
 
-func localHost(host string) bool {
+func isLocalHost(host string) bool {
 	return host == "localhost" || host == "127.0.0.1" || host == "::1"
 }
 
 // checkAuth checks that the keys under api.auth are consistent and that the files they refer to are valid.
 func (d *document) checkAuth(clusters []Cluster) {
 	const at = "api.auth."
-	d.requires(at, "oidc.issuer_url", "oidc.client_id")
-	d.requires(at, "oidc.client_id", "oidc.issuer_url")
-	d.requires(at, "jwt.public_key_file", "jwt.issuer", "jwt.audience")
-	d.requires(at, "jwt.issuer", "jwt.public_key_file")
-	d.requires(at, "jwt.audience", "jwt.public_key_file")
-	d.requires(at, "introspection.url", "introspection.client_id", "introspection.client_secret_file", "introspection.audience")
-	d.requires(at, "introspection.client_id", "introspection.url")
+	d.checkRequiredKeys(at, "oidc.issuer_url", "oidc.client_id")
+	d.checkRequiredKeys(at, "oidc.client_id", "oidc.issuer_url")
+	d.checkRequiredKeys(at, "jwt.public_key_file", "jwt.issuer", "jwt.audience")
+	d.checkRequiredKeys(at, "jwt.issuer", "jwt.public_key_file")
+	d.checkRequiredKeys(at, "jwt.audience", "jwt.public_key_file")
+	d.checkRequiredKeys(at, "introspection.url", "introspection.client_id", "introspection.client_secret_file", "introspection.audience")
+	d.checkRequiredKeys(at, "introspection.client_id", "introspection.url")
 	d.checkLogin()
 
 	if data, ok := d.read(at + "tokens_file"); ok {
@@ -186,13 +186,13 @@ func (d *document) checkAuth(clusters []Cluster) {
 		d.checkNotBlank(at+name, "the file is empty")
 	}
 
-	for _, path := range d.elements("api.auth.bindings") {
+	for _, path := range d.elementPaths("api.auth.bindings") {
 		d.checkBinding(path, clusters)
 	}
 }
 
-// requires records an error if key is set but one of the other keys is not. All keys are relative to section.
-func (d *document) requires(section, key string, others ...string) {
+// checkRequiredKeys records an error if key is set but one of the other keys is not. All keys are relative to section.
+func (d *document) checkRequiredKeys(section, key string, others ...string) {
 	for _, other := range others {
 		if d.hasValue(section+key) && !d.hasValue(section+other) {
 			d.fail(d.settings[section+key].origin, section+key, "needs %s", section+other)
@@ -210,7 +210,7 @@ func (d *document) checkLogin() {
 		d.fail(at, login, "needs api.auth.oidc.issuer_url")
 	}
 	u, err := url.Parse(get[string](d, "api.external_url"))
-	if err != nil || u.Host == "" || u.Scheme != "https" && !localHost(u.Hostname()) {
+	if err != nil || u.Host == "" || u.Scheme != "https" && !isLocalHost(u.Hostname()) {
 		d.fail(at, login, "needs an https URL in api.external_url, because the session cookie is bound to that URL")
 	}
 	if scopes := get[[]string](d, "api.auth.oidc.scopes"); !slices.Contains(scopes, "openid") {
@@ -240,10 +240,10 @@ func (d *document) checkBinding(path string, clusters []Cluster) {
 
 	d.checkClustersExist(path, clusters, d.fail)
 	if get[string](d, path+".role") == string(Viewer) && get[string](d, "api.auth.reading") == Everybody {
-		d.ignore(d.sections[path], path, "has no effect: api.auth.reading is %s", Everybody)
+		d.warnNoEffect(d.sections[path], path, "has no effect: api.auth.reading is %s", Everybody)
 	}
-	d.warnOfSubjects(path + ".users")
-	d.warnOfSubjects(path + ".groups")
+	d.warnDisabledAuthMethods(path + ".users")
+	d.warnDisabledAuthMethods(path + ".groups")
 }
 
 // methodKeys maps each authentication method to the key that enables it. Passwords and certificates are
@@ -255,12 +255,12 @@ var methodKeys = map[string]string{
 	"introspection": "api.auth.introspection.url",
 }
 
-// warnOfSubjects warns about each user or group in a binding that refers to a disabled authentication method.
-func (d *document) warnOfSubjects(path string) {
+// warnDisabledAuthMethods warns about each user or group in a binding that refers to a disabled authentication method.
+func (d *document) warnDisabledAuthMethods(path string) {
 	for i, s := range get[[]string](d, path) {
 		method, _, _ := strings.Cut(s, ":")
 		if key := methodKeys[method]; key != "" && !d.hasValue(key) {
-			d.ignore(d.settings[path].item(i), path, "%s has no effect: it needs %s", Quote(s), key)
+			d.warnNoEffect(d.settings[path].item(i), path, "%s has no effect: it needs %s", Quote(s), key)
 		}
 	}
 }

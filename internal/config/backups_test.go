@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestBackups(t *testing.T) {
+func TestBackupLocationIsResolvedPerCluster(t *testing.T) {
 	dir := t.TempDir()
 	for text, want := range map[string][]Backups{
 		"etcd: {}": {{}},
@@ -38,7 +38,7 @@ func TestBackups(t *testing.T) {
 }
 
 // The maximum age can be set with two keys.
-func TestBackupAge(t *testing.T) {
+func TestBackupMaxAgeSetsSnapshotThreshold(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "c.yml")
 	for text, want := range map[string]float64{
 		"backup: {max_age: 1h}": 3600, "monitoring: {thresholds: {snapshot_max_age_seconds: 2h}}": 7200, "{}": 93600,
@@ -65,7 +65,7 @@ func TestBackupAge(t *testing.T) {
 }
 
 // A pattern that can never match is refused, and not found out when a backup is needed.
-func TestBackupPatterns(t *testing.T) {
+func TestParseLocationRejectsInvalidPatterns(t *testing.T) {
 	for place, valid := range map[string]bool{
 		"/backup/*/etcd-[0-9]*.db": true, "/backup/**/*.db": true, "/backup/{a}": true,
 		"/backup/[a": false, "/backup/*.{db,gz}": false,

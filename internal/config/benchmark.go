@@ -64,14 +64,14 @@ func (f *File) Benchmark() Benchmark {
 	return b
 }
 
-// checkGatewayFiles checks the Pushgateway's password and TLS files, so that errors are reported before a
+// checkPushgatewayFiles checks the Pushgateway's password and TLS files, so that errors are reported before a
 // benchmark runs rather than after it.
-func (d *document) checkGatewayFiles() {
+func (d *document) checkPushgatewayFiles() {
 	const at = "benchmark.pushgateway."
 	for _, name := range []string{"password_file", "ca_file", "cert_file", "key_file"} {
 		d.read(at + name)
 	}
-	d.requires(at, "password_file", "username")
-	d.requires(at, "cert_file", "key_file")
-	d.requires(at, "key_file", "cert_file")
+	d.checkRequiredKeys(at, "password_file", "username")
+	d.checkRequiredKeys(at, "cert_file", "key_file")
+	d.checkRequiredKeys(at, "key_file", "cert_file")
 }

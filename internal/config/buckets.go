@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// objectiveBounds are the bucket bounds of the probe latency histogram, in seconds. The rules choose one of
+// sloBucketBounds are the bucket bounds of the probe latency histogram, in seconds. The rules choose one of
 // these bounds for the latency SLO and record it as etcd_monitor:latency_bound.
-var objectiveBounds = []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5}
+var sloBucketBounds = []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5}
 
 // bucketedLimit describes a limit of the native rules whose alert compares it with the lower bound of a
 // histogram bucket.
@@ -15,14 +15,14 @@ type bucketedLimit struct {
 	alert string
 	// highest is the lower bound of the last finite bucket, in seconds. Each bound is twice the one before it.
 	highest float64
-	// readsMean is true if the alert also fires when the mean reaches the limit.
-	readsMean bool
+	// alsoChecksMean is true if the alert also fires when the mean reaches the limit.
+	alsoChecksMean bool
 }
 
 var bucketedLimits = map[string]bucketedLimit{
-	ThresholdWALFsyncWarning:  {alert: "EtcdServerWALFsyncSlow", highest: 4.096, readsMean: true},
-	ThresholdWALFsyncCritical: {alert: "EtcdServerWALFsyncSlow", highest: 4.096, readsMean: true},
-	ThresholdBackendCommit:    {alert: "EtcdServerBackendCommitSlow", highest: 4.096, readsMean: true},
+	ThresholdWALFsyncWarning:  {alert: "EtcdServerWALFsyncSlow", highest: 4.096, alsoChecksMean: true},
+	ThresholdWALFsyncCritical: {alert: "EtcdServerWALFsyncSlow", highest: 4.096, alsoChecksMean: true},
+	ThresholdBackendCommit:    {alert: "EtcdServerBackendCommitSlow", highest: 4.096, alsoChecksMean: true},
 	LimitPeerRoundTrip:        {alert: "EtcdServerPeerRoundTripSlow", highest: 1.6384},
 	LimitRequestDuration:      {alert: "EtcdServerGRPCRequestsSlow", highest: 4.096},
 }
@@ -40,8 +40,8 @@ func RoundedLimits(f *File) []Warning {
 	}
 
 	for _, cluster := range d.clusterPaths() {
-		path := d.inherited(cluster + ".thresholds.max_latency_ms")
-		add(path, objectiveNote(d.thresholds(cluster).Value(ThresholdMaxLatency)))
+		path := d.effectivePath(cluster + ".thresholds.max_latency_ms")
+		add(path, sloRoundingNote(d.thresholds(cluster).Value(ThresholdMaxLatency)))
 	}
 
 	for _, spec := range nativeLimitSpecs {
@@ -54,21 +54,21 @@ func RoundedLimits(f *File) []Warning {
 	return notes
 }
 
-// objectiveNote explains how the latency SLO rounds limit, which is in seconds. It returns "" if the limit
+// sloRoundingNote explains how the latency SLO rounds limit, which is in seconds. It returns "" if the limit
 // applies exactly.
-func objectiveNote(limit float64) string {
-	next, exact := slices.BinarySearch(objectiveBounds, limit)
+func sloRoundingNote(limit float64) string {
+	next, exact := slices.BinarySearch(sloBucketBounds, limit)
 	if exact {
 		return ""
 	}
-	return actsLike(limit, objectiveBounds[min(next, len(objectiveBounds)-1)], "EtcdLatencySLOBurn")
+	return roundingNote(limit, sloBucketBounds[min(next, len(sloBucketBounds)-1)], "EtcdLatencySLOBurn")
 }
 
 // note explains how the alert rounds limit, which is in seconds. It returns "" if the limit applies exactly.
 func (b bucketedLimit) note(limit float64) string {
 	if limit > b.highest {
 		return fmt.Sprintf("is above %s, the highest value that %s can derive from etcd's histogram buckets, so the alert may never fire",
-			secondsText(b.highest), b.alert)
+			formatSeconds(b.highest), b.alert)
 	}
 
 	bound := b.highest
@@ -79,17 +79,17 @@ func (b bucketedLimit) note(limit float64) string {
 	switch {
 	case bound-limit < 1e-9: // The conversion of a duration to seconds is not exact.
 		return ""
-	case b.readsMean:
-		return actsLike(limit, bound, b.alert) + ", unless the mean reaches the limit too"
+	case b.alsoChecksMean:
+		return roundingNote(limit, bound, b.alert) + ", unless the mean reaches the limit too"
 	}
-	return actsLike(limit, bound, b.alert)
+	return roundingNote(limit, bound, b.alert)
 }
 
-func actsLike(limit, bound float64, alert string) string {
-	return fmt.Sprintf("%s acts like %s (a histogram bucket boundary) in %s", secondsText(limit), secondsText(bound), alert)
+func roundingNote(limit, bound float64, alert string) string {
+	return fmt.Sprintf("%s acts like %s (a histogram bucket boundary) in %s", formatSeconds(limit), formatSeconds(bound), alert)
 }
 
-func secondsText(seconds float64) string {
+func formatSeconds(seconds float64) string {
 	if seconds >= 1 {
 		return fmt.Sprintf("%.10gs", seconds)
 	}

@@ -55,7 +55,7 @@ func TestRoundedLimits(t *testing.T) {
 	}
 }
 
-func TestObjectiveBoundsAreThoseOfTheRules(t *testing.T) {
+func TestSLOBucketBoundsMatchRules(t *testing.T) {
 	text, err := os.ReadFile("../../rules/etcd-monitor.rules.yml")
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestObjectiveBoundsAreThoseOfTheRules(t *testing.T) {
 		}
 	}
 
-	if got := slices.Compact(bounds); !slices.Equal(got, objectiveBounds) {
-		t.Errorf("the rules have the bounds %v, want %v", got, objectiveBounds)
+	if got := slices.Compact(bounds); !slices.Equal(got, sloBucketBounds) {
+		t.Errorf("the rules have the bounds %v, want %v", got, sloBucketBounds)
 	}
 }

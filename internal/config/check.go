@@ -36,7 +36,7 @@ func all(checks ...check) check {
 func within(low, high float64) check {
 	return func(v any) error {
 		if n := number(v); !(n >= low && n <= high) {
-			return fmt.Errorf("is not between %s and %s", show(low), show(high))
+			return fmt.Errorf("is not between %s and %s", formatValue(low), formatValue(high))
 		}
 		return nil
 	}
@@ -68,7 +68,7 @@ func number(v any) float64 {
 func ratio(v any) error {
 	n := v.(float64)
 	if n > 1 && n <= 100 {
-		return fmt.Errorf("is not between 0 and 1 (write %.10g for %s%%)", n/100, show(n))
+		return fmt.Errorf("is not between 0 and 1 (write %.10g for %s%%)", n/100, formatValue(n))
 	}
 	return within(0, 1)(v)
 }
@@ -151,11 +151,11 @@ func clusterName(v any) error {
 	return nil
 }
 
-var domainForm = regexp.MustCompile(`^([a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.)*[a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.?$`)
+var domainPattern = regexp.MustCompile(`^([a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.)*[a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.?$`)
 
 // domain checks a DNS domain name.
 func domain(v any) error {
-	if s := v.(string); s != "" && (len(s) > 253 || !domainForm.MatchString(s)) {
+	if s := v.(string); s != "" && (len(s) > 253 || !domainPattern.MatchString(s)) {
 		return errors.New("is not a domain like etcd.example.com")
 	}
 	return nil
@@ -173,7 +173,7 @@ func webURL(v any) error {
 	u, err := url.Parse(s)
 	switch {
 	case isPlaceholder(s) && (err != nil || u.Hostname() == ""):
-		return errors.New(unfilled)
+		return errors.New(placeholderMessage)
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
 		return errors.New("is not a URL like https://monitor.example.com")
 	case u.User != nil:
@@ -224,7 +224,7 @@ func emailAddress(v any) error {
 	return nil
 }
 
-var labelForm = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
+var labelNamePattern = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
 // reservedLabels are the labels that service discovery sets itself, in addition to the cluster label.
 var reservedLabels = map[string]bool{"member": true, "member_id": true, "instance": true, "job": true, "via": true}
@@ -233,7 +233,7 @@ var reservedLabels = map[string]bool{"member": true, "member_id": true, "instanc
 func labelPairs(v any) error {
 	for l := range v.(map[string]string) {
 		switch {
-		case !labelForm.MatchString(l) || strings.HasPrefix(l, "__"):
+		case !labelNamePattern.MatchString(l) || strings.HasPrefix(l, "__"):
 			return fmt.Errorf("%s is not a valid label name", Quote(l))
 		case reservedLabels[l]:
 			return fmt.Errorf("%s is reserved: service discovery sets this label", Quote(l))

@@ -18,24 +18,24 @@ func (d *document) cluster(path string) Cluster {
 	}
 
 	c.DiscoverMembers = d.boolOrDefault(path+".discover_members", !c.Auth.Enabled())
-	c.Endpoints = d.urls(path+".endpoints", func(e string) (string, error) { return parseOne(e, c.TLS.Enabled) })
-	c.MetricsURLs = d.urls(path+".metrics_urls", metricsURL)
+	c.Endpoints = d.parseURLs(path+".endpoints", func(e string) (string, error) { return parseSingleEndpoint(e, c.TLS.Enabled) })
+	c.MetricsURLs = d.parseURLs(path+".metrics_urls", metricsURL)
 	c.NoMemberMetrics = !d.boolOrDefault(path+".member_metrics", true)
 	c.Thresholds = d.thresholds(path)
 	c.Site.Name = platform.Name(get[string](d, path+".platform"))
 
-	if d.contradicts(path, c) {
+	if d.hasBlockingProblem(path, c) {
 		return c
 	}
 	d.validate(path, c)
-	d.warnOfPlainEndpoints(path, c)
+	d.warnPlaintextEndpoints(path, c)
 	d.checkFiles(path)
 	return c
 }
 
-// urls converts the elements of a list to canonical URLs without duplicates. It warns if
+// parseURLs converts the elements of a list to canonical URLs without duplicates. It warns if
 // two of them are different spellings of the same address.
-func (d *document) urls(path string, parse func(string) (string, error)) []string {
+func (d *document) parseURLs(path string, parse func(string) (string, error)) []string {
 	s := d.settings[path]
 	list, _ := s.value.([]string)
 	var out []string
@@ -51,7 +51,7 @@ func (d *document) urls(path string, parse func(string) (string, error)) []strin
 			continue
 		}
 
-		address := sameAddress(u)
+		address := addressKey(u)
 		if first, twice := before[address]; twice {
 			d.warn(s.item(i), path, "%s is the same address as %s, which is also in the list", Quote(e), Quote(first))
 		} else {
@@ -70,8 +70,8 @@ func (d *document) urls(path string, parse func(string) (string, error)) []strin
 	return out
 }
 
-// warnOfPlainEndpoints warns about plain HTTP endpoints in a cluster for which certificates are configured.
-func (d *document) warnOfPlainEndpoints(path string, c Cluster) {
+// warnPlaintextEndpoints warns about plain HTTP endpoints in a cluster for which certificates are configured.
+func (d *document) warnPlaintextEndpoints(path string, c Cluster) {
 	file := "ca_file"
 	if c.TLS.CAFile == "" {
 		file = "cert_file"
@@ -84,18 +84,18 @@ func (d *document) warnOfPlainEndpoints(path string, c Cluster) {
 		name = at.Name
 	}
 	others := "although other endpoints do"
-	if !slices.ContainsFunc(c.Endpoints, secure) {
+	if !slices.ContainsFunc(c.Endpoints, usesTLS) {
 		others = "although members may advertise https"
 	}
 	for i, e := range c.Endpoints {
-		if !secure(e) {
-			d.ignore(d.settings[path+".endpoints"].item(i), path+".endpoints", "%s does not use TLS, %s: %s is ignored for this endpoint", e, others, name)
+		if !usesTLS(e) {
+			d.warnNoEffect(d.settings[path+".endpoints"].item(i), path+".endpoints", "%s does not use TLS, %s: %s is ignored for this endpoint", e, others, name)
 		}
 	}
 }
 
-// parseOne parses a single endpoint and rejects a comma-separated list.
-func parseOne(e string, secure bool) (string, error) {
+// parseSingleEndpoint parses a single endpoint and rejects a comma-separated list.
+func parseSingleEndpoint(e string, secure bool) (string, error) {
 	list, err := ParseEndpoints([]string{e}, secure)
 	switch {
 	case err != nil:
@@ -108,35 +108,35 @@ func parseOne(e string, secure bool) (string, error) {
 
 // metricsURL parses the URL of a member's metrics, with or without the path /metrics.
 func metricsURL(e string) (string, error) {
-	return parseOne(strings.TrimSuffix(strings.TrimSuffix(e, "/"), "/metrics"), false)
+	return parseSingleEndpoint(strings.TrimSuffix(strings.TrimSuffix(e, "/"), "/metrics"), false)
 }
 
 // thresholds returns the thresholds of the cluster at path in base units, including inherited ones.
 func (d *document) thresholds(path string) Thresholds {
 	t := Thresholds{}
 	for _, l := range thresholdSpecs {
-		if s := d.settings[d.inherited(path+".thresholds."+l.key)]; s.value != nil {
-			t[l.Name] = l.base(number(s.value))
+		if s := d.settings[d.effectivePath(path+".thresholds."+l.key)]; s.value != nil {
+			t[l.Name] = l.toBaseUnit(number(s.value))
 		}
 	}
 	return t
 }
 
-// inherited returns the path of the setting that takes effect for path. It differs from path only for a
+// effectivePath returns the path of the setting that takes effect for path. It differs from path only for a
 // cluster's thresholds. For those, flags and environment variables take precedence, followed by the cluster's
 // own value and then by monitoring.thresholds.
-func (d *document) inherited(path string) string {
+func (d *document) effectivePath(path string) string {
 	_, name, is := strings.Cut(path, ".thresholds.")
 	shared := "monitoring.thresholds." + name
-	if all, ok := d.settings[shared]; is && ok && (!d.given(path) || all.origin.Source > InFile) {
+	if all, ok := d.settings[shared]; is && ok && (!d.isExplicit(path) || all.origin.Source > InFile) {
 		return shared
 	}
 	return path
 }
 
-// contradicts reports whether the cluster has a problem that would cause misleading
+// hasBlockingProblem reports whether the cluster has a problem that would cause misleading
 // errors in further checks.
-func (d *document) contradicts(path string, c Cluster) bool {
+func (d *document) hasBlockingProblem(path string, c Cluster) bool {
 	if len(c.Endpoints) == 0 && (len(get[[]string](d, path+".endpoints")) > 0 || d.hasProblem(path+".endpoints")) {
 		return true
 	}

@@ -13,7 +13,7 @@ import (
 // or its type is not T. Both are programming errors that no input can cause.
 func get[T any](d *document, path string) T {
 	value := d.settings[path].value
-	if value == nil && d.rows[listIndex.ReplaceAllLiteralString(path, "[]")] == nil {
+	if value == nil && d.keysByPath[listIndex.ReplaceAllLiteralString(path, "[]")] == nil {
 		panic("config: there is no key " + path)
 	}
 
@@ -46,7 +46,7 @@ func (d *document) fill(section reflect.Value, path string) {
 		case option == "file":
 			to.SetString(d.filename(key))
 		case option == "absolute":
-			to.SetString(d.absolute(key))
+			to.SetString(d.absolutePath(key))
 		case d.settings[key].value != nil:
 			to.Set(reflect.ValueOf(cloned(d.settings[key].value)).Convert(to.Type()))
 		}

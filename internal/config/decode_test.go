@@ -7,7 +7,7 @@ import (
 )
 
 // Every tag names a key of the table, whose values fit into the field.
-func TestTagsNameKeys(t *testing.T) {
+func TestStructTagsMatchKeyTable(t *testing.T) {
 	holds := map[*kind][]any{
 		kindText: {"", Role("")}, kindFile: {""}, kindWord: {""}, kindSecret: {Secret("")}, kindBool: {false},
 		kindInt: {0, int64(0), 0.0}, kindNumber: {0.0}, kindSize: {int64(0)}, kindDuration: {day},

@@ -167,11 +167,11 @@ var documentedTypes = map[string]string{
 
 // document is a row of the document.
 func (k *key) document() []string {
-	def := k.derived
+	def := k.derivedDefault
 	if k.def != "" {
 		def = k.def
 		if v, err := k.kind.parse(k.def); err == nil {
-			def = show(v)
+			def = formatValue(v)
 		}
 		def = "`" + def + "`"
 	}
@@ -183,7 +183,7 @@ func (k *key) document() []string {
 	switch {
 	case k.kind == kindSection || k.kind == kindSectionList:
 		def = ""
-	case k.atStart:
+	case k.needsRestart:
 		doc += " *Requires a restart.*"
 	}
 	row := []string{"`" + k.path + "`", cmp.Or(documentedTypes[k.kind.name], k.kind.name), def, flag, doc}
@@ -194,7 +194,7 @@ func (k *key) document() []string {
 }
 
 // Each key belongs to one chapter.
-func TestChapters(t *testing.T) {
+func TestEveryKeyIsInOneDocChapter(t *testing.T) {
 	for _, k := range keys {
 		n := 0
 		for _, c := range chapters {

@@ -85,7 +85,7 @@ func parseEndpoint(e string, secure bool) (string, error) {
 	}
 
 	raw := e
-	if address, port := withoutBrackets(e); address != "" {
+	if address, port := splitUnbracketedIPv6(e); address != "" {
 		return "", fmt.Errorf("endpoint %s: an IPv6 address must be in brackets, such as [%s]:%s",
 			Quote(raw), strings.ReplaceAll(address, "%", "%25"), port)
 	}
@@ -126,10 +126,10 @@ func parseEndpoint(e string, secure bool) (string, error) {
 	return u.Scheme + "://" + net.JoinHostPort(host, strconv.FormatUint(port, 10)), nil
 }
 
-// withoutBrackets splits an endpoint whose IPv6 address lacks brackets into address and port. It returns
+// splitUnbracketedIPv6 splits an endpoint whose IPv6 address lacks brackets into address and port. It returns
 // empty strings for any other endpoint. The last group is ambiguous: it is treated as the port if it is a
 // well-known etcd port or if the address would otherwise have too many groups.
-func withoutBrackets(e string) (address, port string) {
+func splitUnbracketedIPv6(e string) (address, port string) {
 	if _, rest, ok := strings.Cut(e, "://"); ok {
 		e = rest
 	}
@@ -161,17 +161,17 @@ func canonicalHost(host string) (canonical string, ok bool) {
 	})
 }
 
-// sameAddress returns a map key that is equal for canonical URLs with the same host and port, even if they
+// addressKey returns a map key that is equal for canonical URLs with the same host and port, even if they
 // are spelled differently. It treats localhost, 127.0.0.1 and ::1 as the same host, and ignores a trailing
 // dot.
-func sameAddress(canonical string) string {
+func addressKey(canonical string) string {
 	_, address, _ := strings.Cut(canonical, "://")
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return address
 	}
 	host = strings.TrimSuffix(host, ".")
-	if localHost(host) {
+	if isLocalHost(host) {
 		host = "localhost"
 	}
 	return net.JoinHostPort(host, port)

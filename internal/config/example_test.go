@@ -28,9 +28,9 @@ func installed(t *testing.T, name string) string {
 	return file
 }
 
-// TestExample: the example in the root directory loads without warnings, and its
+// TestExampleFileMatchesDefaults: the example in the root directory loads without warnings, and its
 // values are the defaults.
-func TestExample(t *testing.T) {
+func TestExampleFileMatchesDefaults(t *testing.T) {
 	f, warnings, err := Load(installed(t, example), Overrides{})
 	if err != nil || len(warnings) > 0 {
 		t.Fatalf("%v\n%v", err, warnings)

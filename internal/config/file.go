@@ -21,10 +21,10 @@ type File struct {
 }
 
 type content struct {
-	doc      *document
-	clusters []Cluster
-	sum      [sha256.Size]byte // checksum of the file
-	found    bool              // WithClusters has replaced the configured clusters
+	doc              *document
+	clusters         []Cluster
+	sum              [sha256.Size]byte // checksum of the file
+	clustersReplaced bool              // WithClusters has replaced the configured clusters
 }
 
 // String describes the configuration without revealing its content.
@@ -162,8 +162,8 @@ func (f *File) Values() []Value {
 	d := f.c.doc
 	var list []Value
 	d.visit(root, "", func(path string) {
-		if s := d.settings[d.inherited(path)]; s.value != nil {
-			list = append(list, Value{Key: path, Text: show(s.value), Origin: s.origin})
+		if s := d.settings[d.effectivePath(path)]; s.value != nil {
+			list = append(list, Value{Key: path, Text: formatValue(s.value), Origin: s.origin})
 		}
 	})
 	return list
@@ -177,7 +177,7 @@ func (d *document) visit(n *node, path string, do func(path string)) {
 	}
 	sections := []string{path}
 	if n.repeated() {
-		sections = d.elements(path)
+		sections = d.elementPaths(path)
 	}
 	for _, section := range sections {
 		for _, name := range n.order {
@@ -189,18 +189,18 @@ func (d *document) visit(n *node, path string, do func(path string)) {
 	}
 }
 
-// NamesEndpoints reports whether the endpoints were specified by a flag, an environment variable, the file or
+// HasExplicitEndpoints reports whether the endpoints were specified by a flag, an environment variable, the file or
 // WithClusters, rather than left at their default.
-func (f *File) NamesEndpoints() bool {
+func (f *File) HasExplicitEndpoints() bool {
 	d := f.c.doc
 	given := func(key string) bool { return d.settings["etcd."+key].origin.Source > Default }
-	return f.c.found || d.hasClusterList() || given("endpoints") || given("dns_srv") || given("file")
+	return f.c.clustersReplaced || d.hasClusterList() || given("endpoints") || given("dns_srv") || given("file")
 }
 
 // WithClusters returns a copy of the configuration with its clusters replaced, for example by clusters that
 // were discovered on this host.
 func (f *File) WithClusters(clusters []Cluster) *File {
 	replaced := *f.c
-	replaced.clusters, replaced.found = clusters, true
+	replaced.clusters, replaced.clustersReplaced = clusters, true
 	return &File{&replaced}
 }

@@ -72,7 +72,7 @@ func (d *document) read(key string) ([]byte, bool) {
 		return nil, false
 	}
 	if longest == textfile.MaxSecret && isPlaceholder(string(data)) {
-		d.failFile(key, unfilled)
+		d.failFile(key, placeholderMessage)
 		return nil, false
 	}
 	d.checkPermissions(d.settings[key].origin, key, name, secret)

@@ -38,9 +38,9 @@ func pair(t *testing.T, name string, until time.Time) (cert, key string) {
 		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 }
 
-// TestFiles: the files of a cluster are read relative to the configuration
+// TestLoadValidatesClusterFiles: the files of a cluster are read relative to the configuration
 // file, and each unusable one is reported.
-func TestFiles(t *testing.T) {
+func TestLoadValidatesClusterFiles(t *testing.T) {
 	cert, key := pair(t, "monitor", time.Now().Add(time.Hour))
 	old, oldKey := pair(t, "old", time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC))
 	dir := t.TempDir()
@@ -154,7 +154,7 @@ func TestParseTargets(t *testing.T) {
 		"- targets: [1]":               `t.yml:1:13: [0].targets[0]: expected a string, got "1" without quotes`,
 		"- targets: ['http://u:p@a']":  "endpoints must not contain a user name or password",
 		"- {targets: [a:1], x: 1}":     "t.yml:1:20: [0].x: unknown key",
-		"- {targets: &a [a:1]}\n- *a":  noAliases,
+		"- {targets: &a [a:1]}\n- *a":  noAliasesMessage,
 		"- {targets: [a:1]}\n---\n[]":  "t.yml:2:1: a second document",
 		strings.Repeat("x", MaxFile+1): "larger than 1 MiB",
 	} {
@@ -164,7 +164,7 @@ func TestParseTargets(t *testing.T) {
 	}
 }
 
-func TestNullInTargets(t *testing.T) {
+func TestParseTargetsIgnoresNulls(t *testing.T) {
 	for _, text := range []string{
 		`[{"targets": ["a:1"], "labels": null}]`,
 		`[{"targets": ["a:1"], "labels": {"zone": null}}]`,

@@ -2,8 +2,8 @@ package config
 
 import "testing"
 
-func TestGetRejectsAWrongPathOrType(t *testing.T) {
-	d := &document{rows: byPath, settings: map[string]setting{"default_cluster": {value: "east"}}}
+func TestGetPanicsOnWrongPathOrType(t *testing.T) {
+	d := &document{keysByPath: byPath, settings: map[string]setting{"default_cluster": {value: "east"}}}
 	if set, unset := get[string](d, "default_cluster"), get[string](d, "clusters[12].name"); set != "east" || unset != "" {
 		t.Errorf("got %q and %q, want east and nothing", set, unset)
 	}

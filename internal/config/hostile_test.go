@@ -12,8 +12,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// TestNoConfiguration: files that are not a configuration cause a single error.
-func TestNoConfiguration(t *testing.T) {
+// TestLoadRejectsMalformedFiles: files that are not a configuration cause a single error.
+func TestLoadRejectsMalformedFiles(t *testing.T) {
 	const good = "clusters:\n  - name: a\n    endpoints: [a:1]\n    tls: {ca_file: \"ca.pem\"}\n"
 	for _, tt := range []struct{ name, text, want string }{
 		{"nothing", "", "monitor.yml:1:1: the file is empty"},
@@ -28,11 +28,11 @@ func TestNoConfiguration(t *testing.T) {
 		{"a no-break space", "api:\n  host:\u00a0a\n  port: 1\n", "line 2, column 8: U+00A0 looks like a space"},
 		{"an open list", "clusters: [{name: a}\n", "invalid YAML: "},
 		{"an open quote", "api: {host: \"a\n\n\n", "invalid YAML: "},
-		{"an unknown alias", "api: *x\n", noAliases},
-		{"an alias", "api: &x {port: 1}\nlogging: *x\n", noAliases},
-		{"an alias at the top", "*x\n", noAliases},
-		{"an anchor", "api: {host: &x y}\n", noAliases},
-		{"a merge", "api: &x {port: 1}\nlogging: {<<: *x}\n", noAliases},
+		{"an unknown alias", "api: *x\n", noAliasesMessage},
+		{"an alias", "api: &x {port: 1}\nlogging: *x\n", noAliasesMessage},
+		{"an alias at the top", "*x\n", noAliasesMessage},
+		{"an anchor", "api: {host: &x y}\n", noAliasesMessage},
+		{"a merge", "api: &x {port: 1}\nlogging: {<<: *x}\n", noAliasesMessage},
 		{"a tag", "api: !!python/object {port: 1}\n", "expected a mapping, got a value with a tag"},
 		{"invalid UTF-8", "api: {host: a}\nlogging: {level: \xff}\n", "monitor.yml:2:18: invalid UTF-8"},
 		{"a NUL", "api: {host: a\x00b}\n", "invalid YAML: "},
@@ -44,7 +44,7 @@ func TestNoConfiguration(t *testing.T) {
 		{"a no-break space before the last value", "etcd:\n  name:\u00a0a\n", "monitor.yml:2:8: U+00A0 looks like a space"},
 		{"too deep", "api: " + strings.Repeat("[", 200_000), "monitor.yml: "},
 		{"a bomb", "a: &a [x,x]\n" + strings.Repeat("b: [*a,*a,*a,*a,*a,*a,*a,*a]\n", 100), "unknown key"},
-		{"a bomb in a known key", "etcd:\n  endpoints: &a [x,x]\n  metrics_urls: [*a,*a,*a]\n", noAliases},
+		{"a bomb in a known key", "etcd:\n  endpoints: &a [x,x]\n  metrics_urls: [*a,*a,*a]\n", noAliasesMessage},
 		{"a megabyte of nothing", strings.Repeat("\n", MaxFile+1), "larger than 1 MiB"},
 		{"too many values", "api: [" + strings.Repeat("a,", 60_000) + "]\n", "has too many entries"},
 		{"too many clusters", "clusters:\n" + strings.Repeat("- {name: a, endpoints: [a:1]}\n", 1001), "too many elements: found 1001, but the maximum is 1000"},
@@ -100,9 +100,9 @@ func hostile() map[string]string {
 	}
 }
 
-// TestHostileFilesAreCheap: hostile files take a bounded amount of memory and
+// TestHostileFilesUseBoundedMemory: hostile files take a bounded amount of memory and
 // cause short errors. The benchmark below measures the time.
-func TestHostileFilesAreCheap(t *testing.T) {
+func TestHostileFilesUseBoundedMemory(t *testing.T) {
 	for name, text := range hostile() {
 		t.Run(name, func(t *testing.T) {
 			var before, after runtime.MemStats

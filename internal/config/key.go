@@ -12,18 +12,18 @@ type key struct {
 	path string // dotted path; "[]" after a name stands for each element of a list
 	kind *kind
 	def  string // default value, written as it would be in a flag
-	// derived documents a default that depends on other settings.
-	derived string
-	check   check
+	// derivedDefault documents a default that depends on other settings.
+	derivedDefault string
+	check          check
 	// needs is the precondition for the key to have an effect, or nil if there is none. For a section, it
 	// applies to every key in the section.
-	needs need
+	needs precondition
 	// flag is the name of the corresponding flag, without leading dashes. The name of the environment
 	// variable is derived from it. etcdctl is the corresponding ETCDCTL_* environment variable.
 	flag, etcdctl string
-	// atStart means that a change takes effect only after a restart, not after a reload.
-	atStart bool
-	doc     string
+	// needsRestart means that a change takes effect only after a restart, not after a reload.
+	needsRestart bool
+	doc          string
 }
 
 // env returns the name of the key's environment variable, or "" if the key has no flag.
@@ -31,10 +31,10 @@ func (k *key) env() string {
 	if k.flag == "" {
 		return ""
 	}
-	return "ETCD_MONITOR_" + strings.ToUpper(underscores.Replace(k.flag))
+	return "ETCD_MONITOR_" + strings.ToUpper(envNameReplacer.Replace(k.flag))
 }
 
-var underscores = strings.NewReplacer("-", "_", ".", "_")
+var envNameReplacer = strings.NewReplacer("-", "_", ".", "_")
 
 // node is a node in the tree of keys.
 type node struct {
@@ -69,15 +69,15 @@ func buildKeys() []*key {
 
 	add("", []key{{path: "etcd", kind: kindSection, doc: "The cluster to monitor. Cannot be combined with `clusters`."}})
 	add("etcd.", clusterKeys)
-	add("etcd.thresholds.", withExportNeeds(ownThresholds()))
+	add("etcd.thresholds.", withExportPreconditions(clusterThresholdKeys()))
 	add("", []key{{path: "clusters", kind: kindSectionList, doc: "The clusters to monitor, if there are several. Cannot be combined with `etcd`."}})
 	add("clusters[].", withoutFlags(clusterKeys))
-	add("clusters[].thresholds.", withExportNeeds(ownThresholds()))
+	add("clusters[].thresholds.", withExportPreconditions(clusterThresholdKeys()))
 
 	add("", apiKeys)
 	add("", authKeys)
 	add("", serveKeys)
-	add("monitoring.thresholds.", withExportNeeds(thresholdKeys()))
+	add("monitoring.thresholds.", withExportPreconditions(thresholdKeys()))
 	add("", prometheusKeys)
 	add(nativeLimits+".", nativeLimitKeys())
 	add("", alertKeys)
@@ -154,7 +154,7 @@ var flags = sync.OnceValue(func() []Flag {
 	for _, k := range keys {
 		if k.flag != "" {
 			all = append(all, Flag{
-				Name: k.flag, Key: k.path, Variable: k.env(), Default: k.def, Derived: k.derived,
+				Name: k.flag, Key: k.path, Variable: k.env(), Default: k.def, Derived: k.derivedDefault,
 				Help: k.help(), Switch: k.kind == kindBool,
 			})
 		}

@@ -7,9 +7,9 @@ import "time"
 // for Alertmanager.
 var alertKeys = []key{
 	{path: "alertmanager", kind: kindSection, doc: "The Alertmanager that handles the alerts."},
-	{path: "alertmanager.urls", kind: kindList, check: each(webURL), atStart: true, doc: "URL of the Alertmanager, or of each instance if it is replicated. The API reads alerts and silences from it. If not set, the API only shows the alerts that Alertmanager sends to the webhook."},
+	{path: "alertmanager.urls", kind: kindList, check: each(webURL), needsRestart: true, doc: "URL of the Alertmanager, or of each instance if it is replicated. The API reads alerts and silences from it. If not set, the API only shows the alerts that Alertmanager sends to the webhook."},
 	{
-		path: "alertmanager.webhook_token_file", kind: kindFile, atStart: true,
+		path: "alertmanager.webhook_token_file", kind: kindFile, needsRestart: true,
 		doc: "File containing the bearer token that Alertmanager must send to `/api/v1/alerts/webhook`. It is read for each request. " +
 			"If there is neither a token nor authentication on the listener, alerts are accepted only from this host.",
 	},
@@ -24,14 +24,14 @@ var alertKeys = []key{
 		doc: "Minimum time between two notifications about the same group of alerts. " +
 			"If not set, critical alerts use `1m` so that a second outage opens a new incident.",
 	},
-	{path: "alerts.repeat_interval", kind: kindDuration, derived: "1h, 12h and 24h by severity", check: durationWithin(time.Minute, 30*day), doc: "How often a notification is repeated while the alert keeps firing."},
+	{path: "alerts.repeat_interval", kind: kindDuration, derivedDefault: "1h, 12h and 24h by severity", check: durationWithin(time.Minute, 30*day), doc: "How often a notification is repeated while the alert keeps firing."},
 	{
 		path: "alerts.watchdog_url_file", kind: kindText,
 		doc: "File containing the URL of a dead man's switch: an external service that Alertmanager calls every five minutes and that " +
 			"raises an alarm when the calls stop. If not set, these calls go to the `alerts.webhook` channel, provided that it is enabled. " +
 			"This is a path on the Alertmanager host. Requires Alertmanager 0.26.",
 	},
-	{path: "alerts.email", kind: kindSection, needs: decided("enabled", on("enabled")), doc: "Email notifications."},
+	{path: "alerts.email", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Email notifications."},
 	{path: "alerts.email.enabled", kind: kindBool, def: "false", doc: "Send alerts by email."},
 	{path: "alerts.email.smtp_server", kind: kindText, doc: "Host name of the SMTP server."},
 	{path: "alerts.email.smtp_port", kind: kindInt, def: "587", check: within(1, 65535), doc: "Port of the SMTP server."},
@@ -45,7 +45,7 @@ var alertKeys = []key{
 			"Before Alertmanager 0.27, the file must not end with a newline.",
 	},
 	{path: "alerts.email.require_tls", kind: kindBool, def: "true", doc: "Require TLS. If false, email may be sent unencrypted."},
-	{path: "alerts.slack", kind: kindSection, needs: decided("enabled", on("enabled")), doc: "Slack notifications."},
+	{path: "alerts.slack", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Slack notifications."},
 	{path: "alerts.slack.enabled", kind: kindBool, def: "false", doc: "Send alerts to Slack."},
 	{path: "alerts.slack.webhook_url", kind: kindSecret, check: webURL, doc: "URL of the incoming webhook."},
 	{
@@ -59,20 +59,20 @@ var alertKeys = []key{
 	},
 	{path: "alerts.slack.username", kind: kindText, def: "etcd-monitor", doc: "Sender name to show."},
 	{path: "alerts.slack.icon_emoji", kind: kindText, doc: "Emoji to show as the sender's icon."},
-	{path: "alerts.pagerduty", kind: kindSection, needs: decided("enabled", on("enabled")), doc: "PagerDuty notifications."},
+	{path: "alerts.pagerduty", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "PagerDuty notifications."},
 	{path: "alerts.pagerduty.enabled", kind: kindBool, def: "false", doc: "Send alerts to PagerDuty."},
 	{path: "alerts.pagerduty.integration_key", kind: kindSecret, doc: "Integration key of an Events API v2 integration."},
 	{
 		path: "alerts.pagerduty.integration_key_file", kind: kindText,
 		doc: "File containing the key, instead of `integration_key`. This is a path on the Alertmanager host.",
 	},
-	{path: "alerts.webhook", kind: kindSection, needs: decided("enabled", on("enabled")), doc: "Notifications to any HTTP endpoint."},
+	{path: "alerts.webhook", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Notifications to any HTTP endpoint."},
 	{path: "alerts.webhook.enabled", kind: kindBool, def: "false", doc: "Send alerts to the webhook. Requires Alertmanager 0.26."},
 	{path: "alerts.webhook.url", kind: kindSecret, check: webURL, doc: "URL of the webhook. It may contain a token."},
 	{path: "alerts.webhook.headers", kind: kindSecrets, doc: "HTTP headers to send. Headers other than `Authorization` require Alertmanager 0.28."},
 	{path: "alerts.console", kind: kindSection, doc: "Alerts in etcd-monitor's log."},
 	{
-		path: "alerts.console.enabled", kind: kindBool, def: "true", atStart: true,
+		path: "alerts.console.enabled", kind: kindBool, def: "true", needsRestart: true,
 		doc: "Log an alert when it starts firing and when it is resolved. Alertmanager must be configured to send its alerts to the exporter.",
 	},
 	{path: "alerts.routes", kind: kindSection, doc: "Channels for each severity. By default, critical alerts go to all channels, and warnings to all but PagerDuty. Informational alerts go to email (or to Slack, if email is off), the webhook and the console. Only enabled channels are used."},

@@ -6,29 +6,29 @@ import "time"
 var benchmarkKeys = []key{
 	{path: "benchmark", kind: kindSection, doc: "Benchmarks, which write to etcd."},
 	{path: "benchmark.enabled", kind: kindBool, def: "false", flag: "benchmark-enabled", doc: "Run scheduled benchmarks in `serve`, one cluster at a time. They write to etcd."},
-	{path: "benchmark.interval", kind: kindDuration, def: "1h", check: durationWithin(time.Minute, 30*day), flag: "benchmark-interval", needs: on("enabled"), doc: "Time between scheduled benchmarks. The first one starts after one interval."},
+	{path: "benchmark.interval", kind: kindDuration, def: "1h", check: durationWithin(time.Minute, 30*day), flag: "benchmark-interval", needs: requireTrue("enabled"), doc: "Time between scheduled benchmarks. The first one starts after one interval."},
 	{path: "benchmark.pushgateway", kind: kindSection, doc: "Pushgateway for the results."},
 	{path: "benchmark.pushgateway.url", kind: kindText, check: webURL, doc: "URL of the Pushgateway. If empty, results are not pushed."},
 	{path: "benchmark.pushgateway.job", kind: kindText, def: "etcd-monitor-benchmark", check: notEmpty, doc: "Value of the `job` label."},
-	{path: "benchmark.pushgateway.username", kind: kindText, needs: with("url"), doc: "User name for basic authentication."},
+	{path: "benchmark.pushgateway.username", kind: kindText, needs: requireAnyOf("url"), doc: "User name for basic authentication."},
 	{
-		path: "benchmark.pushgateway.password_file", kind: kindFile, needs: with("url"),
+		path: "benchmark.pushgateway.password_file", kind: kindFile, needs: requireAnyOf("url"),
 		doc: "File containing the password for basic authentication.",
 	},
 	{
-		path: "benchmark.pushgateway.ca_file", kind: kindFile, needs: every(with("url"), unlessScheme("url", "http"), off("insecure_skip_verify")),
+		path: "benchmark.pushgateway.ca_file", kind: kindFile, needs: requireAll(requireAnyOf("url"), requireSchemeNot("url", "http"), requireFalse("insecure_skip_verify")),
 		doc: "File containing the CA certificates used to verify the Pushgateway. Default: the system's CAs.",
 	},
 	{
-		path: "benchmark.pushgateway.cert_file", kind: kindFile, needs: every(with("url"), unlessScheme("url", "http")),
+		path: "benchmark.pushgateway.cert_file", kind: kindFile, needs: requireAll(requireAnyOf("url"), requireSchemeNot("url", "http")),
 		doc: "File containing the client certificate.",
 	},
 	{
-		path: "benchmark.pushgateway.key_file", kind: kindFile, needs: every(with("url"), unlessScheme("url", "http")),
+		path: "benchmark.pushgateway.key_file", kind: kindFile, needs: requireAll(requireAnyOf("url"), requireSchemeNot("url", "http")),
 		doc: "File containing the client certificate's private key.",
 	},
 	{
-		path: "benchmark.pushgateway.insecure_skip_verify", kind: kindBool, def: "false", needs: every(with("url"), unlessScheme("url", "http")),
+		path: "benchmark.pushgateway.insecure_skip_verify", kind: kindBool, def: "false", needs: requireAll(requireAnyOf("url"), requireSchemeNot("url", "http")),
 		doc: "Do not verify the Pushgateway's certificate.",
 	},
 	{path: "benchmark.default", kind: kindSection, doc: "Default benchmark settings."},
@@ -44,7 +44,7 @@ var benchmarkKeys = []key{
 		doc: "Key size in bytes. It must be large enough for the prefix and a six-digit number.",
 	},
 	{path: "benchmark.default.value_size", kind: kindInt, def: "256", check: within(0, 10<<20), doc: "Value size in bytes."},
-	{path: "benchmark.default.total_operations", kind: kindInt, def: "10000", check: within(1, 1e9), flag: "benchmark-ops", needs: without("duration"), doc: "Number of operations."},
+	{path: "benchmark.default.total_operations", kind: kindInt, def: "10000", check: within(1, 1e9), flag: "benchmark-ops", needs: requireUnset("duration"), doc: "Number of operations."},
 	{
 		path: "benchmark.default.duration", kind: kindDuration, def: "0s", check: durationWithin(0, 7*day),
 		doc: "Run for this long instead of for a fixed number of operations; 0s to use `total_operations`.",
@@ -62,10 +62,10 @@ var benchmarkKeys = []key{
 	{path: "benchmark.slo.read_throughput", kind: kindNumber, def: "40000", check: within(0, 1e9), doc: "Minimum reads per second."},
 	{path: "benchmark.slo.write_throughput", kind: kindNumber, def: "20000", check: within(0, 1e9), doc: "Minimum writes per second."},
 	{path: "benchmark.slo.p99_latency_ms", kind: kindNumber, def: "100", check: within(0, 1e6), doc: "Maximum 99th percentile latency in milliseconds."},
-	{path: "benchmark.slo.max_error_rate", kind: kindNumber, def: "0", check: ratio, needs: on("enforce"), doc: "Maximum fraction of failed operations, from 0 to 1."},
+	{path: "benchmark.slo.max_error_rate", kind: kindNumber, def: "0", check: ratio, needs: requireTrue("enforce"), doc: "Maximum fraction of failed operations, from 0 to 1."},
 	{path: "benchmark.slo.enforce", kind: kindBool, def: "false", doc: "Fail the benchmark if it misses an objective. Otherwise the objectives are only reported."},
 	{
-		path: "benchmark.max_api_operations", kind: kindInt, def: "100000", check: within(1, 1e9), atStart: true, needs: on("api.enable_admin"),
+		path: "benchmark.max_api_operations", kind: kindInt, def: "100000", check: within(1, 1e9), needsRestart: true, needs: requireTrue("api.enable_admin"),
 		doc: "Maximum number of operations in a benchmark started through the API.",
 	},
 }

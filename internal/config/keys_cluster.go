@@ -43,7 +43,7 @@ var clusterKeys = []key{
 	},
 	{path: "dial_timeout", kind: kindDuration, def: "5s", check: durationWithin(10*time.Millisecond, time.Minute), flag: "dial-timeout", doc: "Timeout for establishing a connection."},
 	{
-		path: "discover_members", kind: kindBool, derived: "true; false with a password", flag: "discover-members",
+		path: "discover_members", kind: kindBool, derivedDefault: "true; false with a password", flag: "discover-members",
 		doc: "Also monitor members that are not listed as endpoints, using the client URLs that they advertise.",
 	},
 	{
@@ -52,8 +52,8 @@ var clusterKeys = []key{
 	},
 	{path: "tls", kind: kindSection, doc: "TLS for connections to etcd. The files are read again for each handshake, so renewed certificates are picked up."},
 	{
-		path: "tls.enabled", kind: kindBool, derived: "true if any other `tls` key is set",
-		needs: encrypted,
+		path: "tls.enabled", kind: kindBool, derivedDefault: "true if any other `tls` key is set",
+		needs: requireTLSEndpoint,
 		doc:   "Use https for endpoints without a scheme. If false, the other `tls` keys are ignored.",
 	},
 	{
@@ -63,10 +63,10 @@ var clusterKeys = []key{
 	{path: "tls.cert_file", kind: kindFile, flag: "cert", etcdctl: "ETCDCTL_CERT", doc: "File containing the client certificate."},
 	{path: "tls.key_file", kind: kindFile, flag: "key", etcdctl: "ETCDCTL_KEY", doc: "File containing the client certificate's private key."},
 	{
-		path: "tls.server_name", kind: kindText, check: domain, flag: "tls-server-name", needs: encrypted,
+		path: "tls.server_name", kind: kindText, check: domain, flag: "tls-server-name", needs: requireTLSEndpoint,
 		doc: "Name to expect in etcd's certificate, instead of the endpoint's host name.",
 	},
-	{path: "tls.insecure_skip_verify", kind: kindBool, def: "false", flag: "insecure-skip-tls-verify", needs: encrypted, doc: "Do not verify etcd's certificate."},
+	{path: "tls.insecure_skip_verify", kind: kindBool, def: "false", flag: "insecure-skip-tls-verify", needs: requireTLSEndpoint, doc: "Do not verify etcd's certificate."},
 	{
 		path: "auth", kind: kindSection,
 		doc: "Authentication with user name and password. " +
@@ -76,28 +76,28 @@ var clusterKeys = []key{
 	{path: "auth.username", kind: kindText, flag: "username", etcdctl: "ETCDCTL_USER", doc: "User name for etcd."},
 	{path: "auth.password_file", kind: kindFile, flag: "password-file", doc: "File containing the password. It is read again for each login."},
 	{path: "auth.password", kind: kindSecret, etcdctl: "ETCDCTL_PASSWORD", doc: "Password. Prefer `password_file`."},
-	{path: "operations", kind: kindSection, needs: on("enabled"), doc: "Separate credentials for API requests that modify the cluster. Without this section, such requests are rejected."},
+	{path: "operations", kind: kindSection, needs: requireTrue("enabled"), doc: "Separate credentials for API requests that modify the cluster. Without this section, such requests are rejected."},
 	{
-		path: "operations.enabled", kind: kindBool, derived: "true if any other `operations` key is set",
+		path: "operations.enabled", kind: kindBool, derivedDefault: "true if any other `operations` key is set",
 		doc: "Allow API requests that modify the cluster. If etcd does not require authentication, this is the only key you need to set.",
 	},
-	{path: "operations.cert_file", kind: kindFile, needs: encrypted, doc: "File containing the client certificate."},
-	{path: "operations.key_file", kind: kindFile, needs: encrypted, doc: "File containing the client certificate's private key."},
+	{path: "operations.cert_file", kind: kindFile, needs: requireTLSEndpoint, doc: "File containing the client certificate."},
+	{path: "operations.key_file", kind: kindFile, needs: requireTLSEndpoint, doc: "File containing the client certificate's private key."},
 	{path: "operations.username", kind: kindText, doc: "User name for etcd."},
 	{path: "operations.password_file", kind: kindFile, doc: "File containing the password."},
 	{
-		path: "backups", kind: kindLocation, derived: "`backup.directory`",
+		path: "backups", kind: kindLocation, derivedDefault: "`backup.directory`",
 		doc: "Location of the cluster's backups, which can come from any tool: a directory, a pattern like `/backups/east-*`, " +
 			"or an address in an object store like `s3://bucket/east`. It is checked every minute.",
 	},
 	{path: "thresholds", kind: kindSection, doc: "Thresholds for this cluster. They override `monitoring.thresholds` and have the same keys."},
 }
 
-// ownThresholds returns the keys of the per-cluster thresholds. These keys have no defaults and no flags,
+// clusterThresholdKeys returns the keys of the per-cluster thresholds. These keys have no defaults and no flags,
 // because a threshold flag applies to all clusters.
-func ownThresholds() []key {
+func clusterThresholdKeys() []key {
 	return mapped(thresholdSpecs, func(l thresholdSpec) key {
-		return key{path: l.key, kind: l.kind, derived: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
+		return key{path: l.key, kind: l.kind, derivedDefault: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
 	})
 }
 

@@ -6,9 +6,9 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// replaced maps obsolete keys to their replacements. Released versions accept these keys without using them,
+// replacedKeys maps obsolete keys to their replacements. Released versions accept these keys without using them,
 // so they cause only a warning and have no effect.
-var replaced = map[string]string{
+var replacedKeys = map[string]string{
 	"api.auth.mode":            "the keys of each authentication method, such as api.auth.oidc.issuer_url",
 	"api.auth.protect_metrics": "api.auth.reading",
 	"api.auth.oauth2":          "api.auth.oidc or api.auth.introspection",
@@ -21,18 +21,18 @@ var replaced = map[string]string{
 	"api.auth.jwt.leeway":      "api.auth.leeway",
 }
 
-// unused reports whether the key at path is obsolete and must be skipped. If so, it records a warning, or an
+// skipObsoleteKey reports whether the key at path is obsolete and must be skipped. If so, it records a warning, or an
 // error for an unsupported api.auth.mode. The node v is the key's value, and section is the mapping that
 // contains the key.
-func (d *document) unused(section *yaml.Node, path string, v *yaml.Node, at Origin) bool {
-	instead, old := replaced[path]
+func (d *document) skipObsoleteKey(section *yaml.Node, path string, v *yaml.Node, at Origin) bool {
+	instead, old := replacedKeys[path]
 	switch {
 	case path == "api.auth.mode" && v.Value != "none": // ignoring another mode would leave the server unprotected
 		d.fail(at, path, "no longer supports any value but \"none\": use %s", instead)
 	case old:
-		d.ignore(at, path, "has no effect: use %s", instead)
+		d.warnNoEffect(at, path, "has no effect: use %s", instead)
 	case path == "api.auth.jwt" && slices.ContainsFunc(section.Content, func(n *yaml.Node) bool { return n.Value == "mode" }):
-		d.ignore(at, path, "has no effect while api.auth.mode is set: remove api.auth.mode")
+		d.warnNoEffect(at, path, "has no effect while api.auth.mode is set: remove api.auth.mode")
 	default:
 		return false
 	}

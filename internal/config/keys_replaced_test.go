@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// TestReplacedKeys tests that keys that earlier versions accepted without using them cause
+// TestReplacedKeysWarnWithReplacement tests that keys that earlier versions accepted without using them cause
 // one warning each, which names the successor.
-func TestReplacedKeys(t *testing.T) {
-	for path, instead := range replaced {
+func TestReplacedKeysWarnWithReplacement(t *testing.T) {
+	for path, instead := range replacedKeys {
 		if k := byPath[strings.Fields(instead)[0]]; k == nil && path != "api.auth.mode" {
 			t.Errorf("%s: there is no key %s", path, instead)
 		}

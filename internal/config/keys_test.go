@@ -274,8 +274,8 @@ func leaves() []*key {
 	return slices.DeleteFunc(slices.Clone(keys), func(k *key) bool { return k.kind == kindSection || k.kind == kindSectionList })
 }
 
-// TestGoodValues: every key accepts its valid values.
-func TestGoodValues(t *testing.T) {
+// TestEveryKeyAcceptsValidValues: every key accepts its valid values.
+func TestEveryKeyAcceptsValidValues(t *testing.T) {
 	for _, k := range leaves() {
 		for _, value := range sampleOf(t, k).goods() {
 			own := loadKey(k, value)
@@ -293,8 +293,8 @@ func TestGoodValues(t *testing.T) {
 	}
 }
 
-// TestBadValues: invalid values are rejected, with their position.
-func TestBadValues(t *testing.T) {
+// TestEveryKeyRejectsInvalidValues: invalid values are rejected, with their position.
+func TestEveryKeyRejectsInvalidValues(t *testing.T) {
 	for _, k := range leaves() {
 		s := sampleOf(t, k)
 		for _, value := range s.bads() {
@@ -317,9 +317,9 @@ func TestBadValues(t *testing.T) {
 	}
 }
 
-// TestWrongTypes gives every key values of every other type. The error has the
+// TestEveryKeyRejectsWrongTypes gives every key values of every other type. The error has the
 // expected type and the position of the value.
-func TestWrongTypes(t *testing.T) {
+func TestEveryKeyRejectsWrongTypes(t *testing.T) {
 	types := map[string]string{
 		"!!str": "text", "!!bool": "true", "!!int": "12", "!!float": "1.5", "!!null": "null", "!!timestamp": "2026-01-02",
 		"list": "[[x]]", "mapping": "{x: {y: z}}", "tag": "!mine x", "anchor": "&a x", "number list": "[1]", "number map": "{a: 1}",
@@ -340,7 +340,7 @@ func TestWrongTypes(t *testing.T) {
 			if k.kind == kindSection && strings.HasPrefix(value, "{") {
 				says = "unknown key"
 			} else if name == "anchor" {
-				says = noAliases
+				says = noAliasesMessage
 			}
 			if !strings.Contains(p.Message, says) {
 				t.Errorf("%s: %s: %s", k.path, value, p.Message)
@@ -352,8 +352,8 @@ func TestWrongTypes(t *testing.T) {
 	}
 }
 
-// TestDidYouMean: a typo in any key names the key.
-func TestDidYouMean(t *testing.T) {
+// TestUnknownKeyErrorSuggestsSimilarKey: a typo in any key names the key.
+func TestUnknownKeyErrorSuggestsSimilarKey(t *testing.T) {
 	for _, k := range keys {
 		typo := *k
 		typo.path += "x"
@@ -392,8 +392,8 @@ func TestDidYouMean(t *testing.T) {
 	}
 }
 
-// TestHours: the end is excluded, and the hours may span midnight.
-func TestHours(t *testing.T) {
+// TestHoursExcludeEndAndCanSpanMidnight: the end is excluded, and the hours may span midnight.
+func TestHoursExcludeEndAndCanSpanMidnight(t *testing.T) {
 	at := func(clock string) time.Time {
 		v, err := time.Parse("15:04", clock)
 		if err != nil {

@@ -14,9 +14,9 @@ import (
 
 // kind is a type of value: how it is written, parsed and displayed.
 type kind struct {
-	name  string    // type name shown in the documentation
-	wants string    // phrase that follows "expected" in error messages
-	shape yaml.Kind // kind of YAML node: scalar, sequence or mapping
+	name     string    // type name shown in the documentation
+	expected string    // phrase that follows "expected" in error messages
+	nodeKind yaml.Kind // kind of YAML node: scalar, sequence or mapping
 	// tags are the accepted YAML tags. A YAML number is not accepted as a string, because
 	// parsing it may drop leading zeros or signs.
 	tags  []string
@@ -26,29 +26,29 @@ type kind struct {
 }
 
 var (
-	kindText     = &kind{name: "text", wants: "a string", shape: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseText}
-	kindFile     = &kind{name: "file", wants: "a file name", shape: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseFile}
-	kindLocation = &kind{name: "file", wants: "a file name or an address like s3://bucket/prefix", shape: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseLocation}
-	kindSecret   = &kind{name: "secret", wants: "a string", shape: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseSecret, secret: true}
-	kindBool     = &kind{name: "boolean", wants: "true or false", shape: yaml.ScalarNode, tags: []string{"!!bool"}, parse: parseBool}
-	kindInt      = &kind{name: "whole number", wants: "an integer", shape: yaml.ScalarNode, tags: []string{"!!int"}, parse: parseInt}
-	kindNumber   = &kind{name: "number", wants: "a number", shape: yaml.ScalarNode, tags: []string{"!!int", "!!float"}, parse: parseNumber}
+	kindText     = &kind{name: "text", expected: "a string", nodeKind: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseText}
+	kindFile     = &kind{name: "file", expected: "a file name", nodeKind: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseFile}
+	kindLocation = &kind{name: "file", expected: "a file name or an address like s3://bucket/prefix", nodeKind: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseLocation}
+	kindSecret   = &kind{name: "secret", expected: "a string", nodeKind: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseSecret, secret: true}
+	kindBool     = &kind{name: "boolean", expected: "true or false", nodeKind: yaml.ScalarNode, tags: []string{"!!bool"}, parse: parseBool}
+	kindInt      = &kind{name: "whole number", expected: "an integer", nodeKind: yaml.ScalarNode, tags: []string{"!!int"}, parse: parseInt}
+	kindNumber   = &kind{name: "number", expected: "a number", nodeKind: yaml.ScalarNode, tags: []string{"!!int", "!!float"}, parse: parseNumber}
 	kindDuration = &kind{
-		name: "duration", wants: "a duration like 30s", shape: yaml.ScalarNode, tags: []string{"!!str", "!!int", "!!float"},
+		name: "duration", expected: "a duration like 30s", nodeKind: yaml.ScalarNode, tags: []string{"!!str", "!!int", "!!float"},
 		parse: func(s string) (any, error) { return ParseDuration(s) },
 	}
 	kindSize = &kind{
-		name: "size", wants: "a size like 8GiB", shape: yaml.ScalarNode, tags: []string{"!!str", "!!int"},
+		name: "size", expected: "a size like 8GiB", nodeKind: yaml.ScalarNode, tags: []string{"!!str", "!!int"},
 		parse: func(s string) (any, error) { n, err := parseSize(s); return size(n), err },
 	}
-	kindSeconds = &kind{name: "seconds", wants: "seconds or a duration like 26h", shape: yaml.ScalarNode, tags: []string{"!!str", "!!int", "!!float"}, parse: parseSeconds}
+	kindSeconds = &kind{name: "seconds", expected: "seconds or a duration like 26h", nodeKind: yaml.ScalarNode, tags: []string{"!!str", "!!int", "!!float"}, parse: parseSeconds}
 	// kindWord accepts a boolean or a keyword such as "auto", and stores it as a lower-case string.
-	kindWord        = &kind{name: "word", wants: "a word", shape: yaml.ScalarNode, tags: []string{"!!str", "!!bool"}, parse: parseWord}
-	kindList        = &kind{name: "list of texts", wants: "a list of strings", shape: yaml.SequenceNode, tags: []string{"!!str"}, parse: parseList}
-	kindMap         = &kind{name: "mapping of texts", wants: "a mapping of strings", shape: yaml.MappingNode, tags: []string{"!!str"}}
-	kindSecrets     = &kind{name: "mapping of secrets", wants: "a mapping of strings", shape: yaml.MappingNode, tags: []string{"!!str"}, secret: true}
-	kindSection     = &kind{name: "section", wants: "a mapping", shape: yaml.MappingNode}
-	kindSectionList = &kind{name: "list of sections", wants: "a list of mappings", shape: yaml.SequenceNode}
+	kindWord        = &kind{name: "word", expected: "a word", nodeKind: yaml.ScalarNode, tags: []string{"!!str", "!!bool"}, parse: parseWord}
+	kindList        = &kind{name: "list of texts", expected: "a list of strings", nodeKind: yaml.SequenceNode, tags: []string{"!!str"}, parse: parseList}
+	kindMap         = &kind{name: "mapping of texts", expected: "a mapping of strings", nodeKind: yaml.MappingNode, tags: []string{"!!str"}}
+	kindSecrets     = &kind{name: "mapping of secrets", expected: "a mapping of strings", nodeKind: yaml.MappingNode, tags: []string{"!!str"}, secret: true}
+	kindSection     = &kind{name: "section", expected: "a mapping", nodeKind: yaml.MappingNode}
+	kindSectionList = &kind{name: "list of sections", expected: "a list of mappings", nodeKind: yaml.SequenceNode}
 )
 
 type (
@@ -127,14 +127,14 @@ func (k *kind) read(text string, check check) (any, error) {
 	switch {
 	case err == nil:
 		return v, nil
-	case k.secret, k.shape == yaml.SequenceNode: // for a list, the error already quotes the element
+	case k.secret, k.nodeKind == yaml.SequenceNode: // for a list, the error already quotes the element
 		return nil, err
 	}
 	return nil, fmt.Errorf("%s %w", Quote(text), err)
 }
 
-// show formats a value as single-line YAML, with secrets masked.
-func show(v any) string {
+// formatValue formats a value as single-line YAML, with secrets masked.
+func formatValue(v any) string {
 	switch v := v.(type) {
 	case string:
 		return strconv.Quote(Masked(v))
@@ -152,19 +152,19 @@ func show(v any) string {
 	case seconds:
 		return formatDuration(time.Duration(float64(v) * float64(time.Second)))
 	case []string:
-		return "[" + strings.Join(mapped(v, func(e string) string { return show(e) }), ", ") + "]"
+		return "[" + strings.Join(mapped(v, func(e string) string { return formatValue(e) }), ", ") + "]"
 	case map[string]string:
-		return showMap(v)
+		return formatMap(v)
 	case map[string]Secret:
-		return showMap(v)
+		return formatMap(v)
 	}
 	return fmt.Sprint(v) // bool, int64
 }
 
-func showMap[V string | Secret](m map[string]V) string {
+func formatMap[V string | Secret](m map[string]V) string {
 	parts := make([]string, 0, len(m))
 	for k, v := range m {
-		parts = append(parts, strconv.Quote(Masked(k))+": "+show(v))
+		parts = append(parts, strconv.Quote(Masked(k))+": "+formatValue(v))
 	}
 	slices.Sort(parts)
 	return "{" + strings.Join(parts, ", ") + "}"

@@ -30,7 +30,7 @@ func CheckListenAddress(address string) error {
 	return nil
 }
 
-var numeric = regexp.MustCompile(`^(.*\.)?[0-9]+\.?$`)
+var endsInNumberPattern = regexp.MustCompile(`^(.*\.)?[0-9]+\.?$`)
 
 // listenHost validates the host part of a listen address. An empty host means all interfaces.
 func listenHost(v any) error {
@@ -38,7 +38,7 @@ func listenHost(v any) error {
 	if _, err := netip.ParseAddr(host); err == nil || host == "" {
 		return nil
 	}
-	if domain(host) == nil && !numeric.MatchString(host) {
+	if domain(host) == nil && !endsInNumberPattern.MatchString(host) {
 		return nil
 	}
 	if bare, port, err := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(host, "http://"), "https://")); err == nil {

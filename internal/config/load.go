@@ -57,29 +57,29 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	d.checkPrometheus(f.clusters)
 	d.checkAlerts()
 	d.checkPlaceholders()
-	d.checkGatewayFiles()
+	d.checkPushgatewayFiles()
 	d.checkAllowedOrigins()
 	d.checkStorage()
 	d.checkObjectStore()
 	d.checkAuth(f.clusters)
 	d.checkPolicies(f.clusters)
 	if isFile {
-		d.checkOwnPermissions()
+		d.checkConfigPermissions()
 	}
 
 	if len(d.problems) > 0 {
-		return nil, nil, sorted(d.problems)
+		return nil, nil, sortProblems(d.problems)
 	}
 
 	d.clusters, d.collectors = f.clusters, o.Collectors
-	d.warnOfUnmetNeeds(root, "", nil)
-	d.warnOfPolicies()
+	d.warnUnmetPreconditions(root, "", nil)
+	d.warnIneffectivePolicies()
 	return &File{f}, d.warnings, nil
 }
 
 // crossCheck checks for inconsistencies between clusters and between sections.
 func (d *document) crossCheck(clusters []Cluster) {
-	d.warnOfSharedEndpoints(clusters)
+	d.warnSharedEndpoints(clusters)
 
 	first := map[string]string{}
 	for i, path := range d.clusterPaths() {
@@ -89,7 +89,7 @@ func (d *document) crossCheck(clusters []Cluster) {
 		case name == "":
 		case twice:
 			d.fail(d.settings[path+".name"].origin, path+".name", "the name %s is already used by another cluster (%s)",
-				Quote(name), d.settings[before+".name"].origin.at())
+				Quote(name), d.settings[before+".name"].origin.location())
 		default:
 			first[name] = path
 		}
@@ -109,13 +109,13 @@ func (d *document) crossCheck(clusters []Cluster) {
 	}
 }
 
-// warnOfSharedEndpoints warns about endpoints that belong to two clusters. This happens when a cluster is copied
+// warnSharedEndpoints warns about endpoints that belong to two clusters. This happens when a cluster is copied
 // and an endpoint is not changed; one of the two clusters is then not monitored.
-func (d *document) warnOfSharedEndpoints(clusters []Cluster) {
+func (d *document) warnSharedEndpoints(clusters []Cluster) {
 	first := map[string]int{}
 	for i, path := range d.clusterPaths() {
 		for j, e := range clusters[i].Endpoints {
-			address := sameAddress(e)
+			address := addressKey(e)
 			if before, ok := first[address]; !ok {
 				first[address] = i
 			} else if before != i {

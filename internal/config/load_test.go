@@ -53,8 +53,8 @@ func TestDocumentExample(t *testing.T) {
 	}
 }
 
-// TestEverySetting: each key is available through its method.
-func TestEverySetting(t *testing.T) {
+// TestFileAccessorsReturnConfiguredValues: each key is available through its method.
+func TestFileAccessorsReturnConfiguredValues(t *testing.T) {
 	f, warnings, err := loadText(`
 clusters:
   - name: a
@@ -126,9 +126,9 @@ logging: {level: debug, format: json, output: stdout}
 	}
 }
 
-// TestPrecedence: flags, variables, file, defaults, and etcdctl's variables if
+// TestPrecedenceOfFlagsEnvFileAndDefaults: flags, variables, file, defaults, and etcdctl's variables if
 // no cluster is configured otherwise.
-func TestPrecedence(t *testing.T) {
+func TestPrecedenceOfFlagsEnvFileAndDefaults(t *testing.T) {
 	for _, tt := range []struct {
 		name, file string
 		flags, env map[string]string
@@ -196,9 +196,9 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
-// TestConflictingKeys: valid values that cannot be combined are reported at the
+// TestLoadRejectsConflictingKeys: valid values that cannot be combined are reported at the
 // position of the later one.
-func TestConflictingKeys(t *testing.T) {
+func TestLoadRejectsConflictingKeys(t *testing.T) {
 	for _, tt := range []struct {
 		name, file string
 		flags      map[string]string
@@ -248,8 +248,8 @@ func TestConflictingKeys(t *testing.T) {
 	}
 }
 
-// TestAtStart: changed keys that require a restart are listed.
-func TestAtStart(t *testing.T) {
+// TestKeysNeedingRestartListsChangedKeys: changed keys that require a restart are listed.
+func TestKeysNeedingRestartListsChangedKeys(t *testing.T) {
 	load := func(text string) *File {
 		f, _, err := loadText(text)
 		if err != nil {
@@ -260,16 +260,16 @@ func TestAtStart(t *testing.T) {
 	before := load("logging: {level: info}")
 	after := load("api: {host: a, port: 9, external_url: 'http://a'}\nlogging: {level: debug, format: json, output: stdout}\nmonitoring: {metrics_interval: 1s}")
 	want := []string{"api.host", "api.port", "api.external_url", "logging.format", "logging.output"}
-	if got := before.AtStart(after); !slices.Equal(got, want) {
+	if got := before.KeysNeedingRestart(after); !slices.Equal(got, want) {
 		t.Errorf("changed keys that require a restart: %v, want %v", got, want)
 	}
-	if got := before.AtStart(load("logging: {level: warn}")); len(got) > 0 {
+	if got := before.KeysNeedingRestart(load("logging: {level: warn}")); len(got) > 0 {
 		t.Errorf("changed: %v", got)
 	}
 }
 
-// TestProblemsInOrder: problems are sorted by position, up to a maximum number.
-func TestProblemsInOrder(t *testing.T) {
+// TestProblemsAreSortedAndTruncated: problems are sorted by position, up to a maximum number.
+func TestProblemsAreSortedAndTruncated(t *testing.T) {
 	text := "zzz: 1\n"
 	for i := range 300 {
 		text += fmt.Sprintf("k%d: 1\n", i)
@@ -292,8 +292,8 @@ func TestProblemsInOrder(t *testing.T) {
 	}
 }
 
-// TestEncodings: a file may be saved by any editor, and a copied code fence is named.
-func TestEncodings(t *testing.T) {
+// TestLoadHandlesBOMsAndReportsCodeFences: a file may be saved by any editor, and a copied code fence is named.
+func TestLoadHandlesBOMsAndReportsCodeFences(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	for text, want := range map[string]string{
 		"\xff\xfea\x00p\x00i\x00:\x00": "<nil>", "\ufeffapi: {port: 1}\r\n": "<nil>", "```yaml\napi: {port: 1}\n```\n": file + ": line 1, column 1: the text begins with a Markdown code fence",

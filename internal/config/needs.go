@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// need is a precondition for a key to have an effect. It returns "" if the precondition is met, and otherwise
+// precondition is a precondition for a key to have an effect. It returns "" if the precondition is met, and otherwise
 // the reason, phrased to follow "has no effect: ". The path argument is the key that the user set, so a
 // section's precondition is evaluated once for each of its keys.
-type need func(d *document, path string) (lack string)
+type precondition func(d *document, path string) (lack string)
 
-// ignore records a warning about a setting that has no effect.
-func (d *document) ignore(o Origin, path, format string, args ...any) {
+// warnNoEffect records a warning about a setting that has no effect.
+func (d *document) warnNoEffect(o Origin, path, format string, args ...any) {
 	d.warn(o, path, format, args...)
 	d.ignored = append(d.ignored, d.warnings[len(d.warnings)-1])
 }
@@ -20,19 +20,19 @@ func (d *document) ignore(o Origin, path, format string, args ...any) {
 // Ignored returns the warnings from [Load] about settings that have no effect.
 func (f *File) Ignored() []Warning { return slices.Clone(f.c.doc.ignored) }
 
-// neverWorked records a warning about a value that can never work. It is not an error, because released
+// warnUnusable records a warning about a value that can never work. It is not an error, because released
 // versions accept the value at startup.
-func (d *document) neverWorked(o Origin, path, format string, args ...any) {
-	d.ignore(o, path, format, args...)
+func (d *document) warnUnusable(o Origin, path, format string, args ...any) {
+	d.warnNoEffect(o, path, format, args...)
 	d.unusable = append(d.unusable, Problem(d.ignored[len(d.ignored)-1]))
 }
 
 // Unusable returns the warnings from [Load] about values that cannot work regardless of other settings.
 func (f *File) Unusable() Problems { return slices.Clone(f.c.doc.unusable) }
 
-// warnOfUnmetNeeds warns about each customised key under n that has an unmet precondition, including the
+// warnUnmetPreconditions warns about each customised key under n that has an unmet precondition, including the
 // preconditions of its enclosing sections.
-func (d *document) warnOfUnmetNeeds(n *node, path string, needs []need) {
+func (d *document) warnUnmetPreconditions(n *node, path string, needs []precondition) {
 	if n.key != nil && n.key.needs != nil {
 		needs = append(slices.Clip(needs), n.key.needs)
 	}
@@ -40,19 +40,19 @@ func (d *document) warnOfUnmetNeeds(n *node, path string, needs []need) {
 		if !d.customized(n.key, path) {
 			return
 		}
-		if lack := every(needs...)(d, path); lack != "" {
-			d.ignore(d.settings[path].origin, path, "has no effect: %s", lack)
+		if lack := requireAll(needs...)(d, path); lack != "" {
+			d.warnNoEffect(d.settings[path].origin, path, "has no effect: %s", lack)
 		}
 		return
 	}
 
 	sections := []string{path}
 	if n.repeated() {
-		sections = d.elements(path)
+		sections = d.elementPaths(path)
 	}
 	for _, section := range sections {
 		for _, name := range n.order {
-			d.warnOfUnmetNeeds(n.children[name], join(section, name), needs)
+			d.warnUnmetPreconditions(n.children[name], join(section, name), needs)
 		}
 	}
 }
@@ -62,18 +62,18 @@ func (d *document) warnOfUnmetNeeds(n *node, path string, needs []need) {
 func (d *document) customized(k *key, path string) bool {
 	s := d.settings[path]
 	switch {
-	case !d.given(path), s.value == "", s.value == Secret(""):
+	case !d.isExplicit(path), s.value == "", s.value == Secret(""):
 		return false
 	case s.origin.Source == CommandLine, k.def == "":
 		return true
 	}
 
 	def, err := k.kind.parse(k.def)
-	return err != nil || show(def) != show(s.value)
+	return err != nil || formatValue(def) != formatValue(s.value)
 }
 
-// every combines preconditions and reports the first one that is not met.
-func every(needs ...need) need {
+// requireAll combines preconditions and reports the first one that is not met.
+func requireAll(needs ...precondition) precondition {
 	return func(d *document, path string) string {
 		for _, n := range needs {
 			if lack := n(d, path); lack != "" {
@@ -93,8 +93,8 @@ func siblingPath(path, name string) string {
 	return strings.TrimSuffix(path, lastSegment(path)) + name
 }
 
-// on requires the named boolean key to be true.
-func on(name string) need {
+// requireTrue requires the named boolean key to be true.
+func requireTrue(name string) precondition {
 	return func(d *document, path string) string {
 		if key := siblingPath(path, name); key != path && !get[bool](d, key) {
 			return key + " is false"
@@ -103,8 +103,8 @@ func on(name string) need {
 	}
 }
 
-// off requires the named boolean key to be false.
-func off(name string) need {
+// requireFalse requires the named boolean key to be false.
+func requireFalse(name string) precondition {
 	return func(d *document, path string) string {
 		if key := siblingPath(path, name); get[bool](d, key) {
 			return key + " is true"
@@ -113,9 +113,9 @@ func off(name string) need {
 	}
 }
 
-// decided waives the precondition n if the file sets the named boolean key explicitly, to either value. This
+// unlessSetInFile waives the precondition n if the file sets the named boolean key explicitly, to either value. This
 // lets users fill in a section before they enable it.
-func decided(name string, n need) need {
+func unlessSetInFile(name string, n precondition) precondition {
 	return func(d *document, path string) string {
 		if d.settings[siblingPath(path, name)].origin.Source == InFile {
 			return ""
@@ -124,8 +124,8 @@ func decided(name string, n need) need {
 	}
 }
 
-// with requires at least one of the named keys to be set.
-func with(names ...string) need {
+// requireAnyOf requires at least one of the named keys to be set.
+func requireAnyOf(names ...string) precondition {
 	return func(d *document, path string) string {
 		keys := mapped(names, func(name string) string { return siblingPath(path, name) })
 		if slices.Contains(keys, path) || slices.ContainsFunc(keys, d.hasValue) {
@@ -135,8 +135,8 @@ func with(names ...string) need {
 	}
 }
 
-// without requires the named key to be unset, because it would override the key being checked.
-func without(name string) need {
+// requireUnset requires the named key to be unset, because it would override the key being checked.
+func requireUnset(name string) precondition {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
 		if length, _ := d.settings[key].value.(time.Duration); length > 0 || d.hasValue(key) {
@@ -146,8 +146,8 @@ func without(name string) need {
 	}
 }
 
-// among requires the named key to have one of the given values.
-func among(name string, values ...string) need {
+// requireValueIn requires the named key to have one of the given values.
+func requireValueIn(name string, values ...string) precondition {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
 		if value := get[string](d, key); !slices.Contains(values, value) {
@@ -157,8 +157,8 @@ func among(name string, values ...string) need {
 	}
 }
 
-// unlessScheme requires that the URL in the named key does not use the given scheme.
-func unlessScheme(name, scheme string) need {
+// requireSchemeNot requires that the URL in the named key does not use the given scheme.
+func requireSchemeNot(name, scheme string) precondition {
 	return func(d *document, path string) string {
 		if key := siblingPath(path, name); strings.HasPrefix(strings.ToLower(get[string](d, key)), scheme+"://") {
 			return key + " is " + scheme
@@ -167,8 +167,8 @@ func unlessScheme(name, scheme string) need {
 	}
 }
 
-// notAbove requires an interval to be no longer than the named interval, because the shorter of the two takes effect.
-func notAbove(name string) need {
+// requireAtMost requires an interval to be no longer than the named interval, because the shorter of the two takes effect.
+func requireAtMost(name string) precondition {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
 		if other := get[time.Duration](d, key); other > 0 && other < get[time.Duration](d, path) {
@@ -178,9 +178,9 @@ func notAbove(name string) need {
 	}
 }
 
-// collecting requires the named collector to be enabled. The precondition is always met for commands other
+// requireCollector requires the named collector to be enabled. The precondition is always met for commands other
 // than serve, which do not have the list of enabled collectors.
-func collecting(name string) need {
+func requireCollector(name string) precondition {
 	return func(d *document, _ string) string {
 		if is, listed := d.collectors[name]; listed && !is {
 			return "it needs --collector." + name
@@ -189,36 +189,36 @@ func collecting(name string) need {
 	}
 }
 
-// encrypted requires at least one of the cluster's endpoints or metrics URLs to use TLS. The key at path must
+// requireTLSEndpoint requires at least one of the cluster's endpoints or metrics URLs to use TLS. The key at path must
 // be in a subsection of the cluster.
-func encrypted(d *document, path string) string {
+func requireTLSEndpoint(d *document, path string) string {
 	section := strings.TrimSuffix(path, "."+lastSegment(path))
 	cluster := strings.TrimSuffix(section, lastSegment(section))
 	endpoints, metrics := get[[]string](d, cluster+"endpoints"), get[[]string](d, cluster+"metrics_urls")
-	if d.settings[path].value == false || len(endpoints) == 0 || slices.ContainsFunc(slices.Concat(endpoints, metrics), secure) {
+	if d.settings[path].value == false || len(endpoints) == 0 || slices.ContainsFunc(slices.Concat(endpoints, metrics), usesTLS) {
 		return ""
 	}
 	return "all endpoints are http"
 }
 
-// origins requires allowed_origins to be set if the CORS option at path is enabled.
-func origins(d *document, path string) string {
+// requireCORSOrigins requires allowed_origins to be set if the CORS option at path is enabled.
+func requireCORSOrigins(d *document, path string) string {
 	if !get[bool](d, path) {
 		return ""
 	}
-	return with("allowed_origins")(d, path)
+	return requireAnyOf("allowed_origins")(d, path)
 }
 
-// database requires history to be stored in an SQLite file or in PostgreSQL.
-func database(d *document, _ string) string {
+// requireDatabase requires history to be stored in an SQLite file or in PostgreSQL.
+func requireDatabase(d *document, _ string) string {
 	if d.hasValue("storage.path") || get[bool](d, "storage.enabled") {
 		return ""
 	}
 	return "it needs storage.path or storage.enabled"
 }
 
-// lackingBackups requires at least one cluster that does not set its own backup location.
-func lackingBackups(d *document, _ string) string {
+// requireInheritedBackups requires at least one cluster that does not set its own backup location.
+func requireInheritedBackups(d *document, _ string) string {
 	paths := d.clusterPaths()
 	if len(paths) == 0 || slices.ContainsFunc(paths, func(c string) bool { return !d.hasValue(c + ".backups") }) {
 		return ""
@@ -226,17 +226,17 @@ func lackingBackups(d *document, _ string) string {
 	return "every cluster overrides it with its backups key"
 }
 
-// someBackups requires at least one cluster to have a backup location.
-func someBackups(d *document, _ string) string {
+// requireBackupLocation requires at least one cluster to have a backup location.
+func requireBackupLocation(d *document, _ string) string {
 	if len(d.clusters) == 0 || slices.ContainsFunc(d.clusters, func(c Cluster) bool { return c.Backups.Place != "" }) {
 		return ""
 	}
 	return "no cluster has a backup location"
 }
 
-// storedAsObjects requires at least one cluster to keep its backups in an object store. It is also met if no
+// requireObjectStore requires at least one cluster to keep its backups in an object store. It is also met if no
 // cluster has a backup location, because the section must then be intended for addresses passed to ctl.
-func storedAsObjects(d *document, _ string) string {
+func requireObjectStore(d *document, _ string) string {
 	onDisk := false
 	for _, c := range d.clusters {
 		if IsObjectAddress(c.Backups.Place) {
@@ -251,8 +251,8 @@ func storedAsObjects(d *document, _ string) string {
 	return "the backups are in a directory, so this setting applies only when ctl is given an address like s3://bucket/prefix"
 }
 
-// acting applies the precondition n only if the policy mode at path allows changes to a cluster.
-func acting(n need) need {
+// ifPolicyActs applies the precondition n only if the policy mode at path allows changes to a cluster.
+func ifPolicyActs(n precondition) precondition {
 	return func(d *document, path string) string {
 		if p := (Policy{Mode: get[string](d, path)}); !p.Acts() {
 			return ""
@@ -261,23 +261,23 @@ func acting(n need) need {
 	}
 }
 
-// notDry requires remediation.dry_run to be false, unless remediation is disabled.
-func notDry(d *document, path string) string {
+// requireNoDryRun requires remediation.dry_run to be false, unless remediation is disabled.
+func requireNoDryRun(d *document, path string) string {
 	if !get[bool](d, "remediation.enabled") {
 		return ""
 	}
-	return off("remediation.dry_run")(d, path)
+	return requireFalse("remediation.dry_run")(d, path)
 }
 
-// onlyInRules lists the keys of the thresholds that only the alerting rules use.
-var onlyInRules = []string{"max_leader_changes_per_hour", "max_error_rate", "max_pending_proposals", "watchers", "leases", "memory_bytes"}
+// ruleOnlyThresholds lists the keys of the thresholds that only the alerting rules use.
+var ruleOnlyThresholds = []string{"max_leader_changes_per_hour", "max_error_rate", "max_pending_proposals", "watchers", "leases", "memory_bytes"}
 
-// withExportNeeds makes the thresholds in onlyInRules require the Prometheus export and the thresholds
+// withExportPreconditions makes the thresholds in ruleOnlyThresholds require the Prometheus export and the thresholds
 // collector, because the rules read them from /metrics.
-func withExportNeeds(thresholds []key) []key {
+func withExportPreconditions(thresholds []key) []key {
 	return mapped(thresholds, func(k key) key {
-		if slices.Contains(onlyInRules, k.path) {
-			k.needs = every(on("features.prometheus_export"), collecting("thresholds"))
+		if slices.Contains(ruleOnlyThresholds, k.path) {
+			k.needs = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
 		}
 		return k
 	})
@@ -285,5 +285,5 @@ func withExportNeeds(thresholds []key) []key {
 
 // RuleFlags lists the flags of the thresholds that only the alerting rules use.
 func RuleFlags() []string {
-	return mapped(onlyInRules, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
+	return mapped(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
 }

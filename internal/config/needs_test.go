@@ -215,8 +215,8 @@ func try(load func(spelled, Overrides) (*File, []Warning, error), base spelled, 
 	return valid, changes, warns
 }
 
-// TestNeeds: keys that another one replaces, or that need a certain value of it.
-func TestNeeds(t *testing.T) {
+// TestUnmetPreconditionsCauseWarnings: keys that another one replaces, or that need a certain value of it.
+func TestUnmetPreconditionsCauseWarnings(t *testing.T) {
 	load := loader(t)
 	for text, want := range map[string]string{
 		"etcd.endpoints=[http://a:1] etcd.tls.server_name=a":                                       "etcd.tls.server_name: has no effect: all endpoints are http",

@@ -31,31 +31,31 @@ type ObjectStore struct {
 
 var objectStoreKeys = []key{
 	{
-		path: "backup.s3", kind: kindSection, needs: storedAsObjects,
+		path: "backup.s3", kind: kindSection, needs: requireObjectStore,
 		doc: "Object store settings for backups whose location is an address like `s3://bucket/prefix`. " +
 			"For keys that are not set here, the usual AWS_ environment variables apply.",
 	},
 	{
-		path: "backup.s3.endpoint", kind: kindText, derived: "AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile's setting, or Amazon S3",
+		path: "backup.s3.endpoint", kind: kindText, derivedDefault: "AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile's setting, or Amazon S3",
 		check: storeURL, doc: "URL of a compatible store, such as `https://minio.example:9000`.",
 	},
 	{
-		path: "backup.s3.region", kind: kindText, derived: "AWS_REGION, the profile's setting, or the region that the store reports",
+		path: "backup.s3.region", kind: kindText, derivedDefault: "AWS_REGION, the profile's setting, or the region that the store reports",
 		doc: "Region of the bucket.",
 	},
 	{path: "backup.s3.path_style", kind: kindWord, def: "auto", check: oneOf("auto", "true", "false"), doc: "Whether the bucket is part of the path instead of the host name. `auto` means false for Amazon S3 and for other providers that are known to expect the bucket in the host name, and true for all others."},
 	{
-		path: "backup.s3.ca_file", kind: kindFile, derived: "AWS_CA_BUNDLE, the profile's setting, or the system's CAs",
-		needs: unlessScheme("endpoint", "http"),
+		path: "backup.s3.ca_file", kind: kindFile, derivedDefault: "AWS_CA_BUNDLE, the profile's setting, or the system's CAs",
+		needs: requireSchemeNot("endpoint", "http"),
 		doc:   "File containing the CA certificates used to verify the store.",
 	},
 	{
-		path: "backup.s3.credentials_file", kind: kindFile, derived: "AWS_SHARED_CREDENTIALS_FILE, or ~/.aws/credentials",
+		path: "backup.s3.credentials_file", kind: kindFile, derivedDefault: "AWS_SHARED_CREDENTIALS_FILE, or ~/.aws/credentials",
 		doc: "File containing access keys, in AWS CLI format. " +
 			"It takes precedence over keys in environment variables and is read again for each request.",
 	},
 	{
-		path: "backup.s3.profile", kind: kindText, derived: "AWS_PROFILE, or `default`",
+		path: "backup.s3.profile", kind: kindText, derivedDefault: "AWS_PROFILE, or `default`",
 		doc: "Profile to use from the credentials file. It also takes precedence over keys in environment variables.",
 	},
 	{
@@ -63,7 +63,7 @@ var objectStoreKeys = []key{
 		doc: "Get credentials from the cloud provider's instance metadata service. " +
 			"If false, the service is used only if the profile sets credential_source = Ec2InstanceMetadata.",
 	},
-	{path: "backup.s3.allow_http", kind: kindBool, def: "false", needs: unlessScheme("endpoint", "https"), doc: "Allow an http endpoint that is not on this host. Anyone who can see the network traffic can then read the backups, which on Kubernetes contain all Secrets."},
+	{path: "backup.s3.allow_http", kind: kindBool, def: "false", needs: requireSchemeNot("endpoint", "https"), doc: "Allow an http endpoint that is not on this host. Anyone who can see the network traffic can then read the backups, which on Kubernetes contain all Secrets."},
 }
 
 // objectStore decodes the backup.s3 section.

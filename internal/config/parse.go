@@ -64,9 +64,9 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 
 	top := docs[0].Content[0]
 	if top.Kind == yaml.AliasNode {
-		return fail(top.Line, top.Column, "%s", noAliases)
+		return fail(top.Line, top.Column, "%s", noAliasesMessage)
 	}
-	if line, column, why := Misprint(top); why != "" {
+	if line, column, why := MisleadingChar(top); why != "" {
 		return fail(line, column, "%s", why)
 	}
 	return top, nil
@@ -108,10 +108,10 @@ func SyntaxError(text []byte) error {
 	return fmt.Errorf("line %d, column %d: invalid YAML: %s", line, column, why)
 }
 
-// Misprint finds the first key or value under n that contains a misleading character, such as a curly quote
+// MisleadingChar finds the first key or value under n that contains a misleading character, such as a curly quote
 // or a no-break space (see textfile.FindLookalike). Quoted values are skipped, because their content is
 // assumed to be intentional. The message is "" if nothing is found.
-func Misprint(n *yaml.Node) (line, column int, message string) {
+func MisleadingChar(n *yaml.Node) (line, column int, message string) {
 	const quoted = yaml.DoubleQuotedStyle | yaml.SingleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle
 	if n.Kind == yaml.ScalarNode && n.Style&quoted == 0 {
 		if offset, why := textfile.FindLookalike(n.Value); why != "" {
@@ -119,16 +119,16 @@ func Misprint(n *yaml.Node) (line, column int, message string) {
 		}
 	}
 	for _, child := range n.Content {
-		if line, column, message = Misprint(child); message != "" {
+		if line, column, message = MisleadingChar(child); message != "" {
 			return line, column, message
 		}
 	}
 	return 0, 0, ""
 }
 
-// FindMisprint returns an error for the first misleading character in a YAML text (see Misprint), or for a
+// CheckMisleadingChars returns an error for the first misleading character in a YAML text (see Misprint), or for a
 // character that makes the text invalid. It returns nil if there is neither.
-func FindMisprint(text []byte) error {
+func CheckMisleadingChars(text []byte) error {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
 		if bad, ok := errors.AsType[*yaml.LoadError](err); ok {
@@ -138,7 +138,7 @@ func FindMisprint(text []byte) error {
 		}
 		return nil // the caller's parser describes the error
 	}
-	if line, column, why := Misprint(&doc); why != "" {
+	if line, column, why := MisleadingChar(&doc); why != "" {
 		return fmt.Errorf("line %d, column %d: %s", line, column, why)
 	}
 	return nil
@@ -181,16 +181,16 @@ func estimateNodes(data []byte) int {
 	return n
 }
 
-// noAliases is the error message for anchors and aliases. They are rejected because they can make a small
+// noAliasesMessage is the error message for anchors and aliases. They are rejected because they can make a small
 // file expensive to process, and errors hard to locate.
-const noAliases = "anchors and aliases are not supported: repeat the value, or quote it if it begins with & or *"
+const noAliasesMessage = "anchors and aliases are not supported: repeat the value, or quote it if it begins with & or *"
 
-var anchorName = regexp.MustCompile(`^unknown anchor .* referenced`)
+var unknownAnchorPattern = regexp.MustCompile(`^unknown anchor .* referenced`)
 
 // redact removes excerpts of the file, which may contain secrets, from a parser error message.
 func redact(message string) string {
-	if anchorName.MatchString(message) {
-		return noAliases
+	if unknownAnchorPattern.MatchString(message) {
+		return noAliasesMessage
 	}
 	message, _, _ = strings.Cut(message, "\n")
 	if i := strings.Index(message, " (value: "); i >= 0 {

@@ -41,9 +41,9 @@ func (d *document) checkPermissions(at Origin, key, name string, secret bool) {
 	d.warn(at, key, "%s: %s (mode %#o)", name, who, mode)
 }
 
-// checkOwnPermissions checks the permissions of the configuration file itself. The warning points
+// checkConfigPermissions checks the permissions of the configuration file itself. The warning points
 // to the first secret in it, if there is one.
-func (d *document) checkOwnPermissions() {
+func (d *document) checkConfigPermissions() {
 	at, key := Origin{Source: InFile, Name: d.file, Line: 1, Column: 1}, ""
 	d.visit(root, "", func(path string) {
 		if s := d.settings[path]; key == "" && s.origin.Source == InFile && hasSecret(s.value) {
@@ -59,5 +59,5 @@ func hasSecret(v any) bool {
 		return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), func(s Secret) bool { return hasSecret(s) })
 	}
 	s, _ := v.(Secret)
-	return s != "" && !slices.Contains(examples, s.Reveal())
+	return s != "" && !slices.Contains(exampleSecrets, s.Reveal())
 }

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// examples are the dummy values that the example configurations use in place of secrets.
-var examples = []string{
+// exampleSecrets are the dummy values that the example configurations use in place of secrets.
+var exampleSecrets = []string{
 	"your-password", "https://hooks.slack.com/services/YOUR/WEBHOOK/URL", "your-integration-key",
 	"https://your-webhook-endpoint.com/alerts", "Bearer your-token",
 }
 
-const unfilled = "has a placeholder like ${NAME}, but etcd-monitor does not expand variables: " +
+const placeholderMessage = "has a placeholder like ${NAME}, but etcd-monitor does not expand variables: " +
 	"substitute it first (for example with envsubst), or put the secret in a file"
 
 var (
@@ -24,21 +24,21 @@ var (
 		`|\$[A-Z0-9_]*(PASS|PWD|_PW|SECRET|TOKEN|KEY|URL|DSN|CREDENTIAL)[A-Z0-9_]*` +
 		`|<[\w .-]*(?i:pass|pwd|secret|token|key|url|dsn|credential|your|redacted)[\w .-]*>` +
 		`|ENC\[AES256_GCM,.*|\$ANSIBLE_VAULT;(?s:.*))$`)
-	// partPlaceholder matches a placeholder within a longer value. It is stricter than wholePlaceholder,
+	// embeddedPlaceholder matches a placeholder within a longer value. It is stricter than wholePlaceholder,
 	// because random passwords can contain the same special characters.
-	partPlaceholder = regexp.MustCompile(`\$\{[A-Z][A-Z0-9_]{2,}(:?[-?+=][^{}]*)?\}|\$\([A-Z][A-Z0-9_]{2,}\)|\{\{-? *[.$]?[A-Za-z][^{}]* *-?\}\}`)
-	// compound matches URLs, database connection strings and HTTP credentials. Each of their
+	embeddedPlaceholder = regexp.MustCompile(`\$\{[A-Z][A-Z0-9_]{2,}(:?[-?+=][^{}]*)?\}|\$\([A-Z][A-Z0-9_]{2,}\)|\{\{-? *[.$]?[A-Za-z][^{}]* *-?\}\}`)
+	// compoundSecret matches URLs, database connection strings and HTTP credentials. Each of their
 	// parts can be a placeholder.
-	compound  = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://|\bpassword *=|^(Basic|Bearer|Token) `)
-	separator = regexp.MustCompile(`[\s/:@=&?]+`)
+	compoundSecret = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://|\bpassword *=|^(Basic|Bearer|Token) `)
+	separator      = regexp.MustCompile(`[\s/:@=&?]+`)
 )
 
 // isPlaceholder reports whether a secret still contains a placeholder that a deployment tool should have
 // replaced. A dollar sign alone does not make a password a placeholder.
 func isPlaceholder(secret string) bool {
 	secret = strings.TrimSpace(secret)
-	return wholePlaceholder.MatchString(secret) || partPlaceholder.MatchString(secret) ||
-		compound.MatchString(secret) && slices.ContainsFunc(separator.Split(secret, -1), wholePlaceholder.MatchString)
+	return wholePlaceholder.MatchString(secret) || embeddedPlaceholder.MatchString(secret) ||
+		compoundSecret.MatchString(secret) && slices.ContainsFunc(separator.Split(secret, -1), wholePlaceholder.MatchString)
 }
 
 // checkPlaceholders records an error for each secret that is still a placeholder. It skips disabled sections.
@@ -61,9 +61,9 @@ func (d *document) checkPlaceholders() {
 
 func (d *document) checkPlaceholder(o Origin, path string, s Secret) {
 	switch {
-	case slices.Contains(examples, s.Reveal()):
+	case slices.Contains(exampleSecrets, s.Reveal()):
 		d.fail(o, path, "is still the placeholder from the example")
 	case isPlaceholder(s.Reveal()):
-		d.fail(o, path, "%s", unfilled)
+		d.fail(o, path, "%s", placeholderMessage)
 	}
 }

@@ -10,48 +10,48 @@ import (
 // reporter is a function that records an error or a warning.
 type reporter func(at Origin, path, format string, args ...any)
 
-// PolicyMistakes returns the policy errors that were downgraded to warnings, either because remediation is
+// PolicyErrors returns the policy errors that were downgraded to warnings, either because remediation is
 // disabled or because a released version accepted them. [File.Remediation] may omit the affected policies.
-func (f *File) PolicyMistakes() Problems { return slices.Clone(f.c.doc.mistakes) }
+func (f *File) PolicyErrors() Problems { return slices.Clone(f.c.doc.policyErrors) }
 
-// mistake records an error in a policy. While remediation is disabled, it records only a warning, because
+// reportPolicyError records an error in a policy. While remediation is disabled, it records only a warning, because
 // released versions accept arbitrary values in policies in that case.
-func (d *document) mistake(at Origin, path, format string, args ...any) {
+func (d *document) reportPolicyError(at Origin, path, format string, args ...any) {
 	if get[bool](d, "remediation.enabled") {
 		d.fail(at, path, format, args...)
 		return
 	}
-	d.warnOfMistake(at, path, format, args...)
+	d.warnPolicyError(at, path, format, args...)
 }
 
-func (d *document) warnOfMistake(at Origin, path, format string, args ...any) {
+func (d *document) warnPolicyError(at Origin, path, format string, args ...any) {
 	d.warn(at, path, format, args...)
-	d.mistakes = append(d.mistakes, Problem(d.warnings[len(d.warnings)-1]))
+	d.policyErrors = append(d.policyErrors, Problem(d.warnings[len(d.warnings)-1]))
 }
 
 // checkPolicies validates the remediation policies.
 func (d *document) checkPolicies(clusters []Cluster) {
 	seen := map[string]Origin{}
-	for _, path := range d.elements("remediation.policies") {
+	for _, path := range d.elementPaths("remediation.policies") {
 		name := d.settings[path+".name"]
 		if name.value == nil && !d.hasProblem(path) {
-			d.mistake(d.sections[path], path+".name", "the policy has no name")
+			d.reportPolicyError(d.sections[path], path+".name", "the policy has no name")
 			continue
 		}
 
 		if first, twice := seen[get[string](d, path+".name")]; twice {
-			d.mistake(name.origin, path+".name", "the name is already used by another policy (%s)", first.at())
+			d.reportPolicyError(name.origin, path+".name", "the name is already used by another policy (%s)", first.location())
 		}
 		seen[get[string](d, path+".name")] = name.origin
 
 		p, key, err := d.policy(path)
 		if _, tolerated := errors.AsType[toleratedError](err); tolerated {
-			d.warnOfMistake(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
+			d.warnPolicyError(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
 		} else if err != nil && !d.hasProblem(path) {
-			d.mistake(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
+			d.reportPolicyError(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
 		}
 
-		d.checkClustersExist(path, clusters, d.mistake)
+		d.checkClustersExist(path, clusters, d.reportPolicyError)
 		if p.Acts() && !d.hasProblem(path) {
 			d.checkMode(path+".mode", p, clusters)
 		}
@@ -62,7 +62,7 @@ func (d *document) checkPolicies(clusters []Cluster) {
 func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 	at := d.settings[path].origin
 	if p.Trigger == "learner" {
-		d.mistake(at, path, "must be off or plan, because some members are learners on purpose")
+		d.reportPolicyError(at, path, "must be off or plan, because some members are learners on purpose")
 	}
 	if get[bool](d, "remediation.dry_run") {
 		return
@@ -91,33 +91,33 @@ func (d *document) checkClustersExist(path string, clusters []Cluster, report re
 	}
 }
 
-// warnOfPolicies warns about policies that are valid but cannot work as configured.
-func (d *document) warnOfPolicies() {
-	if len(d.mistakes) > 0 || len(d.clusters) == 0 {
+// warnIneffectivePolicies warns about policies that are valid but cannot work as configured.
+func (d *document) warnIneffectivePolicies() {
+	if len(d.policyErrors) > 0 || len(d.clusters) == 0 {
 		return // Which policy applies is unknown until the errors are fixed.
 	}
 
-	r, paths := d.remediation(), d.elements("remediation.policies")
+	r, paths := d.remediation(), d.elementPaths("remediation.policies")
 	for i, p := range r.Policies {
-		applies := slices.DeleteFunc(slices.Clone(d.clusters), func(c Cluster) bool { return r.Skips(i, c.Name, c.Labels) != "" })
+		applies := slices.DeleteFunc(slices.Clone(d.clusters), func(c Cluster) bool { return r.SkipReason(i, c.Name, c.Labels) != "" })
 		switch {
 		case i < len(paths):
-			d.warnOfSelection(paths[i], r, i)
-			d.warnOfDailyLimit(paths[i]+".max_per_day", r, p)
-			d.warnOfObstacles(paths[i], r, p, applies)
+			d.warnPolicySelection(paths[i], r, i)
+			d.warnUnreachableDailyLimit(paths[i]+".max_per_day", r, p)
+			d.warnPolicyObstacles(paths[i], r, p, applies)
 		case r.Enabled:
-			d.warnOfObstacles("", r, p, applies)
+			d.warnPolicyObstacles("", r, p, applies)
 		}
 	}
 }
 
-// warnOfSelection warns if the policy at index i applies to no cluster, or if it does not apply to a cluster
+// warnPolicySelection warns if the policy at index i applies to no cluster, or if it does not apply to a cluster
 // that it lists by name.
-func (d *document) warnOfSelection(path string, r Remediation, i int) {
+func (d *document) warnPolicySelection(path string, r Remediation, i int) {
 	p := r.Policies[i]
 	selected := slices.DeleteFunc(slices.Clone(d.clusters), func(c Cluster) bool { return !p.selects(c.Name, c.Labels) })
 	if len(selected) == 0 {
-		d.ignore(d.settings[path+".labels"].origin, path+".labels", "has no effect: the policy selects no cluster%s", d.unmatched(p.Labels))
+		d.warnNoEffect(d.settings[path+".labels"].origin, path+".labels", "has no effect: the policy selects no cluster%s", d.describeUnmatchedLabel(p.Labels))
 		return
 	}
 
@@ -125,9 +125,9 @@ func (d *document) warnOfSelection(path string, r Remediation, i int) {
 	// prevents later policies from applying.
 	r.Policies = slices.Clone(r.Policies)
 	r.Policies[i].Mode = Plan
-	skips := func(c Cluster) string { return r.Skips(i, c.Name, c.Labels) }
+	skips := func(c Cluster) string { return r.SkipReason(i, c.Name, c.Labels) }
 	if !slices.ContainsFunc(selected, func(c Cluster) bool { return skips(c) == "" }) {
-		d.ignore(d.settings[path+".name"].origin, path+".name", "has no effect: %s", skips(selected[0]))
+		d.warnNoEffect(d.settings[path+".name"].origin, path+".name", "has no effect: %s", skips(selected[0]))
 		return
 	}
 
@@ -136,16 +136,16 @@ func (d *document) warnOfSelection(path string, r Remediation, i int) {
 		if named < 0 || why == "" {
 			continue
 		}
-		if !includes(c.Labels, p.Labels) {
+		if !matchesLabels(c.Labels, p.Labels) {
 			why = "the cluster does not match the policy's labels"
 		}
-		d.ignore(d.settings[path+".clusters"].item(named), path+".clusters", "%s has no effect: %s", Quote(c.Name), why)
+		d.warnNoEffect(d.settings[path+".clusters"].item(named), path+".clusters", "%s has no effect: %s", Quote(c.Name), why)
 	}
 }
 
-// unmatched describes the first wanted label that no cluster has, as a clause to append to a message. It
+// describeUnmatchedLabel describes the first wanted label that no cluster has, as a clause to append to a message. It
 // returns "" if every wanted label is present on some cluster.
-func (d *document) unmatched(wanted map[string]string) string {
+func (d *document) describeUnmatchedLabel(wanted map[string]string) string {
 	values := map[string][]string{}
 	for _, c := range d.clusters {
 		for name, value := range c.Labels {
@@ -164,18 +164,18 @@ func (d *document) unmatched(wanted map[string]string) string {
 	return ""
 }
 
-// warnOfDailyLimit warns if the user has set max_per_day higher than the cooldown allows the policy to reach.
-func (d *document) warnOfDailyLimit(path string, r Remediation, p Policy) {
+// warnUnreachableDailyLimit warns if the user has set max_per_day higher than the cooldown allows the policy to reach.
+func (d *document) warnUnreachableDailyLimit(path string, r Remediation, p Policy) {
 	reachable := int((day + r.Cooldown - 1) / r.Cooldown)
-	if p.Acts() && p.PerDay > reachable && d.customized(d.rows["remediation.policies[].max_per_day"], path) {
-		d.ignore(d.settings[path].origin, path, "has no effect: remediation.cooldown is %s, which limits remedies to %d per 24 hours",
+	if p.Acts() && p.PerDay > reachable && d.customized(d.keysByPath["remediation.policies[].max_per_day"], path) {
+		d.warnNoEffect(d.settings[path].origin, path, "has no effect: remediation.cooldown is %s, which limits remedies to %d per 24 hours",
 			formatDuration(r.Cooldown), reachable)
 	}
 }
 
-// warnOfObstacles records one warning for each obstacle to a policy, naming the affected clusters. The path
+// warnPolicyObstacles records one warning for each obstacle to a policy, naming the affected clusters. The path
 // is "" for a bundled policy.
-func (d *document) warnOfObstacles(path string, r Remediation, p Policy, clusters []Cluster) {
+func (d *document) warnPolicyObstacles(path string, r Remediation, p Policy, clusters []Cluster) {
 	var found []Obstacle
 	names := map[Obstacle][]string{}
 	for _, c := range clusters {
@@ -192,15 +192,15 @@ func (d *document) warnOfObstacles(path string, r Remediation, p Policy, cluster
 		switch {
 		case path == "":
 			subject, key = "the bundled policy", "remediation.enabled"
-		case !d.given(key):
+		case !d.isExplicit(key):
 			key = path + ".name"
 		}
-		d.ignore(d.settings[key].origin, key, "%s %s %s on %s: %s", subject, Quote(p.Name), o.effect, someClusters(names[o]), o.Why)
+		d.warnNoEffect(d.settings[key].origin, key, "%s %s %s on %s: %s", subject, Quote(p.Name), o.effect, formatClusterNames(names[o]), o.Why)
 	}
 }
 
-// someClusters formats cluster names for a message. It lists the first two and counts the rest.
-func someClusters(names []string) string {
+// formatClusterNames formats cluster names for a message. It lists the first two and counts the rest.
+func formatClusterNames(names []string) string {
 	switch len(names) {
 	case 1:
 		return "the cluster " + Quote(names[0])

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestPolicyWarnings changes one thing in a configuration whose policies all work.
-func TestPolicyWarnings(t *testing.T) {
+// TestIneffectivePoliciesCauseWarnings changes one thing in a configuration whose policies all work.
+func TestIneffectivePoliciesCauseWarnings(t *testing.T) {
 	load := loader(t)
 	works := spelled{}.with(`etcd.endpoints=[a:1] etcd.labels={"env":"prod"} etcd.operations.enabled=true etcd.backups=/b
 		api.enable_admin=true api.auth.bindings[].role=operator api.auth.bindings[].users=[password:ann]
@@ -82,8 +82,8 @@ func TestPolicyWarnings(t *testing.T) {
 	expectWarnings(t, "without the digest", warnings, "--collector.digest is off, so it is unknown|--collector.digest is off, so wal_fsync")
 }
 
-// TestPolicyWarningsOfManyClusters: a warning names the clusters that it is about, and only those.
-func TestPolicyWarningsOfManyClusters(t *testing.T) {
+// TestPolicyWarningsNameAffectedClusters: a warning names the clusters that it is about, and only those.
+func TestPolicyWarningsNameAffectedClusters(t *testing.T) {
 	_, warnings, err := loadText(`
 clusters:
   - {name: a, endpoints: [a:1], operations: {enabled: true}, backups: /b, labels: {env: prod}}

@@ -32,8 +32,8 @@ type Obstacle struct {
 	key    string // policy key at which the warning is reported
 }
 
-// Certain reports whether the obstacle always blocks the policy, regardless of the cluster's state.
-func (o Obstacle) Certain() bool { return o.effect == neverActs || o.effect == neverProposes }
+// AlwaysBlocks reports whether the obstacle always blocks the policy, regardless of the cluster's state.
+func (o Obstacle) AlwaysBlocks() bool { return o.effect == neverActs || o.effect == neverProposes }
 
 // Obstacles returns the settings that prevent policy p from working as configured on cluster c.
 func (f *File) Obstacles(p Policy, c Cluster) []Obstacle {
@@ -41,7 +41,7 @@ func (f *File) Obstacles(p Policy, c Cluster) []Obstacle {
 }
 
 func (d *document) obstacles(r Remediation, p Policy, c Cluster) []Obstacle {
-	list := slices.Concat(nameCollision(r, p, c), d.unmeasured(p, c), d.insufficientGain(p, c))
+	list := slices.Concat(nameCollision(r, p, c), d.missingMetricObstacles(p, c), d.gainObstacles(p, c))
 
 	hours := d.defragment().Hours
 	if p.Action == "defragment" && !p.Hours.overlaps(hours) {
@@ -50,7 +50,7 @@ func (d *document) obstacles(r Remediation, p Policy, c Cluster) []Obstacle {
 	}
 
 	if r.Enabled && p.Acts() {
-		list = slices.Concat(list, d.alwaysBlocked(p, c), d.unapproved(p, c))
+		list = slices.Concat(list, d.safetyCheckObstacles(p, c), d.approvalObstacles(p, c))
 	}
 	return list
 }
@@ -67,8 +67,8 @@ func nameCollision(r Remediation, p Policy, c Cluster) []Obstacle {
 	return []Obstacle{{Why: why, effect: neverProposes, key: "name"}}
 }
 
-// withoutMetrics returns the reason why the members' own metrics are not collected, or "" if they are collected.
-func (d *document) withoutMetrics(c Cluster) string {
+// noMetricsReason returns the reason why the members' own metrics are not collected, or "" if they are collected.
+func (d *document) noMetricsReason(c Cluster) string {
 	if digest, listed := d.collectors["digest"]; listed && !digest {
 		return "--collector.digest is off"
 	}
@@ -78,29 +78,29 @@ func (d *document) withoutMetrics(c Cluster) string {
 	return ""
 }
 
-// unmeasured returns an obstacle if the policy depends on a metric that is not collected for the cluster.
-func (d *document) unmeasured(p Policy, c Cluster) []Obstacle {
-	why := d.withoutMetrics(c)
-	needsFsync := p.Trigger == "slow_leader" || slices.ContainsFunc(p.When.All, func(c Comparison) bool { return !c.OfQuota() })
+// missingMetricObstacles returns an obstacle if the policy depends on a metric that is not collected for the cluster.
+func (d *document) missingMetricObstacles(p Policy, c Cluster) []Obstacle {
+	why := d.noMetricsReason(c)
+	needsFsync := p.Trigger == "slow_leader" || slices.ContainsFunc(p.When.All, func(c Comparison) bool { return !c.IsQuotaFraction() })
 
 	switch {
 	case why == "":
 		return nil
 	case needsFsync:
 		return []Obstacle{{Why: why + ", so wal_fsync is not measured", effect: neverProposes, key: "when"}}
-	case c.QuotaBytes == 0 && slices.ContainsFunc(p.When.All, Comparison.OfQuota):
+	case c.QuotaBytes == 0 && slices.ContainsFunc(p.When.All, Comparison.IsQuotaFraction):
 		why += ", and etcd before 3.6.6 reports its quota only in its metrics; set db_quota_bytes"
 		return []Obstacle{{Why: why, effect: mayNotPropose, key: "when"}}
 	}
 	return nil
 }
 
-// insufficientGain returns an obstacle if the policy's condition requires an impossibly large database, or
+// gainObstacles returns an obstacle if the policy's condition requires an impossibly large database, or
 // matches members that the maintenance.defragment limits would skip.
-func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
-	used, _ := p.When.bounds(figureInUse)
-	minGain, maxGain := p.When.bounds(figureReclaimable)
-	_, largest := p.When.bounds(figureDatabase)
+func (d *document) gainObstacles(p Policy, c Cluster) []Obstacle {
+	used, _ := p.When.bounds(metricInUse)
+	minGain, maxGain := p.When.bounds(metricReclaimable)
+	_, largest := p.When.bounds(metricDatabase)
 	largest = min(largest, 1)
 	if used+minGain >= largest {
 		why := fmt.Sprintf("the database (in_use plus reclaimable) would have to exceed %.4g%% of the quota", largest*100)
@@ -138,8 +138,8 @@ func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
 	return nil
 }
 
-// alwaysBlocked returns the settings that make a safety check in the remedy package block every remedy.
-func (d *document) alwaysBlocked(p Policy, c Cluster) []Obstacle {
+// safetyCheckObstacles returns the settings that make a safety check in the remedy package block every remedy.
+func (d *document) safetyCheckObstacles(p Policy, c Cluster) []Obstacle {
 	var list []Obstacle
 	add := func(effect, why string) { list = append(list, Obstacle{Why: why, effect: effect, key: "mode"}) }
 
@@ -160,7 +160,7 @@ func (d *document) alwaysBlocked(p Policy, c Cluster) []Obstacle {
 	}
 
 	const unnoticed = ", so it is unknown whether a backup is being taken"
-	if why := d.withoutMetrics(c); why != "" {
+	if why := d.noMetricsReason(c); why != "" {
 		add(neverActs, why+unnoticed)
 	} else if n := len(c.MetricsURLs); n > 0 && n < minMembers {
 		add(neverActs, "metrics_urls lists fewer than three members"+unnoticed)
@@ -172,8 +172,8 @@ func (d *document) alwaysBlocked(p Policy, c Cluster) []Obstacle {
 	return list
 }
 
-// unapproved returns the settings that make it impossible for anyone to approve a proposal.
-func (d *document) unapproved(p Policy, c Cluster) []Obstacle {
+// approvalObstacles returns the settings that make it impossible for anyone to approve a proposal.
+func (d *document) approvalObstacles(p Policy, c Cluster) []Obstacle {
 	if p.Mode != Approve {
 		return nil
 	}

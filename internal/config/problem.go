@@ -41,8 +41,8 @@ func (o Origin) String() string {
 	return o.Name + ":" + strconv.Itoa(o.Line) + ":" + strconv.Itoa(o.Column)
 }
 
-// at describes the origin as "at line 3" or "by --flag", for use in a message about another setting.
-func (o Origin) at() string {
+// location describes the origin as "at line 3" or "by --flag", for use in a message about another setting.
+func (o Origin) location() string {
 	if o.Source == InFile {
 		return "at line " + strconv.Itoa(o.Line)
 	}
@@ -92,9 +92,9 @@ func (p Problems) Unwrap() []error {
 // on every line.
 const maxProblems = 100
 
-// sorted sorts the problems by position, removes duplicates and truncates the list after maxProblems.
+// sortProblems sorts the problems by position, removes duplicates and truncates the list after maxProblems.
 // Problems with flags and environment variables come last.
-func sorted(list []Problem) Problems {
+func sortProblems(list []Problem) Problems {
 	slices.SortStableFunc(list, func(a, b Problem) int {
 		return cmp.Or(
 			cmp.Compare(b2i(a.Origin.Source != InFile), b2i(b.Origin.Source != InFile)),

@@ -17,16 +17,16 @@ var prometheusKeys = []key{
 			"See [Your labels](fleet.md).",
 	},
 	{
-		path: "prometheus.cluster_label", kind: kindText, def: promql.Cluster, check: freeLabel, flag: "prometheus.cluster-label", atStart: true,
+		path: "prometheus.cluster_label", kind: kindText, def: promql.Cluster, check: unreservedLabel, flag: "prometheus.cluster-label", needsRestart: true,
 		doc: "Label that identifies the etcd cluster. " +
 			"Choose a different name, such as `etcd_cluster`, if you already use `cluster` to identify the site.",
 	},
 	{
-		path: "prometheus.keep_labels", kind: kindList, check: each(freeLabel), flag: "prometheus.keep-labels", atStart: true,
+		path: "prometheus.keep_labels", kind: kindList, check: each(unreservedLabel), flag: "prometheus.keep-labels", needsRestart: true,
 		doc: "Labels to keep on every alert and recorded series, such as `team`. They come from the targets or from a cluster's `labels`.",
 	},
 	{
-		path: "prometheus.etcd_selector", kind: kindText, check: selector, flag: "prometheus.etcd-selector", atStart: true,
+		path: "prometheus.etcd_selector", kind: kindText, check: selector, flag: "prometheus.etcd-selector", needsRestart: true,
 		doc: "Matchers that select etcd's own targets for the native rules and dashboard, such as `job=\"kube-etcd\"`. " +
 			"By default, every target that exposes etcd metrics is selected.",
 	},
@@ -125,10 +125,10 @@ func (f *File) WatchdogHasReceiver() bool {
 	return a.WatchdogFile != "" || a.Webhook.Enabled || get[string](f.c.doc, helperAlerts) == "watchdog"
 }
 
-// TakenLabels lists the label names that are already used by etcd-monitor's metrics, by its rules or by the
+// LabelsInUse lists the label names that are already used by etcd-monitor's metrics, by its rules or by the
 // series that the rules read. If one of them were configured as an identifying label, joins on it would match
 // nothing and their alerts would never fire.
-var TakenLabels = strings.Fields(`
+var LabelsInUse = strings.Fields(`
 	alarm alarm_type alertname alertstate benchmark branch bucket cause client_version cluster_id code collector
 	dry_run either endpoint exported_cluster exported_endpoint exported_service fault_severity field file goarch goos
 	goversion group grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method
@@ -136,12 +136,12 @@ var TakenLabels = strings.Fields(`
 	server_id server_version service severity slo source status storage storage_cluster_id storage_version subject
 	subresource success tags To type use verb version via`)
 
-// freeLabel validates the name of a label that the user wants added to all queries.
-func freeLabel(v any) error {
+// unreservedLabel validates the name of a label that the user wants added to all queries.
+func unreservedLabel(v any) error {
 	switch name := v.(string); {
-	case !labelForm.MatchString(name) || strings.HasPrefix(name, "__"):
+	case !labelNamePattern.MatchString(name) || strings.HasPrefix(name, "__"):
 		return errors.New("is not a valid label name")
-	case slices.Contains(TakenLabels, name):
+	case slices.Contains(LabelsInUse, name):
 		return errors.New("is already used as a label by the metrics or rules: copy your label to another name with relabel_configs")
 	}
 	if _, err := promql.Metrics("sum by (" + v.(string) + ") (up)"); err != nil {
@@ -183,9 +183,9 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 	for _, pair := range orderedThresholds {
 		low, high := d.settings[nativeLimits+"."+pair[0]].value, d.settings[nativeLimits+"."+pair[1]].value
 		if low != nil && number(low) > number(high) {
-			d.fault(nativeLimits, fault{
-				key: pair[0], format: show(low) + " is above %s: " + show(high),
-				other: pair[1], reverse: show(high) + " is below %s: " + show(low),
+			d.reportClusterError(nativeLimits, clusterError{
+				key: pair[0], format: formatValue(low) + " is above %s: " + formatValue(high),
+				other: pair[1], reverseFormat: formatValue(high) + " is below %s: " + formatValue(low),
 			})
 		}
 	}

@@ -28,7 +28,7 @@ func TestPromise(t *testing.T) {
 	}
 	promise.CheckFunc(t, "configuration", file, func(p promise.Promise) string {
 		for path := p.Name; path != ""; path = parentOf(path) {
-			if _, ok := replaced[path]; ok {
+			if _, ok := replacedKeys[path]; ok {
 				return "" // still valid: a warning names the successor
 			}
 		}
@@ -48,9 +48,9 @@ func parentOf(path string) string {
 	return strings.TrimSuffix(path[:max(0, strings.LastIndex(path, "."))], "[]")
 }
 
-// TestPromiseOfExample: the examples of released versions are still valid, as are
+// TestPromiseReleasedExamplesStillLoad: the examples of released versions are still valid, as are
 // the configuration files that users have made from them.
-func TestPromiseOfExample(t *testing.T) {
+func TestPromiseReleasedExamplesStillLoad(t *testing.T) {
 	for _, file := range promise.Samples(t, "config.example.yaml", func() []byte {
 		text, err := os.ReadFile(example)
 		if err != nil {

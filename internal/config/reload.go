@@ -26,11 +26,11 @@ func HashOf(content []byte) string {
 
 const hashLength = 8
 
-// AtStart lists the keys whose values differ in next and whose change takes effect only after a restart.
-func (f *File) AtStart(next *File) []string {
+// KeysNeedingRestart lists the keys whose values differ in next and whose change takes effect only after a restart.
+func (f *File) KeysNeedingRestart(next *File) []string {
 	var changed []string
 	for _, k := range keys {
-		if k.atStart && show(f.c.doc.settings[k.path].value) != show(next.c.doc.settings[k.path].value) {
+		if k.needsRestart && formatValue(f.c.doc.settings[k.path].value) != formatValue(next.c.doc.settings[k.path].value) {
 			changed = append(changed, k.path)
 		}
 	}

@@ -78,9 +78,9 @@ func (f *File) Remediation() Remediation { return f.c.doc.remediation() }
 
 func (d *document) remediation() Remediation {
 	r := decode[Remediation](d, "remediation")
-	for _, path := range d.elements("remediation.policies") {
+	for _, path := range d.elementPaths("remediation.policies") {
 		p, _, err := d.policy(path)
-		// Any other error implies that remediation is disabled. The policy is skipped, and PolicyMistakes reports it.
+		// Any other error implies that remediation is disabled. The policy is skipped, and PolicyErrors reports it.
 		if _, tolerated := errors.AsType[toleratedError](err); err == nil || tolerated {
 			r.Policies = append(r.Policies, p)
 		}
@@ -135,7 +135,7 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 	own, err := ParseWhen(text("when"))
 	if err != nil {
 		err = fmt.Errorf("%s %w", Quote(text("when")), err)
-		released, ok := releasedWhen(text("when"))
+		released, ok := parseLegacyWhen(text("when"))
 		if !ok {
 			return p, "when", err
 		}
@@ -161,7 +161,7 @@ func (p *Policy) Irreversible() bool {
 func (p *Policy) Acts() bool { return p.Mode == Approve || p.Mode == Act }
 
 func (p *Policy) selects(cluster string, labels map[string]string) bool {
-	return (len(p.Clusters) == 0 || slices.Contains(p.Clusters, cluster)) && includes(labels, p.Labels)
+	return (len(p.Clusters) == 0 || slices.Contains(p.Clusters, cluster)) && matchesLabels(labels, p.Labels)
 }
 
 // For returns the policies that apply to a cluster. For each trigger, that is the first policy that selects
@@ -187,8 +187,8 @@ func (r Remediation) For(cluster string, labels map[string]string) []Policy {
 	return list
 }
 
-// Skips returns why the policy at index i does not apply to a cluster, or "" if it does.
-func (r Remediation) Skips(i int, cluster string, labels map[string]string) string {
+// SkipReason returns why the policy at index i does not apply to a cluster, or "" if it does.
+func (r Remediation) SkipReason(i int, cluster string, labels map[string]string) string {
 	p := r.Policies[i]
 	if !p.selects(cluster, labels) {
 		return "it does not select this cluster"
@@ -204,14 +204,14 @@ func (r Remediation) Skips(i int, cluster string, labels map[string]string) stri
 	return ""
 }
 
-// Own returns the user-defined policies, without the bundled ones.
-func (r Remediation) Own() []Policy {
+// UserPolicies returns the user-defined policies, without the bundled ones.
+func (r Remediation) UserPolicies() []Policy {
 	return r.Policies[:max(len(r.Policies)-len(Bundled()), 0)]
 }
 
-// includes reports whether labels contains every name and value in wanted. A label with an empty value is
+// matchesLabels reports whether labels contains every name and value in wanted. A label with an empty value is
 // different from a missing label.
-func includes(labels, wanted map[string]string) bool {
+func matchesLabels(labels, wanted map[string]string) bool {
 	for name, value := range wanted {
 		if got, has := labels[name]; !has || got != value {
 			return false

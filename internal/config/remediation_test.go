@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// TestBundledPolicies: the defaults of all triggers are valid conditions.
-func TestBundledPolicies(t *testing.T) {
+// TestTriggerDefaultsAreValidPolicies: the defaults of all triggers are valid conditions.
+func TestTriggerDefaultsAreValidPolicies(t *testing.T) {
 	for _, problem := range Triggers {
 		p := problem.policy()
 		if p.When.For < time.Minute || p.Action == "" {
@@ -19,9 +19,9 @@ func TestBundledPolicies(t *testing.T) {
 	}
 }
 
-// TestRemediation: invalid policies are errors with their position. Earlier versions had no
+// TestInvalidPolicyFailsOnlyIfRemediationIsEnabled: invalid policies are errors with their position. Earlier versions had no
 // policies and accepted any words, so these are only warnings as long as all are off.
-func TestRemediation(t *testing.T) {
+func TestInvalidPolicyFailsOnlyIfRemediationIsEnabled(t *testing.T) {
 	const off, on = "remediation: {enabled: false, ", "remediation: {enabled: true,  "
 	for _, c := range []struct{ text, want string }{
 		{"cooldown: 30m}", ""},
@@ -43,8 +43,8 @@ func TestRemediation(t *testing.T) {
 		if got := fmt.Sprint(warnings); err != nil || !strings.Contains(got, c.want) || c.want == "" && len(warnings) > 0 {
 			t.Errorf("off: %s: %v, %s, want the warning %s", c.text, err, got, c.want)
 		}
-		if mistaken := c.want != "" && !strings.Contains(c.want, "no operations credentials"); err == nil && mistaken != (len(f.PolicyMistakes()) > 0) {
-			t.Errorf("off: %s: the mistakes are %v", c.text, f.PolicyMistakes())
+		if mistaken := c.want != "" && !strings.Contains(c.want, "no operations credentials"); err == nil && mistaken != (len(f.PolicyErrors()) > 0) {
+			t.Errorf("off: %s: the mistakes are %v", c.text, f.PolicyErrors())
 		}
 		_, _, err = loadText(on + c.text)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
@@ -53,8 +53,8 @@ func TestRemediation(t *testing.T) {
 	}
 }
 
-// TestPoliciesOfCluster: the first policy for a problem that selects the cluster applies.
-func TestPoliciesOfCluster(t *testing.T) {
+// TestFirstMatchingPolicyAppliesPerTrigger: the first policy for a problem that selects the cluster applies.
+func TestFirstMatchingPolicyAppliesPerTrigger(t *testing.T) {
 	f, _, err := loadText(`
 clusters: [{name: east, endpoints: [a:1], labels: {env: prod}}, {name: west, endpoints: [b:1]}]
 remediation:
@@ -94,8 +94,8 @@ remediation:
 	}
 }
 
-// TestEmptyLabel: a label with an empty value selects only the clusters that have it.
-func TestEmptyLabel(t *testing.T) {
+// TestEmptyLabelValueDiffersFromMissingLabel: a label with an empty value selects only the clusters that have it.
+func TestEmptyLabelValueDiffersFromMissingLabel(t *testing.T) {
 	canary := map[string]string{"canary": ""}
 	policy, binding := Policy{Labels: canary}, Binding{Labels: canary}
 	for _, c := range []struct {
@@ -108,8 +108,8 @@ func TestEmptyLabel(t *testing.T) {
 	}
 }
 
-// TestBundledPoliciesInManual: typing the policies of the manual gives the bundled ones.
-func TestBundledPoliciesInManual(t *testing.T) {
+// TestBundledPoliciesMatchManual: typing the policies of the manual gives the bundled ones.
+func TestBundledPoliciesMatchManual(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/remedies.md")
 	if err != nil {
 		t.Fatal(err)
@@ -122,7 +122,7 @@ func TestBundledPoliciesInManual(t *testing.T) {
 	if err != nil || len(warnings) > 0 {
 		t.Fatal(err, warnings)
 	}
-	if got, want := fmt.Sprintf("%+v", f.Remediation().Own()), fmt.Sprintf("%+v", Bundled()); got != want {
+	if got, want := fmt.Sprintf("%+v", f.Remediation().UserPolicies()), fmt.Sprintf("%+v", Bundled()); got != want {
 		t.Errorf("the manual has\n%s\nwant\n%s", got, want)
 	}
 }

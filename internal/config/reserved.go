@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// reserved lists the default key prefixes of well-known programs.
-var reserved = []struct{ prefix, owner string }{
+// reservedPrefixes lists the default key prefixes of well-known programs.
+var reservedPrefixes = []struct{ prefix, owner string }{
 	{prefix: "/apisix", owner: "Apache APISIX"},
 	{prefix: "/bootstrap", owner: "K3s"},
 	{prefix: "/calico", owner: "Calico"},
@@ -33,7 +33,7 @@ func CheckPrefix(prefix string) error {
 	if own == "/" {
 		return errors.New("must not be empty: an empty prefix overlaps with all other keys")
 	}
-	for _, r := range reserved {
+	for _, r := range reservedPrefixes {
 		others := r.prefix[1:] + "/"
 		if strings.HasPrefix(own, others) || strings.HasPrefix(others, own) {
 			return fmt.Errorf("overlaps with %s, which belongs to %s: writing there could destroy data", r.prefix, r.owner)

@@ -31,7 +31,7 @@ func (o Overrides) env(name string) (string, bool) {
 // resolve computes the final value of every key. Before it runs, d.settings contains only the values from the file.
 func (d *document) resolve(o Overrides) {
 	if one, ok := d.sections["etcd"]; ok && d.hasClusterList() {
-		d.fail(one, "etcd", `use either "etcd" or "clusters", not both (clusters is set %s)`, d.sections["clusters"].at())
+		d.fail(one, "etcd", `use either "etcd" or "clusters", not both (clusters is set %s)`, d.sections["clusters"].location())
 	}
 	d.dropDisabledTLS()
 	d.merge(o)
@@ -68,7 +68,7 @@ func (d *document) merge(o Overrides) {
 func (d *document) derive() {
 	for _, c := range d.clusterPaths() {
 		d.resolveAlternatives(c+".endpoints", c+".dns_srv", c+".file")
-		d.impliedTLS(c + ".tls.")
+		d.enableImpliedTLS(c + ".tls.")
 	}
 	for path := range d.settings { // secrets that are set both directly and as a file
 		if base, ok := strings.CutSuffix(path, "_file"); ok {
@@ -87,15 +87,15 @@ func (d *document) valueOutsideFile(k *key, o Overrides) (string, Origin) {
 	if text, ok := o.env(k.env()); ok {
 		return text, Origin{Source: Environment, Name: k.env()}
 	}
-	if text, name := d.etcdctl(k, o); name != "" {
+	if text, name := d.etcdctlValue(k, o); name != "" {
 		return text, Origin{Source: Etcdctl, Name: name}
 	}
 	return k.def, Origin{}
 }
 
-// etcdctl returns the value of a key from etcdctl's environment variables, and the name of the variable.
+// etcdctlValue returns the value of a key from etcdctl's environment variables, and the name of the variable.
 // These variables apply only if the file defines no cluster. The name is "" if there is no value.
-func (d *document) etcdctl(k *key, o Overrides) (text, name string) {
+func (d *document) etcdctlValue(k *key, o Overrides) (text, name string) {
 	text, ok := o.env(k.etcdctl)
 	if _, one := d.sections["etcd"]; one || d.hasClusterList() {
 		return "", ""
@@ -137,8 +137,8 @@ func (d *document) set(k *key, text string, origin Origin) {
 // ignored, but flags still apply.
 var tlsKeys = []string{"ca_file", "cert_file", "key_file", "server_name", "insecure_skip_verify"}
 
-// impliedTLS enables TLS if any other key in the tls section is set.
-func (d *document) impliedTLS(section string) {
+// enableImpliedTLS enables TLS if any other key in the tls section is set.
+func (d *document) enableImpliedTLS(section string) {
 	given := slices.ContainsFunc(tlsKeys, func(name string) bool {
 		v := d.settings[section+name].value
 		return v != nil && v != false && v != ""
@@ -187,7 +187,7 @@ func (d *document) failConflict(a, b string) {
 	if y.Line < x.Line || y.Line == x.Line && y.Column < x.Column {
 		a, b, x, y = b, a, y, x
 	}
-	d.fail(y, b, "use either %q or %q, not both (%s is set %s)", lastSegment(a), lastSegment(b), lastSegment(a), x.at())
+	d.fail(y, b, "use either %q or %q, not both (%s is set %s)", lastSegment(a), lastSegment(b), lastSegment(a), x.location())
 }
 
 // hasClusterList reports whether the file has a list of clusters.
@@ -199,13 +199,13 @@ func (d *document) hasClusterList() bool {
 // clusterPaths lists the paths of all clusters.
 func (d *document) clusterPaths() []string {
 	if d.hasClusterList() {
-		return d.elements("clusters")
+		return d.elementPaths("clusters")
 	}
 	return []string{"etcd"}
 }
 
-func (d *document) elements(list string) []string {
-	paths := make([]string, d.counts[list])
+func (d *document) elementPaths(list string) []string {
+	paths := make([]string, d.listLengths[list])
 	for i := range paths {
 		paths[i] = list + "[" + strconv.Itoa(i) + "]"
 	}
@@ -221,7 +221,7 @@ func (d *document) expand(path string) []string {
 	if !ok {
 		return []string{path}
 	}
-	paths := d.elements(list)
+	paths := d.elementPaths(list)
 	for i := range paths {
 		paths[i] += rest
 	}

@@ -46,7 +46,7 @@ func TestSecretIsNeverPrinted(t *testing.T) {
 }
 
 // An empty secret is masked like any other.
-func TestEmptySecretLooksLikeAnyOther(t *testing.T) {
+func TestEmptySecretIsMasked(t *testing.T) {
 	if got := Secret("").String(); got != "<secret>" {
 		t.Errorf("an empty secret is printed as %q", got)
 	}

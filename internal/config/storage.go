@@ -73,7 +73,7 @@ func (f *File) Storage() Storage {
 func (d *document) checkStorage() {
 	path, enabled := d.settings["storage.path"], d.settings["storage.enabled"]
 	if path.value != nil && path.value != "" && enabled.value == true {
-		d.fail(enabled.origin, "storage.enabled", `cannot be combined with "path" (%s): history is kept either in PostgreSQL or in a file`, path.origin.at())
+		d.fail(enabled.origin, "storage.enabled", `cannot be combined with "path" (%s): history is kept either in PostgreSQL or in a file`, path.origin.location())
 	}
 
 	for _, name := range []string{
@@ -93,7 +93,7 @@ func (d *document) checkStorage() {
 	d.checkRollups()
 
 	const prom = "storage.prometheus."
-	d.requires(prom, "password_file", "username")
+	d.checkRequiredKeys(prom, "password_file", "username")
 	if s := d.settings[prom+"token_file"]; d.hasValue(prom+"token_file") && d.hasValue(prom+"username") {
 		d.fail(s.origin, prom+"token_file", "cannot be combined with %susername", prom)
 	}

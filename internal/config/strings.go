@@ -30,7 +30,7 @@ func (d *document) stringMap(n *yaml.Node, path string, secret bool) any {
 			continue
 		}
 		if first, twice := seen[k.Value]; twice {
-			d.fail(d.origin(k), full, "duplicate key (first used %s)", first.at())
+			d.fail(d.origin(k), full, "duplicate key (first used %s)", first.location())
 			continue
 		}
 		seen[k.Value] = d.origin(k)
@@ -45,11 +45,11 @@ func (d *document) stringMap(n *yaml.Node, path string, secret bool) any {
 // checkString reports whether n is a string, and records a problem if it is not.
 func (d *document) checkString(n *yaml.Node, path string, secret bool) bool {
 	if n.Kind == yaml.AliasNode || n.Anchor != "" {
-		d.fail(d.origin(n), path, "%s", noAliases)
+		d.fail(d.origin(n), path, "%s", noAliasesMessage)
 		return false
 	}
 	if n.Kind != yaml.ScalarNode || n.Tag != "!!str" {
-		d.fail(d.origin(n), path, "expected %s, got %s", kindText.wants, describe(n, secret))
+		d.fail(d.origin(n), path, "expected %s, got %s", kindText.expected, describe(n, secret))
 		return false
 	}
 	return true
@@ -71,16 +71,16 @@ func describe(n *yaml.Node, secret bool) string {
 		return "a string"
 	case n.Tag == "!!str":
 		return Quote(n.Value)
-	case secret && types[n.Tag] != "":
-		return types[n.Tag]
+	case secret && scalarTypeNames[n.Tag] != "":
+		return scalarTypeNames[n.Tag]
 	case secret:
 		return "something else"
 	}
 	return Quote(n.Value) + " without quotes"
 }
 
-// types maps the YAML tags of non-string scalars to their descriptions in error messages.
-var types = map[string]string{"!!int": "a number", "!!float": "a number", "!!bool": "a boolean", "!!timestamp": "a date"}
+// scalarTypeNames maps the YAML tags of non-string scalars to their descriptions in error messages.
+var scalarTypeNames = map[string]string{"!!int": "a number", "!!float": "a number", "!!bool": "a boolean", "!!timestamp": "a date"}
 
 // suggest returns the key that the user probably meant by an unknown name. In order, it looks for the same
 // name in a subsection, a similar name in the same section, and the same name anywhere else.

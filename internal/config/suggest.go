@@ -17,15 +17,15 @@ func Nearest(s string, words []string) string {
 	}
 	best, bestDistance := "", min(len(s)/2, 4)+1
 	for _, w := range words {
-		if d := distance(s, w); d < bestDistance {
+		if d := editDistance(s, w); d < bestDistance {
 			best, bestDistance = w, d
 		}
 	}
 	return best
 }
 
-// distance returns the Levenshtein distance between a and b.
-func distance(a, b string) int {
+// editDistance returns the Levenshtein distance between a and b.
+func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

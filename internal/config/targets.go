@@ -19,7 +19,7 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 	d := newDocument(file)
 	if !hasKind(top, yaml.SequenceNode) && !isNull(top) {
 		d.fail(d.origin(top), "", "expected a list of groups with targets, got %s", describe(top, true))
-		return nil, sorted(d.problems)
+		return nil, sortProblems(d.problems)
 	}
 
 	var out []string
@@ -36,7 +36,7 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 			continue
 		}
 		d.section(group, targetGroup, at)
-		for _, u := range d.urls(at+".targets", func(e string) (string, error) { return parseOne(e, secure) }) {
+		for _, u := range d.parseURLs(at+".targets", func(e string) (string, error) { return parseSingleEndpoint(e, secure) }) {
 			if !seen[u] {
 				seen[u] = true
 				out = append(out, u)
@@ -48,7 +48,7 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 		d.fail(d.origin(top), "", "the file contains no targets")
 	}
 	if len(d.problems) > 0 {
-		return nil, sorted(d.problems)
+		return nil, sortProblems(d.problems)
 	}
 	return out, nil
 }

@@ -42,15 +42,15 @@ type thresholdSpec struct {
 	kind      *kind
 	def       string // the default as written in the file, empty for none
 	check     check
-	// base converts a value from the file to base units.
-	base func(float64) float64
-	doc  string
+	// toBaseUnit converts a value from the file to base units.
+	toBaseUnit func(float64) float64
+	doc        string
 }
 
-func identity(v float64) float64 { return v }
-func milli(v float64) float64    { return v / 1000 }
-func mega(v float64) float64     { return v * (1 << 20) }
-func percent(v float64) float64  { return v / 100 }
+func identity(v float64) float64         { return v }
+func fromMilliseconds(v float64) float64 { return v / 1000 }
+func fromMebibytes(v float64) float64    { return v * (1 << 20) }
+func fromPercent(v float64) float64      { return v / 100 }
 
 // thresholdSpecs lists all thresholds, in documentation order.
 var thresholdSpecs = []thresholdSpec{
@@ -58,140 +58,140 @@ var thresholdSpecs = []thresholdSpec{
 		Threshold: Threshold{Name: ThresholdMaxLatency, Value: 0.1},
 		key:       "max_latency_ms",
 		flag:      "max-latency-ms",
-		kind:      kindNumber, def: "100", check: positive, base: milli,
+		kind:      kindNumber, def: "100", check: positive, toBaseUnit: fromMilliseconds,
 		doc: "Maximum 99th percentile probe latency, in milliseconds.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxDBSize, Value: 8192 << 20},
 		key:       "max_database_size_mb",
 		flag:      "max-db-size-mb",
-		kind:      kindNumber, def: "8192", check: positive, base: mega,
+		kind:      kindNumber, def: "8192", check: positive, toBaseUnit: fromMebibytes,
 		doc: "Maximum database size, in MiB.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMinAvailableNodes, Value: 2},
 		key:       "min_available_nodes",
 		flag:      "min-available-nodes",
-		kind:      kindInt, def: "2", check: within(1, 1000), base: identity,
+		kind:      kindInt, def: "2", check: within(1, 1000), toBaseUnit: identity,
 		doc: "Minimum number of voting members that must be up. Capped at the size of the cluster.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxLeaderChangesPerHour, Value: 3},
 		key:       "max_leader_changes_per_hour",
 		flag:      "max-leader-changes",
-		kind:      kindNumber, def: "3", check: positive, base: identity,
+		kind:      kindNumber, def: "3", check: positive, toBaseUnit: identity,
 		doc: "Maximum number of leader changes per hour.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxErrorRatio, Value: 0.05},
 		key:       "max_error_rate",
 		flag:      "max-error-rate",
-		kind:      kindNumber, def: "0.05", check: ratio, base: identity,
+		kind:      kindNumber, def: "0.05", check: ratio, toBaseUnit: identity,
 		doc: "Maximum fraction of failed requests, from 0 to 1.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMinFreeQuotaRatio, Value: 0.10},
 		key:       "min_disk_space_percent",
 		flag:      "min-disk-space-percent",
-		kind:      kindNumber, def: "10", check: within(0, 99), base: percent,
+		kind:      kindNumber, def: "10", check: within(0, 99), toBaseUnit: fromPercent,
 		doc: "Minimum free space as a percentage of etcd's space quota. This is not free file system space, which etcd does not report.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxPendingProposals, Value: 100},
 		key:       "max_pending_proposals",
 		flag:      "max-pending-proposals",
-		kind:      kindNumber, def: "100", check: positive, base: identity,
+		kind:      kindNumber, def: "100", check: positive, toBaseUnit: identity,
 		doc: "Maximum number of pending raft proposals per member.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdDBQuotaRatioWarning, Value: 0.80},
 		key:       "db_quota_ratio_warning",
 		flag:      "threshold.db-quota-ratio-warning",
-		kind:      kindNumber, def: "0.8", check: all(positive, ratio), base: identity,
+		kind:      kindNumber, def: "0.8", check: all(positive, ratio), toBaseUnit: identity,
 		doc: "Warning threshold for space quota usage, as a fraction from 0 to 1.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdDBQuotaRatioCritical, Value: 0.95},
 		key:       "db_quota_ratio_critical",
 		flag:      "threshold.db-quota-ratio-critical",
-		kind:      kindNumber, def: "0.95", check: all(positive, ratio), base: identity,
+		kind:      kindNumber, def: "0.95", check: all(positive, ratio), toBaseUnit: identity,
 		doc: "Critical threshold for space quota usage, as a fraction from 0 to 1.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdWALFsyncWarning, Value: 0.1},
 		key:       "wal_fsync_p99_seconds_warning",
 		flag:      "threshold.wal-fsync-p99-seconds-warning",
-		kind:      kindSeconds, def: "100ms", check: positive, base: identity,
+		kind:      kindSeconds, def: "100ms", check: positive, toBaseUnit: identity,
 		doc: "Warning threshold for the 99th percentile WAL fsync duration.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdWALFsyncCritical, Value: 0.5},
 		key:       "wal_fsync_p99_seconds_critical",
 		flag:      "threshold.wal-fsync-p99-seconds-critical",
-		kind:      kindSeconds, def: "500ms", check: positive, base: identity,
+		kind:      kindSeconds, def: "500ms", check: positive, toBaseUnit: identity,
 		doc: "Critical threshold for the 99th percentile WAL fsync duration.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdBackendCommit, Value: 0.25},
 		key:       "backend_commit_p99_seconds",
 		flag:      "threshold.backend-commit-p99-seconds",
-		kind:      kindSeconds, def: "250ms", check: positive, base: identity,
+		kind:      kindSeconds, def: "250ms", check: positive, toBaseUnit: identity,
 		doc: "Maximum 99th percentile backend commit duration.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdWatchers, Value: 10_000},
 		key:       "watchers",
 		flag:      "threshold.watchers",
-		kind:      kindNumber, def: "10000", check: positive, base: identity,
+		kind:      kindNumber, def: "10000", check: positive, toBaseUnit: identity,
 		doc: "Maximum number of watchers per member.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdLeases, Value: 100_000},
 		key:       "leases",
 		flag:      "threshold.leases",
-		kind:      kindNumber, def: "100000", check: positive, base: identity,
+		kind:      kindNumber, def: "100000", check: positive, toBaseUnit: identity,
 		doc: "Maximum number of leases in a cluster.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMemory, Value: 0},
 		key:       "memory_bytes",
 		flag:      "threshold.memory-bytes",
-		kind:      kindSize, def: "", check: positive, base: identity,
+		kind:      kindSize, def: "", check: positive, toBaseUnit: identity,
 		doc: "Maximum resident memory per member. There is no default, because the right value depends on the machine.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdCertificateWarning, Value: 14 * 24 * 3600},
 		key:       "certificate_warning_seconds",
 		flag:      "threshold.certificate-warning-seconds",
-		kind:      kindSeconds, def: "14d", check: positive, base: identity,
+		kind:      kindSeconds, def: "14d", check: positive, toBaseUnit: identity,
 		doc: "Warning threshold for the time until a certificate expires.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdCertificateCritical, Value: 2 * 24 * 3600},
 		key:       "certificate_critical_seconds",
 		flag:      "threshold.certificate-critical-seconds",
-		kind:      kindSeconds, def: "2d", check: positive, base: identity,
+		kind:      kindSeconds, def: "2d", check: positive, toBaseUnit: identity,
 		doc: "Critical threshold for the time until a certificate expires.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdSnapshotMaxAge, Value: 26 * 3600},
 		key:       "snapshot_max_age_seconds",
 		flag:      "threshold.snapshot-max-age-seconds",
-		kind:      kindSeconds, def: "26h", check: positive, base: identity,
+		kind:      kindSeconds, def: "26h", check: positive, toBaseUnit: identity,
 		doc: "Maximum age of the latest backup.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdKeysFallRatio, Value: 0.1},
 		key:       "keys_fall_ratio",
 		flag:      "threshold.keys-fall-ratio",
-		kind:      kindNumber, def: "0.1", check: all(positive, ratio), base: identity,
+		kind:      kindNumber, def: "0.1", check: all(positive, ratio), toBaseUnit: identity,
 		doc: "Report a possible mass deletion when this fraction of all keys (0 to 1) disappears within five minutes.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdKeysFallMin, Value: 100},
 		key:       "keys_fall_min",
 		flag:      "threshold.keys-fall-min",
-		kind:      kindNumber, def: "100", check: positive, base: identity,
+		kind:      kindNumber, def: "100", check: positive, toBaseUnit: identity,
 		doc: "Minimum number of keys that must disappear before a possible mass deletion is reported, regardless of the fraction.",
 	},
 }
@@ -237,14 +237,14 @@ var orderedThresholds = [][2]string{
 func (d *document) validateThresholds(path string, t Thresholds) {
 	for _, l := range thresholdSpecs {
 		if v := t[l.Name]; !(v >= 0 && v < 1e18) { // also rejects NaN
-			d.fault(path, fault{key: "thresholds." + l.key, format: show(v) + " is not a valid threshold"})
+			d.reportClusterError(path, clusterError{key: "thresholds." + l.key, format: formatValue(v) + " is not a valid threshold"})
 		}
 	}
 	for _, p := range orderedThresholds {
 		if low, high := t.Value(p[0]), t.Value(p[1]); low > high {
-			d.fault(path, fault{
-				key: "thresholds." + p[0], format: show(low) + " is above %s: " + show(high), other: "thresholds." + p[1],
-				reverse: show(high) + " is below %s: " + show(low),
+			d.reportClusterError(path, clusterError{
+				key: "thresholds." + p[0], format: formatValue(low) + " is above %s: " + formatValue(high), other: "thresholds." + p[1],
+				reverseFormat: formatValue(high) + " is below %s: " + formatValue(low),
 			})
 		}
 	}

@@ -15,11 +15,11 @@ const day = 24 * time.Hour
 // longUnits are units that Prometheus supports and Go does not.
 var longUnits = map[string]time.Duration{"d": day, "w": 7 * day, "y": 365 * day}
 
-var longPart = regexp.MustCompile(`^(\d+)([dwy])`)
+var longUnitPattern = regexp.MustCompile(`^(\d+)([dwy])`)
 
 var (
-	errNoDuration = errors.New("is not a duration such as 30s, 5m or 90d")
-	errTooLong    = errors.New("is too long")
+	errInvalidDuration = errors.New("is not a duration such as 30s, 5m or 90d")
+	errTooLong         = errors.New("is too long")
 )
 
 // ParseDuration parses durations in the notation of Go or Prometheus: 1.5s, 1h30m, 90d,
@@ -28,7 +28,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	var total time.Duration
 	rest := s
 	for strings.ContainsAny(rest, "dwy") {
-		m := longPart.FindStringSubmatch(rest)
+		m := longUnitPattern.FindStringSubmatch(rest)
 		if m == nil {
 			break
 		}
@@ -50,7 +50,7 @@ func ParseDuration(s string) (time.Duration, error) {
 		if _, bare := strconv.ParseFloat(s, 64); bare == nil {
 			return 0, fmt.Errorf("has no unit (write %ss)", s)
 		}
-		return 0, errNoDuration
+		return 0, errInvalidDuration
 	}
 
 	total += d

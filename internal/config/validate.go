@@ -6,26 +6,26 @@ import (
 	"strings"
 )
 
-// fault is a validation error in one of a cluster's keys. Its message may refer to a second key.
-type fault struct {
+// clusterError is a validation error in one of a cluster's keys. Its message may refer to a second key.
+type clusterError struct {
 	key    string // such as tls.key_file
 	format string // message, with %s in place of the other key if there is one
 	other  string
-	// reverse is the message to use if the error is reported at the other key instead. If it is "", the error
+	// reverseFormat is the message to use if the error is reported at the other key instead. If it is "", the error
 	// is always reported at key.
-	reverse string
+	reverseFormat string
 }
 
-// fault records f as an error for the cluster at path, at the position where the offending key was set.
-func (d *document) fault(path string, f fault) {
-	key, other := d.inherited(path+"."+f.key), d.inherited(path+"."+f.other)
+// reportClusterError records f as an error for the cluster at path, at the position where the offending key was set.
+func (d *document) reportClusterError(path string, f clusterError) {
+	key, other := d.effectivePath(path+"."+f.key), d.effectivePath(path+"."+f.other)
 	if d.hasProblem(key) {
 		return
 	}
 	// Report the error at the more specific setting: an explicit value rather than a default, and a cluster's
 	// own threshold rather than the global one.
-	if f.reverse != "" && d.given(other) && (!d.given(key) || strings.HasPrefix(other, path) && !strings.HasPrefix(key, path)) {
-		key, other, f.format = other, key, f.reverse
+	if f.reverseFormat != "" && d.isExplicit(other) && (!d.isExplicit(key) || strings.HasPrefix(other, path) && !strings.HasPrefix(key, path)) {
+		key, other, f.format = other, key, f.reverseFormat
 	}
 	at := cmp.Or(d.settings[key].origin, d.sections[path])
 	name := lastSegment(other)
@@ -35,16 +35,16 @@ func (d *document) fault(path string, f fault) {
 	d.fail(at, key, "%s", strings.Replace(f.format, "%s", name, 1))
 }
 
-// given reports whether a key was set explicitly, rather than by default.
-func (d *document) given(path string) bool { return d.settings[path].origin.Source != Default }
+// isExplicit reports whether a key was set explicitly, rather than by default.
+func (d *document) isExplicit(path string) bool { return d.settings[path].origin.Source != Default }
 
 // validate checks that the keys of the cluster at path are complete and consistent.
 func (d *document) validate(path string, c Cluster) {
 	if c.Name == "" {
-		d.fault(path, fault{key: "name", format: "the cluster has no name"})
+		d.reportClusterError(path, clusterError{key: "name", format: "the cluster has no name"})
 	}
 	if len(c.Endpoints) == 0 && c.DNSSRV == "" && c.TargetsFile == "" {
-		d.fault(path, fault{key: "endpoints", format: "no endpoint given"})
+		d.reportClusterError(path, clusterError{key: "endpoints", format: "no endpoint given"})
 	}
 	d.validateTLS(path, c)
 	d.validateAuth(path, c.Auth)
@@ -55,37 +55,37 @@ func (d *document) validateTLS(path string, c Cluster) {
 	t := c.TLS
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
-		d.fault(path, fault{key: "tls.cert_file", format: "needs %s", other: "tls.key_file"})
+		d.reportClusterError(path, clusterError{key: "tls.cert_file", format: "needs %s", other: "tls.key_file"})
 	case t.CertFile == "" && t.KeyFile != "":
-		d.fault(path, fault{key: "tls.key_file", format: "needs %s", other: "tls.cert_file"})
+		d.reportClusterError(path, clusterError{key: "tls.key_file", format: "needs %s", other: "tls.cert_file"})
 	}
 	if t.InsecureSkipVerify && t.CAFile != "" {
-		d.fault(path, fault{key: "tls.insecure_skip_verify", format: "cannot be combined with %s", other: "tls.ca_file"})
+		d.reportClusterError(path, clusterError{key: "tls.insecure_skip_verify", format: "cannot be combined with %s", other: "tls.ca_file"})
 	}
 	switch {
-	case len(c.Endpoints) == 0, slices.ContainsFunc(c.Endpoints, secure):
+	case len(c.Endpoints) == 0, slices.ContainsFunc(c.Endpoints, usesTLS):
 	case c.DiscoverMembers: // a member with a local http port may advertise an https URL
 	case t.CAFile != "":
-		d.fault(path, fault{key: "tls.ca_file", format: "would be ignored, because all endpoints are http"})
+		d.reportClusterError(path, clusterError{key: "tls.ca_file", format: "would be ignored, because all endpoints are http"})
 	case t.CertFile != "":
-		d.fault(path, fault{key: "tls.cert_file", format: "would be ignored, because all endpoints are http"})
+		d.reportClusterError(path, clusterError{key: "tls.cert_file", format: "would be ignored, because all endpoints are http"})
 	}
 }
 
-// secure reports whether an endpoint uses TLS.
-func secure(endpoint string) bool {
+// usesTLS reports whether an endpoint uses TLS.
+func usesTLS(endpoint string) bool {
 	return strings.HasPrefix(endpoint, "https://") || strings.HasPrefix(endpoint, "unixs://")
 }
 
 func (d *document) validateAuth(path string, a Auth) {
 	switch {
 	case a.Password != "" && a.PasswordFile != "":
-		d.fault(path, fault{key: "auth.password", format: "cannot be combined with %s", other: "auth.password_file"})
+		d.reportClusterError(path, clusterError{key: "auth.password", format: "cannot be combined with %s", other: "auth.password_file"})
 	case a.Username == "" && a.PasswordFile != "":
-		d.fault(path, fault{key: "auth.password_file", format: "needs %s", other: "auth.username"})
+		d.reportClusterError(path, clusterError{key: "auth.password_file", format: "needs %s", other: "auth.username"})
 	case a.Username == "" && a.Password != "":
-		d.fault(path, fault{key: "auth.password", format: "needs %s", other: "auth.username"})
+		d.reportClusterError(path, clusterError{key: "auth.password", format: "needs %s", other: "auth.username"})
 	case a.Username != "" && a.Password == "" && a.PasswordFile == "":
-		d.fault(path, fault{key: "auth.username", format: "needs %s", other: "auth.password_file"})
+		d.reportClusterError(path, clusterError{key: "auth.username", format: "needs %s", other: "auth.password_file"})
 	}
 }

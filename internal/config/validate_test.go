@@ -28,7 +28,7 @@ func validated(c Cluster) error {
 }
 
 // Values that are wrong by themselves are rejected when they are read.
-func TestValidateValues(t *testing.T) {
+func TestLoadRejectsInvalidClusterValues(t *testing.T) {
 	for text, wrong := range map[string][]string{
 		"etcd: {dial_timeout: 0s}":                     {"dial"},
 		"etcd: {dial_timeout: -1ns}":                   {"dial"},
@@ -47,7 +47,7 @@ func TestValidateValues(t *testing.T) {
 	}
 }
 
-func TestValidate(t *testing.T) {
+func TestValidateRejectsInconsistentClusters(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(*Cluster)
@@ -107,7 +107,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestThresholdsValidate(t *testing.T) {
+func TestValidateRejectsInvalidThresholds(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
 		given Thresholds

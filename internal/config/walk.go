@@ -27,16 +27,16 @@ func (s setting) item(i int) Origin {
 
 // document is a configuration while it is being loaded and validated.
 type document struct {
-	file     string
-	rows     map[string]*key    // same as byPath, which preconditions cannot use without an initialisation cycle
-	settings map[string]setting // by path
-	sections map[string]Origin  // sections and lists of sections, by path
-	counts   map[string]int     // lengths of lists of sections, by path
-	problems []Problem
-	warnings []Warning
-	ignored  []Warning // subset of warnings: settings that have no effect
-	unusable Problems  // subset of ignored: values that can never work
-	mistakes Problems  // policy errors that were downgraded to warnings
+	file         string
+	keysByPath   map[string]*key    // same as byPath, which preconditions cannot use without an initialisation cycle
+	settings     map[string]setting // by path
+	sections     map[string]Origin  // sections and lists of sections, by path
+	listLengths  map[string]int     // lengths of lists of sections, by path
+	problems     []Problem
+	warnings     []Warning
+	ignored      []Warning // subset of warnings: settings that have no effect
+	unusable     Problems  // subset of ignored: values that can never work
+	policyErrors Problems  // policy errors that were downgraded to warnings
 
 	// Preconditions can depend on these fields as well as on other keys.
 	clusters   []Cluster
@@ -52,7 +52,7 @@ type document struct {
 
 func newDocument(file string) *document {
 	return &document{
-		file: file, rows: byPath, settings: map[string]setting{}, sections: map[string]Origin{}, counts: map[string]int{},
+		file: file, keysByPath: byPath, settings: map[string]setting{}, sections: map[string]Origin{}, listLengths: map[string]int{},
 		permissionWarned: map[string]bool{}, open: readFile, mode: fileMode, now: time.Now,
 	}
 }
@@ -77,7 +77,7 @@ func (d *document) warn(o Origin, path, format string, args ...any) {
 // that have no position of their own.
 func (d *document) walk(n *yaml.Node, s *node, path string, pos Origin) {
 	if n.Kind == yaml.AliasNode || n.Anchor != "" {
-		d.fail(d.origin(n), path, "%s", noAliases)
+		d.fail(d.origin(n), path, "%s", noAliasesMessage)
 		return
 	}
 	null := n.Kind == yaml.ScalarNode && n.Tag == "!!null" && n.Value == ""
@@ -92,7 +92,7 @@ func (d *document) walk(n *yaml.Node, s *node, path string, pos Origin) {
 	case null: // a section whose keys are all commented out
 		d.sections[path] = pos
 	case !hasKind(n, yaml.MappingNode):
-		d.fail(pos, path, "expected %s, got %s", kindSection.wants, describe(n, true))
+		d.fail(pos, path, "expected %s, got %s", kindSection.expected, describe(n, true))
 	default:
 		d.sections[path] = pos
 		d.section(n, s, path)
@@ -116,12 +116,12 @@ func (d *document) section(n *yaml.Node, s *node, path string) {
 		}
 		full := join(path, k.Value)
 		if first, twice := seen[k.Value]; twice {
-			d.fail(at, printable(full), "duplicate key (first used %s)", first.at())
+			d.fail(at, printable(full), "duplicate key (first used %s)", first.location())
 			continue
 		}
 		seen[k.Value] = at
 		switch child := s.children[k.Value]; {
-		case d.unused(n, full, v, at):
+		case d.skipObsoleteKey(n, full, v, at):
 		case child != nil:
 			d.walk(v, child, full, at)
 		default:
@@ -133,7 +133,7 @@ func (d *document) section(n *yaml.Node, s *node, path string) {
 // sectionList reads a list of sections.
 func (d *document) sectionList(n *yaml.Node, s *node, path string, pos Origin) {
 	if !hasKind(n, yaml.SequenceNode) {
-		d.fail(pos, path, "expected %s, got %s", kindSectionList.wants, describe(n, true))
+		d.fail(pos, path, "expected %s, got %s", kindSectionList.expected, describe(n, true))
 		return
 	}
 	list := n.Content
@@ -141,14 +141,14 @@ func (d *document) sectionList(n *yaml.Node, s *node, path string, pos Origin) {
 		d.fail(pos, path, "too many elements: found %d, but the maximum is %d", len(list), maxSections)
 		list = list[:maxSections]
 	}
-	d.sections[path], d.counts[path] = pos, len(list)
+	d.sections[path], d.listLengths[path] = pos, len(list)
 	for i, e := range list {
 		at := path + "[" + strconv.Itoa(i) + "]"
 		switch {
 		case e.Kind == yaml.AliasNode || e.Anchor != "":
-			d.fail(d.origin(e), at, "%s", noAliases)
+			d.fail(d.origin(e), at, "%s", noAliasesMessage)
 		case !hasKind(e, yaml.MappingNode):
-			d.fail(d.origin(e), at, "expected %s, got %s", kindSection.wants, describe(e, true))
+			d.fail(d.origin(e), at, "expected %s, got %s", kindSection.expected, describe(e, true))
 		default:
 			d.sections[at] = d.origin(e)
 			d.section(e, s, at)
@@ -158,8 +158,8 @@ func (d *document) sectionList(n *yaml.Node, s *node, path string, pos Origin) {
 
 // leaf parses and validates the value of key k, and stores it in d.settings.
 func (d *document) leaf(n *yaml.Node, k *key, path string, pos Origin) {
-	if !hasKind(n, k.kind.shape) || n.Kind == yaml.ScalarNode && !slices.Contains(k.kind.tags, n.Tag) {
-		d.fail(pos, path, "expected %s, got %s", k.kind.wants, describe(n, k.kind.secret))
+	if !hasKind(n, k.kind.nodeKind) || n.Kind == yaml.ScalarNode && !slices.Contains(k.kind.tags, n.Tag) {
+		d.fail(pos, path, "expected %s, got %s", k.kind.expected, describe(n, k.kind.secret))
 		return
 	}
 	got := setting{origin: pos}
@@ -168,7 +168,7 @@ func (d *document) leaf(n *yaml.Node, k *key, path string, pos Origin) {
 	case k.kind == kindList:
 		got.value, got.items = d.list(n, path)
 		d.checkElements(k, path, got)
-	case k.kind.shape == yaml.MappingNode:
+	case k.kind.nodeKind == yaml.MappingNode:
 		got.value = d.stringMap(n, path, k.kind.secret)
 		d.checkElements(k, path, got)
 	default:

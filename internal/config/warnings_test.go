@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// TestProbableMistakes: valid settings that are probably mistakes cause warnings,
+// TestDuplicateOrPlaintextEndpointsCauseWarnings: valid settings that are probably mistakes cause warnings,
 // with their position.
-func TestProbableMistakes(t *testing.T) {
+func TestDuplicateOrPlaintextEndpointsCauseWarnings(t *testing.T) {
 	const same = "%s: etcd.endpoints: %s is the same address as %s, which is also in the list"
 	for _, tt := range []struct{ endpoints, want string }{
 		{`[a:1, b:1, "a:2"]`, ""},
@@ -42,9 +42,9 @@ func TestProbableMistakes(t *testing.T) {
 	}
 }
 
-// TestSharedEndpoints: an endpoint of two clusters causes a warning at the second
+// TestEndpointInTwoClustersCausesWarning: an endpoint of two clusters causes a warning at the second
 // one.
-func TestSharedEndpoints(t *testing.T) {
+func TestEndpointInTwoClustersCausesWarning(t *testing.T) {
 	_, warnings, err := loadText("clusters:\n- {name: a, endpoints: [a:1, b:1]}\n- {name: b, endpoints: [c:1, 'https://B.:1']}\n- {name: c, endpoints: [a:2]}\n")
 	const want = `monitor.yml:3:30: clusters[1].endpoints: https://b.:1 is also an endpoint of the cluster "a"`
 	if got := joined(warnings); err != nil || got != want {
@@ -52,8 +52,8 @@ func TestSharedEndpoints(t *testing.T) {
 	}
 }
 
-// TestNoClusters: an empty list is valid, because a program may add clusters later.
-func TestNoClusters(t *testing.T) {
+// TestEmptyClusterListLoadsWithWarning: an empty list is valid, because a program may add clusters later.
+func TestEmptyClusterListLoadsWithWarning(t *testing.T) {
 	f, warnings, err := loadText("clusters: []")
 	if err != nil || len(f.Clusters()) != 0 || f.DefaultCluster() != "" || joined(warnings) != "monitor.yml:1:11: clusters: the list is empty: nothing is monitored" {
 		t.Errorf("%v, %v, %s", f, err, joined(warnings))
@@ -68,9 +68,9 @@ func joined(warnings []Warning) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestAccess: files that others can write to, and files with secrets that others can
+// TestLooseFilePermissionsCauseWarnings: files that others can write to, and files with secrets that others can
 // read, cause one warning each.
-func TestAccess(t *testing.T) {
+func TestLooseFilePermissionsCauseWarnings(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("file modes do not show who has access on this system")
 	}
@@ -113,9 +113,9 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// TestLongPassword: a file that is too large for a password is probably the wrong
+// TestOversizedPasswordFileIsRejected: a file that is too large for a password is probably the wrong
 // file.
-func TestLongPassword(t *testing.T) {
+func TestOversizedPasswordFileIsRejected(t *testing.T) {
 	for size, want := range map[int]string{4 << 10: "<nil>", 70 << 10: "monitor.yml:1:43: etcd.auth.password_file: f: the file is too large for a password or token (71680 bytes)"} {
 		d := newDocument("monitor.yml")
 		d.open = func(string) ([]byte, error) { return slices.Repeat([]byte("x"), size), nil }

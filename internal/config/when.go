@@ -13,17 +13,17 @@ import (
 
 // These are the metrics that a policy condition can compare with a limit.
 const (
-	figureDatabase    = "database"    // size of the largest database, as a fraction of its quota
-	figureInUse       = "in_use"      // fraction of the quota used by keys and their history
-	figureReclaimable = "reclaimable" // fraction of the quota that a defragmentation would free
-	figureFsync       = "wal_fsync"   // 99th percentile WAL fsync duration of the leader
+	metricDatabase    = "database"    // size of the largest database, as a fraction of its quota
+	metricInUse       = "in_use"      // fraction of the quota used by keys and their history
+	metricReclaimable = "reclaimable" // fraction of the quota that a defragmentation would free
+	metricFsync       = "wal_fsync"   // 99th percentile WAL fsync duration of the leader
 )
 
 // Figures lists the names of the metrics that a policy condition can use.
-var Figures = []string{figureDatabase, figureInUse, figureReclaimable, figureFsync}
+var Figures = []string{metricDatabase, metricInUse, metricReclaimable, metricFsync}
 
-// slowestFsync is the highest finite bucket bound of etcd's WAL fsync histogram, in seconds.
-const slowestFsync = 8.192
+// maxFsyncBucket is the highest finite bucket bound of etcd's WAL fsync histogram, in seconds.
+const maxFsyncBucket = 8.192
 
 // When is the condition of a policy. It is met when every comparison in All has been true for the duration For.
 type When struct {
@@ -47,17 +47,17 @@ func (c Comparison) String() string {
 	return c.Figure + sign + strconv.FormatFloat(c.Limit, 'g', -1, 64)
 }
 
-// OfQuota reports whether the metric is a fraction of the quota rather than a duration.
-func (c Comparison) OfQuota() bool { return c.Figure != figureFsync }
+// IsQuotaFraction reports whether the metric is a fraction of the quota rather than a duration.
+func (c Comparison) IsQuotaFraction() bool { return c.Figure != metricFsync }
 
 var (
-	errNoCondition = errors.New("is not a condition such as reclaimable > 30% and database > 50% for 30m")
+	errInvalidCondition = errors.New("is not a condition such as reclaimable > 30% and database > 50% for 30m")
 
-	// signs matches comparison and logical operators. It includes unsupported ones, so that the error message
+	// operatorPattern matches comparison and logical operators. It includes unsupported ones, so that the error message
 	// can name them.
-	signs = regexp.MustCompile(`[<>=!≥≤]+|[&|]+`)
-	// amount splits a limit into its number and its unit.
-	amount = regexp.MustCompile(`^([-+]?[0-9.,]+)(.*)$`)
+	operatorPattern = regexp.MustCompile(`[<>=!≥≤]+|[&|]+`)
+	// limitPattern splits a limit into its number and its unit.
+	limitPattern = regexp.MustCompile(`^([-+]?[0-9.,]+)(.*)$`)
 	// byteUnit matches common spellings of size units, such as MB or GiB.
 	byteUnit = regexp.MustCompile(`(?i)^([kmgt]i?b|[kmgt]i|(?-i:[KMGT])|b|bytes?)$`)
 )
@@ -65,7 +65,7 @@ var (
 // ParseWhen parses a policy condition. Omitted parts are left at their zero value. Error messages are phrased
 // to follow the quoted condition.
 func ParseWhen(s string) (When, error) {
-	words := strings.Fields(signs.ReplaceAllString(s, " $0 "))
+	words := strings.Fields(operatorPattern.ReplaceAllString(s, " $0 "))
 	if err := checkConjunctions(words); err != nil {
 		return When{}, err
 	}
@@ -92,7 +92,7 @@ func ParseWhen(s string) (When, error) {
 		w.All = append(w.All, c)
 	}
 
-	if err := w.contradiction(); err != nil {
+	if err := w.checkSatisfiable(); err != nil {
 		return When{}, err
 	}
 	return w, nil
@@ -124,7 +124,7 @@ func parseFor(words []string) (time.Duration, error) {
 		return 0, fmt.Errorf("has a duration without a unit: write %sm for minutes", text)
 	}
 	d, err := ParseDuration(text)
-	if err != nil || !separateUnits(words) {
+	if err != nil || !isSingleQuantity(words) {
 		return 0, errors.New("needs a duration after \"for\", such as 30m, 1h30m or 2d")
 	}
 	if err := durationWithin(time.Minute, 7*day)(d); err != nil {
@@ -133,15 +133,15 @@ func parseFor(words []string) (time.Duration, error) {
 	return d, nil
 }
 
-// separateUnits reports whether words is a single word, or a number followed by its unit. Only then is it
+// isSingleQuantity reports whether words is a single word, or a number followed by its unit. Only then is it
 // safe to join the words: "1 5m" must not become 15m.
-func separateUnits(words []string) bool {
+func isSingleQuantity(words []string) bool {
 	return len(words) == 1 || len(words) == 2 && !strings.ContainsAny(words[1], "0123456789")
 }
 
 func parseComparison(words []string) (Comparison, error) {
-	if len(words) < 3 || !signs.MatchString(words[1]) {
-		return Comparison{}, errNoCondition
+	if len(words) < 3 || !operatorPattern.MatchString(words[1]) {
+		return Comparison{}, errInvalidCondition
 	}
 
 	figure, sign, limit := words[0], words[1], words[2:]
@@ -149,18 +149,18 @@ func parseComparison(words []string) (Comparison, error) {
 		return Comparison{}, fmt.Errorf("compares %s, which %w", Quote(figure), err)
 	}
 	if sign != ">" && sign != "<" {
-		return Comparison{}, fmt.Errorf("uses the unsupported operator %s: write %s", Quote(sign), signFor(sign))
+		return Comparison{}, fmt.Errorf("uses the unsupported operator %s: write %s", Quote(sign), suggestOperator(sign))
 	}
-	if slices.ContainsFunc(limit, signs.MatchString) {
+	if slices.ContainsFunc(limit, operatorPattern.MatchString) {
 		return Comparison{}, errors.New("has two comparisons in a row: join them with \"and\"")
 	}
-	if !separateUnits(limit) || slices.Contains(limit, "and") {
-		return Comparison{}, errNoCondition
+	if !isSingleQuantity(limit) || slices.Contains(limit, "and") {
+		return Comparison{}, errInvalidCondition
 	}
 
 	c := Comparison{Figure: figure, Below: sign == "<"}
 	var err error
-	if c.OfQuota() {
+	if c.IsQuotaFraction() {
 		c.Limit, err = parseFraction(strings.Join(limit, ""))
 	} else {
 		c.Limit, err = parseFsync(strings.Join(limit, ""), c.Below)
@@ -171,8 +171,8 @@ func parseComparison(words []string) (Comparison, error) {
 	return c, nil
 }
 
-// signFor returns the supported operator to suggest in place of an unsupported one.
-func signFor(sign string) string {
+// suggestOperator returns the supported operator to suggest in place of an unsupported one.
+func suggestOperator(sign string) string {
 	above, below := strings.ContainsAny(sign, ">≥"), strings.ContainsAny(sign, "<≤")
 	switch {
 	case above && !below:
@@ -196,11 +196,11 @@ func parseFraction(s string) (float64, error) {
 
 	switch {
 	case err != nil || math.IsNaN(n):
-		return 0, fmt.Errorf("%s: %s", mistakenUnit(s), want)
+		return 0, fmt.Errorf("%s: %s", describeInvalidLimit(s), want)
 	case n <= 0:
 		return 0, errors.New("is not above 0: " + want)
 	case n >= 1 && n < 100 && !percent:
-		return 0, fmt.Errorf("is not below 1: write %s%% if you mean percent", show(n))
+		return 0, fmt.Errorf("is not below 1: write %s%% if you mean percent", formatValue(n))
 	case n >= 1:
 		return 0, errors.New("is not below 100%: " + want)
 	}
@@ -213,26 +213,26 @@ func parseFsync(s string, below bool) (float64, error) {
 
 	parsed, err := parseSeconds(s)
 	if err != nil {
-		return 0, fmt.Errorf("%s: %s", mistakenUnit(s), want)
+		return 0, fmt.Errorf("%s: %s", describeInvalidLimit(s), want)
 	}
 	_, notBare := strconv.ParseFloat(s, 64)
 
 	switch n := number(parsed); {
 	case positive(n) != nil:
 		return 0, errors.New("is not a positive number: " + want)
-	case n >= slowestFsync && !below && notBare == nil:
-		return 0, fmt.Errorf("has no unit and would be read as seconds: write %sms if you mean milliseconds", show(n))
-	case n >= slowestFsync && !below:
-		return 0, fmt.Errorf("can never be exceeded, because etcd only measures up to %gs: %s", slowestFsync, want)
+	case n >= maxFsyncBucket && !below && notBare == nil:
+		return 0, fmt.Errorf("has no unit and would be read as seconds: write %sms if you mean milliseconds", formatValue(n))
+	case n >= maxFsyncBucket && !below:
+		return 0, fmt.Errorf("can never be exceeded, because etcd only measures up to %gs: %s", maxFsyncBucket, want)
 	default:
 		return n, nil
 	}
 }
 
-// mistakenUnit describes what is wrong with a limit that could not be parsed, such as "is a size" or "is not
+// describeInvalidLimit describes what is wrong with a limit that could not be parsed, such as "is a size" or "is not
 // a number".
-func mistakenUnit(s string) string {
-	parts := amount.FindStringSubmatch(s)
+func describeInvalidLimit(s string) string {
+	parts := limitPattern.FindStringSubmatch(s)
 	_, notDuration := ParseDuration(s)
 
 	switch {
@@ -265,8 +265,8 @@ func (w When) bounds(figure string) (above, below float64) {
 	return above, below
 }
 
-// contradiction returns an error if the comparisons can never all be true at once.
-func (w When) contradiction() error {
+// checkSatisfiable returns an error if the comparisons can never all be true at once.
+func (w When) checkSatisfiable() error {
 	for _, figure := range Figures {
 		if above, below := w.bounds(figure); above >= below {
 			return fmt.Errorf("can never be true: %s cannot be both above %g and below %g; "+
@@ -275,9 +275,9 @@ func (w When) contradiction() error {
 	}
 
 	const parts = "database is the sum of in_use and reclaimable"
-	low, high := w.bounds(figureDatabase)
+	low, high := w.bounds(metricDatabase)
 	sum := 0.0
-	for _, part := range []string{figureInUse, figureReclaimable} {
+	for _, part := range []string{metricInUse, metricReclaimable} {
 		above, below := w.bounds(part)
 		if above >= high {
 			return fmt.Errorf("can never be true: %s, so the database limit must be above the %s limit", parts, part)

@@ -9,9 +9,9 @@ import (
 // and causes a warning, so that an upgrade does not prevent etcd-monitor from starting.
 type toleratedError struct{ error }
 
-// releasedWhen parses a condition with the rules of release 0.1.0, which reads every limit as a number of
+// parseLegacyWhen parses a condition with the rules of release 0.1.0, which reads every limit as a number of
 // seconds and does not check for contradictions.
-func releasedWhen(s string) (w When, ok bool) {
+func parseLegacyWhen(s string) (w When, ok bool) {
 	compared, duration, lasts := strings.Cut(" "+s, " for ")
 	if lasts {
 		var err error
@@ -27,7 +27,7 @@ func releasedWhen(s string) (w When, ok bool) {
 			return When{}, false
 		}
 		limit, err := parseSeconds(words[2])
-		if err != nil || positive(limit) != nil || words[0] != figureFsync && number(limit) >= 1 {
+		if err != nil || positive(limit) != nil || words[0] != metricFsync && number(limit) >= 1 {
 			return When{}, false
 		}
 		w.All = append(w.All, Comparison{Figure: words[0], Below: words[1] == "<", Limit: number(limit)})

@@ -54,7 +54,7 @@ func (f *configFile) read() (*web.Config, error) {
 	if err != nil {
 		err = cmp.Or(config.SyntaxError(text), err)
 	}
-	if err := cmp.Or(config.FindMisprint(text), err); err != nil {
+	if err := cmp.Or(config.CheckMisleadingChars(text), err); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
 	}
 	if err := checkHeaders(c.HTTPConfig.Header); err != nil {

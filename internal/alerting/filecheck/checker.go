@@ -133,7 +133,7 @@ func (c *checker) documents() []*yaml.Node {
 // checkMapping reports whether a node is a mapping. It also records problems for duplicate keys, and for
 // typographic characters substituted by an editor or a web page.
 func (c *checker) checkMapping(n *yaml.Node, path string) bool {
-	if line, column, why := config.Misprint(n); why != "" {
+	if line, column, why := config.MisleadingChar(n); why != "" {
 		c.fail(&yaml.Node{Line: line, Column: column}, "", "%s", why)
 	}
 	if n.Kind != yaml.MappingNode {

@@ -102,7 +102,7 @@ func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
 	}
 
 	c, err := t.configuredCluster(ctx)
-	if err != nil || t.loadedConfig == nil || !t.loadedConfig.NamesEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
+	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
 		return ""
 	}
 	return CommandLine(t.file, c)

@@ -180,7 +180,7 @@ func (r *Replay) whyFsyncUnknown(view *fleet.View) string {
 // whyFigureUnknown returns why the figure in a comparison is unknown even though the members responded, or "" if it
 // finds no reason.
 func (r *Replay) whyFigureUnknown(view *fleet.View, c config.Comparison) string {
-	if !c.OfQuota() {
+	if !c.IsQuotaFraction() {
 		return r.whyFsyncUnknown(view)
 	}
 

@@ -65,7 +65,7 @@ func (a *App) reloadFile(retry bool) error {
 			a.opts.Logger.Error("cannot set the log level", "err", err)
 		}
 		a.logConfiguration(c)
-		if changed := a.opts.File.AtStart(c.File); len(changed) > 0 {
+		if changed := a.opts.File.KeysNeedingRestart(c.File); len(changed) > 0 {
 			a.opts.Logger.Warn("changed keys take effect after a restart", "keys", strings.Join(changed, ", "))
 		}
 	}
