@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-func TestAdmit(t *testing.T) {
+func TestRunWhenIdleWaitsForBusyCPU(t *testing.T) {
 	const round = 5 * time.Second // all hang
 	for name, c := range map[string]struct {
 		clusters            int
@@ -44,7 +44,7 @@ func TestAdmit(t *testing.T) {
 	}
 }
 
-func TestCPUBusy(t *testing.T) {
+func TestCPUBusyFollowsLoad(t *testing.T) {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	for range 2 * runtime.GOMAXPROCS(0) {
@@ -62,7 +62,7 @@ func TestCPUBusy(t *testing.T) {
 }
 
 // A cluster that waits for its first round is not asked, and is unknown instead of down.
-func TestQueuedClusterIsUnknown(t *testing.T) {
+func TestQueuedClusterHasUnknownHealth(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 1)
 		f := New(Options{})
@@ -84,7 +84,7 @@ func TestQueuedClusterIsUnknown(t *testing.T) {
 }
 
 // Clusters that a reload adds get their first round without a caller, unless they are removed before.
-func TestAddedClustersAreAdmitted(t *testing.T) {
+func TestReloadStartsFirstRoundOfAddedClusters(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		many := func(c *fake.Cluster) Settings {
 			clusters := map[string]*fake.Cluster{}

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-func TestLookAtBackups(t *testing.T) {
+func TestCheckBackupsInDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "a.db"), []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func TestLookAtBackups(t *testing.T) {
 }
 
 // The log has each problem once, with its reason.
-func TestLogOfBackups(t *testing.T) {
+func TestBackupProblemsAreLoggedOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "snapshots")
 	var log strings.Builder
 	m := &monitor{log: slog.New(slog.NewTextHandler(&log, nil))}
@@ -70,7 +70,7 @@ func TestLogOfBackups(t *testing.T) {
 }
 
 // While no member is responding, backups are matched with the last known cluster identity.
-func TestOwner(t *testing.T) {
+func TestBackupOwnerKeepsLastKnownIdentity(t *testing.T) {
 	start := time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 	member := func(id cluster.ID, revision int64) cluster.Member {
 		return cluster.Member{ClusterID: id, Status: &cluster.Status{Revision: cluster.Known(revision)}}
@@ -94,8 +94,8 @@ type records struct {
 
 func (r *records) Keep(more ...store.Record) { r.list = append(r.list, more...) }
 
-// TestKeepBackups: a backup is stored when it is new, and again when it was proven.
-func TestKeepBackups(t *testing.T) {
+// TestBackupsArePersistedWhenNewOrProven: a backup is stored when it is new, and again when it was proven.
+func TestBackupsArePersistedWhenNewOrProven(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
 	if err := os.WriteFile(file, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestCadenceFollowsOneRegularSeries(t *testing.T) {
+func TestCadenceAlignsFetchesWithRegularScrapes(t *testing.T) {
 	const interval = 10 * time.Second
 	at := func(seconds float64) time.Time { return time.UnixMilli(int64(1000 * seconds)) }
 

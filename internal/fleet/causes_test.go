@@ -42,7 +42,7 @@ func (m *oneMember) interval(took time.Duration, reasons ...check.Finding) *caus
 	}, false, m.now)
 }
 
-func TestCauseOutlastsTheIncident(t *testing.T) {
+func TestCauseIsRetainedAfterIncident(t *testing.T) {
 	m := oneMember{now: time.Now()}
 	for range 10 {
 		if got := m.interval(time.Millisecond); got != nil {
@@ -67,7 +67,7 @@ func TestCauseOutlastsTheIncident(t *testing.T) {
 }
 
 // A member that has a leader again is not called cut off, although the cause is kept.
-func TestIsolationEndsWithTheNextRound(t *testing.T) {
+func TestIsolationFindingEndsWhenMemberRejoins(t *testing.T) {
 	var c causeTracker
 	c.activityOf(3).measured.Load = cluster.Known(cause.Load{FsyncBusy: cluster.Known(0.0)})
 	now := time.Now()
@@ -87,7 +87,7 @@ func TestIsolationEndsWithTheNextRound(t *testing.T) {
 }
 
 // If the health checks find the cluster slow, a cause is always reported, even if it is "unknown".
-func TestCauseOfPoorHealth(t *testing.T) {
+func TestSlowReadsFindingAlwaysGetsACause(t *testing.T) {
 	m := oneMember{now: time.Now()}
 	m.interval(time.Millisecond)
 
@@ -100,7 +100,7 @@ func TestCauseOfPoorHealth(t *testing.T) {
 	}
 }
 
-func TestRestartIsNoSymptom(t *testing.T) {
+func TestRestartDoesNotTriggerCauseAnalysis(t *testing.T) {
 	m := oneMember{now: time.Now(), cpu: 100}
 	m.interval(time.Millisecond)
 	m.interval(time.Millisecond)
@@ -113,7 +113,7 @@ func TestRestartIsNoSymptom(t *testing.T) {
 
 // After a gap of any length in a member's metrics, its counters must not be compared with an empty
 // baseline.
-func TestCountersAfterASilence(t *testing.T) {
+func TestCPULoadStaysCorrectAfterMetricsGap(t *testing.T) {
 	for silence := range 20 {
 		m := oneMember{now: time.Now()}
 		for i := range 10 + silence + 10 {

@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// TestRelevantCertificates: expiring certificates are reported unless they are no
+// TestRelevantCertificatesOmitUnneededCAs: expiring certificates are reported unless they are no
 // longer needed.
-func TestRelevantCertificates(t *testing.T) {
+func TestRelevantCertificatesOmitUnneededCAs(t *testing.T) {
 	now := time.Now()
 	of := func(file, kind, subject string, left time.Duration) cluster.Certificate {
 		return cluster.Certificate{File: file, Kind: kind, Subject: subject, NotAfter: now.Add(left)}

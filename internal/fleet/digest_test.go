@@ -15,7 +15,7 @@ import (
 
 // If a member exposes too many series of one metric, later metrics are still kept, and the
 // truncation is reported as a blind spot.
-func TestCrowdedDigest(t *testing.T) {
+func TestDigestTruncationKeepsOtherMetrics(t *testing.T) {
 	const (
 		roundTrips = `etcd_network_peer_round_trip_time_seconds_count{To="%v"} 1` + "\n"
 		rest       = `etcd_disk_wal_fsync_duration_seconds_count 1

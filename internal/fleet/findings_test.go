@@ -10,7 +10,7 @@ import (
 
 // A finding keeps its start time through a brief absence, and gets a new one if it recurs after
 // being resolved.
-func TestProblemsHaveABeginning(t *testing.T) {
+func TestFindingKeepsStartTimeThroughBriefGap(t *testing.T) {
 	var p findingTracker
 	began := time.Now()
 	for _, c := range []struct{ at, since time.Duration }{
@@ -34,7 +34,7 @@ func TestProblemsHaveABeginning(t *testing.T) {
 }
 
 // A member that fails twice within a minute has not been down since the first time.
-func TestAFinishedRoundEndsProblems(t *testing.T) {
+func TestResolvedFindingGetsNewStartTime(t *testing.T) {
 	down := check.Finding{ID: check.MemberDown, Member: "a"}
 	first := time.Now()
 	for name, c := range map[string]struct {

@@ -62,9 +62,9 @@ func (r *recorder) Fail(cluster, member, op string, _ cluster.Reason) { r.note(c
 func (r *recorder) Forget(cluster, member string) { r.note(cluster, "without "+member) }
 func (r *recorder) ForgetCluster(cluster string)  { r.note(cluster, "gone") }
 
-// TestLifeOfAFleet: clusters are found by name, can be added and removed, and
+// TestFleetAddsAndRemovesClusters: clusters are found by name, can be added and removed, and
 // leave nothing behind.
-func TestLifeOfAFleet(t *testing.T) {
+func TestFleetAddsAndRemovesClusters(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		red, blue := fake.New(t, 3), fake.New(t, 1)
 		sink := &recorder{}
@@ -117,9 +117,9 @@ func TestLifeOfAFleet(t *testing.T) {
 	})
 }
 
-// TestApplyAllOrNothing: if one cluster cannot be created, the others stay as
+// TestApplyIsAtomic: if one cluster cannot be created, the others stay as
 // they were.
-func TestApplyAllOrNothing(t *testing.T) {
+func TestApplyIsAtomic(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		f := New(Options{})
@@ -140,9 +140,9 @@ func TestApplyAllOrNothing(t *testing.T) {
 	})
 }
 
-// TestMetricsAreReadToTheEnd: a cluster stays open until its metrics have been
+// TestStopWaitsForOpenMetricsReaders: a cluster stays open until its metrics have been
 // read.
-func TestMetricsAreReadToTheEnd(t *testing.T) {
+func TestStopWaitsForOpenMetricsReaders(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 1)
@@ -180,8 +180,8 @@ func TestMetricsAreReadToTheEnd(t *testing.T) {
 	})
 }
 
-// TestDisks: only recent observations in the histograms count.
-func TestDisks(t *testing.T) {
+// TestDiskLatencyUsesOnlyRecentObservations: only recent observations in the histograms count.
+func TestDiskLatencyUsesOnlyRecentObservations(t *testing.T) {
 	t.Parallel()
 	var d metricWindows
 	fast, slow := uint64(0), uint64(0)
@@ -220,9 +220,9 @@ func TestDisks(t *testing.T) {
 	}
 }
 
-// TestUsage: streams do not count as requests, and requests for missing keys do
+// TestUsageComputesRequestAndFailureRates: streams do not count as requests, and requests for missing keys do
 // not count as failures.
-func TestUsage(t *testing.T) {
+func TestUsageComputesRequestAndFailureRates(t *testing.T) {
 	t.Parallel()
 	var r metricWindows
 	read := func(second int, gets, missing, broken, watches float64) Usage {
@@ -255,9 +255,9 @@ func TestUsage(t *testing.T) {
 	}
 }
 
-// TestHistoryWithoutCallers: history has a point for every interval, even if nobody asks
+// TestHistoryIsRecordedWithoutScrapes: history has a point for every interval, even if nobody asks
 // for a round and the next check is a minute away.
-func TestHistoryWithoutCallers(t *testing.T) {
+func TestHistoryIsRecordedWithoutScrapes(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := New(Options{})
 		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": fake.New(t, 1)})))

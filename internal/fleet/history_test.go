@@ -28,7 +28,7 @@ func (p partialArchive) Past(_ context.Context, s store.Span) (store.Past, error
 }
 
 // Partial history must not be cached in memory, because that would hide its gaps.
-func TestRefillIsComplete(t *testing.T) {
+func TestPartialHistoryIsNotCached(t *testing.T) {
 	t.Parallel()
 	for _, partial := range []bool{false, true} {
 		m := &monitor{opts: Options{Archive: partialArchive{partial: partial}}, store: store.New(store.Options{}), historyLoadSlots: make(chan struct{}, 1)}
@@ -48,7 +48,7 @@ func (a slowArchive) Past(ctx context.Context, s store.Span) (store.Past, error)
 }
 
 // Hundreds of clusters that load their history at once would need hundreds of megabytes.
-func TestRefillsTakeTurns(t *testing.T) {
+func TestConcurrentHistoryLoadsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := New(Options{Archive: slowArchive{}})
 		defer f.Stop()
@@ -82,7 +82,7 @@ func (a callbackArchive) Past(ctx context.Context, s store.Span) (store.Past, er
 }
 
 // Loading history is CPU-intensive, so it must wait for the first connections.
-func TestRefillsWaitForTheFirstRounds(t *testing.T) {
+func TestHistoryLoadWaitsForFirstRounds(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		distant, ready := fake.New(t, 1), make(chan bool, 1)

@@ -14,14 +14,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestKeysFallOnEtcd(t *testing.T) {
+func TestKeyDropIsDetectedOnRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	testKeyDropOnEtcd(t, "")
 }
 
-// TestSoakKeysFallOnReleases does the same with older releases.
-func TestSoakKeysFallOnReleases(t *testing.T) {
+// TestSoakKeyDropIsDetectedOnOldReleases does the same with older releases.
+func TestSoakKeyDropIsDetectedOnOldReleases(t *testing.T) {
 	suite.Soak(t, "takes a minute")
 	for _, release := range []string{"3.4", "3.5", "3.6"} {
 		t.Run(release, func(t *testing.T) { testKeyDropOnEtcd(t, etcdtest.Binary(t, release)) })

@@ -11,7 +11,7 @@ import (
 
 // The first change is reported at once. A flood of further ones is reported every
 // ten seconds, with only a few of their keys.
-func TestSumUp(t *testing.T) {
+func TestKeyChangesAreBatchedEveryTenSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		changes := make(chan []observe.KeyChange)
 		began := time.Now()

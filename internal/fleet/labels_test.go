@@ -20,9 +20,9 @@ func labelled(confirmed bool, names map[cluster.ID]string) cluster.Verdict {
 	return v
 }
 
-// TestLabelsOfMembersThatAreGone: a member counts as removed only according to a
+// TestLabelRemovalNeedsConfirmedMemberList: a member counts as removed only according to a
 // confirmed member list.
-func TestLabelsOfMembersThatAreGone(t *testing.T) {
+func TestLabelRemovalNeedsConfirmedMemberList(t *testing.T) {
 	t.Parallel()
 	var l memberLabels
 	for _, step := range []struct {
@@ -41,9 +41,9 @@ func TestLabelsOfMembersThatAreGone(t *testing.T) {
 	}
 }
 
-// TestLabelsAreBounded: a server that returns a different member ID each time
+// TestMemberLabelCountIsBounded: a server that returns a different member ID each time
 // does not fill the memory, even without a confirmed member list.
-func TestLabelsAreBounded(t *testing.T) {
+func TestMemberLabelCountIsBounded(t *testing.T) {
 	t.Parallel()
 	var l memberLabels
 	for id := range cluster.ID(3 * maxLabels) {
@@ -57,7 +57,7 @@ func TestLabelsAreBounded(t *testing.T) {
 	}
 }
 
-func TestLateRoundChangesNoLabel(t *testing.T) {
+func TestLateRoundDoesNotChangeLabels(t *testing.T) {
 	t.Parallel()
 	var l memberLabels
 	late, newer := labelled(true, map[cluster.ID]string{1: "old"}), labelled(true, map[cluster.ID]string{2: "new"})
@@ -82,7 +82,7 @@ func (p *preemptedSink) Observe(cluster, member, op string, took time.Duration) 
 	p.recorder.Observe(cluster, member, op, took)
 }
 
-func TestNoSampleFollowsTheRemovalOfItsMember(t *testing.T) {
+func TestNoSampleIsRecordedAfterMemberRemoval(t *testing.T) {
 	t.Parallel()
 	sink := &preemptedSink{}
 	f := New(Options{Sink: sink})

@@ -13,7 +13,7 @@ import (
 )
 
 // The good latency from before a fault must not be shown during it.
-func TestNoLatencyOfRequestsThatFail(t *testing.T) {
+func TestFailingProbesHideEarlierLatency(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault func(*fake.Cluster)
 		want  []string // the probes through the second member that still have a good percentile

@@ -15,7 +15,7 @@ import (
 
 // Backups in an object store are watched like those in a directory. While the store does
 // not answer, their state is unknown.
-func TestLookAtObjects(t *testing.T) {
+func TestCheckBackupsInObjectStore(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	c := config.Backups{Place: "s3://etcd/east", Watched: true}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestPaced(t *testing.T) {
+func TestRunPacedStaggersRounds(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
 		clusters             int

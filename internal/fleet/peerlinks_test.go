@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-func TestPeerLinksDecideOnlyAboutMembersThatWeCannotReach(t *testing.T) {
+func TestPeerLinksApplyOnlyToUnreachableMembers(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		exporter    bool

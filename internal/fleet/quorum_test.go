@@ -9,7 +9,7 @@ import (
 
 // A round that was too short uses the cached quorum state only if its own responses do not
 // contradict it.
-func TestEarlierQuorumStandsIn(t *testing.T) {
+func TestCachedQuorumIsUsedUnlessContradicted(t *testing.T) {
 	var unknown cluster.Opt[bool]
 	yes, no, began := cluster.Known(true), cluster.Known(false), time.Now()
 	round := func(second int, quorum cluster.Opt[bool], members ...cluster.Member) cluster.Verdict {

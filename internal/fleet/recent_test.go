@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestRecent: any number of concurrent callers cost etcd a single round.
-func TestRecent(t *testing.T) {
+// TestRecentReusesLastRound: any number of concurrent callers cost etcd a single round.
+func TestRecentReusesLastRound(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		events := store.NewEvents(0, time.Now(), nil)
@@ -54,7 +54,7 @@ func TestRecent(t *testing.T) {
 
 // After two of three members stop responding, only very recent rounds may report a healthy cluster.
 // While the outage lasts, callers do not wait for the unresponsive members.
-func TestGoodNewsIsRecent(t *testing.T) {
+func TestRecentNeverServesStaleHealthyView(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
@@ -89,7 +89,7 @@ func TestGoodNewsIsRecent(t *testing.T) {
 }
 
 // Old Views are repeated only if they cannot mislead.
-func TestOldViews(t *testing.T) {
+func TestOldViewIsReusedOnlyIfNotMisleading(t *testing.T) {
 	view := func(quorum bool, up ...bool) *View {
 		v := &View{Health: check.Health{State: cluster.Degraded}}
 		v.Verdict.HasQuorum = cluster.Opt[bool]{V: quorum, OK: true}
@@ -133,7 +133,7 @@ func TestOldViews(t *testing.T) {
 
 // Detecting one failed member quickly must not cause distant members to be reported as down before
 // they can respond.
-func TestDistantMembersBesideADeadOne(t *testing.T) {
+func TestRecentWaitsForDistantMembersIfOneIsDead(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
@@ -159,7 +159,7 @@ func TestDistantMembersBesideADeadOne(t *testing.T) {
 }
 
 // Without scrapes, the last round is usually too old to show, and a new one needs two seconds to prove the loss.
-func TestOccasionalVisitsShowALostQuorum(t *testing.T) {
+func TestInfrequentRequestsStillSeeQuorumLoss(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*fake.Server){"killed": (*fake.Server).Kill, "frozen": (*fake.Server).Freeze} {
 		t.Run(name, func(t *testing.T) {

@@ -299,7 +299,7 @@ func TestRunningExporterAgreesWithNewOne(t *testing.T) {
 }
 
 // If no member responds, a running exporter still lists the members from the latest member list.
-func TestFormerMembersAreNotMissed(t *testing.T) {
+func TestFormerMembersAreNotListedDuringOutage(t *testing.T) {
 	for name, id := range map[string]uint64{"removed": 1, "of a former cluster": 2} {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
@@ -320,7 +320,7 @@ func TestFormerMembersAreNotMissed(t *testing.T) {
 }
 
 // A member logs each connection to its peer port.
-func TestSteadyClusterIsNotRechecked(t *testing.T) {
+func TestStableClusterPeerPortIsDialledOnce(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := newChangingCluster(t)
 		c.exporter()

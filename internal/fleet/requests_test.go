@@ -13,7 +13,7 @@ import (
 )
 
 // The member's first writes are 90 fast ones and 30 that fail after 1.5 s. Then its clients are idle.
-func TestSlowWritesAppearEndAndExpire(t *testing.T) {
+func TestSlowWritesFindingStartsEndsAndExpires(t *testing.T) {
 	t.Parallel()
 	const series = `etcd_server_request_duration_seconds_bucket{success="%[1]v",type="Put",le="1.024"} %[2]d
 etcd_server_request_duration_seconds_bucket{success="%[1]v",type="Put",le="2.048"} %[3]d

@@ -87,15 +87,15 @@ func (m revisionRig) found(when string, want ...string) {
 	}
 }
 
-func TestRevisionOfEtcd(t *testing.T) {
+func TestRevisionCheckOnRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	t.Run("root", func(t *testing.T) { t.Parallel(); revisionOfEtcd(t, "", false) })
 	t.Run("without a role", func(t *testing.T) { t.Parallel(); revisionOfEtcd(t, "", true) })
 }
 
-// TestSoakRevisionOfReleases does the same with older releases.
-func TestSoakRevisionOfReleases(t *testing.T) {
+// TestSoakRevisionCheckOnOldReleases does the same with older releases.
+func TestSoakRevisionCheckOnOldReleases(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	for _, release := range []string{"3.5", "3.6"} {
 		t.Run(release, func(t *testing.T) { revisionOfEtcd(t, etcdtest.Binary(t, release), false) })
@@ -153,7 +153,7 @@ func revisionOfEtcd(t *testing.T, binary string, roleless bool) {
 }
 
 // The member that lacks keys is above the mark in every round, because the test waits for that.
-func TestRevisionOfBusyEtcd(t *testing.T) {
+func TestRevisionCheckFindsDivergenceUnderLoad(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
@@ -172,7 +172,7 @@ func TestRevisionOfBusyEtcd(t *testing.T) {
 	m.found("under load", "member_data_differs m1")
 }
 
-func TestRevisionCostsNoRequests(t *testing.T) {
+func TestRevisionCheckMakesNoExtraRequests(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
 		m := newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{})
@@ -188,9 +188,9 @@ func TestRevisionCostsNoRequests(t *testing.T) {
 	})
 }
 
-// TestSoakRevisionCosts counts the reads of rounds that follow each other at once under load, which is
+// TestSoakRevisionCheckAddsNoReadsUnderLoad counts the reads of rounds that follow each other at once under load, which is
 // when Status is most likely to raise a false suspicion. A confirmation would make 18 or more.
-func TestSoakRevisionCosts(t *testing.T) {
+func TestSoakRevisionCheckAddsNoReadsUnderLoad(t *testing.T) {
 	suite.Soak(t, "needs the whole machine")
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	stop := c.Load(t, 16, 10)
@@ -247,7 +247,7 @@ func (a *lateArchive) Records(context.Context, store.RecordFilter) ([]store.Reco
 	return []store.Record{a.mark}, nil
 }
 
-func TestRevisionMarkArrivesLate(t *testing.T) {
+func TestStoredRevisionMarkIsReadBeforeOverwrite(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		mark, err := store.MarkRecord("test", time.Now(), cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
 		etcdtest.OK(t, err)
@@ -264,14 +264,14 @@ func TestRevisionMarkArrivesLate(t *testing.T) {
 	})
 }
 
-func TestRevisionWalk(t *testing.T) {
+func TestRevisionCheckIgnoresHarmlessFaults(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	revisionWalk(t, 4)
 }
 
-// TestSoakRevision takes 200 steps.
-func TestSoakRevision(t *testing.T) {
+// TestSoakRevisionCheckIgnoresHarmlessFaults takes 200 steps.
+func TestSoakRevisionCheckIgnoresHarmlessFaults(t *testing.T) {
 	suite.Soak(t, "takes ten minutes")
 	revisionWalk(t, 200)
 }

@@ -109,7 +109,7 @@ func (s *scheduleRig) wantReasons(want ...check.ID) {
 }
 
 // A delay of two seconds produces an event, and a delay of four also degrades the cluster.
-func TestLengthOfStalls(t *testing.T) {
+func TestStallLengthDeterminesEventAndHealth(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
 	// A probe times out at the instant of a slot, and either may come first. A stall that ends just
@@ -205,7 +205,7 @@ func TestSlowMemberIsNotDown(t *testing.T) {
 	})
 }
 
-func TestKeysFall(t *testing.T) {
+func TestKeyDropProducesEvent(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		s := newScheduleRig(t, 3, true)

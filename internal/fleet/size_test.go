@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// TestTurns: the periodic work of a large fleet is spread evenly over the interval.
+// TestStartOffsetsAreSpreadOverInterval: the periodic work of a large fleet is spread evenly over the interval.
 // A single cluster does not wait.
-func TestTurns(t *testing.T) {
+func TestStartOffsetsAreSpreadOverInterval(t *testing.T) {
 	var fleet fleetSize
 	const clusters, interval = 500, 10 * time.Second
 	var busy [10]int // clusters that begin in each second
@@ -24,9 +24,9 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// TestThinnedProbes: the more members there are, the fewer samples are taken of
+// TestProbeRateDecreasesWithFleetSize: the more members there are, the fewer samples are taken of
 // each, unless the number is configured.
-func TestThinnedProbes(t *testing.T) {
+func TestProbeRateDecreasesWithFleetSize(t *testing.T) {
 	for members, want := range map[int]time.Duration{
 		0: time.Second, 3: time.Second, 200: time.Second, 500: 2500 * time.Millisecond, 1000: 5 * time.Second, 100_000: 10 * time.Second,
 	} {

@@ -101,9 +101,9 @@ func (r *stallRig) stall(m *etcdtest.Member, length time.Duration, cause cluster
 	return found[0]
 }
 
-// TestStalls checks that a stalled disk is detected on real etcd. TestLengthOfStalls checks the
+// TestDiskStallIsDetectedOnRealEtcd checks that a stalled disk is detected on real etcd. TestStallLengthDeterminesEventAndHealth checks the
 // thresholds.
-func TestStalls(t *testing.T) {
+func TestDiskStallIsDetectedOnRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	const six = 6 * time.Second
 	run := func(name string, members int, test func(*stallRig)) {
@@ -130,7 +130,7 @@ func TestStalls(t *testing.T) {
 }
 
 // A defragmentation that another program requests blocks the member for seconds.
-func TestDefragmentationIsNoStall(t *testing.T) {
+func TestDefragmentationIsNotReportedAsStall(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, digest := range []bool{true, false} {
@@ -222,7 +222,7 @@ func TestSoakQuietClusterNeverStalls(t *testing.T) {
 	}
 }
 
-func TestWaits(t *testing.T) {
+func TestOnlyUninterruptedTimeoutsCountAsWait(t *testing.T) {
 	const read = observe.OpReadSerializable
 	members, options := map[cluster.ID]string{1: "m1"}, &Options{}
 	for name, c := range map[string]struct {
@@ -245,7 +245,7 @@ func TestWaits(t *testing.T) {
 	}
 }
 
-func TestOurOwnPauseIsNoStall(t *testing.T) {
+func TestExporterPauseIsNotReportedAsStall(t *testing.T) {
 	now := time.Now()
 	wait := cluster.Wait{From: now.Add(-6 * time.Second), To: now}
 	var paused, running background.Pauses

@@ -62,7 +62,7 @@ func TestStuckRoundsAreNotServed(t *testing.T) {
 }
 
 // The age of a stuck round's results is measured from its start, not from its end.
-func TestHungRoundIsNoSubstitute(t *testing.T) {
+func TestQuorumCacheIgnoresHungRound(t *testing.T) {
 	var q quorumCache
 	now := time.Now()
 	q.record(cluster.Verdict{Start: now.Add(-time.Minute), Took: time.Minute, HasQuorum: cluster.Known(true)})
@@ -85,7 +85,7 @@ func (hungDisk) Records(context.Context, store.RecordFilter) ([]store.Record, er
 	return nil, nil
 }
 
-func TestHungHistoryHoldsUpNoRound(t *testing.T) {
+func TestHungHistoryStoreDoesNotBlockRounds(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := New(Options{Archive: hungDisk{}, Records: hungDisk{}})
 		defer f.Stop()

@@ -26,7 +26,7 @@ type throttlingPhase struct {
 	want      bool          // the finding is reported at its end
 }
 
-func TestThrottlingOverTime(t *testing.T) {
+func TestThrottlingFindingStartsAndEnds(t *testing.T) {
 	throttled := throttlingPhase{length: 95 * time.Second, throttled: time.Second, slowEvery: 15, want: true}
 	for name, phases := range map[string][]throttlingPhase{
 		"the limit is removed":  {throttled, {length: 50 * time.Second, want: true}, {length: 20 * time.Second}},
@@ -88,7 +88,7 @@ func playThrottling(t *testing.T, phases []throttlingPhase) {
 }
 
 // The interval is also so long that five minutes would hold too few slow probes.
-func TestThrottlingThatIsReadBeforeItsProbeEnds(t *testing.T) {
+func TestThrottlingIsMatchedToProbeEndingLater(t *testing.T) {
 	const interval, pause, threshold = 2 * time.Minute, 200 * time.Millisecond, 100 * time.Millisecond
 	var tracker throttlingTracker
 

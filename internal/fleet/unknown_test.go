@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestEventsLeaveOutWhatIsUnknown(t *testing.T) {
+func TestEventsOmitUnknownValues(t *testing.T) {
 	uncounted := func(v *cluster.Verdict) { v.Voters, v.VotersUp = cluster.Opt[int]{}, cluster.Opt[int]{} }
 	connected := transition{after: round(0, quorumUnknown, uncounted)}.initialEvents()
 	lost := transition{after: round(1, noQuorum, uncounted)}.quorumEvents()

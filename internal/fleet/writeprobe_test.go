@@ -6,7 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestHoldWrite(t *testing.T) {
+func TestWriteProbeIsSkippedNearQuota(t *testing.T) {
 	for name, c := range map[string]struct {
 		size, quota    int64 // in MiB; a quota of 0 is unknown
 		alarm, early   bool
