@@ -21,13 +21,13 @@ import (
 // Authenticator identifies callers by bearer token or login session, if the web
 // configuration does not identify them. A nil Authenticator identifies no callers.
 type Authenticator struct {
-	outages *outages
-	log     *slog.Logger
-	now     func() time.Time
-	files   fileErrors
+	outages    *outageLogger
+	log        *slog.Logger
+	now        func() time.Time
+	fileErrors fileErrors
 
-	static        *staticTokens  // nil if not configured, as are the following fields
-	signed        []*issuer      // the OIDC provider and the JWT public key file
+	staticTokens  *staticTokens  // nil if not configured, as are the following fields
+	issuers       []*issuer      // the OIDC provider and the JWT public key file
 	introspection *introspection // verifies tokens that no configured issuer has signed
 	login         *Login
 }
@@ -35,12 +35,12 @@ type Authenticator struct {
 // NewAuthenticator returns an Authenticator for the methods configured in c, or nil if there are none. It
 // does not connect to the provider, because etcd-monitor must start even if the provider is down.
 func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authenticator {
-	a := &Authenticator{log: log, now: time.Now, outages: newOutages(log)}
+	a := &Authenticator{log: log, now: time.Now, outages: newOutageLogger(log)}
 	now := func() time.Time { return a.now() }
 	claims := claimNames{user: c.UserClaim, groups: c.GroupsClaim}
 
 	if c.TokensFile != "" {
-		a.static = &staticTokens{path: c.TokensFile}
+		a.staticTokens = &staticTokens{path: c.TokensFile}
 	}
 
 	if c.OIDC.IssuerURL != "" {
@@ -49,7 +49,7 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 			method: ByOIDC, keys: provider.keySet, claims: claims, name: c.OIDC.IssuerURL, audience: c.OIDC.Audience,
 			algorithms: c.OIDC.Algorithms, leeway: c.Leeway, maxLifetime: c.MaxLifetime, now: now,
 		}
-		a.signed = append(a.signed, bearer)
+		a.issuers = append(a.issuers, bearer)
 		if c.OIDC.Login {
 			person := *bearer
 			person.audience = c.OIDC.ClientID
@@ -60,7 +60,7 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 
 	if c.JWT.PublicKeyFile != "" {
 		file := &keyFile{path: c.JWT.PublicKeyFile}
-		a.signed = append(a.signed, &issuer{
+		a.issuers = append(a.issuers, &issuer{
 			method: ByJWT, keys: file.keySet, claims: claims, name: c.JWT.Issuer, audience: c.JWT.Audience,
 			algorithms: c.JWT.Algorithms, leeway: c.Leeway, maxLifetime: c.MaxLifetime, now: now,
 		})
@@ -70,7 +70,7 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 		a.introspection = newIntrospection(c.Introspection, claims, now)
 	}
 
-	if a.static == nil && a.signed == nil && a.introspection == nil {
+	if a.staticTokens == nil && a.issuers == nil && a.introspection == nil {
 		return nil
 	}
 	return a
@@ -84,14 +84,14 @@ func (a *Authenticator) Login() *Login {
 	return a.login
 }
 
-// maxToken is the maximum length of a token, in bytes.
-const maxToken = 8 << 10
+// maxTokenBytes is the maximum length of a token, in bytes.
+const maxTokenBytes = 8 << 10
 
-// errNotOurs means that the token is not from this issuer, so another issuer should be tried.
-var errNotOurs = errors.New("the token is not from a configured issuer")
+// errUnknownIssuer means that the token is not from this issuer, so another issuer should be tried.
+var errUnknownIssuer = errors.New("the token is not from a configured issuer")
 
-// errUnavailable means that the token cannot be verified at the moment.
-var errUnavailable = errors.New("the identity provider is unavailable")
+// errProviderUnavailable means that the token cannot be verified at the moment.
+var errProviderUnavailable = errors.New("the identity provider is unavailable")
 
 // identify returns the caller of r, or the zero Caller if r has no credentials or its session has expired. An
 // invalid token is an error.
@@ -109,13 +109,13 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 		return Caller{}, nil
 	}
 	refused := &Error{Status: http.StatusUnauthorized, Message: "invalid token"}
-	if len(values) > 1 || len(token) > maxToken || token == "" {
+	if len(values) > 1 || len(token) > maxTokenBytes || token == "" {
 		return Caller{}, refused
 	}
 
-	caller, err := a.bearer(r.Context(), token)
+	caller, err := a.verifyBearer(r.Context(), token)
 	switch {
-	case errors.Is(err, errUnavailable):
+	case errors.Is(err, errProviderUnavailable):
 		a.outages.report(err)
 		return Caller{}, &Error{Status: http.StatusServiceUnavailable, Message: "the token cannot be verified at the moment", RetryAfter: minKeysInterval}
 	case err != nil:
@@ -127,33 +127,33 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 	return caller, nil
 }
 
-// bearer verifies a bearer token by trying each configured method in turn.
-func (a *Authenticator) bearer(ctx context.Context, token string) (Caller, error) {
-	if a.static != nil {
-		caller, err := a.static.find(token)
-		newlyFailed := a.files.record(a.static.path, err)
+// verifyBearer verifies a bearer token by trying each configured method in turn.
+func (a *Authenticator) verifyBearer(ctx context.Context, token string) (Caller, error) {
+	if a.staticTokens != nil {
+		caller, err := a.staticTokens.find(token)
+		newlyFailed := a.fileErrors.record(a.staticTokens.path, err)
 		if newlyFailed {
-			a.log.Error("cannot load the tokens file, rejecting all static tokens", "file", a.static.path, "err", err)
+			a.log.Error("cannot load the tokens file, rejecting all static tokens", "file", a.staticTokens.path, "err", err)
 		}
 		if err == nil && caller.Name != "" {
 			return caller, nil
 		}
 	}
 
-	failed := errNotOurs
+	failed := errUnknownIssuer
 	if strings.Count(token, ".") == 2 {
-		for _, i := range a.signed {
+		for _, i := range a.issuers {
 			caller, err := i.verify(ctx, token, "")
 			if err == nil {
 				return caller, nil
 			}
-			if !errors.Is(err, errNotOurs) {
+			if !errors.Is(err, errUnknownIssuer) {
 				failed = err
 			}
 		}
 	}
 
-	if a.introspection != nil && errors.Is(failed, errNotOurs) {
+	if a.introspection != nil && errors.Is(failed, errUnknownIssuer) {
 		return a.introspection.verify(ctx, token)
 	}
 	return Caller{}, failed
@@ -174,9 +174,9 @@ func (u *fileErrors) record(path string, err error) bool {
 type staticTokens struct {
 	path string
 
-	mu   sync.Mutex // guards the fields below
-	text []byte     // file content that was last parsed; nil before the first read
-	all  map[[sha256.Size]byte]config.Token
+	mu     sync.Mutex // guards the fields below
+	text   []byte     // file content that was last parsed; nil before the first read
+	byHash map[[sha256.Size]byte]config.Token
 }
 
 // find returns the owner of a token, or the zero Caller if the token is not in the file. Tokens are looked up
@@ -193,12 +193,12 @@ func (s *staticTokens) find(token string) (Caller, error) {
 		if err != nil {
 			return Caller{}, err
 		}
-		s.text, s.all = text, map[[sha256.Size]byte]config.Token{}
+		s.text, s.byHash = text, map[[sha256.Size]byte]config.Token{}
 		for _, t := range list {
-			s.all[t.Hash] = t
+			s.byHash[t.Hash] = t
 		}
 	}
-	t := s.all[sha256.Sum256([]byte(token))]
+	t := s.byHash[sha256.Sum256([]byte(token))]
 	return Caller{Name: t.Name, Method: ByToken, Groups: t.Groups}, nil
 }
 

@@ -32,7 +32,7 @@ func identityOf(p *idp) config.Identity {
 }
 
 // Tokens of a provider: valid ones, and every kind of invalid one.
-func TestTokensOfProvider(t *testing.T) {
+func TestOnlyValidOIDCTokensAreAccepted(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	a := NewAuthenticator(identityOf(p), "", slog.New(slog.DiscardHandler))
@@ -62,7 +62,7 @@ func TestTokensOfProvider(t *testing.T) {
 		{"signed with another key", oidctest.SignIDToken(other, "k", oidc.EdDSA, fmt.Sprintf(`{"iss":%q,"aud":"etcd-monitor","sub":"ann","exp":%d}`, p.URL, at(time.Hour))), "", 401},
 		{"not signed", none, "", 401},
 		{"no token", "x", "", 401},
-		{"too long", strings.Repeat("x", maxToken+1), "", 401},
+		{"too long", strings.Repeat("x", maxTokenBytes+1), "", 401},
 	} {
 		if w := askAs(s, c.token); w.Code != c.code || c.code == 200 && w.Body.String() != c.want {
 			t.Errorf("%s: %d %s, want %d %s", c.name, w.Code, w.Body, c.code, c.want)
@@ -72,7 +72,7 @@ func TestTokensOfProvider(t *testing.T) {
 
 // Forged tokens cause at most one request to the provider every 30 seconds. While it is
 // down, the known keys remain valid.
-func TestForgedTokens(t *testing.T) {
+func TestForgedTokensDoNotFloodProvider(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	a := NewAuthenticator(identityOf(p), "", slog.New(slog.DiscardHandler))
@@ -108,7 +108,7 @@ func TestForgedTokens(t *testing.T) {
 }
 
 // If the provider has been down since the start, a valid token gets 503, not 401.
-func TestProviderDownAtStart(t *testing.T) {
+func TestProviderDownAtStartupReturns503(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	p.down.Store(true)
@@ -132,7 +132,7 @@ func TestProviderDownAtStart(t *testing.T) {
 }
 
 // Tokens of the file are accepted only while the file is valid.
-func TestStaticTokens(t *testing.T) {
+func TestStaticTokensRequireValidTokensFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens")
 	token, line, err := config.NewToken("ci", []string{"robots", "eu"})
@@ -162,7 +162,7 @@ func TestStaticTokens(t *testing.T) {
 }
 
 // Tokens signed with a configured key, in addition to those of a provider.
-func TestOwnKey(t *testing.T) {
+func TestJWTPublicKeyWorksAlongsideOIDC(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	public, private, _ := ed25519.GenerateKey(nil)
@@ -192,7 +192,7 @@ func TestOwnKey(t *testing.T) {
 }
 
 // Opaque tokens are verified with their issuer once a minute.
-func TestIntrospection(t *testing.T) {
+func TestIntrospectionVerifiesAndCachesTokens(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int64
 	down := atomic.Bool{}
@@ -239,7 +239,7 @@ func TestIntrospection(t *testing.T) {
 }
 
 // Passwords, certificates and tokens work on the same listener.
-func TestTokensBesidePasswords(t *testing.T) {
+func TestTokensAndPasswordsWorkOnSameListener(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	web := filepath.Join(t.TempDir(), "web.yml")
@@ -260,10 +260,10 @@ func TestTokensBesidePasswords(t *testing.T) {
 }
 
 // A malicious web page cannot get access through DNS rebinding.
-func TestDNSRebinding(t *testing.T) {
+func TestLoopbackListenerRejectsUnknownHosts(t *testing.T) {
 	t.Parallel()
 	anyHost := func(r *http.Request) bool { return r.URL.Path == "/metrics" }
-	s := serve(t, Options{Hosts: []string{"monitor.example.com"}, AnyHost: anyHost}, hello)
+	s := serve(t, Options{Hosts: []string{"monitor.example.com"}, AllowUnknownHost: anyHost}, hello)
 	for target, want := range map[string]int{
 		"localhost:1": 200, "127.0.0.1": 200, "[::1]:8080": 200, "Monitor.example.com:8443": 200, "evil.example": 421, "127.0.0.1.evil.example:80": 421,
 		"evil.example/metrics": 200, "other.example/metrics": 200, "evil.example/api/v1/version": 421,

@@ -49,9 +49,9 @@ type Token struct {
 
 // requestInfo holds the authentication result for a request. It is stored in the request's context.
 type requestInfo struct {
-	server  *Server
-	caller  Caller
-	refusal *Error // reason why the caller may not make changes; nil if changes are allowed
+	server       *Server
+	caller       Caller
+	authorizeErr *Error // reason why the caller may not make changes; nil if changes are allowed
 }
 
 type infoKey struct{}
@@ -74,8 +74,8 @@ func Authorize(ctx context.Context) error {
 	switch {
 	case !ok:
 		return errNotLocal
-	case info.refusal != nil:
-		return info.refusal
+	case info.authorizeErr != nil:
+		return info.authorizeErr
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	if s.guard != nil {
 		info.caller, trusted, refusal = s.guard.admit(h, r)
 	}
-	info.caller.Local = isLoopback(r.RemoteAddr) && !forwarded(r) && !s.behindProxy(r)
+	info.caller.Local = isLoopback(r.RemoteAddr) && !mayBeProxied(r) && !s.behindProxy(r)
 	if info.caller.Method == ByPassword || refusal != nil && refusal.Status != http.StatusUnauthorized {
 		return info, refusal
 	}
@@ -127,17 +127,17 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	case trusted:
 		return info, nil
 	case token != nil:
-		info.refusal = err
+		info.authorizeErr = err
 		if refusal != nil && err.Status == http.StatusServiceUnavailable {
 			return info, err // so that the sender retries
 		}
 	case s.behindProxy(r):
-		info.refusal = errBehindProxy
+		info.authorizeErr = errBehindProxy
 	case !info.caller.Local:
-		info.refusal = errNotLocal
+		info.authorizeErr = errNotLocal
 	}
 
-	if refusal != nil && (slices.Contains(s.opts.Open, r.URL.Path) || s.opts.Authenticator.Login().open(r.URL.Path)) {
+	if refusal != nil && (slices.Contains(s.opts.Open, r.URL.Path) || s.opts.Authenticator.Login().isPublicPath(r.URL.Path)) {
 		refusal = nil
 	}
 	if refusal != nil {
@@ -146,10 +146,10 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	return info, refusal
 }
 
-// valid reports whether the credentials of r still identify the same caller, which is not the case after they
+// stillValid reports whether the credentials of r still identify the same caller, which is not the case after they
 // are revoked or the session ends. If they cannot be checked, because the provider is not responding or the
 // web configuration is unreadable, they are assumed to be valid.
-func (i *requestInfo) valid(r *http.Request) bool {
+func (i *requestInfo) stillValid(r *http.Request) bool {
 	now, refusal := i.server.identify(http.Header{}, r)
 	if refusal != nil {
 		return refusal.Status != http.StatusUnauthorized && refusal.Status != http.StatusForbidden
@@ -169,10 +169,10 @@ var proxyHeaders = []string{
 	"X-Originating-Ip", "X-Envoy-External-Address", "True-Client-Ip", "Cf-Connecting-Ip", "Fastly-Client-Ip",
 }
 
-// forwarded reports whether r may have come through a proxy. Some proxies add a header. By default, HAProxy
+// mayBeProxied reports whether r may have come through a proxy. Some proxies add a header. By default, HAProxy
 // adds none but preserves the client's Host header, and nginx does neither but uses HTTP/1.0. Checking Host
 // also protects against DNS rebinding.
-func forwarded(r *http.Request) bool {
+func mayBeProxied(r *http.Request) bool {
 	if !r.ProtoAtLeast(1, 1) || !isLoopback(r.Host) {
 		return true
 	}
@@ -194,7 +194,7 @@ func (s *Server) checkToken(r *http.Request) (*Token, *Error) {
 			continue
 		}
 		want, err := readToken(token.File)
-		newlyFailed := s.files.record(token.File, err)
+		newlyFailed := s.tokenFileErrors.record(token.File, err)
 		if newlyFailed {
 			s.log.Error("cannot read token", "token", token.Name, "file", token.File, "err", err)
 		}

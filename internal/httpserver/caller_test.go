@@ -22,7 +22,7 @@ func whoami(w http.ResponseWriter, r *http.Request) {
 }
 
 // The identity and permissions of callers, on a server with and without passwords.
-func TestCaller(t *testing.T) {
+func TestCallerIdentityAndAuthorization(t *testing.T) {
 	dir := t.TempDir()
 	web, file := filepath.Join(dir, "web.yml"), filepath.Join(dir, "token")
 	write(t, web, users(t, "ann", "secret"))
@@ -80,7 +80,7 @@ func TestCaller(t *testing.T) {
 
 // Requests through a proxy on this host do not count as from this host, whether or not the
 // proxy adds headers.
-func TestForwardedIsNotLocal(t *testing.T) {
+func TestProxiedRequestIsNotLocal(t *testing.T) {
 	s := serve(t, Options{}, whoami)
 	for _, tt := range []struct {
 		name, host, header string
@@ -125,7 +125,7 @@ func TestNoCallerIsLocalBehindProxy(t *testing.T) {
 }
 
 // If the token file is unreadable, all requests get 503 with one line in the log.
-func TestUnreadableToken(t *testing.T) {
+func TestUnreadableTokenFileReturns503(t *testing.T) {
 	dir := t.TempDir()
 	web, file := filepath.Join(dir, "web.yml"), filepath.Join(dir, "token")
 	write(t, web, users(t, "ann", "secret"))
@@ -159,7 +159,7 @@ func TestUnreadableToken(t *testing.T) {
 
 // An optional certificate identifies the caller, but gives no access. One that is not verified
 // does not identify the caller.
-func TestCallerOfCertificate(t *testing.T) {
+func TestCertificateAuthorizesOnlyIfRequiredAndVerified(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, dir)
 	ca.leaf("server")
@@ -187,7 +187,7 @@ func TestCallerOfCertificate(t *testing.T) {
 }
 
 // Without a Server, callers are anonymous and may not change anything.
-func TestNoServerNoCaller(t *testing.T) {
+func TestContextWithoutServerIsUnauthorized(t *testing.T) {
 	if c := CallerOf(t.Context()); c.Name != "" || c.Known {
 		t.Errorf("caller %v", c)
 	}
@@ -196,7 +196,7 @@ func TestNoServerNoCaller(t *testing.T) {
 	}
 }
 
-func TestHTTP2Switch(t *testing.T) {
+func TestWebConfigCanDisableHTTP2(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, dir)
 	ca.leaf("server")

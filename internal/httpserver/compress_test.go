@@ -11,8 +11,8 @@ import (
 	"testing/iotest"
 )
 
-// TestBody tests that clients that accept gzip get it, and that a partial read is an error.
-func TestBody(t *testing.T) {
+// TestBodyIsCompressedIfClientAcceptsGzip tests that clients that accept gzip get it, and that a partial read is an error.
+func TestBodyIsCompressedIfClientAcceptsGzip(t *testing.T) {
 	text := strings.Repeat("etcd_monitor_member_up 1\n", 1000)
 	for _, test := range []struct {
 		name, accept string

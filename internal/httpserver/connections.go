@@ -11,47 +11,47 @@ import (
 	"time"
 )
 
-// connections limits the number of open connections. A new connection is always accepted, and an existing one
+// connLimiter limits the number of open connections. A new connection is always accepted, and an existing one
 // is closed if the limit is exceeded (see selectVictim). If new connections had to wait instead, anyone could
 // block scrapes and health checks by opening connections.
-type connections struct {
+type connLimiter struct {
 	limit int
 
 	mu  sync.Mutex // guards the fields below
-	all map[net.Conn]*connection
+	all map[net.Conn]*connInfo
 }
 
-type connection struct {
-	client string // see ClientOf
-	state  http.ConnState
-	since  time.Time // when the connection entered state
-	vital  bool      // the last request was for a path in Options.Vital
+type connInfo struct {
+	client   string // see ClientOf
+	state    http.ConnState
+	since    time.Time // when the connection entered state
+	priority bool      // the last request was for a path in Options.Vital
 }
 
 // firstRequestGrace is how long a new connection may go without a request before it counts as idle.
 const firstRequestGrace = time.Second
 
 // idle reports whether c can be closed without interrupting a request.
-func (c *connection) idle(now time.Time) bool {
+func (c *connInfo) idle(now time.Time) bool {
 	return c.state == http.StateIdle || c.state == http.StateNew && now.Sub(c.since) > firstRequestGrace
 }
 
-// connectionsFor returns the connection limit for a process with the given open file limit, where 0 means
+// maxConnectionsFor returns the connection limit for a process with the given open file limit, where 0 means
 // unknown. Half of the file descriptors are left for etcd members and storage, because running out of
 // descriptors would otherwise look like an etcd outage.
-func connectionsFor(files int) int {
+func maxConnectionsFor(files int) int {
 	if files <= 0 {
 		return defaultMaxConnections
 	}
 	return min(defaultMaxConnections, max(files/2, 1))
 }
 
-func newConnections(limit int) *connections {
-	return &connections{limit: limit, all: map[net.Conn]*connection{}}
+func newConnLimiter(limit int) *connLimiter {
+	return &connLimiter{limit: limit, all: map[net.Conn]*connInfo{}}
 }
 
 // track is the http.Server.ConnState hook. It records state changes and enforces the limit.
-func (c *connections) track(conn net.Conn, state http.ConnState) {
+func (c *connLimiter) track(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	tracked := c.all[conn]
@@ -61,14 +61,14 @@ func (c *connections) track(conn net.Conn, state http.ConnState) {
 	case tracked != nil:
 		tracked.state, tracked.since = state, time.Now()
 	case state == http.StateNew: // an untracked connection in any other state was evicted
-		c.all[conn] = &connection{client: ClientOf(conn.RemoteAddr().String()), state: state, since: time.Now()}
+		c.all[conn] = &connInfo{client: ClientOf(conn.RemoteAddr().String()), state: state, since: time.Now()}
 		if len(c.all) > c.limit {
-			c.close(c.victim(conn))
+			c.close(c.selectVictim(conn))
 		}
 	}
 }
 
-// victim selects the connection to close to make room for newest. The caller must hold mu.
+// selectVictim selects the connection to close to make room for newest. The caller must hold mu.
 //
 // Idle connections are closed first. Busy connections are divided into two classes: those for paths in
 // Options.Vital and all others. Each class is entitled to half of the limit and may use whatever the other
@@ -77,29 +77,29 @@ func (c *connections) track(conn net.Conn, state http.ConnState) {
 //
 // During a flood, this may interrupt a slow request. That is more likely behind an ingress, where all
 // clients share one address.
-func (c *connections) victim(newest net.Conn) net.Conn {
+func (c *connLimiter) selectVictim(newest net.Conn) net.Conn {
 	now := time.Now()
-	halves, clients := map[bool]int{}, map[connection]int{}
-	groupOf := func(k *connection) connection { return connection{client: k.client, vital: k.vital} }
+	halves, clients := map[bool]int{}, map[connInfo]int{}
+	groupOf := func(k *connInfo) connInfo { return connInfo{client: k.client, priority: k.priority} }
 	for _, k := range c.all {
 		if !k.idle(now) {
-			halves[k.vital]++
+			halves[k.priority]++
 			clients[groupOf(k)]++
 		}
 	}
 
-	before := func(a, b *connection) bool {
+	before := func(a, b *connInfo) bool {
 		switch {
 		case a.idle(now) != b.idle(now):
 			return a.idle(now)
 		case a.idle(now):
 			return a.since.Before(b.since)
 		}
-		return cmp.Or(halves[a.vital]-halves[b.vital], clients[groupOf(a)]-clients[groupOf(b)], b.since.Compare(a.since)) > 0
+		return cmp.Or(halves[a.priority]-halves[b.priority], clients[groupOf(a)]-clients[groupOf(b)], b.since.Compare(a.since)) > 0
 	}
 
 	var found net.Conn
-	var worst *connection
+	var worst *connInfo
 	for conn, k := range c.all {
 		if conn != newest && (worst == nil || before(k, worst)) {
 			found, worst = conn, k
@@ -109,7 +109,7 @@ func (c *connections) victim(newest net.Conn) net.Conn {
 }
 
 // close closes conn and stops tracking it. It does nothing if conn is nil. The caller must hold mu.
-func (c *connections) close(conn net.Conn) {
+func (c *connLimiter) close(conn net.Conn) {
 	if conn == nil {
 		return
 	}
@@ -127,13 +127,13 @@ func withConn(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, conn)
 }
 
-// mark records whether the connection stored in ctx is serving a path in Options.Vital.
-func (c *connections) mark(ctx context.Context, vital bool) {
+// setPriority records whether the connection stored in ctx is serving a path in Options.Vital.
+func (c *connLimiter) setPriority(ctx context.Context, vital bool) {
 	conn, _ := ctx.Value(connKey{}).(net.Conn)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if tracked := c.all[conn]; tracked != nil {
-		tracked.vital = vital
+		tracked.priority = vital
 	}
 }
 

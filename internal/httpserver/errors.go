@@ -34,7 +34,7 @@ func (e *Error) message() string {
 	return cmp.Or(e.Message, http.StatusText(e.Status))
 }
 
-func (e *Error) answer(w http.ResponseWriter) {
+func (e *Error) writeResponse(w http.ResponseWriter) {
 	e.SetHeader(w.Header())
 	http.Error(w, e.message(), e.Status)
 }
@@ -53,7 +53,7 @@ func (e *Error) SetHeader(h http.Header) {
 // error results in status 500 without details. If the response has already begun, the connection is closed
 // instead, so that a partial response does not look complete. The underlying cause is logged.
 func Handler(log *slog.Logger, f func(http.ResponseWriter, *http.Request) error) http.Handler {
-	return HandlerWithFormat(log, f, func(w http.ResponseWriter, _ *http.Request, e *Error, _ error) { e.answer(w) })
+	return HandlerWithFormat(log, f, func(w http.ResponseWriter, _ *http.Request, e *Error, _ error) { e.writeResponse(w) })
 }
 
 // HandlerWithFormat is like Handler, but calls send to write error responses. It passes both the error that f
@@ -72,7 +72,7 @@ func HandlerWithFormat(log *slog.Logger, f func(http.ResponseWriter, *http.Reque
 			e = &Error{Status: http.StatusInternalServerError, Err: err}
 		}
 		if e.Err != nil {
-			log.Log(r.Context(), levelOf(r, recorded, e), "request failed", "method", r.Method, "route", routeOf(r), "status", e.Status, "err", err)
+			log.Log(r.Context(), logLevelFor(r, recorded, e), "request failed", "method", r.Method, "route", routeOf(r), "status", e.Status, "err", err)
 		}
 		if recorded.Status != 0 {
 			panic(http.ErrAbortHandler)
@@ -81,10 +81,10 @@ func HandlerWithFormat(log *slog.Logger, f func(http.ResponseWriter, *http.Reque
 	})
 }
 
-// levelOf returns the level at which to log the cause of e. Problems in etcd-monitor itself are logged as
+// logLevelFor returns the level at which to log the cause of e. Problems in etcd-monitor itself are logged as
 // errors. Problems with the client, its connection or another server are logged at debug level, because
 // anyone could otherwise flood the log.
-func levelOf(r *http.Request, w *Recorder, e *Error) slog.Level {
+func logLevelFor(r *http.Request, w *Recorder, e *Error) slog.Level {
 	gone := w.err != nil || errors.Is(context.Cause(r.Context()), context.Canceled)
 	if !gone && (e.Status == http.StatusInternalServerError || e.Status == http.StatusServiceUnavailable) {
 		return slog.LevelError

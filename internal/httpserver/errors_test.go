@@ -14,7 +14,7 @@ import (
 )
 
 // The caller gets the message, the log gets the cause.
-func TestHandlerAnswersErrors(t *testing.T) {
+func TestHandlerSendsMessageAndLogsCause(t *testing.T) {
 	secret := errors.New("dial 10.0.0.1: refused")
 	for _, tt := range []struct {
 		err        error
@@ -52,7 +52,7 @@ func TestHandlerAnswersErrors(t *testing.T) {
 }
 
 // A response that fails in the middle does not look complete.
-func TestHandlerBreaksOff(t *testing.T) {
+func TestHandlerAbortsPartialResponseOnError(t *testing.T) {
 	missing := errors.New("the rest is missing")
 	s := serve(t, Options{}, Handler(slog.New(slog.DiscardHandler), func(w http.ResponseWriter, r *http.Request) error {
 		if r.URL.Path == "/stream" {

@@ -80,7 +80,7 @@ func FuzzIntrospected(f *testing.F) {
 		if got.caller.Name != "" && (claims["active"] != true || claims["sub"] != got.caller.Name || !strings.Contains(answer, "us") && !strings.Contains(answer, `\`)) {
 			t.Errorf("%q gives %+v", answer, got.caller)
 		}
-		if until := time.Until(got.until); until > introspectionTTL {
+		if until := time.Until(got.expires); until > introspectionTTL {
 			t.Errorf("%q is cached for %s", answer, until)
 		}
 	})
@@ -102,7 +102,7 @@ func FuzzWebConfig(f *testing.F) {
 		}
 		file := &configFile{path: path}
 		c, err := file.read()
-		purpose := file.checkPurpose()
+		purpose := file.checkNotEmpty()
 		if err != nil {
 			if web.Validate(path) == nil {
 				t.Errorf("%q: only we reject it: %v", text, err)
@@ -126,7 +126,7 @@ func FuzzLocal(f *testing.F) {
 		r := httptest.NewRequest(http.MethodPost, "/", http.NoBody)
 		r.Host = host
 		r.Header.Set(header, value)
-		if forwarded(r) {
+		if mayBeProxied(r) {
 			return
 		}
 		name := strings.Trim(host, "[]")

@@ -28,19 +28,19 @@ type guard struct {
 	log   *slog.Logger
 	limit *rate.Limiter // nil if there is no rate limit
 
-	bcrypt sync.Mutex // serialises the slow bcrypt hashing, so that a flood occupies only one core
+	bcryptMu sync.Mutex // serialises the slow bcrypt hashing, so that a flood occupies only one core
 
-	mu     sync.Mutex // guards the fields below
-	want   protection
-	status int // HTTP status returned while the file is invalid; 0 while it is valid
+	mu       sync.Mutex // guards the fields below
+	required protection
+	status   int // HTTP status returned while the file is invalid; 0 while it is valid
 	// verified caches the digests of correct passwords. Wrong passwords are not stored, so they cannot fill
 	// the cache.
 	verified map[[sha256.Size]byte]struct{}
 }
 
-// maxVerified is the maximum number of entries in guard.verified. Additional users can still log in, but
+// maxCachedPasswords is the maximum number of entries in guard.verified. Additional users can still log in, but
 // cause more bcrypt hashing.
-const maxVerified = 256
+const maxCachedPasswords = 256
 
 // protection is what a web configuration requires of clients.
 type protection struct {
@@ -64,8 +64,8 @@ func protectionOf(c *web.Config) protection {
 	return p
 }
 
-// and combines the requirements of p and q.
-func (p protection) and(q protection) protection {
+// merge combines the requirements of p and q.
+func (p protection) merge(q protection) protection {
 	return protection{p.users || q.users, p.tls || q.tls, p.sans || q.sans, max(p.cert, q.cert)}
 }
 
@@ -79,10 +79,10 @@ func newGuard(path string, log *slog.Logger) (*guard, error) {
 	if err := checkConfig(c); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", path, err)
 	}
-	if err := file.checkPurpose(); err != nil {
+	if err := file.checkNotEmpty(); err != nil {
 		return nil, err
 	}
-	g := &guard{file: file, log: log, want: protectionOf(c), verified: map[[sha256.Size]byte]struct{}{}}
+	g := &guard{file: file, log: log, required: protectionOf(c), verified: map[[sha256.Size]byte]struct{}{}}
 	if l := c.RateLimiterConfig; l.Interval != 0 {
 		g.limit = rate.NewLimiter(rate.Every(l.Interval), l.Burst)
 	}
@@ -95,7 +95,7 @@ func newGuard(path string, log *slog.Logger) (*guard, error) {
 func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bool, refusal *Error) {
 	c, err := g.file.read()
 	if err != nil {
-		g.report(http.StatusInternalServerError, err)
+		g.logStatusChange(http.StatusInternalServerError, err)
 		return Caller{}, false, &Error{Status: http.StatusInternalServerError}
 	}
 	again := r.Context().Value(infoKey{}) != nil // true when requestInfo.stillValid rechecks an admitted request
@@ -108,19 +108,19 @@ func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bo
 
 	now := protectionOf(c)
 	if err := g.checkNotWeakened(now, r.TLS != nil); err != nil {
-		g.report(http.StatusServiceUnavailable, err)
+		g.logStatusChange(http.StatusServiceUnavailable, err)
 		return Caller{}, false, &Error{
 			Status:  http.StatusServiceUnavailable,
 			Message: "requests are blocked because the web configuration no longer protects this server; see the log",
 		}
 	}
-	g.report(0, nil)
+	g.logStatusChange(0, nil)
 
-	if !certified(c, now, r) {
+	if !hasRequiredCert(c, now, r) {
 		return Caller{}, false, &Error{Status: http.StatusForbidden}
 	}
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
-		caller = Caller{Name: nameOf(r.TLS.PeerCertificates[0]), Method: ByCertificate}
+		caller = Caller{Name: certificateName(r.TLS.PeerCertificates[0]), Method: ByCertificate}
 		// Without a configured client CA, a certificate from any public CA would pass verification.
 		caller.Known = caller.Name != "" && (c.TLSConfig.ClientCAs != "" || c.TLSConfig.ClientCAsText != "")
 		trusted = now.cert == 2 // an optional certificate identifies the caller, but gives no access
@@ -145,23 +145,23 @@ func (g *guard) checkNotWeakened(now protection, overTLS bool) error {
 	if !overTLS { // a listener that started without TLS stays that way
 		required = protection{users: now.users}
 	}
-	g.want = g.want.and(required)
+	g.required = g.required.merge(required)
 	switch {
-	case g.want.users && !now.users:
+	case g.required.users && !now.users:
 		return errors.New("the file no longer lists any users")
-	case g.want.tls && !now.tls:
+	case g.required.tls && !now.tls:
 		return errors.New("the file no longer has a TLS section")
-	case g.want.cert > now.cert:
+	case g.required.cert > now.cert:
 		return errors.New("the file no longer requires client certificates")
-	case g.want.sans && !now.sans:
+	case g.required.sans && !now.sans:
 		return errors.New("the file no longer has a list of allowed client names")
 	}
 	return nil
 }
 
-// report logs when the file becomes unusable or usable again. It logs only when the status changes, not for
+// logStatusChange logs when the file becomes unusable or usable again. It logs only when the status changes, not for
 // every request.
-func (g *guard) report(status int, err error) {
+func (g *guard) logStatusChange(status int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if status == g.status {
@@ -178,8 +178,8 @@ func (g *guard) report(status int, err error) {
 	}
 }
 
-// certified reports whether the client presented the certificate that c requires.
-func certified(c *web.Config, p protection, r *http.Request) bool {
+// hasRequiredCert reports whether the client presented the certificate that c requires.
+func hasRequiredCert(c *web.Config, p protection, r *http.Request) bool {
 	if r.TLS == nil {
 		return true // checkNotWeakened has checked that none is required
 	}
@@ -193,8 +193,8 @@ func certified(c *web.Config, p protection, r *http.Request) bool {
 	return len(certs) > 0 && c.TLSConfig.VerifyPeerCertificate([][]byte{certs[0].Raw}, nil) == nil
 }
 
-// nameOf returns a certificate's common name or, if that is empty, its first subject alternative name.
-func nameOf(c *x509.Certificate) string {
+// certificateName returns a certificate's common name or, if that is empty, its first subject alternative name.
+func certificateName(c *x509.Certificate) string {
 	names := slices.Concat([]string{c.Subject.CommonName}, c.DNSNames, c.EmailAddresses)
 	for _, ip := range c.IPAddresses {
 		names = append(names, ip.String())
@@ -218,8 +218,8 @@ func (g *guard) checkPassword(c *web.Config, user, password string) bool {
 	if exists && g.isVerified(digest) {
 		return true
 	}
-	g.bcrypt.Lock()
-	defer g.bcrypt.Unlock()
+	g.bcryptMu.Lock()
+	defer g.bcryptMu.Unlock()
 	if bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) != nil || !exists {
 		return false
 	}
@@ -239,7 +239,7 @@ func (g *guard) isVerified(digest [sha256.Size]byte) bool {
 func (g *guard) markVerified(digest [sha256.Size]byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.verified) >= maxVerified {
+	if len(g.verified) >= maxCachedPasswords {
 		clear(g.verified)
 	}
 	g.verified[digest] = struct{}{}

@@ -55,7 +55,7 @@ func authorized(s *served, state *tls.ConnectionState, user, password string) bo
 		r.SetBasicAuth(user, password)
 	}
 	info, refusal := s.identify(http.Header{}, r)
-	return refusal == nil && info.refusal == nil
+	return refusal == nil && info.authorizeErr == nil
 }
 
 func overTLS(t *testing.T, c *tls.Config, http2 bool) *http.Client {
@@ -106,7 +106,7 @@ func TestTLSAndBasicAuth(t *testing.T) {
 
 // A certificate that is missing or invalid does not take down the server: it keeps the one
 // that it has.
-func TestLastCertificateRemains(t *testing.T) {
+func TestInvalidCertificateKeepsLastValidOne(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, dir)
 	ca.leaf("server")
@@ -139,7 +139,7 @@ func TestLastCertificateRemains(t *testing.T) {
 	ask("corrected", http.StatusOK)
 }
 
-func TestEmptiedFileRejectsRequests(t *testing.T) {
+func TestEmptiedWebConfigBlocksRequests(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "web.yml")
 	whole := users(t, "u", "p")
 	write(t, file, whole)
@@ -177,7 +177,7 @@ func TestEmptiedFileRejectsRequests(t *testing.T) {
 }
 
 // Protection that was added after the start is remembered as well.
-func TestProtectionAddedLater(t *testing.T) {
+func TestGuardRemembersUsersAddedAfterStartup(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "web.yml")
 	write(t, file, "http_server_config:\n  headers:\n    X-Frame-Options: sameorigin\n")
 	s := serve(t, Options{ConfigFile: file}, hello)
@@ -197,7 +197,7 @@ func TestProtectionAddedLater(t *testing.T) {
 }
 
 // Only correct passwords are remembered.
-func TestPasswordsAreRemembered(t *testing.T) {
+func TestGuardCachesOnlyCorrectPasswords(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "web.yml")
 	write(t, file, users(t, "u", "p"))
 	s := serve(t, Options{ConfigFile: file}, hello)
@@ -219,16 +219,16 @@ func TestPasswordsAreRemembered(t *testing.T) {
 	if len(g.verified) != 1 {
 		t.Errorf("%d passwords remembered, want 1: only the right one", len(g.verified))
 	}
-	for i := range maxVerified + 10 {
+	for i := range maxCachedPasswords + 10 {
 		g.markVerified([32]byte{byte(i), byte(i >> 8)})
 	}
-	if len(g.verified) > maxVerified {
+	if len(g.verified) > maxCachedPasswords {
 		t.Errorf("%d passwords remembered", len(g.verified))
 	}
 }
 
 // The duration of a rejection does not reveal which users exist.
-func TestUnknownUsersTakeAsLong(t *testing.T) {
+func TestRejectionTimeDoesNotRevealUnknownUsers(t *testing.T) {
 	hash, err := bcrypt.GenerateFromPassword([]byte("p"), 8)
 	if err != nil {
 		t.Fatal(err)
@@ -253,7 +253,7 @@ func TestUnknownUsersTakeAsLong(t *testing.T) {
 	}
 }
 
-func TestClientCertificates(t *testing.T) {
+func TestGuardChecksClientCertificatePerRequest(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, dir)
 	ca.leaf("server")
@@ -317,9 +317,9 @@ func TestClientCertificates(t *testing.T) {
 	}
 }
 
-func TestProtection(t *testing.T) {
+func TestProtectionMergeKeepsAllRequirements(t *testing.T) {
 	none, all := protection{}, protection{users: true, tls: true, sans: true, cert: 2}
-	if none.and(all) != all || all.and(none) != all || none.and(none) != none {
+	if none.merge(all) != all || all.merge(none) != all || none.merge(none) != none {
 		t.Error("requirements are not combined")
 	}
 }

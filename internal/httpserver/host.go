@@ -8,17 +8,17 @@ import (
 	"strings"
 )
 
-type privateKey struct{}
+type loopbackListenerKey struct{}
 
 // listenerContext returns the base context for requests to l. The context records whether l is bound to a
 // loopback address.
 func listenerContext(l net.Listener) context.Context {
-	return context.WithValue(context.Background(), privateKey{}, isLoopback(l.Addr().String()))
+	return context.WithValue(context.Background(), loopbackListenerKey{}, isLoopback(l.Addr().String()))
 }
 
-// private reports whether r arrived on a loopback listener, which only this host can connect to.
-func private(r *http.Request) bool {
-	only, _ := r.Context().Value(privateKey{}).(bool)
+// onLoopbackListener reports whether r arrived on a loopback listener, which only this host can connect to.
+func onLoopbackListener(r *http.Request) bool {
+	only, _ := r.Context().Value(loopbackListenerKey{}).(bool)
 	return only
 }
 
@@ -34,20 +34,20 @@ func HostOf(address string) string {
 // name. That combination implies a proxy on this host, which may be undetectable from the request: since
 // nginx 1.29.7, proxied requests look like those of a local program.
 func (s *Server) behindProxy(r *http.Request) bool {
-	return private(r) && slices.ContainsFunc(s.opts.Hosts, func(name string) bool { return !isLoopback(name) })
+	return onLoopbackListener(r) && slices.ContainsFunc(s.opts.Hosts, func(name string) bool { return !isLoopback(name) })
 }
 
 // checkHost protects loopback listeners against DNS rebinding by rejecting requests with an unknown Host
-// header, unless Options.AnyHost accepts them. An empty Host is allowed, because it occurs only in HTTP/1.0,
+// header, unless Options.AllowUnknownHost accepts them. An empty Host is allowed, because it occurs only in HTTP/1.0,
 // which browsers do not use.
 func (s *Server) checkHost(r *http.Request) *Error {
-	if !private(r) || r.Host == "" || isLoopback(r.Host) {
+	if !onLoopbackListener(r) || r.Host == "" || isLoopback(r.Host) {
 		return nil
 	}
 	if slices.ContainsFunc(s.opts.Hosts, func(own string) bool { return strings.EqualFold(own, HostOf(r.Host)) }) {
 		return nil
 	}
-	if s.opts.AnyHost != nil && s.opts.AnyHost(r) {
+	if s.opts.AllowUnknownHost != nil && s.opts.AllowUnknownHost(r) {
 		s.hostWarning.Do(func() {
 			s.log.Warn("unknown host name in a request; if a proxy forwards requests, set api.external_url to its URL", "host", r.Host, "path", r.URL.Path)
 		})

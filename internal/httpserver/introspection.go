@@ -26,8 +26,8 @@ const (
 	// introspectionRate (per second) and introspectionBurst limit the requests to the endpoint. Cache hits do
 	// not count.
 	introspectionRate, introspectionBurst = 10, 20
-	// maxIntrospected is the maximum number of cached responses.
-	maxIntrospected = 10_000
+	// maxCachedIntrospections is the maximum number of cached responses.
+	maxCachedIntrospections = 10_000
 )
 
 // introspection verifies tokens with an introspection endpoint (RFC 7662).
@@ -39,19 +39,19 @@ type introspection struct {
 	limit    *rate.Limiter
 
 	mu    sync.Mutex // guards the fields below
-	cache map[[sha256.Size]byte]introspected
+	cache map[[sha256.Size]byte]introspectionResult
 }
 
-// introspected is a cached introspection response. Its caller is the zero Caller if the token is invalid.
-type introspected struct {
-	caller Caller
-	until  time.Time
+// introspectionResult is a cached introspection response. Its caller is the zero Caller if the token is invalid.
+type introspectionResult struct {
+	caller  Caller
+	expires time.Time
 }
 
 func newIntrospection(c config.Introspection, claims claimNames, now func() time.Time) *introspection {
 	return &introspection{
 		settings: c, claims: claims, client: newProviderClient(http.DefaultTransport), now: now,
-		limit: rate.NewLimiter(introspectionRate, introspectionBurst), cache: map[[sha256.Size]byte]introspected{},
+		limit: rate.NewLimiter(introspectionRate, introspectionBurst), cache: map[[sha256.Size]byte]introspectionResult{},
 	}
 }
 
@@ -63,14 +63,14 @@ func (i *introspection) verify(ctx context.Context, token string) (Caller, error
 	i.mu.Lock()
 	result, ok := i.cache[hash]
 	i.mu.Unlock()
-	if !ok || !i.now().Before(result.until) {
+	if !ok || !i.now().Before(result.expires) {
 		if !i.limit.Allow() {
-			return Caller{}, fmt.Errorf("%w: too many introspection requests", errUnavailable)
+			return Caller{}, fmt.Errorf("%w: too many introspection requests", errProviderUnavailable)
 		}
 		var err error
 		result, err = i.request(ctx, token)
 		if err != nil {
-			return Caller{}, fmt.Errorf("%w: %w", errUnavailable, err)
+			return Caller{}, fmt.Errorf("%w: %w", errProviderUnavailable, err)
 		}
 		i.store(hash, result)
 	}
@@ -81,15 +81,15 @@ func (i *introspection) verify(ctx context.Context, token string) (Caller, error
 }
 
 // request asks the introspection endpoint about token, bypassing the cache.
-func (i *introspection) request(ctx context.Context, token string) (introspected, error) {
+func (i *introspection) request(ctx context.Context, token string) (introspectionResult, error) {
 	secret, err := readToken(i.settings.ClientSecretFile)
 	if err != nil {
-		return introspected{}, err
+		return introspectionResult{}, err
 	}
 	body := url.Values{"token": {token}, "token_type_hint": {"access_token"}}.Encode()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, i.settings.URL, strings.NewReader(body))
 	if err != nil {
-		return introspected{}, err
+		return introspectionResult{}, err
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.Header.Set("Accept", "application/json")
@@ -97,28 +97,28 @@ func (i *introspection) request(ctx context.Context, token string) (introspected
 
 	resp, err := i.client.Do(r)
 	if err != nil {
-		return introspected{}, err
+		return introspectionResult{}, err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if resp.StatusCode != http.StatusOK {
-		return introspected{}, fmt.Errorf("introspection: unexpected HTTP status %d", resp.StatusCode)
+		return introspectionResult{}, fmt.Errorf("introspection: unexpected HTTP status %d", resp.StatusCode)
 	}
 
 	var claims map[string]any
 	if err := json.NewDecoder(resp.Body).Decode(&claims); err != nil {
-		return introspected{}, fmt.Errorf("introspection: the response is not a JSON object: %w", err)
+		return introspectionResult{}, fmt.Errorf("introspection: the response is not a JSON object: %w", err)
 	}
 	if _, ok := claims["active"]; !ok { // required by RFC 7662, section 2.2
-		return introspected{}, errors.New("introspection: the response does not say whether the token is active")
+		return introspectionResult{}, errors.New("introspection: the response does not say whether the token is active")
 	}
 	return i.parseClaims(claims), nil
 }
 
 // parseClaims converts the claims of a response to a cache entry. The entry has the zero Caller unless the
 // token is active, has not expired, and has the right audience and a valid user name.
-func (i *introspection) parseClaims(claims map[string]any) introspected {
+func (i *introspection) parseClaims(claims map[string]any) introspectionResult {
 	now := i.now()
-	answer := introspected{until: now.Add(introspectionTTL)}
+	answer := introspectionResult{expires: now.Add(introspectionTTL)}
 	if claims["active"] != true || !hasAudience(claims["aud"], i.settings.Audience) {
 		return answer
 	}
@@ -127,8 +127,8 @@ func (i *introspection) parseClaims(claims map[string]any) introspected {
 		if !ok || !(seconds > float64(now.Unix())) {
 			return answer
 		}
-		if seconds < float64(answer.until.Unix()) {
-			answer.until = time.Unix(int64(seconds), 0)
+		if seconds < float64(answer.expires.Unix()) {
+			answer.expires = time.Unix(int64(seconds), 0)
 		}
 	}
 	answer.caller, _ = i.claims.caller(ByIntrospection, claims) // the zero Caller on an error
@@ -142,13 +142,15 @@ func hasAudience(claim any, audience string) bool {
 }
 
 // store caches a response.
-func (i *introspection) store(hash [sha256.Size]byte, answer introspected) {
+func (i *introspection) store(hash [sha256.Size]byte, answer introspectionResult) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if len(i.cache) >= maxIntrospected {
+	if len(i.cache) >= maxCachedIntrospections {
 		now := i.now()
-		maps.DeleteFunc(i.cache, func(_ [sha256.Size]byte, k introspected) bool { return !now.Before(k.until) || k.caller.Name == "" })
-		if len(i.cache) >= maxIntrospected {
+		maps.DeleteFunc(i.cache, func(_ [sha256.Size]byte, k introspectionResult) bool {
+			return !now.Before(k.expires) || k.caller.Name == ""
+		})
+		if len(i.cache) >= maxCachedIntrospections {
 			clear(i.cache)
 		}
 	}

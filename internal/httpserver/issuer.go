@@ -44,18 +44,18 @@ type issuer struct {
 func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error) {
 	// Google's tokens may omit https:// from the issuer name, which the verifier also accepts.
 	if name := claimedIssuer(token); name != i.name && (i.name != "https://accounts.google.com" || name != "accounts.google.com") {
-		return Caller{}, errNotOurs // return early to avoid fetching keys
+		return Caller{}, errUnknownIssuer // return early to avoid fetching keys
 	}
 
 	keys, err := i.keys(ctx)
 	if err != nil {
-		return Caller{}, fmt.Errorf("%w: %w", errUnavailable, err)
+		return Caller{}, fmt.Errorf("%w: %w", errProviderUnavailable, err)
 	}
 	signature := &errorRecorder{KeySet: keys}
 	t, err := oidc.NewVerifier(i.name, signature, &oidc.Config{
 		ClientID: i.audience, SupportedSigningAlgs: i.algorithms, Now: func() time.Time { return i.now().Add(-i.leeway) },
 	}).Verify(ctx, token)
-	if errors.Is(signature.err, errUnavailable) {
+	if errors.Is(signature.err, errProviderUnavailable) {
 		return Caller{}, signature.err
 	}
 	if err != nil {
@@ -96,9 +96,9 @@ func claimedIssuer(token string) string {
 // claimNames holds the names of the claims that contain the user name and the groups.
 type claimNames struct{ user, groups string }
 
-// errUnverified means that the provider has not verified the email address, or omits the email_verified
+// errEmailUnverified means that the provider has not verified the email address, or omits the email_verified
 // claim. Microsoft Entra always omits the claim, and its guest users can have any address.
-var errUnverified = errors.New("the login provider has not verified your email address (claim email_verified)")
+var errEmailUnverified = errors.New("the login provider has not verified your email address (claim email_verified)")
 
 // caller builds a Caller from the user and groups claims.
 func (n claimNames) caller(method Method, claims map[string]any) (Caller, error) {
@@ -107,7 +107,7 @@ func (n claimNames) caller(method Method, claims map[string]any) (Caller, error)
 		return Caller{}, fmt.Errorf("claim %s is not a valid user name", n.user)
 	}
 	if verified := claims["email_verified"]; n.user == "email" && verified != true && verified != "true" { // some providers send a string
-		return Caller{}, errUnverified
+		return Caller{}, errEmailUnverified
 	}
 	c := Caller{Name: name, Method: method}
 	switch groups := claimAt(claims, n.groups).(type) {
@@ -142,17 +142,17 @@ type provider struct {
 	url    string
 	client *http.Client // fetches the discovery document and the signing keys
 
-	mu    sync.Mutex // guards the fields below, and is held during discovery
-	found *oidc.Provider
-	keys  oidc.KeySet
+	mu       sync.Mutex // guards the fields below, and is held during discovery
+	metadata *oidc.Provider
+	keys     oidc.KeySet
 }
 
-// discovered returns the provider's metadata and key set, running discovery if it has not succeeded yet.
-func (p *provider) discovered(ctx context.Context) (*oidc.Provider, oidc.KeySet, error) {
+// discover returns the provider's metadata and key set, running discovery if it has not succeeded yet.
+func (p *provider) discover(ctx context.Context) (*oidc.Provider, oidc.KeySet, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.found != nil {
-		return p.found, p.keys, nil
+	if p.metadata != nil {
+		return p.metadata, p.keys, nil
 	}
 	// The result is shared, so do not cancel the request if the first caller disconnects.
 	ctx = oidc.ClientContext(context.WithoutCancel(ctx), p.client)
@@ -166,12 +166,12 @@ func (p *provider) discovered(ctx context.Context) (*oidc.Provider, oidc.KeySet,
 	if err := found.Claims(&metadata); err != nil {
 		return nil, nil, err
 	}
-	p.found, p.keys = found, &remoteKeys{KeySet: oidc.NewRemoteKeySet(oidc.ClientContext(context.Background(), p.client), metadata.Keys)}
-	return p.found, p.keys, nil
+	p.metadata, p.keys = found, &remoteKeys{KeySet: oidc.NewRemoteKeySet(oidc.ClientContext(context.Background(), p.client), metadata.Keys)}
+	return p.metadata, p.keys, nil
 }
 
 func (p *provider) keySet(ctx context.Context) (oidc.KeySet, error) {
-	_, keys, err := p.discovered(ctx)
+	_, keys, err := p.discover(ctx)
 	return keys, err
 }
 
@@ -197,7 +197,7 @@ func (s *throttledTransport) RoundTrip(r *http.Request) (*http.Response, error) 
 	before, asked := s.last[address]
 	if since := now.Sub(before); asked && since >= 0 && since < minKeysInterval {
 		s.mu.Unlock()
-		return nil, errTooSoon
+		return nil, errThrottled
 	}
 	s.last[address] = now
 	s.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 
 // A client that stops reading occupies one connection until the write timeout, and does not
 // affect others.
-func TestSlowReader(t *testing.T) {
+func TestSlowReaderTimesOutWithoutBlockingOthers(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		failed := make(chan error, 1)
 		s := serve(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
@@ -54,7 +54,7 @@ func TestSlowReader(t *testing.T) {
 	})
 }
 
-func TestSlowHeader(t *testing.T) {
+func TestIncompleteRequestHeaderTimesOut(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		s := serve(t, Options{}, hello)
 		c, err := simulated.Dial(t, s.Addrs()[0].String())
@@ -72,7 +72,7 @@ func TestSlowHeader(t *testing.T) {
 	})
 }
 
-func TestDefaults(t *testing.T) {
+func TestServerDefaultTimeoutsAndHeaderLimit(t *testing.T) {
 	s := serve(t, Options{}, hello)
 	srv := s.http
 	if srv.ReadHeaderTimeout != 5*time.Second || srv.ReadTimeout != 30*time.Second || srv.WriteTimeout != 35*time.Second ||
@@ -119,7 +119,7 @@ func closed(c net.Conn) bool {
 
 // Open connections never block new ones: beyond the limit, the oldest is closed, idle ones
 // first.
-func TestConnectionLimit(t *testing.T) {
+func TestConnectionLimitClosesIdleConnectionsFirst(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		release := make(chan struct{})
 		s := serve(t, Options{MaxConnections: 4}, func(w http.ResponseWriter, r *http.Request) {
@@ -153,7 +153,7 @@ func TestConnectionLimit(t *testing.T) {
 }
 
 // If all connections are busy at the limit, the oldest is closed to make room for a new one.
-func TestConnectionLimitAllBusy(t *testing.T) {
+func TestConnectionLimitClosesOldestIfAllAreBusy(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		s := serve(t, Options{MaxConnections: 3}, func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/wait" {
@@ -177,14 +177,14 @@ func TestConnectionLimitAllBusy(t *testing.T) {
 }
 
 // However many clients read nothing, a scrape is answered, and so is another client.
-func TestPlacesOfTheirOwn(t *testing.T) {
+func TestConnectionFloodSparesScrapesAndOtherClients(t *testing.T) {
 	suite.Integration(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has a second loopback address")
 	}
 
 	release := make(chan struct{})
-	s := serve(t, Options{MaxConnections: 8, Vital: []string{"/metrics"}}, func(w http.ResponseWriter, r *http.Request) {
+	s := serve(t, Options{MaxConnections: 8, PriorityPaths: []string{"/metrics"}}, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/big" {
 			for {
 				if _, err := w.Write(make([]byte, 1<<20)); err != nil {
@@ -231,7 +231,7 @@ func TestPlacesOfTheirOwn(t *testing.T) {
 
 // The memory for stalled clients is limited: responses with the same bytes share them, and
 // the oldest ones are cut off beyond the limit.
-func TestStalledReadersShareMemory(t *testing.T) {
+func TestResponseMemoryIsLimitedForStalledClients(t *testing.T) {
 	shared := make([]byte, 8<<20) // more than the kernel buffers for a client
 	s := serve(t, Options{WriteTimeout: time.Hour}, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/shared" {
@@ -258,7 +258,7 @@ func TestStalledReadersShareMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "the oldest are cut off", func() bool { return s.inFlight.count() == 2 && held() == maxOutgoing })
+	eventually(t, "the oldest are cut off", func() bool { return s.inFlight.count() == 2 && held() == maxResponseMemory })
 	if resp, err := fresh(t).Get(s.url + "/own"); err != nil {
 		t.Error(err)
 	} else {
@@ -274,9 +274,9 @@ func TestStalledReadersShareMemory(t *testing.T) {
 }
 
 // The connection limit leaves half of the file descriptors for etcd members and storage.
-func TestConnectionsForFiles(t *testing.T) {
+func TestConnectionLimitUsesHalfOfOpenFileLimit(t *testing.T) {
 	for files, want := range map[int]int{0: 2048, 1: 1, 64: 32, 1024: 512, 1 << 20: 2048} {
-		if got := connectionsFor(files); got != want {
+		if got := maxConnectionsFor(files); got != want {
 			t.Errorf("with %d files: %d connections, want %d", files, got, want)
 		}
 	}

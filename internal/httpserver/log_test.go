@@ -13,7 +13,7 @@ import (
 )
 
 // Each request is one line, with the route and nothing that may be secret.
-func TestRequestLog(t *testing.T) {
+func TestRequestLogIncludesRouteButNoSecrets(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "web.yml")
 	write(t, file, users(t, "ann", "canary-password"))
 	mux := http.NewServeMux()
@@ -36,7 +36,7 @@ func TestRequestLog(t *testing.T) {
 }
 
 // A broken connection is an attribute of the request's line.
-func TestBrokenConnectionIsOneLine(t *testing.T) {
+func TestBrokenConnectionIsLoggedOnce(t *testing.T) {
 	s := serve(t, Options{}, func(w http.ResponseWriter, _ *http.Request) {
 		chunk := make([]byte, 1<<20)
 		for range 60 {
@@ -63,7 +63,7 @@ func TestBrokenConnectionIsOneLine(t *testing.T) {
 }
 
 // Without debug logging, a request has no line and no wrapper around its response.
-func TestRequestLogIsOff(t *testing.T) {
+func TestRequestsAreNotLoggedAtInfoLevel(t *testing.T) {
 	log := &lines{}
 	s, err := New(Options{ListenAddresses: []string{"127.0.0.1:0"}}, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if _, wrapped := w.(*Recorder); wrapped {

@@ -30,25 +30,25 @@ const (
 	LogoutPath   = "/logout"
 )
 
-// loginTime is how long a login may take.
-const loginTime = 10 * time.Minute
+// loginTimeout is how long a login may take.
+const loginTimeout = 10 * time.Minute
 
 var rawURL = base64.RawURLEncoding
 
 // Login implements browser login through an OpenID Connect provider. The browser stores only a session ID, in
 // a cookie that scripts cannot read.
 type Login struct {
-	outages  *outages
-	settings config.OIDC
-	provider *provider
-	issuer   *issuer
-	external *url.URL // public URL of etcd-monitor, without a path
-	prefix   string
-	client   *http.Client
-	limit    *rate.Limiter // limits authorization code exchanges with the provider
-	seal     cipher.AEAD   // encrypts the cookie of a login in progress
-	sessions *sessions
-	now      func() time.Time
+	outages     *outageLogger
+	settings    config.OIDC
+	provider    *provider
+	issuer      *issuer
+	externalURL *url.URL // public URL of etcd-monitor, without a path
+	prefix      string
+	client      *http.Client
+	limit       *rate.Limiter // limits authorization code exchanges with the provider
+	aead        cipher.AEAD   // encrypts the cookie of a login in progress
+	sessions    *sessions
+	now         func() time.Time
 }
 
 func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *issuer, now func() time.Time) *Login {
@@ -66,14 +66,14 @@ func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *i
 		panic(err) // cannot happen: AES has the block size that GCM requires
 	}
 	return &Login{
-		settings: c, provider: p, issuer: i, external: &url.URL{Scheme: external.Scheme, Host: external.Host}, prefix: prefix,
-		client: newProviderClient(http.DefaultTransport), limit: rate.NewLimiter(5, 20), seal: seal,
+		settings: c, provider: p, issuer: i, externalURL: &url.URL{Scheme: external.Scheme, Host: external.Host}, prefix: prefix,
+		client: newProviderClient(http.DefaultTransport), limit: rate.NewLimiter(5, 20), aead: seal,
 		sessions: newSessions(), now: now,
 	}
 }
 
-// attempt is a login in progress. It is encrypted, so that only this process can create or read it.
-type attempt struct {
+// loginAttempt is a login in progress. It is encrypted, so that only this process can create or read it.
+type loginAttempt struct {
 	State, Nonce, Verifier string
 	To                     string // path to redirect to after the login
 	Until                  int64
@@ -91,15 +91,15 @@ func (l *Login) session(r *http.Request) Caller {
 	return l.sessions.find(c.Value, l.now())
 }
 
-// open reports whether path must be accessible without a login.
-func (l *Login) open(path string) bool {
+// isPublicPath reports whether path must be accessible without a login.
+func (l *Login) isPublicPath(path string) bool {
 	return l != nil && (path == l.prefix+LoginPath || path == l.prefix+CallbackPath)
 }
 
 // cookieName returns the full name of a cookie. With https, it adds the __Host- prefix, which binds the
 // cookie to this host. Browsers reject that prefix over plain HTTP.
 func (l *Login) cookieName(name string) string {
-	if l.external.Scheme == "https" {
+	if l.externalURL.Scheme == "https" {
 		return "__Host-etcd-monitor-" + name
 	}
 	return "etcd-monitor-" + name
@@ -120,13 +120,13 @@ func (l *Login) setCookie(w http.ResponseWriter, name, value string, lifetime ti
 
 // oauth returns the OAuth configuration for the provider.
 func (l *Login) oauth(ctx context.Context) (*oauth2.Config, error) {
-	found, _, err := l.provider.discovered(ctx)
+	found, _, err := l.provider.discover(ctx)
 	if err != nil {
 		return nil, &Error{Status: http.StatusServiceUnavailable, Message: "the login provider is not responding", Err: err, RetryAfter: minKeysInterval}
 	}
 	c := &oauth2.Config{
 		ClientID: l.settings.ClientID, Endpoint: found.Endpoint(), Scopes: slices.Clone(l.settings.Scopes),
-		RedirectURL: l.external.String() + l.prefix + CallbackPath,
+		RedirectURL: l.externalURL.String() + l.prefix + CallbackPath,
 	}
 	if l.settings.ClientSecretFile != "" {
 		if c.ClientSecret, err = readToken(l.settings.ClientSecretFile); err != nil {
@@ -142,16 +142,16 @@ func (l *Login) Begin(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	a := attempt{
+	a := loginAttempt{
 		State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(),
-		To: ownPath(r.URL.Query().Get("to"), l.prefix+"/"), Until: l.now().Add(loginTime).Unix(),
+		To: safeReturnPath(r.URL.Query().Get("to"), l.prefix+"/"), Until: l.now().Add(loginTimeout).Unix(),
 	}
 	text, err := json.Marshal(a)
 	if err != nil {
 		return err
 	}
-	l.evict(w, r)
-	l.setCookie(w, attemptCookie+a.State, rawURL.EncodeToString(l.seal.Seal(nil, nil, text, nil)), loginTime)
+	l.evictOldAttempts(w, r)
+	l.setCookie(w, attemptCookie+a.State, rawURL.EncodeToString(l.aead.Seal(nil, nil, text, nil)), loginTimeout)
 	http.Redirect(w, r, c.AuthCodeURL(a.State, oauth2.S256ChallengeOption(a.Verifier), oidc.Nonce(a.Nonce)), http.StatusFound)
 	return nil
 }
@@ -165,9 +165,9 @@ const (
 	maxAttempts = 10
 )
 
-// evict removes the cookies of the oldest logins in progress, so that there is room for
+// evictOldAttempts removes the cookies of the oldest logins in progress, so that there is room for
 // another one. Browsers send the oldest cookies first (RFC 6265, section 5.4).
-func (l *Login) evict(w http.ResponseWriter, r *http.Request) {
+func (l *Login) evictOldAttempts(w http.ResponseWriter, r *http.Request) {
 	var open []string
 	for _, c := range r.Cookies() {
 		if state, ok := strings.CutPrefix(c.Name, l.cookieName(attemptCookie)); ok {
@@ -179,22 +179,22 @@ func (l *Login) evict(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// maxReturn is the maximum length in bytes of the path to redirect to after a login.
-const maxReturn = 1024
+// maxReturnPathLength is the maximum length in bytes of the path to redirect to after a login.
+const maxReturnPathLength = 1024
 
-// ownPath returns path if it refers to this server, and the fallback otherwise. Backslashes and control
+// safeReturnPath returns path if it refers to this server, and the fallback otherwise. Backslashes and control
 // characters are rejected, because browsers treat the former as slashes and skip the latter.
-func ownPath(path, or string) string {
+func safeReturnPath(path, fallback string) string {
 	bad := func(r rune) bool { return r <= ' ' || r == '\\' || r >= 0x7f }
-	if len(path) > maxReturn || !strings.HasPrefix(path, "/") || strings.HasPrefix(path, "//") || strings.ContainsFunc(path, bad) {
-		return or
+	if len(path) > maxReturnPathLength || !strings.HasPrefix(path, "/") || strings.HasPrefix(path, "//") || strings.ContainsFunc(path, bad) {
+		return fallback
 	}
 	return path
 }
 
-// attemptOf returns the login attempt with the given OAuth state from the cookies of r. It returns false if
+// attemptFromCookie returns the login attempt with the given OAuth state from the cookies of r. It returns false if
 // the cookie is missing, invalid or expired.
-func (l *Login) attemptOf(r *http.Request, state string) (a attempt, ok bool) {
+func (l *Login) attemptFromCookie(r *http.Request, state string) (a loginAttempt, ok bool) {
 	c, err := r.Cookie(l.cookieName(attemptCookie + state))
 	if err != nil {
 		return a, false
@@ -203,7 +203,7 @@ func (l *Login) attemptOf(r *http.Request, state string) (a attempt, ok bool) {
 	if err != nil {
 		return a, false
 	}
-	text, err := l.seal.Open(nil, nil, sealed, nil)
+	text, err := l.aead.Open(nil, nil, sealed, nil)
 	if err != nil || json.Unmarshal(text, &a) != nil {
 		return a, false
 	}
@@ -213,7 +213,7 @@ func (l *Login) attemptOf(r *http.Request, state string) (a attempt, ok bool) {
 // Callback handles the redirect from the provider.
 func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
-	a, ok := l.attemptOf(r, q.Get("state"))
+	a, ok := l.attemptFromCookie(r, q.Get("state"))
 	if !ok {
 		return &Error{Status: http.StatusBadRequest, Message: "this login is unknown or has expired; start again at " + l.prefix + LoginPath}
 	}
@@ -228,7 +228,7 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	l.setCookie(w, "session", l.sessions.begin(caller, l.now(), l.settings.Session), l.settings.Session)
+	l.setCookie(w, "session", l.sessions.create(caller, l.now(), l.settings.Session), l.settings.Session)
 	http.Redirect(w, r, a.To, http.StatusFound)
 	return nil
 }
@@ -237,7 +237,7 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 func (l *Login) exchangeFailed(err error) *Error {
 	rejected, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
-		return providerFailed(fmt.Errorf("exchange the authorization code: %w", err))
+		return providerUnavailableError(fmt.Errorf("exchange the authorization code: %w", err))
 	}
 
 	// The text of err may contain secrets from the request, so report only the status and error code.
@@ -245,19 +245,19 @@ func (l *Login) exchangeFailed(err error) *Error {
 	cause := fmt.Errorf("exchange the authorization code: status %d, %q", status, rejected.ErrorCode)
 	switch {
 	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests:
-		return providerFailed(cause)
+		return providerUnavailableError(cause)
 	case status != http.StatusBadRequest: // anyone can cause a 400 by sending a wrong code
 		l.outages.report(cause)
 	}
 	return &Error{Status: http.StatusForbidden, Message: "the login provider rejected the login", Err: cause}
 }
 
-func providerFailed(cause error) *Error {
+func providerUnavailableError(cause error) *Error {
 	return &Error{Status: http.StatusServiceUnavailable, Message: "the login provider is not responding", Err: cause, RetryAfter: providerTimeout}
 }
 
 // exchange redeems an authorization code with the provider and returns the user from the verified ID token.
-func (l *Login) exchange(ctx context.Context, code string, a attempt) (Caller, error) {
+func (l *Login) exchange(ctx context.Context, code string, a loginAttempt) (Caller, error) {
 	c, err := l.oauth(ctx)
 	if err != nil {
 		return Caller{}, err
@@ -269,11 +269,11 @@ func (l *Login) exchange(ctx context.Context, code string, a attempt) (Caller, e
 	}
 	raw, _ := token.Extra("id_token").(string)
 	caller, err := l.issuer.verify(ctx, raw, a.Nonce)
-	if errors.Is(err, errUnavailable) {
-		return Caller{}, providerFailed(err)
+	if errors.Is(err, errProviderUnavailable) {
+		return Caller{}, providerUnavailableError(err)
 	}
-	if errors.Is(err, errUnverified) {
-		return Caller{}, &Error{Status: http.StatusForbidden, Message: errUnverified.Error()}
+	if errors.Is(err, errEmailUnverified) {
+		return Caller{}, &Error{Status: http.StatusForbidden, Message: errEmailUnverified.Error()}
 	}
 	if err != nil {
 		return Caller{}, &Error{Status: http.StatusForbidden, Message: "the login provider returned an invalid token", Err: err}
@@ -288,18 +288,18 @@ func (l *Login) End(w http.ResponseWriter, r *http.Request) error {
 		l.sessions.end(c.Value)
 	}
 	l.setCookie(w, "session", "", 0)
-	return showNotice(w, http.StatusOK, loggedOut, l.prefix+LoginPath)
+	return showNotice(w, http.StatusOK, loggedOutPage, l.prefix+LoginPath)
 }
 
-const loggedOut = `<p>You are logged out of etcd-monitor. You may still be logged in at the login provider.</p><p><a href="{{.}}">Log in</a></p>`
+const loggedOutPage = `<p>You are logged out of etcd-monitor. You may still be logged in at the login provider.</p><p><a href="{{.}}">Log in</a></p>`
 
-// Refuse sends a 403 page to a logged-in user who lacks the required role. The page suggests logging in
+// ShowForbidden sends a 403 page to a logged-in user who lacks the required role. The page suggests logging in
 // again, because group memberships are read only at login.
-func (l *Login) Refuse(w http.ResponseWriter, name string) error {
-	return showNotice(w, http.StatusForbidden, refused, struct{ Name, Logout string }{name, l.prefix + LogoutPath})
+func (l *Login) ShowForbidden(w http.ResponseWriter, name string) error {
+	return showNotice(w, http.StatusForbidden, forbiddenPage, struct{ Name, Logout string }{name, l.prefix + LogoutPath})
 }
 
-const refused = `<p>You are logged in as {{.Name}}, but have no role that allows you to see this page.</p>
+const forbiddenPage = `<p>You are logged in as {{.Name}}, but have no role that allows you to see this page.</p>
 <p>If you have just been given a role, log out and log in again.</p>
 <form method="post" action="{{.Logout}}"><button>Log out</button></form>`
 

@@ -44,7 +44,7 @@ func loginServer(t *testing.T, c config.Identity) (s *served, a *Authenticator, 
 	mux.HandleFunc("/", who)
 	s = serve(t, Options{ConfigFile: web, Authenticator: a}, mux.ServeHTTP)
 	base = "https://" + s.Addrs()[0].String()
-	a.login.external = &url.URL{Scheme: "https", Host: s.Addrs()[0].String()}
+	a.login.externalURL = &url.URL{Scheme: "https", Host: s.Addrs()[0].String()}
 	jar, err := cookiejar.New(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func loginServer(t *testing.T, c config.Identity) (s *served, a *Authenticator, 
 }
 
 // A complete login with a third-party implementation of a provider.
-func TestLoginWithProvider(t *testing.T) {
+func TestLoginSucceedsWithThirdPartyProvider(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestLoginWithProvider(t *testing.T) {
 
 // A session is valid until it expires or the user logs out, with the groups of the login,
 // even if the provider is down.
-func TestSession(t *testing.T) {
+func TestSessionLastsUntilExpiryOrLogout(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	_, a, browser, base := loginServer(t, identityOf(p))
@@ -150,7 +150,7 @@ func TestSession(t *testing.T) {
 }
 
 // Logins in several tabs do not disturb each other, however many a browser restores at once.
-func TestLoginInManyTabs(t *testing.T) {
+func TestLoginsInSeveralTabsAreIndependent(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	_, a, browser, base := loginServer(t, identityOf(p))
@@ -198,7 +198,7 @@ func TestLoginInManyTabs(t *testing.T) {
 }
 
 // A login from another browser, or for another client, is rejected.
-func TestForeignLogins(t *testing.T) {
+func TestLoginRejectsWrongStateNonceOrAudience(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)
 	_, _, browser, base := loginServer(t, identityOf(p))
@@ -225,12 +225,12 @@ func TestForeignLogins(t *testing.T) {
 func TestSessionsAreBounded(t *testing.T) {
 	t.Parallel()
 	s, now := newSessions(), time.Now()
-	first := s.begin(Caller{Name: "first"}, now, time.Hour)
+	first := s.create(Caller{Name: "first"}, now, time.Hour)
 	for i := range maxSessions {
-		s.begin(Caller{Name: "x"}, now.Add(time.Duration(i+1)), time.Hour)
+		s.create(Caller{Name: "x"}, now.Add(time.Duration(i+1)), time.Hour)
 	}
-	if len(s.open) != maxSessions || s.find(first, now).Name != "" {
-		t.Errorf("%d sessions, the first is %q", len(s.open), s.find(first, now).Name)
+	if len(s.byKey) != maxSessions || s.find(first, now).Name != "" {
+		t.Errorf("%d sessions, the first is %q", len(s.byKey), s.find(first, now).Name)
 	}
 }
 
@@ -241,7 +241,7 @@ func FuzzReturn(f *testing.F) {
 	}
 	base, _ := url.Parse("https://monitor.example.com/login")
 	f.Fuzz(func(t *testing.T, s string) {
-		got := ownPath(s, "/")
+		got := safeReturnPath(s, "/")
 		u, err := base.Parse(got)
 		if err != nil {
 			return // a browser rejects it as well, or stays on the same host
@@ -268,7 +268,7 @@ func FuzzAuthorization(f *testing.F) {
 		if caller, _ := a.identify(r); caller.Known || caller.Name != "" {
 			t.Errorf("%q %q gives %+v", header, cookie, caller)
 		}
-		if _, ok := a.login.attemptOf(r, "x"); ok {
+		if _, ok := a.login.attemptFromCookie(r, "x"); ok {
 			t.Errorf("%q is accepted as a login", cookie)
 		}
 	})
@@ -276,7 +276,7 @@ func FuzzAuthorization(f *testing.F) {
 
 // Email addresses identify a user only if the provider says that it has verified them. The
 // claims are those that the providers document.
-func TestUnverifiedEmail(t *testing.T) {
+func TestUnverifiedEmailIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		provider string
@@ -290,7 +290,7 @@ func TestUnverifiedEmail(t *testing.T) {
 		{"Microsoft Entra, a guest with any address", map[string]any{"sub": "AAAA", "oid": "690222be", "tid": "9122040d", "email": "ann@example.com", "ver": "2.0"}, ""},
 	} {
 		got, err := claimNames{user: "email"}.caller(ByOIDC, c.claims)
-		if got.Name != c.want || (c.want == "") != errors.Is(err, errUnverified) {
+		if got.Name != c.want || (c.want == "") != errors.Is(err, errEmailUnverified) {
 			t.Errorf("%s: %q, %v, want %q", c.provider, got.Name, err, c.want)
 		}
 	}
@@ -309,7 +309,7 @@ func TestUnverifiedEmail(t *testing.T) {
 }
 
 // Google's tokens name their issuer with or without https://; nobody else's do.
-func TestIssuerOfGoogle(t *testing.T) {
+func TestOnlyGoogleIssuerMayOmitScheme(t *testing.T) {
 	t.Parallel()
 	public, private, err := ed25519.GenerateKey(nil)
 	if err != nil {

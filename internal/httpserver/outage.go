@@ -13,18 +13,18 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// outages logs failed requests to an identity provider. A nil *outages logs nothing.
-type outages struct {
+// outageLogger logs failed requests to an identity provider. A nil *outages logs nothing.
+type outageLogger struct {
 	log *slog.Logger
 	// sometimes rate-limits the log messages, because anyone can trigger them by sending a token.
 	sometimes rate.Sometimes
 }
 
-func newOutages(log *slog.Logger) *outages {
-	return &outages{log: log, sometimes: rate.Sometimes{Interval: time.Minute}}
+func newOutageLogger(log *slog.Logger) *outageLogger {
+	return &outageLogger{log: log, sometimes: rate.Sometimes{Interval: time.Minute}}
 }
 
-func (o *outages) report(err error) {
+func (o *outageLogger) report(err error) {
 	if o == nil || errors.Is(err, context.Canceled) {
 		return
 	}
@@ -32,10 +32,10 @@ func (o *outages) report(err error) {
 	o.sometimes.Do(func() { o.log.Warn("request to the login provider failed", "err", fmt.Sprintf("%.400s", err)) })
 }
 
-// errTooSoon is returned for a request that throttledTransport has suppressed.
-var errTooSoon = fmt.Errorf("request throttled: the previous one was sent less than %s ago", minKeysInterval)
+// errThrottled is returned for a request that throttledTransport has suppressed.
+var errThrottled = fmt.Errorf("request throttled: the previous one was sent less than %s ago", minKeysInterval)
 
-// remoteKeys wraps a provider's key set. If the keys cannot be fetched, it returns errUnavailable, so that
+// remoteKeys wraps a provider's key set. If the keys cannot be fetched, it returns errProviderUnavailable, so that
 // the token is not mistaken for an invalid one.
 type remoteKeys struct {
 	oidc.KeySet
@@ -52,12 +52,12 @@ func (k *remoteKeys) VerifySignature(ctx context.Context, token string) ([]byte,
 		return payload, err
 	case ctx.Err() != nil:
 		return nil, err
-	case !errors.Is(err, errTooSoon):
+	case !errors.Is(err, errThrottled):
 		k.failure.Store(&err)
 	}
 
 	if failure := k.failure.Load(); failure != nil {
-		return nil, fmt.Errorf("%w: %w", errUnavailable, *failure)
+		return nil, fmt.Errorf("%w: %w", errProviderUnavailable, *failure)
 	}
 	return nil, err
 }

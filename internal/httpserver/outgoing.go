@@ -7,18 +7,18 @@ import (
 )
 
 const (
-	// maxOutgoing limits the memory held by responses that are still being sent, in bytes. It applies
+	// maxResponseMemory limits the memory held by responses that are still being sent, in bytes. It applies
 	// separately to vital requests and to all others, and is enough for a dozen of the largest /metrics
 	// responses.
-	maxOutgoing = 16 << 20
-	// smallWrite is the size in bytes up to which a write does not count towards the limit.
-	smallWrite = 4 << 10
+	maxResponseMemory = 16 << 20
+	// maxUncountedWrite is the size in bytes up to which a write does not count towards the limit.
+	maxUncountedWrite = 4 << 10
 )
 
-// outgoing limits the memory held by responses that are being sent. A buffer that is sent to several clients
+// responseLimiter limits the memory held by responses that are being sent. A buffer that is sent to several clients
 // counts only once. If the limit is exceeded, the oldest response is aborted. Clients that read at a normal
 // speed finish long before that happens, and new requests are never rejected.
-type outgoing struct {
+type responseLimiter struct {
 	limit int
 
 	mu        sync.Mutex // guards the fields below
@@ -30,31 +30,31 @@ type outgoing struct {
 type response struct {
 	size    int
 	since   time.Time
-	readers map[*sender]struct{}
+	senders map[*sender]struct{}
 }
 
-func newOutgoing(limit int) *outgoing {
-	return &outgoing{limit: limit, responses: map[*byte]*response{}}
+func newResponseLimiter(limit int) *responseLimiter {
+	return &responseLimiter{limit: limit, responses: map[*byte]*response{}}
 }
 
 // begin records that s is sending b, until end is called. The buffer must not be empty.
-func (o *outgoing) begin(s *sender, b []byte) {
+func (o *responseLimiter) begin(s *sender, b []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	a := o.responses[&b[0]]
 	if a == nil {
-		a = &response{size: len(b), since: time.Now(), readers: map[*sender]struct{}{}}
+		a = &response{size: len(b), since: time.Now(), senders: map[*sender]struct{}{}}
 		o.responses[&b[0]] = a
 		o.bytes += a.size
 	}
-	a.readers[s] = struct{}{}
+	a.senders[s] = struct{}{}
 	for o.bytes > o.limit && len(o.responses) > 1 {
-		o.cut(a)
+		o.abortOldest(a)
 	}
 }
 
-// cut aborts the oldest response other than spared. The caller must hold mu.
-func (o *outgoing) cut(spared *response) {
+// abortOldest aborts the oldest response other than spared. The caller must hold mu.
+func (o *responseLimiter) abortOldest(spared *response) {
 	var oldest *response
 	var key *byte
 	for k, a := range o.responses {
@@ -62,23 +62,23 @@ func (o *outgoing) cut(spared *response) {
 			oldest, key = a, k
 		}
 	}
-	for s := range oldest.readers {
-		s.cut()
+	for s := range oldest.senders {
+		s.abort()
 	}
 	o.bytes -= oldest.size
 	delete(o.responses, key)
 }
 
 // end records that s has sent b.
-func (o *outgoing) end(s *sender, b []byte) {
+func (o *responseLimiter) end(s *sender, b []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	a := o.responses[&b[0]]
 	if a == nil {
 		return // the response was aborted
 	}
-	delete(a.readers, s)
-	if len(a.readers) == 0 {
+	delete(a.senders, s)
+	if len(a.senders) == 0 {
 		o.bytes -= a.size
 		delete(o.responses, &b[0])
 	}
@@ -87,7 +87,7 @@ func (o *outgoing) end(s *sender, b []byte) {
 // sender is an http.ResponseWriter whose large writes count towards the memory limit.
 type sender struct {
 	http.ResponseWriter
-	outgoing *outgoing
+	outgoing *responseLimiter
 }
 
 // Unwrap returns the underlying writer for http.ResponseController.
@@ -95,7 +95,7 @@ func (s *sender) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
 // Write implements http.ResponseWriter.
 func (s *sender) Write(b []byte) (int, error) {
-	if len(b) <= smallWrite {
+	if len(b) <= maxUncountedWrite {
 		return s.ResponseWriter.Write(b)
 	}
 	s.outgoing.begin(s, b)
@@ -103,7 +103,7 @@ func (s *sender) Write(b []byte) (int, error) {
 	return s.ResponseWriter.Write(b)
 }
 
-// cut makes the current write fail.
-func (s *sender) cut() {
+// abort makes the current write fail.
+func (s *sender) abort() {
 	_ = http.NewResponseController(s.ResponseWriter).SetWriteDeadline(time.Unix(1, 0))
 }

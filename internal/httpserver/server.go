@@ -33,15 +33,15 @@ type Options struct {
 	Listen func(address string) (net.Listener, error)
 	// Open lists the paths that require no password or token, such as liveness probes. The paths include the prefix.
 	Open []string
-	// Vital lists the paths used by scrapes and health checks, including the prefix. Half of the connections
+	// PriorityPaths lists the paths used by scrapes and health checks, including the prefix. Half of the connections
 	// and half of the response memory are reserved for these paths.
-	Vital []string
+	PriorityPaths []string
 	// Hosts are the host names that loopback listeners accept besides localhost. Other
 	// names are rejected there, which protects against DNS rebinding.
 	Hosts []string
-	// AnyHost reports whether a loopback listener should accept a request despite an unknown host name. If it
+	// AllowUnknownHost reports whether a loopback listener should accept a request despite an unknown host name. If it
 	// is nil, there are no exceptions.
-	AnyHost func(r *http.Request) bool
+	AllowUnknownHost func(r *http.Request) bool
 	// Refused, if not nil, is called for each request that is rejected before it reaches the handler.
 	Refused func(r *http.Request, e *Error)
 	// Wrap, if not nil, adds middleware that runs before the server's own checks.
@@ -50,7 +50,7 @@ type Options struct {
 	// WriteTimeout limits the duration of a whole request, including its handler. It must exceed the longest
 	// scrape, or responses for slow clusters are cut off.
 	WriteTimeout   time.Duration // 0 means 35 s
-	Grace          time.Duration // time for running requests to finish at shutdown; 0 means 10 s
+	ShutdownGrace  time.Duration // time for running requests to finish at shutdown; 0 means 10 s
 	MaxConnections int           // total for all listeners (see connections); 0 means 2048 or half the open file limit, whichever is lower
 }
 
@@ -67,19 +67,19 @@ const (
 
 // Server serves one handler on one or more listeners until it is stopped.
 type Server struct {
-	opts        Options
-	log         *slog.Logger
-	front       http.Handler // Server.admit, wrapped by Options.Wrap
-	next        http.Handler
-	guard       *guard     // nil without a web configuration file
-	files       fileErrors // read failures of the files in Options.Tokens
-	hostWarning sync.Once  // warns about the first request that AnyHost accepts
-	http        *http.Server
-	tls         bool // not the same as http.TLSConfig != nil, because net/http may set that
-	listeners   []net.Listener
-	inFlight    inFlight
-	conns       *connections
-	outgoing    map[bool]*outgoing // keyed by whether the request's path is in Options.Vital
+	opts            Options
+	log             *slog.Logger
+	outerHandler    http.Handler // Server.admit, wrapped by Options.Wrap
+	next            http.Handler
+	guard           *guard     // nil without a web configuration file
+	tokenFileErrors fileErrors // read failures of the files in Options.Tokens
+	hostWarning     sync.Once  // warns about the first request that AllowUnknownHost accepts
+	http            *http.Server
+	tls             bool // not the same as http.TLSConfig != nil, because net/http may set that
+	listeners       []net.Listener
+	inFlight        inFlight
+	conns           *connLimiter
+	outgoing        map[bool]*responseLimiter // keyed by whether the request's path is in Options.Vital
 
 	stopping context.Context // done when the shutdown begins
 	stop     context.CancelFunc
@@ -114,11 +114,11 @@ func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 		}
 	}
 
-	o.Grace = cmp.Or(o.Grace, defaultGrace)
+	o.ShutdownGrace = cmp.Or(o.ShutdownGrace, defaultGrace)
 	s := &Server{
 		opts: o, log: logger, next: h, inFlight: inFlight{changed: sync.NewCond(new(sync.Mutex))},
-		conns:    newConnections(cmp.Or(o.MaxConnections, connectionsFor(maxFiles()))),
-		outgoing: map[bool]*outgoing{true: newOutgoing(maxOutgoing), false: newOutgoing(maxOutgoing)},
+		conns:    newConnLimiter(cmp.Or(o.MaxConnections, maxConnectionsFor(maxFiles()))),
+		outgoing: map[bool]*responseLimiter{true: newResponseLimiter(maxResponseMemory), false: newResponseLimiter(maxResponseMemory)},
 	}
 	s.http = &http.Server{
 		Handler:           s,
@@ -134,9 +134,9 @@ func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 		ErrorLog:          log.New(errorLog{logger}, "", 0),
 	}
 
-	s.front = http.HandlerFunc(s.admit)
+	s.outerHandler = http.HandlerFunc(s.admit)
 	if o.Wrap != nil {
-		s.front = o.Wrap(s.front)
+		s.outerHandler = o.Wrap(s.outerHandler)
 	}
 
 	if o.ConfigFile != "" {
@@ -145,7 +145,7 @@ func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.tls, err = s.guard.secure(s.http)
+		s.tls, err = s.guard.configureTLS(s.http)
 		if err != nil {
 			return nil, err
 		}
@@ -253,7 +253,7 @@ func (s *Server) serve(l net.Listener) error {
 
 // shutdown stops the server and waits for all handlers to return. It aborts requests that outlast the grace period.
 func (s *Server) shutdown(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, s.opts.Grace)
+	ctx, cancel := context.WithTimeout(ctx, s.opts.ShutdownGrace)
 	defer cancel()
 	s.log.Debug("stopping the HTTP server", "in_flight", s.inFlight.count())
 	s.stop()
@@ -266,13 +266,13 @@ func (s *Server) shutdown(ctx context.Context) error {
 	if cut == 0 {
 		return nil
 	}
-	return fmt.Errorf("stop the HTTP server: %d requests cut off after %s", cut, s.opts.Grace)
+	return fmt.Errorf("stop the HTTP server: %d requests cut off after %s", cut, s.opts.ShutdownGrace)
 }
 
-// headers are sent with every response unless the handler or the web configuration overrides them. The status
+// defaultHeaders are sent with every response unless the handler or the web configuration overrides them. The status
 // page sets its own Content-Security-Policy. Responses reflect the current state, so caches must not store
 // them.
-var headers = map[string]string{
+var defaultHeaders = map[string]string{
 	"Cache-Control":           "no-store",
 	"Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
 	"Referrer-Policy":         "no-referrer",
@@ -284,21 +284,21 @@ var headers = map[string]string{
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.inFlight.add(1)
 	defer s.inFlight.add(-1)
-	s.front.ServeHTTP(w, r)
+	s.outerHandler.ServeHTTP(w, r)
 }
 
 // admit identifies the caller, and passes the request to the handler unless the web configuration
 // rejects the caller.
 func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
-	for name, value := range headers {
+	for name, value := range defaultHeaders {
 		w.Header().Set(name, value)
 	}
-	vital := slices.Contains(s.opts.Vital, r.URL.Path)
-	s.conns.mark(r.Context(), vital)
+	vital := slices.Contains(s.opts.PriorityPaths, r.URL.Path)
+	s.conns.setPriority(r.Context(), vital)
 	w = &sender{ResponseWriter: w, outgoing: s.outgoing[vital]}
 
 	info, refusal := s.identify(w.Header(), r)
-	if refusal != nil && refusal.Status == http.StatusUnauthorized && preflight(r) {
+	if refusal != nil && refusal.Status == http.StatusUnauthorized && isPreflight(r) {
 		refusal = nil
 	}
 	refusal = cmp.Or(s.checkHost(r), refusal)
@@ -314,15 +314,15 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
 		if s.opts.Refused != nil {
 			s.opts.Refused(r, refusal)
 		}
-		refusal.answer(w)
+		refusal.writeResponse(w)
 		return
 	}
 	s.next.ServeHTTP(w, r)
 }
 
-// preflight reports whether r is a CORS preflight request. Browsers send those without
+// isPreflight reports whether r is a CORS preflight request. Browsers send those without
 // credentials, and the response has only headers.
-func preflight(r *http.Request) bool {
+func isPreflight(r *http.Request) bool {
 	return r.Method == http.MethodOptions && r.Header.Get("Origin") != "" && r.Header.Get("Access-Control-Request-Method") != ""
 }
 

@@ -122,7 +122,7 @@ func TestServesOnAllListeners(t *testing.T) {
 		if code != http.StatusOK || body != "hello" {
 			t.Errorf("%s returns %d %q", a, code, body)
 		}
-		for name, want := range headers {
+		for name, want := range defaultHeaders {
 			if got := header.Get(name); got != want {
 				t.Errorf("%s is %q, want %q", name, got, want)
 			}
@@ -142,7 +142,7 @@ func TestHandlerOverridesHeaders(t *testing.T) {
 	}
 }
 
-func TestInvalidOptions(t *testing.T) {
+func TestNewRejectsInvalidOptions(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -171,7 +171,7 @@ func TestInvalidOptions(t *testing.T) {
 	}
 }
 
-func TestHandlerPanics(t *testing.T) {
+func TestServerSurvivesHandlerPanic(t *testing.T) {
 	s := serve(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/panic" {
 			panic("on purpose")

@@ -12,29 +12,29 @@ const maxSessions = 10_000
 
 // sessions stores the sessions of logged-in users in memory, so they are lost on restart.
 type sessions struct {
-	mu   sync.Mutex // guards the fields below
-	open map[sessionKey]session
+	mu    sync.Mutex // guards the fields below
+	byKey map[sessionKey]session
 }
 
 // sessionKey is the hash of a session ID, so that a memory dump reveals no sessions.
 type sessionKey [sha256.Size]byte
 
 type session struct {
-	caller       Caller
-	began, until time.Time
+	caller         Caller
+	began, expires time.Time
 }
 
-func newSessions() *sessions { return &sessions{open: map[sessionKey]session{}} }
+func newSessions() *sessions { return &sessions{byKey: map[sessionKey]session{}} }
 
-// begin creates a session and returns its ID.
-func (s *sessions) begin(caller Caller, now time.Time, lifetime time.Duration) string {
+// create creates a session and returns its ID.
+func (s *sessions) create(caller Caller, now time.Time, lifetime time.Duration) string {
 	id := rand.Text() + rand.Text()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.open) >= maxSessions {
+	if len(s.byKey) >= maxSessions {
 		s.evict(now)
 	}
-	s.open[sha256.Sum256([]byte(id))] = session{caller: caller, began: now, until: now.Add(lifetime)}
+	s.byKey[sha256.Sum256([]byte(id))] = session{caller: caller, began: now, expires: now.Add(lifetime)}
 	return id
 }
 
@@ -43,15 +43,15 @@ func (s *sessions) begin(caller Caller, now time.Time, lifetime time.Duration) s
 func (s *sessions) evict(now time.Time) {
 	var oldest sessionKey
 	var began time.Time
-	for key, open := range s.open {
-		if !now.Before(open.until) {
-			delete(s.open, key)
+	for key, open := range s.byKey {
+		if !now.Before(open.expires) {
+			delete(s.byKey, key)
 		} else if began.IsZero() || open.began.Before(began) {
 			oldest, began = key, open.began
 		}
 	}
-	if len(s.open) >= maxSessions {
-		delete(s.open, oldest)
+	if len(s.byKey) >= maxSessions {
+		delete(s.byKey, oldest)
 	}
 }
 
@@ -59,8 +59,8 @@ func (s *sessions) evict(now time.Time) {
 func (s *sessions) find(id string, now time.Time) Caller {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	open, ok := s.open[sha256.Sum256([]byte(id))]
-	if !ok || !now.Before(open.until) {
+	open, ok := s.byKey[sha256.Sum256([]byte(id))]
+	if !ok || !now.Before(open.expires) {
 		return Caller{}
 	}
 	return open.caller
@@ -69,5 +69,5 @@ func (s *sessions) find(id string, now time.Time) Caller {
 func (s *sessions) end(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.open, sha256.Sum256([]byte(id)))
+	delete(s.byKey, sha256.Sum256([]byte(id)))
 }

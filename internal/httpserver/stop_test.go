@@ -61,7 +61,7 @@ func TestShutdownWaitsForRequests(t *testing.T) {
 	})
 }
 
-func TestShutdownCutsOffAfterTheGrace(t *testing.T) {
+func TestShutdownAbortsRequestsAfterGracePeriod(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		entered, ended := make(chan struct{}), make(chan struct{})
 		s := serve(t, Options{}, func(_ http.ResponseWriter, r *http.Request) {
@@ -86,7 +86,7 @@ func TestShutdownCutsOffAfterTheGrace(t *testing.T) {
 	})
 }
 
-func TestStoppedBeforeItRuns(t *testing.T) {
+func TestRunWithCancelledContextClosesListeners(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -105,7 +105,7 @@ func TestStoppedBeforeItRuns(t *testing.T) {
 	})
 }
 
-func TestListenerFails(t *testing.T) {
+func TestRunReturnsErrorIfListenerFails(t *testing.T) {
 	s := serve(t, Options{ListenAddresses: []string{"127.0.0.1:0", "127.0.0.1:0"}}, hello)
 	get(t, fresh(t), s.url) // the handler is running
 	s.listeners[1].Close()

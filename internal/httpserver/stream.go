@@ -11,12 +11,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 )
 
-type whileKey struct{}
+type streamConditionKey struct{}
 
 // StreamWhile returns a request context that makes Stream periodically call while and recheck the request's
 // credentials. The stream ends when while returns false or the credentials are invalid.
 func StreamWhile(ctx context.Context, while func() bool) context.Context {
-	return context.WithValue(ctx, whileKey{}, while)
+	return context.WithValue(ctx, streamConditionKey{}, while)
 }
 
 // recheckInterval is how often Stream rechecks the credentials and the condition passed to StreamWhile.
@@ -38,12 +38,12 @@ func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Contex
 		defer context.AfterFunc(info.server.stopping, cancel)()
 	}
 
-	if while, ok := r.Context().Value(whileKey{}).(func() bool); ok {
+	if while, ok := r.Context().Value(streamConditionKey{}).(func() bool); ok {
 		var rechecking sync.WaitGroup
 		defer rechecking.Wait()
 		defer cancel()
 		background.Repeat(ctx, &rechecking, recheckInterval, func() time.Duration {
-			if !while() || served && !info.valid(r) {
+			if !while() || served && !info.stillValid(r) {
 				cancel()
 			}
 			return recheckInterval

@@ -19,7 +19,7 @@ import (
 
 // A stream may last longer than the write timeout, even without writes, and ends when the
 // shutdown begins, long before the grace period is over.
-func TestStream(t *testing.T) {
+func TestStreamOutlastsWriteTimeoutUntilShutdown(t *testing.T) {
 	for _, version := range []int{1, 2} {
 		t.Run(fmt.Sprintf("HTTP/%d", version), func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestStream(t *testing.T) {
 
 // A stream ends when its client disconnects. If the client stays but does not read, a write
 // times out.
-func TestStreamWithoutReader(t *testing.T) {
+func TestStreamEndsIfClientDisconnectsOrStalls(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		for _, leaves := range []bool{true, false} {
 			ended := make(chan error, 1)
@@ -115,7 +115,7 @@ func TestStreamWithoutReader(t *testing.T) {
 }
 
 // A stream ends when its credentials are revoked, and does not count for the rate limit.
-func TestStreamEndsWithTheCredentials(t *testing.T) {
+func TestStreamEndsWhenCredentialsAreRevoked(t *testing.T) {
 	dir := t.TempDir()
 	web, tokens := filepath.Join(dir, "web.yml"), filepath.Join(dir, "tokens")
 	write(t, web, users(t, "ann", "secret"))
@@ -124,7 +124,7 @@ func TestStreamEndsWithTheCredentials(t *testing.T) {
 	write(t, limited, users(t, "ann", "secret")+"rate_limit:\n  interval: 1h\n  burst: 1\n")
 	c := config.Identity{TokensFile: tokens, OIDC: config.OIDC{IssuerURL: "http://127.0.0.1:1", ClientID: "x", Login: true}}
 	auth := NewAuthenticator(c, "", slog.New(slog.DiscardHandler))
-	session := auth.login.sessions.begin(Caller{Name: "eve", Method: ByOIDC, Known: true}, time.Now(), time.Hour)
+	session := auth.login.sessions.create(Caller{Name: "eve", Method: ByOIDC, Known: true}, time.Now(), time.Hour)
 	for name, tt := range map[string]struct {
 		o      Options
 		with   func(*http.Request)
@@ -146,13 +146,13 @@ func TestStreamEndsWithTheCredentials(t *testing.T) {
 				valid := make(chan bool, 2)
 				s := serve(t, tt.o, func(w http.ResponseWriter, r *http.Request) {
 					info := r.Context().Value(infoKey{}).(requestInfo)
-					valid <- info.valid(r)
+					valid <- info.stillValid(r)
 					if tt.revoke == nil {
-						valid <- !info.valid(r)
+						valid <- !info.stillValid(r)
 						return
 					}
 					tt.revoke()
-					valid <- info.valid(r)
+					valid <- info.stillValid(r)
 					r = r.WithContext(StreamWhile(r.Context(), func() bool { return true }))
 					_ = Stream(w, r, func(ctx context.Context, _ io.Writer) error { <-ctx.Done(); return nil })
 				})

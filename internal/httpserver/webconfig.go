@@ -107,10 +107,10 @@ func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 	return settings, err
 }
 
-// checkPurpose rejects a file that should protect the server but does not: an empty file,
+// checkNotEmpty rejects a file that should protect the server but does not: an empty file,
 // for example after a failed deployment, or one with an empty section for users or
 // certificates. A file that only sets headers is valid.
-func (f *configFile) checkPurpose() error {
+func (f *configFile) checkNotEmpty() error {
 	text, err := textfile.ReadRegular(f.path, config.MaxFile)
 	if err != nil {
 		return fmt.Errorf("web configuration: %w", err)
@@ -124,11 +124,11 @@ func (f *configFile) checkPurpose() error {
 	for _, section := range []struct{ name, entries string }{
 		{"basic_auth_users", "user"}, {"tls_server_config", "certificate"},
 	} {
-		if value, ok := sections[section.name]; ok && empty(value) {
+		if value, ok := sections[section.name]; ok && isEmptySection(value) {
 			lacks = fmt.Sprintf("has no %s under %s", section.entries, section.name)
 		}
 	}
-	maps.DeleteFunc(sections, func(_ string, value any) bool { return empty(value) })
+	maps.DeleteFunc(sections, func(_ string, value any) bool { return isEmptySection(value) })
 	if lacks == "" && len(sections) == 0 {
 		lacks = "is empty"
 	}
@@ -140,14 +140,14 @@ func (f *configFile) checkPurpose() error {
 		"complete the file, or omit --web.config.file to run without protection", f.path, lacks)
 }
 
-// empty reports whether a YAML section is empty.
-func empty(section any) bool {
+// isEmptySection reports whether a YAML section is empty.
+func isEmptySection(section any) bool {
 	entries, isMapping := section.(map[any]any)
 	return section == nil || isMapping && len(entries) == 0
 }
 
-// settable maps each header that a web configuration may set to its allowed values. A nil list allows any value.
-var settable = map[string][]string{
+// allowedHeaders maps each header that a web configuration may set to its allowed values. A nil list allows any value.
+var allowedHeaders = map[string][]string{
 	"Content-Security-Policy":   nil,
 	"Strict-Transport-Security": nil,
 	"X-Content-Type-Options":    {"nosniff"},
@@ -157,7 +157,7 @@ var settable = map[string][]string{
 
 func checkHeaders(headers map[string]string) error {
 	for name, value := range headers {
-		values, ok := settable[name]
+		values, ok := allowedHeaders[name]
 		if !ok {
 			return fmt.Errorf("header %q cannot be set", name)
 		}
@@ -168,11 +168,11 @@ func checkHeaders(headers map[string]string) error {
 	return nil
 }
 
-// secure configures srv for TLS if the web configuration has a TLS section, and reports whether it does. That
+// configureTLS configures srv for TLS if the web configuration has a TLS section, and reports whether it does. That
 // decision is made once, but certificates, CAs and client requirements are reloaded for each connection. If
 // they become invalid, the last valid settings remain in use, because without a handshake the server could
 // not even send the client an error.
-func (g *guard) secure(srv *http.Server) (bool, error) {
+func (g *guard) configureTLS(srv *http.Server) (bool, error) {
 	c, err := g.file.read()
 	if err != nil || !c.TLSConfig.IsEnabled() {
 		return false, err

@@ -11,7 +11,7 @@ import (
 )
 
 // Our parser and exporter-toolkit interpret the file in the same way.
-func TestConfigFileAgreesWithTheToolkit(t *testing.T) {
+func TestWebConfigParsingMatchesExporterToolkit(t *testing.T) {
 	var texts []string
 	for _, header := range []string{
 		"Content-Security-Policy", "Strict-Transport-Security", "X-Content-Type-Options", "X-Frame-Options", "X-XSS-Protection",
@@ -43,7 +43,7 @@ func TestConfigFileAgreesWithTheToolkit(t *testing.T) {
 
 // A file that should protect the server but does not is an error at startup. One with
 // another purpose is valid.
-func TestFileWithoutProtection(t *testing.T) {
+func TestNewRejectsEmptyWebConfig(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                     "is empty",
 		"# basic_auth_users:\n":                "is empty",
@@ -71,7 +71,7 @@ func TestFileWithoutProtection(t *testing.T) {
 	}
 }
 
-func TestRateLimit(t *testing.T) {
+func TestRateLimitReturns429AfterBurst(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "web.yml")
 	write(t, file, "rate_limit:\n  interval: 1h\n  burst: 2\n")
 	s := serve(t, Options{ConfigFile: file}, hello)

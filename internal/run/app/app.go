@@ -190,7 +190,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	a.remedies.Audit = a.auditor.Kept().Add
 
 	o.Web.Refused, o.Web.Wrap = a.auditor.Refused, api.UniformErrors(o.Prefix, o.Logger)
-	o.Web.Open, o.Web.Vital, o.Web.AnyHost = api.UnauthenticatedPaths(o.Prefix), api.ScrapeAndHealthPaths(o.Prefix), api.ExemptFromHostCheck(o.Prefix)
+	o.Web.Open, o.Web.PriorityPaths, o.Web.AllowUnknownHost = api.UnauthenticatedPaths(o.Prefix), api.ScrapeAndHealthPaths(o.Prefix), api.ExemptFromHostCheck(o.Prefix)
 	o.Web.Authenticator = httpserver.NewAuthenticator(o.Identity, o.Prefix, o.Logger)
 	if o.ExternalURL != nil {
 		o.Web.Hosts = append(o.Web.Hosts, o.ExternalURL.Hostname())

@@ -201,7 +201,7 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 		if rt.page && a.Login != nil && strings.Contains(r.Header.Get("Accept"), "text/html") {
 			switch caller := rightsOf(r).caller; {
 			case caller.Method == httpserver.ByOIDC:
-				return a.Login.Refuse(w, caller.Name)
+				return a.Login.ShowForbidden(w, caller.Name)
 			case !caller.Known:
 				// Use RequestURI to keep the query, which selects the page's time range, and the escaping of
 				// names in the path.
