@@ -151,9 +151,9 @@ func TestLeaderOnlyRunFollowsNewLeader(t *testing.T) {
 	}
 }
 
-// TestFuse: the run stops before the quota is reached, whether the quota comes
+// TestFuseStopsRunBeforeQuota: the run stops before the quota is reached, whether the quota comes
 // from Status or, before 3.6.6, from the metrics.
-func TestFuse(t *testing.T) {
+func TestFuseStopsRunBeforeQuota(t *testing.T) {
 	suite.Integration(t)
 	t.Run("status", func(t *testing.T) { testFuse(t, "") })
 	t.Run("metrics", func(t *testing.T) { testFuse(t, etcdtest.Binary(t, "3.5")) })
