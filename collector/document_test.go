@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// TestDocument compares docs/metrics.md with what the code declares. After a
+// TestDocumentationOfMetricsIsUpToDate compares docs/metrics.md with what the code declares. After a
 // change, `go test ./collector -update` rewrites it.
-func TestDocument(t *testing.T) { golden(t, "../docs/metrics.md", document()) }
+func TestDocumentationOfMetricsIsUpToDate(t *testing.T) { golden(t, "../docs/metrics.md", document()) }
 
 const preface = `# Metrics
 
@@ -219,7 +219,7 @@ func TestLabelValuesAreDocumented(t *testing.T) {
 
 // The manual has a job that scrapes only some metrics of the exporter itself. Alerts on others
 // could never fire.
-func TestJobWithoutClustersServesTheRules(t *testing.T) {
+func TestSelfScrapeJobCoversMetricsInRules(t *testing.T) {
 	read := func(file string) string {
 		text, err := os.ReadFile(file)
 		if err != nil {
