@@ -49,7 +49,7 @@ func (r release) binaries(t *testing.T) []string {
 
 // The verdict is the same for every supported release, however its responses
 // differ.
-func TestReleases(t *testing.T) {
+func TestReleasesAllGiveSameVerdict(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, r := range releases {
@@ -147,7 +147,7 @@ func loseQuorum(t *testing.T, e *etcdtest.Cluster, c *Observer) {
 
 // Without credentials the quorum is unknown with every release, even if some
 // calls are answered.
-func TestReleasesWithoutCredentials(t *testing.T) {
+func TestReleasesNeedLoginToConfirmQuorum(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, r := range releases {
