@@ -352,7 +352,7 @@ func TestEveryKeyRejectsWrongTypes(t *testing.T) {
 	}
 }
 
-// TestUnknownKeyErrorSuggestsSimilarKey: a typo in any key names the key.
+// TestUnknownKeyErrorSuggestsSimilarKey checks that the error for a misspelled key suggests the correct key.
 func TestUnknownKeyErrorSuggestsSimilarKey(t *testing.T) {
 	for _, k := range keys {
 		typo := *k

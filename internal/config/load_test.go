@@ -126,8 +126,9 @@ logging: {level: debug, format: json, output: stdout}
 	}
 }
 
-// TestPrecedenceOfFlagsEnvFileAndDefaults: flags, variables, file, defaults, and etcdctl's variables if
-// no cluster is configured otherwise.
+// TestPrecedenceOfFlagsEnvFileAndDefaults checks that flags override environment variables, which override
+// the file, which overrides the defaults. etcdctl's variables apply only if no cluster is configured
+// otherwise.
 func TestPrecedenceOfFlagsEnvFileAndDefaults(t *testing.T) {
 	for _, tt := range []struct {
 		name, file string
@@ -292,7 +293,8 @@ func TestProblemsAreSortedAndTruncated(t *testing.T) {
 	}
 }
 
-// TestLoadHandlesBOMsAndReportsCodeFences: a file may be saved by any editor, and a copied code fence is named.
+// TestLoadHandlesBOMsAndReportsCodeFences checks that UTF-8 and UTF-16 files with a byte order mark load, and
+// that the error for a pasted Markdown code fence names the fence.
 func TestLoadHandlesBOMsAndReportsCodeFences(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	for text, want := range map[string]string{

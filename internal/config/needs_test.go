@@ -215,7 +215,8 @@ func try(load func(spelled, Overrides) (*File, []Warning, error), base spelled, 
 	return valid, changes, warns
 }
 
-// TestUnmetPreconditionsCauseWarnings: keys that another one replaces, or that need a certain value of it.
+// TestUnmetPreconditionsCauseWarnings checks the warnings for keys that another key overrides, or that
+// require another key to have a certain value.
 func TestUnmetPreconditionsCauseWarnings(t *testing.T) {
 	load := loader(t)
 	for text, want := range map[string]string{

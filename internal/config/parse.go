@@ -126,8 +126,8 @@ func MisleadingChar(n *yaml.Node) (line, column int, message string) {
 	return 0, 0, ""
 }
 
-// CheckMisleadingChars returns an error for the first misleading character in a YAML text (see Misprint), or for a
-// character that makes the text invalid. It returns nil if there is neither.
+// CheckMisleadingChars returns an error for the first misleading character in a YAML text (see
+// MisleadingChar), or for a character that makes the text invalid. It returns nil if there is neither.
 func CheckMisleadingChars(text []byte) error {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {

@@ -108,7 +108,7 @@ func TestEmptyLabelValueDiffersFromMissingLabel(t *testing.T) {
 	}
 }
 
-// TestBundledPoliciesMatchManual: typing the policies of the manual gives the bundled ones.
+// TestBundledPoliciesMatchManual checks that the policies listed in docs/remedies.md equal the bundled policies.
 func TestBundledPoliciesMatchManual(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/remedies.md")
 	if err != nil {

@@ -25,7 +25,7 @@ type connInfo struct {
 	client   string // see ClientOf
 	state    http.ConnState
 	since    time.Time // when the connection entered state
-	priority bool      // the last request was for a path in Options.Vital
+	priority bool      // the last request was for a path in Options.PriorityPaths
 }
 
 // firstRequestGrace is how long a new connection may go without a request before it counts as idle.
@@ -70,10 +70,10 @@ func (c *connLimiter) track(conn net.Conn, state http.ConnState) {
 
 // selectVictim selects the connection to close to make room for newest. The caller must hold mu.
 //
-// Idle connections are closed first. Busy connections are divided into two classes: those for paths in
-// Options.Vital and all others. Each class is entitled to half of the limit and may use whatever the other
-// leaves free. Within the larger class, the victim is the oldest connection of the client that has the most,
-// so that one client cannot starve the others.
+// Idle connections are closed first. Busy connections are divided into two classes: those for
+// Options.PriorityPaths and all others. Each class is entitled to half of the limit and may use whatever the
+// other leaves free. Within the larger class, the victim is the oldest connection of the client that has the
+// most connections, so that one client cannot starve the others.
 //
 // During a flood, this may interrupt a slow request. That is more likely behind an ingress, where all
 // clients share one address.
@@ -127,7 +127,7 @@ func withConn(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, conn)
 }
 
-// setPriority records whether the connection stored in ctx is serving a path in Options.Vital.
+// setPriority records whether the connection stored in ctx is serving a path in Options.PriorityPaths.
 func (c *connLimiter) setPriority(ctx context.Context, vital bool) {
 	conn, _ := ctx.Value(connKey{}).(net.Conn)
 	c.mu.Lock()

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// outageLogger logs failed requests to an identity provider. A nil *outages logs nothing.
+// outageLogger logs failed requests to an identity provider. A nil *outageLogger logs nothing.
 type outageLogger struct {
 	log *slog.Logger
 	// sometimes rate-limits the log messages, because anyone can trigger them by sending a token.

@@ -8,8 +8,8 @@ import (
 
 const (
 	// maxResponseMemory limits the memory held by responses that are still being sent, in bytes. It applies
-	// separately to vital requests and to all others, and is enough for a dozen of the largest /metrics
-	// responses.
+	// separately to Options.PriorityPaths and to all other paths, and is enough for a dozen of the largest
+	// /metrics responses.
 	maxResponseMemory = 16 << 20
 	// maxUncountedWrite is the size in bytes up to which a write does not count towards the limit.
 	maxUncountedWrite = 4 << 10

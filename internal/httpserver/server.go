@@ -51,7 +51,7 @@ type Options struct {
 	// scrape, or responses for slow clusters are cut off.
 	WriteTimeout   time.Duration // 0 means 35 s
 	ShutdownGrace  time.Duration // time for running requests to finish at shutdown; 0 means 10 s
-	MaxConnections int           // total for all listeners (see connections); 0 means 2048 or half the open file limit, whichever is lower
+	MaxConnections int           // total for all listeners (see connLimiter); 0 means 2048 or half the open file limit, whichever is lower
 }
 
 const (
@@ -79,7 +79,7 @@ type Server struct {
 	listeners       []net.Listener
 	inFlight        inFlight
 	conns           *connLimiter
-	outgoing        map[bool]*responseLimiter // keyed by whether the request's path is in Options.Vital
+	outgoing        map[bool]*responseLimiter // keyed by whether the request's path is in Options.PriorityPaths
 
 	stopping context.Context // done when the shutdown begins
 	stop     context.CancelFunc
