@@ -11,9 +11,9 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/configuration.md")
 
-// TestDocument compares docs/configuration.md with the table. After a change,
+// TestDocumentMatchesKeyTable compares docs/configuration.md with the table. After a change,
 // `go test ./internal/config -update` rewrites it.
-func TestDocument(t *testing.T) {
+func TestDocumentMatchesKeyTable(t *testing.T) {
 	const path = "../../docs/configuration.md"
 	got := configurationDocument()
 	if *update {

@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// TestDocumentExample: the example in the documentation loads unmodified, without
+// TestDocumentExampleLoadsWithoutWarnings: the example in the documentation loads unmodified, without
 // warnings.
-func TestDocumentExample(t *testing.T) {
+func TestDocumentExampleLoadsWithoutWarnings(t *testing.T) {
 	const name = "testdata/document.example.yaml"
 	f, warnings, err := Load(installed(t, name), Overrides{})
 	if err != nil {
