@@ -8,16 +8,18 @@ import (
 	"strconv"
 )
 
-// testBinaries collects packages so that few calls of go compile their tests. With one call for each
-// package, each would load all dependencies, and concurrent calls would compile the same ones.
+// testBinaries groups packages into batches, so that their tests compile in a few go commands. With one
+// command per package, each command would load all dependencies, and concurrent commands would compile the
+// same dependencies.
 type testBinaries struct {
 	dir string
 
-	// Go names a binary after the last element of its import path, so namesakes need separate batches.
+	// Go names a test binary after the last element of its import path, so packages that share that element
+	// need separate batches.
 	batches [][]string
 }
 
-// add returns the path that the package's binary will have.
+// add puts a package into a batch and returns the path that its test binary will have.
 func (b *testBinaries) add(importPath string) string {
 	name := path.Base(importPath)
 	isNamesake := func(other string) bool { return path.Base(other) == name }
@@ -32,7 +34,8 @@ func (b *testBinaries) add(importPath string) string {
 	return b.batchDir(i) + name + ".test"
 }
 
-// batchDir ends in a slash, by which go recognises a directory that it has to create.
+// batchDir returns the output directory of batch i. The trailing slash makes go treat the path as a directory
+// and create it.
 func (b *testBinaries) batchDir(i int) string {
 	return filepath.Join(b.dir, strconv.Itoa(i)) + "/"
 }

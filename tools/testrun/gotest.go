@@ -17,14 +17,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// goTest is how go test is called.
+// goTest runs the go command with the given options and collects the results in a report.
 type goTest struct {
 	*options
 	program string
 	report  *report
 }
 
-// list returns the packages in the order of their patterns.
+// list returns the packages to test, in the order of the patterns on the command line.
 func (g goTest) list(ctx context.Context) ([]*testPackage, error) {
 	const fields = "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles"
 	out, err := g.command(ctx, slices.Concat([]string{"list", fields}, g.packages)...).Output()
@@ -46,8 +46,7 @@ func (g goTest) list(ctx context.Context) ([]*testPackage, error) {
 	return packages, nil
 }
 
-// run tests the packages, and prints the output as it comes. Failed tests are in the report, and
-// are not an error.
+// run tests the packages and streams the output. A failed test is recorded in the report, not returned as an error.
 func (g goTest) run(ctx context.Context, packages []*testPackage) error {
 	scratch, err := os.MkdirTemp("", "testrun-")
 	if err != nil {
@@ -60,20 +59,20 @@ func (g goTest) run(ctx context.Context, packages []*testPackage) error {
 		return err
 	}
 
-	// The race detector writes to files. On standard error, its report would be lost if the
-	// race is in a program that a test starts and kills.
+	// Make the race detector write to files. If it wrote to standard error, the report of a race would be
+	// lost whenever the race is in a program that a test starts and kills.
 	races := filepath.Join(scratch, "race")
 	for _, cmd := range commands {
 		cmd.Env = append(cmd.Environ(), fmt.Sprintf("GORACE=%s log_path='%s'", os.Getenv("GORACE"), races))
 	}
 
 	err = each(ctx, commands, g.processes, g.follow)
-	g.report.flush() // A test that panicked, ran out of time or was killed has no end of its own.
+	g.report.flush() // A test that panicked, timed out or was killed sends no final event.
 	return errors.Join(err, g.report.readRaces(races))
 }
 
-// commands returns what runs the tests. Selected tests are compiled into the directory first, so
-// that no compiler runs beside a cluster.
+// commands returns the commands that run the tests. If tests are selected by name, it first compiles them
+// into dir, so that the compiler never runs at the same time as a test cluster.
 func (g goTest) commands(ctx context.Context, packages []*testPackage, dir string) ([]*exec.Cmd, error) {
 	if !g.selectsTests() {
 		return []*exec.Cmd{g.command(ctx, slices.Concat([]string{"test", "-json", g.timeoutFlag()}, g.testFlags, g.packages)...)}, nil
@@ -81,7 +80,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 
 	binaries := &testBinaries{dir: dir}
 	var runs []*exec.Cmd
-	place := map[*exec.Cmd]float64{} // in its package, from 0 to 1
+	place := map[*exec.Cmd]float64{} // position within the package, from 0 to 1; -1 to run first
 	for _, p := range packages {
 		tests, err := g.selected(p)
 		if err != nil {
@@ -111,7 +110,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 		return nil, fmt.Errorf("compile the tests: %w", err)
 	}
 
-	// The tests of one package tend to be all heavy or all idle, so each package is spread over the run.
+	// The tests of a package tend to be either all CPU-heavy or all mostly idle, so interleave the packages.
 	slices.SortStableFunc(runs, func(a, b *exec.Cmd) int { return cmp.Compare(place[a], place[b]) })
 	return runs, nil
 }
@@ -164,12 +163,12 @@ func (g goTest) timeoutFlag() string { return "-test.timeout=" + g.timeout.Strin
 
 func (g goTest) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, g.program, args...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // go then removes its files.
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // SIGINT lets go remove its temporary files.
 	cmd.Stderr = os.Stderr
 	return cmd
 }
 
-// each calls f for the commands in their order, for at most limit at a time.
+// each calls f for each command in order, with at most limit calls running concurrently.
 func each(ctx context.Context, commands []*exec.Cmd, limit int, f func(*exec.Cmd) error) error {
 	errs := make([]error, len(commands))
 	slots := make(chan struct{}, limit)
@@ -189,7 +188,7 @@ func each(ctx context.Context, commands []*exec.Cmd, limit int, f func(*exec.Cmd
 	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// follow runs one command to its end, and adds its events to the report.
+// follow runs cmd to completion and adds its events to the report.
 func (g goTest) follow(cmd *exec.Cmd) error {
 	events, err := cmd.StdoutPipe()
 	if err != nil {
@@ -206,8 +205,7 @@ func (g goTest) follow(cmd *exec.Cmd) error {
 		failed = g.report.add(line) || failed
 	}
 
-	// Exit code 1 is how go test reports failed packages. Any other end means that it has not
-	// tested all of them.
+	// go test exits with code 1 if a package failed. Any other error means that it did not test all packages.
 	if err := cmd.Wait(); err != nil && (!failed || cmd.ProcessState.ExitCode() != 1) {
 		return fmt.Errorf("go test: %w", err)
 	}

@@ -1,9 +1,9 @@
-// Command testrun runs the tests of one tier for make, and decides whether the run has passed.
+// Command testrun runs the tests of one tier for the Makefile and decides whether the run has passed.
 //
 //	testrun [flags] PACKAGES -- FLAGS OF GO TEST
 //
-// Beyond go test, it fails for a data race in a program that a test has started, for a test that
-// no tier or part would run, and with -skips for a skip that is not listed. It never repeats a test.
+// It is stricter than go test. It also fails on a data race in a program started by a test, on a test that no
+// tier or part would run and, with -skips, on a skipped test that is not listed. It never retries a test.
 package main
 
 import (
@@ -36,17 +36,17 @@ func main() {
 
 type options struct {
 	tier, part          string
-	partition           partition // nil without a part
+	partition           partition // nil unless -part is set
 	update              bool
 	only, first         regexp.Regexp
 	processes           int
 	apart, verbose      bool
 	timeout             time.Duration
-	skips, results      string // files
+	skips, results      string // file paths
 	packages, testFlags []string
 }
 
-// selectsTests reports whether we choose the tests by name. Otherwise, go test runs whole packages.
+// selectsTests reports whether tests are selected by name. Otherwise, go test runs whole packages.
 func (o *options) selectsTests() bool {
 	return o.tier != "" || o.part != "" || o.update
 }

@@ -9,12 +9,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// raceTier is the table's name for the run without a tier. Only make test-race divides that run.
+// raceTier is the name that .ci/parts.txt uses for a run without -tier. Only make test-race splits that run
+// into parts.
 const raceTier = "race"
 
 var tiersOfParts = append([]string{raceTier}, suite.Tiers...)
 
-// assignment is a line of .ci/parts.txt. It puts tests of the given tiers into a part.
+// assignment is a line of .ci/parts.txt. It assigns the matching tests of the given tiers to a part.
 type assignment struct {
 	part      string
 	tiers     []string
@@ -43,7 +44,8 @@ func parseAssignment(words []string) (assignment, error) {
 	return a, nil
 }
 
-// partition divides the tests of the tiers among the gate and the parts of the full suite.
+// partition is the contents of .ci/parts.txt. It assigns the tests of each tier either to the part named gate
+// or to one of the other parts of the full suite.
 type partition []assignment
 
 // names returns the names of the parts, sorted.
@@ -56,7 +58,7 @@ func (p partition) names() []string {
 	return slices.Compact(names)
 }
 
-// partOf returns the part of the first line that matches, so that no test runs twice.
+// partOf returns the part that a test belongs to. The first matching line wins, so no test runs twice.
 func (p partition) partOf(tier string, t test) (string, error) {
 	for _, a := range p {
 		isNamed := slices.ContainsFunc(a.selectors, func(s selector) bool { return s.matches(t) })
@@ -67,8 +69,8 @@ func (p partition) partOf(tier string, t test) (string, error) {
 	return "", fmt.Errorf("%s of the tier %s belongs to no part", t, tier)
 }
 
-// readPartition reads the file, which must have the wanted part. A misspelt name would otherwise
-// pass without running a test.
+// readPartition reads the parts file and checks that it defines the wanted part. Otherwise, a run with a
+// misspelt part name would pass without running any test.
 func readPartition(file, wanted string) (partition, error) {
 	lines, err := readTable(file, parseAssignment)
 	if err != nil {

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// shown is how many of the slowest tests are printed.
+	// shown is the number of tests in the summary's list of the slowest tests.
 	shown = 20
 
-	// loud marks the reason of a skipped test that is printed.
+	// loud marks a skip reason that is printed even without -v.
 	loud = "***"
 )
 
@@ -30,15 +30,15 @@ type event struct {
 
 	Action, Package, Test, Output, Key string
 
-	Elapsed float64 // seconds, without subtests that run in parallel
+	Elapsed float64 // in seconds, excluding parallel subtests
 }
 
-// test is a test or a subtest. Without a name, it is the package itself.
+// test identifies a test or a subtest. If name is empty, it identifies the package itself.
 type test struct{ pkg, name string }
 
 func (t test) String() string { return strings.TrimSpace(t.pkg + " " + t.name) }
 
-// top returns the test of which t is a part, or t itself.
+// top returns the top-level test that t belongs to, which is t itself unless t is a subtest.
 func (t test) top() test {
 	t.name, _, _ = strings.Cut(t.name, "/")
 	return t
@@ -48,7 +48,7 @@ func compareTests(a, b test) int {
 	return cmp.Or(cmp.Compare(a.pkg, b.pkg), cmp.Compare(a.name, b.name))
 }
 
-// outcome is how a test has ended.
+// outcome is the final status of a test.
 type outcome string
 
 const (
@@ -63,15 +63,15 @@ type result struct {
 	outcome outcome
 	began   time.Time
 	took    time.Duration
-	output  strings.Builder // what has not been printed yet
+	output  strings.Builder // output that has not been printed yet
 
 	reason string // the output of a skipped test
-	inTier bool   // it has named the tier of this run
+	inTier bool   // the test has declared the tier that is being run
 }
 
 // report collects the results of a run, and prints the output of tests that fail.
 type report struct {
-	mu      sync.Mutex // guards all of it while events are added
+	mu      sync.Mutex // guards all fields while events are being added
 	out     io.Writer
 	verbose bool
 	results map[test]*result
@@ -89,13 +89,13 @@ func (r *report) of(t test) *result {
 	return r.results[t]
 }
 
-// add takes a line of go test, and reports whether it tells of a failure.
+// add processes one line of go test output and reports whether the line is a failure event.
 func (r *report) add(line string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	var e event
-	if json.Unmarshal([]byte(line), &e) != nil { // go itself printed it
+	if json.Unmarshal([]byte(line), &e) != nil { // not an event, but a message from the go command
 		fmt.Fprint(r.out, line)
 		return false
 	}
@@ -116,7 +116,7 @@ func (r *report) add(line string) bool {
 	return e.Action == "fail"
 }
 
-// expect notes tests that must have an outcome in the end.
+// expect registers tests that must run, so that they count as unfinished if they never report an outcome.
 func (r *report) expect(pkg string, tests []string) {
 	for _, name := range tests {
 		r.of(test{pkg, name})
@@ -138,7 +138,7 @@ func (r *report) end(t test, e event) {
 	text := res.output.String()
 	res.output.Reset()
 
-	if res.outcome != failed { // A package ends once for each of its processes.
+	if res.outcome != failed { // A package reports an outcome once per process, so keep any failure.
 		res.outcome = outcome(e.Action)
 	}
 	if res.outcome == skipped {
@@ -155,7 +155,7 @@ func (r *report) end(t test, e event) {
 
 	if r.verbose || res.outcome == failed || (res.outcome == skipped && strings.Contains(text, loud)) {
 		fmt.Fprint(r.out, text)
-	} else if res.inTier && t == t.top() && res.outcome == passed { // A tier takes minutes, and shows its progress.
+	} else if res.inTier && t == t.top() && res.outcome == passed { // A tier takes minutes, so print the progress.
 		fmt.Fprintf(r.out, "ok  \t%s\t%.1fs\n", t, res.took.Seconds())
 	}
 }
@@ -167,7 +167,7 @@ func (r *report) flush() {
 	}
 }
 
-// with returns the packages, tests and subtests that have this outcome, sorted.
+// with returns the packages, tests and subtests whose outcome is o, in sorted order.
 func (r *report) with(o outcome) []test {
 	all := slices.SortedFunc(maps.Keys(r.results), compareTests)
 	return slices.DeleteFunc(all, func(t test) bool { return r.results[t].outcome != o })
@@ -191,7 +191,7 @@ func (r *report) readRaces(logPath string) error {
 	return nil
 }
 
-// summarize prints the slowest tests, and how many there were.
+// summarize prints the slowest tests and the number of tests and subtests with each outcome.
 func (r *report) summarize() {
 	var tests []test
 	ofTests, ofSubtests := map[outcome]int{}, map[outcome]int{}
@@ -240,7 +240,7 @@ func (r *report) failures() (errs []error) {
 	}
 
 	for _, t := range r.with(failed) {
-		if t == t.top() { // The parent of a subtest has failed with it.
+		if t == t.top() { // A failed subtest also fails its parent.
 			errs = append(errs, fmt.Errorf("%s failed", t))
 		}
 	}

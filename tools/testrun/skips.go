@@ -11,13 +11,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// allowedSkip lets tests or their subtests be skipped for one reason.
+// allowedSkip allows the matching tests and their subtests to be skipped for one particular reason.
 type allowedSkip struct {
 	selector
-	reason string // a part of what the test gives as its reason
+	reason string // a substring of the test's skip message
 }
 
-// readSkips reads the skips that are allowed. Without a file, all are.
+// readSkips reads the list of allowed skips. If file is empty, every skip is allowed.
 func readSkips(file string) ([]allowedSkip, error) {
 	if file == "" {
 		return []allowedSkip{{selector: selector{directory: "*", tests: "*"}}}, nil
@@ -40,8 +40,8 @@ func (a allowedSkip) covers(t test, reason string) bool {
 
 var otherTier = regexp.MustCompile(suite.OtherTier + `(\w+)`)
 
-// wrongSkips returns an error for each skip that is not allowed, and for each test that is left to
-// a tier which would not run it.
+// wrongSkips returns an error for each skip that is not allowed, and for each test that was skipped because
+// it belongs to another tier but would not run in that tier either.
 func wrongSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs []error) {
 	for _, t := range r.with(skipped) {
 		reason := r.of(t).reason
@@ -65,7 +65,7 @@ func wrongSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs
 	return errs
 }
 
-// insideTier reports whether the test or one of its parents has named the tier of this run.
+// insideTier reports whether the test or one of its parents has declared the tier that is being run.
 func (r *report) insideTier(t test) bool {
 	for ; t.name != "."; t.name = path.Dir(t.name) {
 		if res := r.results[t]; res != nil && res.inTier {

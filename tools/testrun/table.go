@@ -9,8 +9,8 @@ import (
 
 const module = "github.com/etcd-monitor/etcd-monitor"
 
-// readTable reads a file such as .ci/skips.txt, and parses the words of each line that is neither
-// blank nor a comment.
+// readTable reads a file such as .ci/skips.txt and calls parse with the whitespace-separated fields of each
+// line, ignoring blank lines and comments.
 func readTable[Row any](file string, parse func(words []string) (Row, error)) ([]Row, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -33,10 +33,10 @@ func readTable[Row any](file string, parse func(words []string) (Row, error)) ([
 	return rows, nil
 }
 
-// selector is how a table names tests.
+// selector matches tests by directory and name, as written in .ci/skips.txt and .ci/parts.txt.
 type selector struct {
 	directory string // a package, a tree such as internal/..., or * for all
-	tests     string // a pattern of path.Match
+	tests     string // a path.Match pattern for top-level test names
 }
 
 func newSelector(directory, tests string) (selector, error) {
@@ -46,7 +46,7 @@ func newSelector(directory, tests string) (selector, error) {
 	return selector{directory: directory, tests: tests}, nil
 }
 
-// matches reports whether the selector names the test or, for a subtest, its parent.
+// matches reports whether the selector matches t. A subtest matches if its top-level test does.
 func (s selector) matches(t test) bool {
 	named, _ := path.Match(s.tests, t.top().name) // newSelector has checked the pattern.
 	return named && s.includes(t.pkg)

@@ -21,11 +21,11 @@ type testPackage struct {
 	writers []string            // the names of the tests that write files with -update
 }
 
-// updateFlag is how a test reads the flag that makes it write its generated files.
+// updateFlag is the expression with which a test reads the -update flag, which makes it rewrite its generated files.
 const updateFlag = "*update"
 
-// classifyTests reads from the source which tests name a tier or write files, because go test can
-// select only by name. A test whose tier this misses is found by [wrongSkips].
+// classifyTests parses the test files to find the tests that declare a tier or write generated files, because
+// go test can select tests only by name. If it misses the tier of a test, [wrongSkips] reports that test.
 func (p *testPackage) classifyTests() error {
 	var tests []string
 	calls := map[string][]string{}
@@ -50,7 +50,7 @@ func (p *testPackage) classifyTests() error {
 		}
 	}
 
-	// The run without a tier starts every test, so that it sees each one name its tier.
+	// A run without -tier starts every test, so that it sees every tier declaration.
 	p.tiers = map[string][]string{raceTier: tests}
 	for _, name := range tests {
 		reached := reachable(name, calls)
@@ -70,8 +70,8 @@ func isTest(name string) bool {
 	return (strings.HasPrefix(name, "Test") && name != "TestMain") || strings.HasPrefix(name, "Fuzz")
 }
 
-// callsOf returns the functions that f calls in its own package, and those in package suite in the
-// form "suite.rules".
+// callsOf returns the names of the functions that f calls in its own package and in package suite. Names from
+// package suite are qualified and in lower case, such as "suite.rules".
 func callsOf(f *ast.FuncDecl) (names []string) {
 	for node := range ast.Preorder(f) {
 		call, ok := node.(*ast.CallExpr)
