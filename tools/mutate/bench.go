@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// bench has everything to test the mutants of one file.
+// bench holds everything that is needed to test the mutants of one rule file.
 type bench struct {
 	options
 	source *source
@@ -21,16 +21,16 @@ type bench struct {
 	plans  map[*rule]*plan
 }
 
-// testFile is a file of unit tests that loads the rules.
+// testFile is a promtool unit test file that loads the rule file being mutated.
 type testFile struct {
 	name   string
 	groups []testGroup
 }
 
-// testGroup is one test in the file, in promtool's format.
+// testGroup is one entry of a test file's tests list, with its name and YAML text.
 type testGroup struct{ name, text string }
 
-// newBench reads the tests and finds out which rules they test.
+// newBench reads the test files for s and works out which tests cover each rule.
 func newBench(o options, s *source) (*bench, error) {
 	b := &bench{options: o, source: s, inputs: fstest.MapFS{}, plans: map[*rule]*plan{}}
 	dir := filepath.Join(filepath.Dir(s.path), "tests")
@@ -54,10 +54,12 @@ func newBench(o options, s *source) (*bench, error) {
 	return b, nil
 }
 
-// subjects matches the subjects of one rule file in a test's rule_files.
+// subjects matches, in a test's rule_files, a list of the per-topic files from which one bundled rule file is
+// generated.
 var subjects = regexp.MustCompile(`(\.\./exporter/\w+\.yml, )*\.\./exporter/\w+\.yml|(\.\./native/\w+\.yml, )*\.\./native/\w+\.yml`)
 
-// wholeFile returns the file that contains those subjects. It is the one that gets mutated.
+// wholeFile returns the path of the bundled rule file that is generated from the listed per-topic files.
+// Mutations are applied to the bundled file.
 func wholeFile(list []byte) []byte {
 	if bytes.HasPrefix(list, []byte("../native/")) {
 		return []byte("../etcd-native.rules.yml")
@@ -65,7 +67,7 @@ func wholeFile(list []byte) []byte {
 	return []byte("../etcd-monitor.rules.yml")
 }
 
-// load reads a test file if it loads the rules.
+// load adds a test file to b, unless the file does not load the rule file being mutated.
 func (b *bench) load(file string) error {
 	raw, err := os.ReadFile(file)
 	if err != nil {

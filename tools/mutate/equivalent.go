@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// equivalents are mutants with the same meaning as the original, so that no test
-// can tell them apart. A reason stands above each:
+// equivalents lists the mutants that behave the same as the original, so that no test can kill them. In the
+// file, each entry is preceded by a comment with the reason:
 //
 //	# why the meaning is the same
 //	file.rules.yml Rule: line before => line after
@@ -20,7 +20,7 @@ type equivalents struct {
 	seen map[string]bool // for each entry, whether its mutant has survived
 }
 
-// readEquivalents reads the entries for one rule file. The list may be missing.
+// readEquivalents reads the entries for the rule file named base. If path does not exist, the list is empty.
 func readEquivalents(path, base string) (*equivalents, error) {
 	e := &equivalents{path: path, seen: map[string]bool{}}
 	raw, err := os.ReadFile(path)
@@ -52,8 +52,7 @@ func readEquivalents(path, base string) (*equivalents, error) {
 	return e, nil
 }
 
-// survived records that no test killed a mutant, and reports whether it is
-// listed.
+// survived records that no test killed m, and reports whether m is listed as equivalent.
 func (e *equivalents) survived(m *mutant) bool {
 	_, ok := e.seen[m.key()]
 	if ok {
@@ -62,7 +61,7 @@ func (e *equivalents) survived(m *mutant) bool {
 	return ok
 }
 
-// stale returns the entries without a surviving mutant.
+// stale returns the entries that matched no surviving mutant.
 func (e *equivalents) stale() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.seen)), func(key string) bool { return e.seen[key] })
 }

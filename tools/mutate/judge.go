@@ -13,8 +13,7 @@ import (
 // score counts the mutants of a file by verdict.
 type score map[verdict]int
 
-// percent returns the percentage of mutants killed, without invalid and
-// equivalent ones.
+// percent returns the percentage of mutants that were killed, excluding invalid and equivalent mutants.
 func (s score) percent() float64 {
 	if s[killed]+s[survived] == 0 {
 		return 0
@@ -27,7 +26,8 @@ func (s score) String() string {
 		s[killed], s[killed]+s[survived], s.percent(), s[equivalent], s[invalid])
 }
 
-// judge tests all mutants of all files, and reports whether enough were killed.
+// judge tests the mutants of every file. It reports whether enough mutants were killed and the list of
+// equivalent mutants is up to date.
 func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, error) {
 	total := score{}
 	ok := true
@@ -53,7 +53,7 @@ func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, erro
 			total[v] += n
 		}
 		if o.only.String() != "" {
-			continue // not tested, so the entry may still be valid
+			continue // -only leaves mutants untested, so their entries may still be valid
 		}
 		for _, key := range listed.stale() {
 			ok = false
@@ -66,7 +66,7 @@ func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, erro
 	return ok && total.percent() >= o.want, nil
 }
 
-// trial tests all mutants of a file.
+// trial holds the state of testing all mutants of one rule file.
 type trial struct {
 	bench          *bench
 	listed         *equivalents
@@ -77,8 +77,8 @@ type trial struct {
 	tried int
 }
 
-// run starts several workers, each with its own directory. It returns the first error that
-// prevented a verdict.
+// run tests the mutants with several workers, each in a separate directory. It returns the first error that
+// prevented a mutant from being tested.
 func (t *trial) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -120,7 +120,7 @@ func (t *trial) work(ctx context.Context, queue <-chan *mutant, total int) error
 	return nil
 }
 
-// take counts a verdict and prints the mutant if it survived.
+// take records the verdict for a mutant and prints the mutant if it survived.
 func (t *trial) take(m *mutant, v verdict, total int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,37 +13,36 @@ const (
 	ident
 	duration
 	number
-	text   // a string in quotes
+	text   // a quoted string
 	symbol // an operator or a bracket
 )
 
-// words matches each kind of token with its own group, in the order above.
-// Names of recording rules contain colons, and durations have units.
+// words has one capture group per token kind, in the order of the constants above. It allows colons in
+// identifiers, for recording rule names, and recognises durations by their units.
 var words = regexp.MustCompile(`(#.*)|([a-zA-Z_:][\w:]*)|(\d[\d.]*[smhdwy][\dsmhdwy]*)|(\d[\d.]*(?:[eE][-+]?\d+)?)|` +
 	`("(?:\\.|[^\\"])*"|'(?:\\.|[^\\'])*'|` + "`[^`]*`" + `)|([=!<>]=|[=!]~|[-+*/%^=<>:@,(){}[\]])`)
 
-// token is a word of PromQL. Layout does not matter, because mutations only
-// need offsets.
+// token is a PromQL token. Whitespace is not kept, because mutations need only offsets.
 type token struct {
 	kind kind
 	text string
-	span // in the source
+	span // position in the rule file
 	bracket
 }
 
-// bracket is the innermost one around a token.
+// bracket describes the innermost bracket that encloses a token.
 type bracket struct {
-	in    byte   // 0, (, { or [
-	group string // the grouping word before it
+	in    byte   // the opening bracket, or 0 at the top level
+	group string // the grouping keyword before the bracket, if any
 }
 
-// is reports whether the token is that symbol.
+// is reports whether the token is the symbol s.
 func (t token) is(s string) bool { return t.kind == symbol && t.text == s }
 
-// grouping has the words that precede a list of labels.
+// grouping lists the PromQL keywords that precede a list of labels.
 var grouping = []string{"by", "without", "on", "ignoring", "group_left", "group_right"}
 
-// lex splits the expression at a span into tokens, without comments.
+// lex splits the part of src that expr covers into tokens and drops comments.
 func lex(src string, expr span) []token {
 	var all []token
 	open := []bracket{{}}

@@ -1,15 +1,13 @@
-// Command mutate measures how good the tests of alerting rules are. It changes one
-// thing in a rule file (a number, a comparison, a duration, a matcher, a label or
-// operator of an aggregation, a set operator, a severity) and runs promtool's unit
-// tests on the result. A mutant that no test fails on survives, and shows
-// what is not tested.
+// Command mutate measures how thoroughly the alerting rules are tested. It makes one change to a rule file (a
+// number, a comparison, a duration, a matcher, a label or operator of an aggregation, a set operator or a
+// severity) and runs promtool's unit tests against the resulting mutant. If no test fails, the mutant
+// survives, which reveals a gap in the tests.
 //
 //	mutate rules/*.rules.yml
 //
-// The tests are those files in the directory tests next to the rules that load
-// the rule file. Mutants that mean the same as the original are listed in
-// tests/equivalent.txt, each with a reason. The exit code is 1 if too few mutants
-// are killed or if that list is not up to date.
+// It runs every file that loads the rule file and is in the tests directory next to it. Mutants that behave
+// the same as the original are listed in tests/equivalent.txt, each with a reason. The exit code is 1 if too
+// few mutants are killed or if that list is out of date.
 package main
 
 import (
@@ -31,8 +29,8 @@ type options struct {
 	promtool string
 	want     float64 // minimum percentage of mutants killed
 	workers  int
-	only     *regexp.Regexp // names of rules
-	quick    bool           // skip tests that do not name a rule
+	only     *regexp.Regexp // mutate only rules whose names match
+	quick    bool           // skip tests that query alerts without naming them
 	files    []string
 }
 
@@ -43,7 +41,7 @@ func main() {
 	os.Exit(code)
 }
 
-// run is the whole program.
+// run executes the command and returns its exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o, err := parse(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
@@ -95,8 +93,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, nil
 }
 
-// pinned returns the path of the promtool version that this repository uses.
-// Building it takes minutes the first time.
+// pinned returns the path of the promtool version that this repository pins. The first call builds promtool,
+// which takes minutes.
 func pinned(ctx context.Context, stderr io.Writer) (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {

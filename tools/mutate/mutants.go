@@ -14,8 +14,8 @@ import (
 type mutant struct {
 	of   *source
 	rule *rule
-	at   span   // what is replaced
-	by   string // what replaces it
+	at   span   // position of the text to replace
+	by   string // the replacement text
 }
 
 // text returns the mutated file.
@@ -23,8 +23,8 @@ func (m *mutant) text() string {
 	return m.of.text[:m.at.from] + m.by + m.of.text[m.at.to:]
 }
 
-// key identifies the mutant in the list of equivalents, by its line before and
-// after the change. Line numbers would shift with every edit.
+// key identifies the mutant in equivalent.txt by the rule name and the text of the line before and after the
+// change. It avoids line numbers, which would shift with every edit.
 func (m *mutant) key() string {
 	left := m.of.text[:m.at.from]
 	left = left[strings.LastIndexByte(left, '\n')+1:]
@@ -69,7 +69,7 @@ func mutants(s *source) []*mutant {
 
 var severities = map[string]string{"critical": "warning", "warning": "info", "info": "warning", "none": "info"}
 
-// swaps has words that replace each other anywhere.
+// swaps maps PromQL keywords and function names to their replacements.
 var swaps = map[string][]string{
 	"and": {"or", "unless"}, "or": {"and"}, "unless": {"and"},
 	"max": {"min"}, "min": {"max"}, "sum": {"max"}, "avg": {"max"}, "count": {"sum"},
@@ -78,7 +78,7 @@ var swaps = map[string][]string{
 	"clamp_min": {"clamp_max"}, "clamp_max": {"clamp_min"},
 }
 
-// operators has the replacements for operators outside matchers.
+// operators maps each binary operator outside a label matcher to its replacements.
 var operators = map[string][]string{
 	">": {">=", "<"}, ">=": {">", "<"}, "<": {"<=", ">"}, "<=": {"<", ">"}, "==": {"!="}, "!=": {"=="},
 	"+": {"-"}, "-": {"+"}, "*": {"/"}, "/": {"*"},
@@ -86,7 +86,7 @@ var operators = map[string][]string{
 
 var matchers = map[string]string{"=": "!=", "!=": "=", "=~": "!~", "!~": "=~"}
 
-// mutate adds all mutations of one token.
+// mutate calls add for every mutation of tokens[k].
 func mutate(tokens []token, k int, add func(span, ...string)) {
 	switch t := tokens[k]; {
 	case t.in == '{':
@@ -107,8 +107,8 @@ func mutate(tokens []token, k int, add func(span, ...string)) {
 	}
 }
 
-// dropMatcher removes the matcher with the operator k, and each alternative of
-// a regular expression in turn.
+// dropMatcher adds a mutation that removes the label matcher whose operator is tokens[k]. For a regular
+// expression, it also adds mutations that each remove one alternative.
 func dropMatcher(tokens []token, k int, add func(span, ...string)) {
 	if k == 0 || k+2 >= len(tokens) {
 		return
@@ -132,7 +132,7 @@ func dropMatcher(tokens []token, k int, add func(span, ...string)) {
 	}
 }
 
-// dropLabel removes the label k from its list.
+// dropLabel adds a mutation that removes the label tokens[k] from its label list.
 func dropLabel(tokens []token, k int, add func(span, ...string)) {
 	at := tokens[k].span
 	switch before, after := tokens[k-1], tokens[k+1]; {
@@ -144,8 +144,8 @@ func dropLabel(tokens []token, k int, add func(span, ...string)) {
 	add(at, "")
 }
 
-// numbers returns a small whole number plus and minus one, and any other number
-// plus and minus a tenth.
+// numbers returns the replacements for a number: the value plus and minus one for an integer up to 10, and
+// plus and minus 10% otherwise.
 func numbers(s string) []string {
 	v, err := strconv.ParseFloat(s, 64)
 	if err != nil {
@@ -158,7 +158,7 @@ func numbers(s string) []string {
 	return []string{format(v * 0.9), format(v * 1.1)}
 }
 
-// durations returns half and twice the duration, in seconds.
+// durations returns the replacements for a duration: half and twice its value, in seconds.
 func durations(s string) []string {
 	d, err := model.ParseDuration(s)
 	if err != nil || d == 0 {

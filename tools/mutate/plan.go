@@ -9,44 +9,44 @@ import (
 
 // plan describes how to test the mutants of a rule.
 type plan struct {
-	// needed are the rules to evaluate: those that depend on the rule, and
-	// everything that these depend on. Others would only cost time.
+	// needed is the set of rules to evaluate: the mutated rule, the rules that depend on it, and all their
+	// dependencies. Evaluating other rules would only waste time.
 	needed map[*rule]bool
 
 	mu    sync.Mutex // guards the fields below
 	steps []*step
 }
 
-// step is one call of promtool, with some of the tests in a file.
+// step is one promtool invocation, which runs a subset of the tests in one file.
 type step struct {
 	file    string
-	pattern string // matches the names of tests
+	pattern string // regular expression for the test names
 
 	mu     sync.Mutex // guards the fields below
 	proven bool       // the tests are known to pass without a mutation
-	whole  bool       // the tests need all rules, not just those in needed
+	whole  bool       // the tests need all rules, not just plan.needed
 }
 
-// anyAlert matches a query for alerts that does not name them.
+// anyAlert matches any selector on the ALERTS metric.
 var anyAlert = regexp.MustCompile(`ALERTS\{[^}]*\}`)
 
-// Kinds of tests. The first ones are the most likely to kill a mutant, and the
-// fastest.
+// These constants classify tests by how they refer to the mutated rule. Earlier kinds are faster and more
+// likely to kill a mutant.
 const (
-	byRule  = iota // name the rule
-	byUser         // name a rule that depends on it
-	byAlert        // query alerts without naming them
+	byRule  = iota // the test names the rule
+	byUser         // the test names a rule that depends on it
+	byAlert        // the test queries alerts without naming them
 	tiers
 )
 
-// plan lists the tests that may kill a mutant of the rule.
+// plan returns the plan for r, which lists the tests that might kill one of its mutants.
 func (b *bench) plan(r *rule) *plan {
 	users := b.source.users(r)
 	p := &plan{needed: map[*rule]bool{}}
 	for _, u := range users {
 		b.source.need(u, p.needed)
 	}
-	// A mutant may lack a matcher, or have a different one.
+	// A mutant may drop or change a matcher, so include every rule that the query names, whatever its labels.
 	for _, other := range b.source.rules {
 		if reads(r.query, &rule{name: other.name}) {
 			b.source.need(other, p.needed)
@@ -85,15 +85,15 @@ func (g testGroup) tier(r *rule, users []*rule) int {
 	return tiers
 }
 
-// order returns the steps in the currently best order.
+// order returns a copy of the steps, with those that most recently killed a mutant first.
 func (p *plan) order() []*step {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.steps)
 }
 
-// killer moves a step to the front, because the next mutant of the rule is
-// likely to be similar.
+// killer moves a step that has just killed a mutant to the front, because the rule's next mutant is likely to
+// be similar.
 func (p *plan) killer(s *step) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -102,8 +102,8 @@ func (p *plan) killer(s *step) {
 	p.steps[0] = s
 }
 
-// reads reports whether a text contains the name of a rule as a whole word,
-// with no matchers that exclude the labels that the rule records.
+// reads reports whether text refers to r: it contains the rule's name as a whole word, without matchers that
+// exclude the labels that the rule records.
 func reads(text string, r *rule) bool {
 	for {
 		i := strings.Index(text, r.name)
@@ -120,15 +120,14 @@ func reads(text string, r *rule) bool {
 
 var nameByte = regexp.MustCompile(`[\w:]`)
 
-// inName reports whether there is a byte at i that may be part of a name.
+// inName reports whether s[i] exists and is a valid character in a metric name.
 func inName(s string, i int) bool {
 	return i >= 0 && i < len(s) && nameByte.MatchString(s[i:i+1])
 }
 
 var equals = regexp.MustCompile(`(\w+)="([^"]*)"`)
 
-// excluded reports whether a text starts with matchers that exclude what the
-// rule records.
+// excluded reports whether text starts with label matchers that exclude the series recorded by r.
 func (r *rule) excluded(text string) bool {
 	inner, _, ok := strings.Cut(text, "}")
 	if !ok || !strings.HasPrefix(inner, "{") {
@@ -142,10 +141,10 @@ func (r *rule) excluded(text string) bool {
 	return false
 }
 
-// users returns a rule and all rules that depend on it.
+// users returns the given rule and all rules that depend on it, directly or indirectly.
 func (s *source) users(of *rule) []*rule {
 	all := []*rule{of}
-	for i := 0; i < len(all); i++ { // all grows meanwhile
+	for i := 0; i < len(all); i++ { // the slice grows during the loop
 		for _, r := range s.rules {
 			if !slices.Contains(all, r) && reads(r.query, all[i]) {
 				all = append(all, r)
@@ -155,8 +154,8 @@ func (s *source) users(of *rule) []*rule {
 	return all
 }
 
-// need adds a rule and everything it depends on. Alerts with the same name stay
-// together, because tests refer to the name.
+// need adds a rule and all its dependencies to needed. Alerts with the same name are added together, because
+// tests refer to alerts by name.
 func (s *source) need(of *rule, needed map[*rule]bool) {
 	if needed[of] {
 		return

@@ -10,30 +10,30 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// source is the text of a rule file.
+// source is a rule file, with its text and the rules found in it.
 type source struct {
 	path  string
 	text  string
 	rules []*rule
 }
 
-// rule has the positions of the parts of a rule that are mutated.
+// rule is an alerting or recording rule, with the positions of the parts that can be mutated.
 type rule struct {
 	name, query string
-	labels      map[string]string // labels of the recorded series: several rules may share a name
-	expr        span              // of the query
-	wait, keep  span              // for, keep_firing_for; empty if missing
+	labels      map[string]string // distinguish recording rules with the same name; nil for alerts
+	expr        span              // position of the query
+	wait, keep  span              // positions of the for and keep_firing_for values; empty if absent
 	severity    span
-	first, end  int // first line, counted from 1, and the line after the last
+	first, end  int // 1-based line numbers; end is exclusive
 }
 
-// span is a range of offsets.
+// span is a half-open range of byte offsets.
 type span struct{ from, to int }
 
 func (s span) of(text string) string { return text[s.from:s.to] }
 
-// read finds the rules of a file. It uses the positions from the YAML parser
-// and the original text, because mutants must differ in one word only.
+// read parses a rule file and locates its rules. It keeps the original text and the positions from the YAML
+// parser, because a mutant must differ from the original in only one token.
 func read(path string) (*source, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -62,8 +62,8 @@ func read(path string) (*source, error) {
 	return s, nil
 }
 
-// only returns a version of the text, possibly mutated, with only some of the
-// rules. Line numbers do not change.
+// only returns text, which is the original file or a mutant, with every rule that is not in needed blanked
+// out. Line numbers are preserved.
 func (s *source) only(text string, needed map[*rule]bool) string {
 	lines := strings.Split(text, "\n")
 	for _, r := range s.rules {
@@ -76,7 +76,7 @@ func (s *source) only(text string, needed map[*rule]bool) string {
 
 func (s *source) base() string { return filepath.Base(s.path) }
 
-// line returns the line number of an offset, counted from 1.
+// line returns the 1-based line number of a byte offset.
 func (s *source) line(at int) int { return 1 + strings.Count(s.text[:at], "\n") }
 
 func lineStarts(text string) []int {
@@ -89,7 +89,7 @@ func lineStarts(text string) []int {
 	return starts
 }
 
-// locate finds the parts of a rule.
+// locate returns the rule in the YAML node r, with the positions of its parts in text.
 func locate(text string, lines []int, r *yaml.Node) (*rule, error) {
 	var parts struct {
 		Alert, Record, Expr yaml.Node
@@ -117,7 +117,7 @@ func locate(text string, lines []int, r *yaml.Node) (*rule, error) {
 	return out, nil
 }
 
-// scalar returns the position of a plain word; an empty span if it is missing.
+// scalar returns the position of a single-word YAML value, or an empty span if the value is absent.
 func scalar(lines []int, n yaml.Node) span {
 	if n.IsZero() {
 		return span{}
@@ -129,8 +129,9 @@ func scalar(lines []int, n yaml.Node) span {
 	return span{from, from + len(n.Value)}
 }
 
-// block returns the position of a scalar of any style: the rest of its line, or
-// of the line below, and all lines indented deeper than its key.
+// block returns the position of a YAML scalar of any style. The scalar starts on the line of its key, or on
+// the next line if it is a block scalar, and includes all following lines that are indented more than the
+// key.
 func block(text string, lines []int, n *yaml.Node, column int) span {
 	from := lines[n.Line-1] + n.Column - 1
 	if n.Style == yaml.FoldedStyle || n.Style == yaml.LiteralStyle {
@@ -147,8 +148,8 @@ func block(text string, lines []int, n *yaml.Node, column int) span {
 	return out
 }
 
-// outdented returns the index of the first line from i on that has text and
-// fewer spaces before it.
+// outdented returns the index of the first non-blank line, starting at index i, that is indented by fewer
+// than the given number of spaces.
 func outdented(text string, lines []int, i, spaces int) int {
 	for ; i < len(lines); i++ {
 		rest := text[lines[i]:]

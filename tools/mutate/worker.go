@@ -15,7 +15,7 @@ const (
 	invalid    verdict = iota // Prometheus cannot load the rules
 	killed                    // a test failed
 	survived                  // no test failed
-	equivalent                // no test failed, and none can
+	equivalent                // the mutant behaves like the original, so no test can fail
 )
 
 // worker tests mutants in its own directory.
@@ -26,7 +26,7 @@ type worker struct {
 
 func (w *worker) rules() string { return filepath.Join(w.dir, w.source.base()) }
 
-// try runs the tests on a mutant until one fails.
+// try runs the tests against a mutant, stopping at the first failure, and returns the verdict.
 func (w *worker) try(ctx context.Context, m *mutant) (verdict, error) {
 	p := w.plans[m.rule]
 	if ok, err := w.passes(ctx, w.source.only(m.text(), p.needed), "check", "rules", "--lint=none", w.rules()); !ok {
@@ -52,8 +52,8 @@ func (w *worker) try(ctx context.Context, m *mutant) (verdict, error) {
 	return survived, nil
 }
 
-// prove finds out which rules the failed tests need: without a mutation, they
-// must pass with the needed rules only, or else with all rules.
+// prove checks that the tests of a failed step pass without a mutation. It first tries them with only the
+// rules in p.needed. If that fails, it marks the step as needing all rules and tries again.
 func (w *worker) prove(ctx context.Context, p *plan, s *step) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,8 +79,7 @@ func (s *step) needsAll() bool {
 	return s.whole
 }
 
-// step runs some tests on a version of the rules, with all rules or only the
-// needed ones.
+// step runs the tests of s against the rules in text. Unless whole is true, it loads only the rules in p.needed.
 func (w *worker) step(ctx context.Context, text string, p *plan, s *step, whole bool) (verdict, error) {
 	if !whole {
 		text = w.source.only(text, p.needed)
@@ -91,8 +90,8 @@ func (w *worker) step(ctx context.Context, text string, p *plan, s *step, whole 
 	return survived, nil
 }
 
-// passes writes a version of the rules, and reports whether promtool finds no problem. An
-// error means that it could not run.
+// passes writes rules to the worker's rule file, runs promtool with args and reports whether promtool
+// succeeded. An error means that promtool could not be run.
 func (w *worker) passes(ctx context.Context, rules string, args ...string) (bool, error) {
 	if err := os.WriteFile(w.rules(), []byte(rules), 0o644); err != nil {
 		return false, err
