@@ -27,13 +27,14 @@ func prepare(ctx context.Context, c *etcdtest.Cluster) error {
 	return err
 }
 
-// Every contender uses as many connections, and calls at a time.
+// Every load generator uses the same number of connections and concurrent requests.
 const (
 	connections = 10
 	clients     = 100
 )
 
-// certificates returns the flags that all tools of etcd have, and ours.
+// certificates returns the TLS flags for the cluster, or nil if it does not use TLS. etcd's tools and
+// etcd-monitor accept the same flags.
 func certificates(c *etcdtest.Cluster) []string {
 	if c.CA() == nil {
 		return nil
@@ -41,8 +42,7 @@ func certificates(c *etcdtest.Cluster) []string {
 	return []string{"--cacert=" + c.CA().File, "--cert=" + c.ClientCert().CertFile, "--key=" + c.ClientCert().KeyFile}
 }
 
-// etcdBenchmark runs etcd's benchmark. The CPU time includes its startup, which
-// is short.
+// etcdBenchmark runs etcd's benchmark tool. The measured CPU time includes the tool's brief startup.
 func etcdBenchmark(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error) {
 	args := append(certificates(c), "--endpoints="+hosts(c.Endpoints()), fmt.Sprint("--conns=", connections), fmt.Sprint("--clients=", clients))
 	total := "--total=" + strconv.Itoa(o.ops)
@@ -75,7 +75,7 @@ func etcdBenchmark(ctx context.Context, o options, load string, c *etcdtest.Clus
 	return measured{client: perOp(cpu, o.ops), rate: rate}, nil
 }
 
-// etcdMonitor runs our benchmark. It reports the CPU time of the measurement only.
+// etcdMonitor runs etcd-monitor benchmark. The CPU time covers only the measurement phase.
 func etcdMonitor(ctx context.Context, o options, engine, load string, c *etcdtest.Cluster) (measured, error) {
 	args := []string{"benchmark", "write"}
 	switch load {
@@ -103,7 +103,7 @@ func etcdMonitor(ctx context.Context, o options, engine, load string, c *etcdtes
 	return measured{client: perOp(cpu, o.ops), rate: r.Throughput}, nil
 }
 
-// serverCPU returns the CPU time that all members have used since their start.
+// serverCPU returns the total CPU time that the members have used since they started.
 func serverCPU(c *etcdtest.Cluster) (sum time.Duration, err error) {
 	for _, m := range c.Members() {
 		u, err := etcdtest.UsageOf(m.PID())
@@ -119,7 +119,7 @@ func perOp(cpu time.Duration, ops int) float64 {
 	return float64(cpu.Nanoseconds()) / 1e3 / float64(ops)
 }
 
-// hosts returns endpoints in the format of etcd's benchmark, without http://.
+// hosts joins the endpoints with commas and strips their URL schemes, as etcd's benchmark tool expects.
 func hosts(endpoints []string) string {
 	return strings.NewReplacer("http://", "", "https://", "").Replace(strings.Join(endpoints, ","))
 }

@@ -24,22 +24,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// The floor is the least code that sends the same bytes: a goroutine per connection
-// that counts responses and writes as many new requests. It checks nothing, measures no
-// latency, and works with nothing but a healthy etcd.
+// The floor is a minimal client that sends the same bytes as the other load generators, and so gives a lower
+// bound on their cost. It runs one goroutine per connection, which sends a new request for each response. It
+// validates nothing, does not measure latency and works only against a healthy etcd.
 
-// floorCommand is the first argument of the process that runs the floor.
+// floorCommand is the first command-line argument that makes this program run as the floor client.
 const floorCommand = "floor"
 
-// order is what the process gets as its second argument.
+// order describes the load to generate. The floor process receives it as JSON in its second argument.
 type order struct {
 	Load, Endpoint string
 	Ops            int
-	Cert, Key      string // of the client; empty without TLS
+	Cert, Key      string // client certificate and key files; empty without TLS
 }
 
-// floor runs the floor in a process of its own, because only the CPU time of whole
-// processes can be measured.
+// floor runs the floor client in a separate process, because CPU time can be measured only for a whole process.
 func floor(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error) {
 	text, err := json.Marshal(order{load, c.Endpoints()[0], o.ops, c.ClientCert().CertFile, c.ClientCert().KeyFile})
 	if err != nil {
@@ -60,7 +59,8 @@ func floor(ctx context.Context, o options, load string, c *etcdtest.Cluster) (me
 	return m, err
 }
 
-// runFloor is that process.
+// runFloor is the entry point of the floor process. It generates the load that the JSON in text describes,
+// then prints the CPU time per operation and the throughput.
 func runFloor(text string) error {
 	var o order
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
@@ -95,15 +95,15 @@ func runFloor(text string) error {
 	return err
 }
 
-// stream is a connection with its requests.
+// stream is an HTTP/2 connection of the floor client, with the state of its requests.
 type stream struct {
-	left         *atomic.Int64 // operations to start, shared by all connections
+	left         *atomic.Int64 // operations that remain to be started, shared by all connections
 	conn         net.Conn
 	in, out      []byte
-	next         uint32 // stream ID
-	first, block []byte // headers of the first request, and of all others
+	next         uint32 // ID of the next HTTP/2 stream
+	first, block []byte // HPACK-encoded headers of the first request and of later requests
 	message      []byte
-	number       []byte // part of message that differs in each write
+	number       []byte // the slice of message that makes each put's key unique
 	flying       int
 }
 
@@ -118,7 +118,7 @@ func dial(o order, index int, left *atomic.Int64) (*stream, error) {
 		if err != nil {
 			return nil, err
 		}
-		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}, NextProtos: []string{http2.NextProtoTLS}}) // This program started the member.
+		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}, NextProtos: []string{http2.NextProtoTLS}}) // No verification is needed: this program started the member.
 	}
 	s := &stream{left: left, conn: conn, in: make([]byte, 0, 64<<10), next: 1}
 	var request proto.Message = &pb.RangeRequest{Key: []byte(readKey), Serializable: o.Load == "serializable read"}
@@ -155,7 +155,7 @@ func dial(o order, index int, left *atomic.Int64) (*stream, error) {
 	}
 	s.out = append(s.out, http2.ClientPreface...)
 	s.frame(http2.FrameSettings, 0, 0, nil)
-	s.frame(http2.FrameWindowUpdate, 0, 0, []byte{0x7f, 0, 0, 0}) // for all responses
+	s.frame(http2.FrameWindowUpdate, 0, 0, []byte{0x7f, 0, 0, 0}) // a flow-control window large enough for all responses
 	_, err = conn.Write(s.out)
 	s.out = s.out[:0]
 	return s, err
@@ -167,7 +167,7 @@ func (s *stream) frame(t http2.FrameType, flags http2.Flags, id uint32, payload 
 	s.out = append(binary.BigEndian.AppendUint32(s.out, id), payload...)
 }
 
-// start adds the next request, if any are left.
+// start queues the next request, if any operations remain.
 func (s *stream) start() {
 	n := s.left.Add(-1)
 	if n < 0 {
@@ -209,7 +209,7 @@ func (s *stream) run() error {
 	return s.conn.Close()
 }
 
-// consume handles the whole frames that have arrived.
+// consume processes all complete frames in the read buffer.
 func (s *stream) consume() error {
 	const head = 9
 	p := s.in

@@ -1,8 +1,7 @@
-// Command benchcompare compares the CPU usage and throughput of load generators:
-// etcd's own benchmark, that of etcd-monitor with its lean engine and with grpc-go, and
-// the least code that sends the same bytes. They load the same members in turn, for
-// several rounds. It prints ratios, because the absolute figures depend on the machine
-// and its other load.
+// Command benchcompare compares the CPU usage and throughput of four load generators: etcd's own benchmark
+// tool, etcd-monitor's benchmark with the h2 engine and with grpc-go, and a minimal client that sends the
+// same bytes. They run in turn against the same members, for several rounds. The command prints ratios,
+// because the absolute figures depend on the machine and on what else it is running.
 package main
 
 import (
@@ -21,9 +20,9 @@ import (
 )
 
 type options struct {
-	ours, theirs string // paths
+	ours, theirs string // paths of etcd-monitor and etcd's benchmark tool
 	members      int
-	tls          bool // with client certificates
+	tls          bool // use TLS with client certificates
 	rounds, ops  int
 	dir          string
 }
@@ -55,19 +54,19 @@ func main() {
 	}
 }
 
-// measured is a run of one program.
+// measured is the result of one run of one load generator.
 type measured struct {
-	client, server float64 // CPU of the client and of all members, microseconds per operation
+	client, server float64 // CPU time of the client and of all members, in microseconds per operation
 	rate           float64 // operations per second
 }
 
-// contender is a program under comparison.
+// contender is one of the load generators being compared.
 type contender struct {
 	name string
 	run  func(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error)
 }
 
-// loads are the kinds of load that all contenders support.
+// loads lists the workloads that every load generator supports.
 var loads = []string{"put", "linearizable read", "serializable read"}
 
 func run(ctx context.Context, o options, out io.Writer) error {
@@ -103,12 +102,13 @@ func run(ctx context.Context, o options, out io.Writer) error {
 	return write(out, contenders, results)
 }
 
-// compare returns the runs of each program by load and name.
+// compare runs every load generator with every workload, and returns one result per round under the key
+// "workload/name".
 func compare(ctx context.Context, o options, c *etcdtest.Cluster, contenders []contender) (map[string][]measured, error) {
 	results := map[string][]measured{}
 	for round := range o.rounds {
 		for _, load := range loads {
-			for i := range contenders { // each round starts with another one
+			for i := range contenders { // each round starts with a different load generator
 				program := contenders[(i+round)%len(contenders)]
 				before, err := serverCPU(c)
 				if err != nil {

@@ -1,7 +1,7 @@
-// Command demo implements make demo, which runs the whole system on this machine: an etcd
-// cluster, the exporter, Prometheus with the bundled rules, Alertmanager, which sends its
-// alerts to the exporter's log, a Pushgateway with the results of a benchmark, and a menu
-// for breaking the cluster.
+// Command demo implements make demo, which runs the whole system on this machine: an etcd cluster, the
+// exporter, Prometheus with the bundled rules, Alertmanager, and a Pushgateway with the results of a
+// benchmark. Alertmanager sends its alerts to the exporter's log. An interactive menu lets the user inject
+// faults into the cluster.
 package main
 
 import (
@@ -25,10 +25,10 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// options has the paths of the programs and their listen addresses.
+// options holds the paths of the programs and their listen addresses.
 type options struct {
-	root                                              string // of the repository
-	exporter, prometheus, alertmanager, pushgateway   string // programs
+	root                                              string // root directory of the repository
+	exporter, prometheus, alertmanager, pushgateway   string // paths of the executables
 	exporterAddr, prometheusAddr, alertAddr, pushAddr string
 	fast                                              bool
 }
@@ -61,7 +61,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, nil
 }
 
-// run is the whole program. It shuts down gracefully when ctx or stdin ends.
+// run executes the command and returns its exit code. It shuts down gracefully when ctx is cancelled or stdin
+// is closed.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	o, err := parse(args, stderr)
 	switch {

@@ -12,7 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
-// menu executes commands from stdin until it ends.
+// menu executes commands from stdin until the input ends, the user quits, ctx is cancelled or one of the
+// programs exits.
 func (s *system) menu(ctx context.Context, stdin io.Reader) error {
 	s.guide()
 	lines := make(chan string)
@@ -81,7 +82,7 @@ Alerts appear below in the exporter's log once Alertmanager has sent them.
   quit               stop everything and delete all data (same as Ctrl-C)`)
 }
 
-// do executes a command.
+// do executes one menu command. An empty line continues the tour, if it is in progress.
 func (s *system) do(ctx context.Context, words []string) error {
 	if len(words) == 0 {
 		if s.at > 0 && s.at < len(tour) {
@@ -138,7 +139,7 @@ func (s *system) do(ctx context.Context, words []string) error {
 
 // members prints all members and their state.
 func (s *system) members(ctx context.Context) {
-	leader, _ := s.cluster.Leader(ctx) // -1 if there is none
+	leader, _ := s.cluster.Leader(ctx) // -1 if there is no leader
 	for i, m := range s.cluster.Members() {
 		state := "stopped"
 		switch {

@@ -26,7 +26,7 @@ type system struct {
 	cluster *etcdtest.Cluster
 	stdout  io.Writer
 	running []*local.Process
-	at      int // next stop of the tour
+	at      int // index of the next tour step
 }
 
 // stop stops the programs in reverse order.
@@ -132,7 +132,7 @@ func (s *system) configure() error {
 
 var waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for): )([0-9a-z]+)$`)
 
-// faster shortens the waiting times of alerting rules to a twelfth.
+// faster divides the for and keep_firing_for durations of alerting rules by 12, with a minimum of 10 seconds.
 func faster(rules string) string {
 	return waiting.ReplaceAllStringFunc(rules, func(line string) string {
 		m := waiting.FindStringSubmatch(line)

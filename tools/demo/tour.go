@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
-// stop is one stop of the tour: an action and its explanation.
+// stop is one step of the guided tour: an action and its explanation.
 type stop struct {
-	do  func(context.Context, *system) error // nil for nothing
+	do  func(context.Context, *system) error // nil if the step has no action
 	say string
 }
 
-// tour shows in about ten minutes what etcd-monitor does. %s is the address of the
-// exporter.
+// tour lists the steps of a guided tour of etcd-monitor, which takes about ten minutes. In the explanations,
+// %s is replaced with the exporter's URL.
 var tour = []stop{
 	{nil, `1 of 7: a healthy cluster. Open %s/ and click on "demo".`},
 	{
@@ -54,7 +54,7 @@ That concludes the tour. Try the other commands: for example, "split" cuts all m
 	},
 }
 
-// next continues the tour with its next stop.
+// next runs the next step of the tour.
 func (s *system) next(ctx context.Context) error {
 	t := tour[s.at]
 	if t.do != nil {
@@ -70,7 +70,7 @@ func (s *system) next(ctx context.Context) error {
 	return nil
 }
 
-// ctl runs a command of etcd-monitor ctl.
+// ctl runs an etcd-monitor ctl subcommand against the demo cluster.
 func (s *system) ctl(ctx context.Context, args ...string) error {
 	return s.command(ctx, append([]string{"ctl", "--endpoints=" + s.endpoints()}, args...)...)
 }
@@ -79,7 +79,7 @@ func (s *system) measure(ctx context.Context) error {
 	return s.command(ctx, "benchmark", "mixed", "--duration=10s", "--endpoints="+s.endpoints())
 }
 
-// command runs the program, prints the command line and what it outputs.
+// command runs etcd-monitor with args and prints the command line and its output.
 func (s *system) command(ctx context.Context, args ...string) error {
 	fmt.Fprintf(s.stdout, "\n$ etcd-monitor %s\n", strings.Join(args, " "))
 	cmd := exec.CommandContext(ctx, s.o.exporter, args...)

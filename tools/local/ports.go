@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
-// MemberPort returns the wanted port if it is free. Otherwise it prints a note and returns
-// 0, which means any port. free returns an error if an address is in use.
+// MemberPort returns want if that port is free. Otherwise it prints a note and returns 0, which means any
+// free port. The free function must return an error if an address is in use.
 func MemberPort(want int, free func(addr string) error, stdout io.Writer) (int, error) {
 	if want == 0 {
 		return 0, nil
@@ -25,8 +25,8 @@ func MemberPort(want int, free func(addr string) error, stdout io.Writer) (int, 
 	return 0, nil
 }
 
-// Addr returns the wanted address if it is free. Otherwise it prints a note and returns an
-// address with a free port. what is the name of the program, for messages.
+// Addr returns want if that address is free. Otherwise it prints a note and returns an address with the same
+// host and a free port. The what argument names the program in messages.
 func Addr(what, want string, free func(addr string) error, stdout io.Writer) (string, error) {
 	host, port, err := SplitAddr(want)
 	if err != nil {
@@ -60,7 +60,7 @@ func Addr(what, want string, free func(addr string) error, stdout io.Writer) (st
 	return "", fmt.Errorf("find a port for %s on %q: %w", what, host, taken)
 }
 
-// Free returns an error if we cannot listen on an address.
+// Free returns an error if addr is in use or cannot be listened on.
 func Free(addr string) error {
 	ln, err := net.Listen("tcp", addr)
 	if err != nil {
@@ -70,15 +70,15 @@ func Free(addr string) error {
 		return err
 	}
 
-	// Some systems let two programs listen on the same port with different addresses. The
-	// second one would not receive connections to localhost.
+	// Some systems let two programs listen on the same port with different addresses. The second program
+	// would then not receive connections to localhost.
 	if conn, err := net.DialTimeout("tcp", reachable(addr), time.Second); err == nil {
 		return errors.Join(errors.New("the address is in use"), conn.Close())
 	}
 	return nil
 }
 
-// reachable returns an address for connecting to a listener on addr.
+// reachable returns the address to dial for a listener on addr. It replaces an empty or wildcard host with localhost.
 func reachable(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
@@ -87,10 +87,10 @@ func reachable(addr string) string {
 	return addr
 }
 
-// URL returns the URL for a browser on this machine.
+// URL returns the URL at which a browser on this machine can reach the given listen address.
 func URL(listen string) string { return "http://" + reachable(listen) }
 
-// ParsePort parses a port number.
+// ParsePort parses a decimal port number between 0 and 65535.
 func ParsePort(s string) (int, error) {
 	port, err := strconv.ParseUint(s, 10, 16)
 	if err != nil {
@@ -99,7 +99,7 @@ func ParsePort(s string) (int, error) {
 	return int(port), nil
 }
 
-// SplitAddr parses [host]:port.
+// SplitAddr splits an address of the form [host]:port into its host and numeric port.
 func SplitAddr(addr string) (host string, port int, err error) {
 	host, s, err := net.SplitHostPort(addr)
 	if err != nil {

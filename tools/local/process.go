@@ -21,16 +21,16 @@ const (
 	stopLimit    = 10 * time.Second
 )
 
-// Process is a program that ends with this process.
+// Process is a child process that is terminated when the current process exits.
 type Process struct {
 	name string
 	cmd  *exec.Cmd
 	stop context.CancelFunc
-	done chan struct{} // closed when it has ended
+	done chan struct{} // closed when the process has exited
 }
 
-// Start starts a program and sends its output to output. name is used in messages. The
-// program gets our environment, except for variables that configure a cluster.
+// Start starts a program and writes its stdout and stderr to output. The name argument identifies the program
+// in messages. The program inherits the environment, except for the variables that [Environ] removes.
 func Start(name, binary string, args []string, output io.Writer) (*Process, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	cmd := exec.CommandContext(ctx, binary, args...)
@@ -44,7 +44,7 @@ func Start(name, binary string, args []string, output io.Writer) (*Process, erro
 	}
 	p := &Process{name: name, cmd: cmd, stop: stop, done: make(chan struct{})}
 	go func() {
-		_ = cmd.Wait() // how it ended is in cmd.ProcessState
+		_ = cmd.Wait() // the exit status is in cmd.ProcessState
 		close(p.done)
 	}()
 	return p, nil
@@ -53,17 +53,17 @@ func Start(name, binary string, args []string, output io.Writer) (*Process, erro
 // PID returns the process ID.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// Done returns a channel that is closed when the program has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Environ removes the variables that would make an exporter use another cluster.
+// Environ removes the environment variables that could point an exporter at another cluster.
 func Environ(all []string) []string {
 	return slices.DeleteFunc(all, func(kv string) bool {
 		return strings.HasPrefix(kv, "ETCDCTL_") || strings.HasPrefix(kv, "ETCD_MONITOR_")
 	})
 }
 
-// AwaitReady waits until url returns 200.
+// AwaitReady polls url until it returns HTTP 200. It returns an error if the process exits or ctx is done first.
 func (p *Process) AwaitReady(ctx context.Context, url string) error {
 	tick := time.Tick(pollInterval)
 	for {
@@ -99,13 +99,12 @@ func ready(ctx context.Context, url string) error {
 	return nil
 }
 
-// Ended returns the error for a program that ended unexpectedly.
+// Ended returns an error that says the process exited unexpectedly, including its exit status.
 func (p *Process) Ended() error {
 	return fmt.Errorf("%s exited unexpectedly (%v)", p.name, p.cmd.ProcessState)
 }
 
-// Stop terminates the program gracefully, kills it if that takes too long, and waits until
-// it has ended.
+// Stop sends SIGTERM to the process, kills it if it does not exit in time, and waits until it has exited.
 func (p *Process) Stop() {
 	p.stop()
 	<-p.done

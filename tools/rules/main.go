@@ -1,5 +1,5 @@
-// Command rules puts the bundled rule files together from the files of their subjects. It runs in the
-// root of the repository.
+// Command rules generates the bundled rule files by concatenating their per-topic source files. It must be
+// run from the root of the repository.
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// subjectsOf maps each generated file in rules/ to the directory of its subjects.
+// subjectsOf maps each generated file in rules/ to the directory that contains its source files.
 var subjectsOf = map[string]string{
 	"etcd-monitor.rules.yml": "exporter",
 	"etcd-native.rules.yml":  "native",
@@ -40,7 +40,7 @@ func generate(root string) error {
 	return nil
 }
 
-// assemble returns one rule file with the groups of all subjects in a directory.
+// assemble returns the text of a rule file that contains the groups of all source files in dir.
 func assemble(dir string) (string, error) {
 	comment, subjects, err := readIndex(dir)
 	if err != nil {
@@ -64,7 +64,8 @@ func assemble(dir string) (string, error) {
 	return comment + "\n" + groupsKey + strings.Join(all, "\n"), nil
 }
 
-// readIndex reads index.txt: the opening comment of the whole file, a blank line, and the subjects in order.
+// readIndex reads dir/index.txt, which contains the header comment of the generated file, a blank line, and
+// the names of the source files in order. It returns an error if a YAML file in dir is not listed.
 func readIndex(dir string) (comment string, subjects []string, err error) {
 	index := filepath.Join(dir, "index.txt")
 	text, err := os.ReadFile(index)

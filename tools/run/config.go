@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// writeConfig writes a configuration file for the cluster, with which other commands reach it on
-// whatever ports it got. Their default endpoint may belong to the host's own etcd, and so may
-// etcdctl's variables, which a file with an etcd section turns off.
+// writeConfig writes a configuration file that points other commands at the cluster, whichever ports it is
+// using. Without the file, they could reach the host's own etcd through the default endpoint or etcdctl's
+// environment variables. Those variables are ignored if the file has an etcd section.
 func writeConfig(file string, members []member) error {
 	var text strings.Builder
 	text.WriteString("etcd:\n  endpoints:\n")

@@ -15,7 +15,7 @@ type member struct {
 	leads     bool
 }
 
-// guide prints what is running, what to look at and what to break.
+// guide prints the exporter's URLs, the cluster members and some faults to try.
 func guide(w io.Writer, base string, members []member) {
 	fmt.Fprintf(w, `
 etcd-monitor is monitoring a local etcd cluster.
@@ -50,13 +50,14 @@ etcd-monitor is monitoring a local etcd cluster.
 	fmt.Fprintln(w, "\nCtrl-C stops everything and deletes all data.")
 }
 
-// breakage is a kill command and its effect.
+// breakage holds the arguments of a kill command and a description of its effect.
 type breakage struct{ kill, what string }
 
-// breakages are meant to be tried in this order. Only the last one cannot be undone.
+// breakages returns kill commands in the order in which the user should try them. Only the final kill -KILL
+// cannot be undone.
 func breakages(members []member) []breakage {
 	var follower member
-	var pids []string // the leader's first
+	var pids []string // the leader's PID comes first
 	for _, m := range members {
 		if m.leads {
 			pids = append([]string{strconv.Itoa(m.pid)}, pids...)

@@ -1,6 +1,5 @@
-// Command run implements make run: it starts a small local etcd cluster and an exporter
-// that monitors it, prints what to look at and what to break, and cleans up when it is
-// interrupted.
+// Command run implements make run. It starts a small local etcd cluster and an exporter that monitors it,
+// prints the URLs to open and some faults to try, and cleans up when it is interrupted.
 package main
 
 import (
@@ -22,8 +21,8 @@ import (
 type options struct {
 	exporter string
 	ports    []int    // client ports, one per member; 0 means any free port
-	listen   string   // of the exporter, host:port
-	config   string   // the file to write for other commands; empty means none
+	listen   string   // the exporter's listen address, as host:port
+	config   string   // path of the configuration file to write for other commands; empty to write none
 	flags    []string // additional flags for the exporter
 }
 
@@ -76,7 +75,8 @@ func main() {
 	os.Exit(code)
 }
 
-// stopSignals includes the signal of a closed terminal, unless nohup has turned it off.
+// stopSignals returns the signals that stop the program. They include SIGHUP, which is sent when the terminal
+// closes, unless it is being ignored, as under nohup.
 func stopSignals() []os.Signal {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
@@ -85,9 +85,8 @@ func stopSignals() []os.Signal {
 	return signals
 }
 
-// withParent calls stop when the parent process ends, if that is go run: on SIGTERM, it
-// ends without passing the signal on. If another parent ends, we keep running in the
-// background.
+// withParent calls stop when the parent process exits, but only if the parent is go run, which exits on
+// SIGTERM without forwarding the signal. With any other parent, the program keeps running in the background.
 func withParent(stop func()) {
 	self, err := os.Executable()
 	if err != nil || !strings.Contains(self, "go-build") {
@@ -102,7 +101,7 @@ func withParent(stop func()) {
 	}
 }
 
-// run is the whole program. It shuts down gracefully when ctx ends.
+// run executes the command and returns its exit code. It shuts down gracefully when ctx is cancelled.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o, err := parse(args, stderr)
 	switch {
@@ -119,7 +118,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// serve runs the cluster and the exporter until ctx ends, which is not an error.
+// serve runs the cluster and the exporter until ctx is cancelled. Cancellation is not an error.
 func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error) {
 	if _, err := os.Stat(o.exporter); err != nil {
 		return fmt.Errorf("the exporter is missing (build it with make build): %w", err)
@@ -153,7 +152,7 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 		if err := writeConfig(o.config, members); err != nil {
 			return err
 		}
-		// Another etcd may get these ports later.
+		// Delete the file on exit, because another etcd may use these ports later.
 		defer func() { err = errors.Join(err, os.RemoveAll(o.config)) }()
 	}
 
@@ -179,7 +178,7 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 }
 
-// interrupted returns err, or nil if ctx has ended.
+// interrupted returns err, or nil if ctx has been cancelled.
 func interrupted(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil
