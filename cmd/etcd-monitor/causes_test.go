@@ -61,7 +61,8 @@ func TestLoginsAreNoOtherCause(t *testing.T) {
 	checkNoFalseCause(t, incident.Loads[0], "", 1)
 }
 
-// TestSoakLoads puts each load that no cause describes on one member and on three.
+// TestSoakLoads runs each workload that matches no known cause, on clusters of one and three members, and
+// checks that no false cause is reported.
 func TestSoakLoads(t *testing.T) {
 	suite.Soak(t, "takes ten minutes on an idle machine")
 

@@ -9,7 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// TestCheckConfigRemedies: check config prints who changes what.
+// TestCheckConfigRemedies checks that check config prints which policy may change which cluster, when, and
+// within what limits.
 func TestCheckConfigRemedies(t *testing.T) {
 	const clusters = `
 clusters:

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Backups in an object store go the whole way: saved, counted, checked and restored.
+// Backups in an object store are saved, pruned and checked, and then downloaded for a restore.
 func TestCtlObjectStore(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")

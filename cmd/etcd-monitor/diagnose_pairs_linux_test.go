@@ -32,14 +32,15 @@ var realFaults = map[string]func(c *etcdtest.Cluster, first, second *etcdtest.Me
 	"one isolated": func(c *etcdtest.Cluster, m, _ *etcdtest.Member) error { return c.Isolate(m.Index(), etcdtest.Cut) },
 }
 
-// Without a quorum, real etcd answers no login.
+// Without a quorum, a real etcd does not respond to login requests.
 func TestDiagnoseALoginWithoutQuorum(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	diagnosePair(t, "two killed", pairedFaults{login: true})
 }
 
-// TestSoakPairs lets real etcd judge what TestDiagnoseSaysOnlyWhatIsTrue simulates.
+// TestSoakPairs runs diagnose on a real etcd with combinations of faults, like those that
+// TestDiagnoseSaysOnlyWhatIsTrue simulates.
 func TestSoakPairs(t *testing.T) {
 	suite.Soak(t, "takes five minutes on an idle machine")
 	for fault := range realFaults {

@@ -101,7 +101,7 @@ func TestDiagnoseWithOneRequestLate(t *testing.T) {
 	}
 }
 
-// A login that etcd does reject is still called wrong.
+// If etcd really rejects the password, the rejected login is the first finding.
 func TestDiagnoseAWrongPassword(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {

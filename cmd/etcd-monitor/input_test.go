@@ -274,7 +274,8 @@ func TestFlagsThatDependOnOthers(t *testing.T) {
 	}
 }
 
-// TestVariablesWithoutEffect: a variable is warned of unless it is meant for another command.
+// TestVariablesWithoutEffect checks that an environment variable with no effect causes a warning, unless it
+// is meant for another command.
 func TestVariablesWithoutEffect(t *testing.T) {
 	t.Setenv("ETCD_MONITOR_PUSHGATEWAY_USERNAME", "ann")
 	t.Setenv("ETCD_MONITOR_PROBE_KEY_PREFIX", "/p")
@@ -306,7 +307,8 @@ func TestUnknownVariables(t *testing.T) {
 	}
 }
 
-// TestCheckFailsForWhatNeverWorked: serve, which has always started with such a file, only warns.
+// TestCheckFailsForWhatNeverWorked uses a CORS origin that can never match. check config fails, but serve
+// only warns, because released versions start with such a file.
 func TestCheckFailsForWhatNeverWorked(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, "etcd: {endpoints: ['127.0.0.1:1']}\napi: {cors: {enabled: true, allowed_origins: ['a b']}}")

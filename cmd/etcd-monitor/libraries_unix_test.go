@@ -22,7 +22,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestInvalidYAMLHasAPlace: every reader of YAML names the line, also where its parser does not.
+// TestInvalidYAMLHasAPlace checks that every command that reads YAML reports the line and column of an error,
+// even if its parser does not.
 func TestInvalidYAMLHasAPlace(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.yml")
 	readers := []string{
@@ -72,7 +73,8 @@ func onlyJSON(t *testing.T, log string) {
 	}
 }
 
-// TestEveryLineHasTheFormat makes others than our logger write to standard error.
+// TestEveryLineHasTheFormat triggers messages that do not come from our logger, and checks that they are
+// logged as JSON too.
 func TestEveryLineHasTheFormat(t *testing.T) {
 	suite.Integration(t)
 	// This Alertmanager sends a second response, about which net/http complains.

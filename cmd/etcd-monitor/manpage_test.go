@@ -7,7 +7,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// The corrections find their places by kingpin's text, which a new version may change.
+// manPage patches kingpin's template by matching its text, which a new version of kingpin may change.
 func TestManPage(t *testing.T) {
 	got := manPage(kingpin.ManPageTemplate)
 	for _, want := range []string{`.TH ETCD-MONITOR 1 "" "etcd-monitor `, `\- monitor and operate`, `\&{{.Help}}`} {

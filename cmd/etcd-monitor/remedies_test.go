@@ -79,7 +79,8 @@ func withFragmentedHistory(t *testing.T) (file, text string) {
 	return file, text
 }
 
-// TestRemediesTestOfOwnPolicies: no policy is dropped without a word, although remediation is off.
+// TestRemediesTestOfOwnPolicies checks that no configured policy is silently skipped, even though remediation
+// is disabled.
 func TestRemediesTestOfOwnPolicies(t *testing.T) {
 	t.Parallel()
 	const others = `{name: nospace, mode: "off"}, {name: slow_leader, mode: "off"}, {name: learner, mode: "off"}, `

@@ -26,7 +26,8 @@ func TestWhatIsValidStarts(t *testing.T) {
 	walkConfigurations(t, func(tried int) bool { return tried < 200 })
 }
 
-// TestSoakConfigurations does it for ten minutes.
+// TestSoakConfigurations checks for ten minutes that serve starts with every random configuration that check
+// config accepts.
 func TestSoakConfigurations(t *testing.T) {
 	end := time.Now().Add(suite.SoakFor(t, 10*time.Minute))
 	walkConfigurations(t, func(int) bool { return time.Now().Before(end) })

@@ -53,7 +53,8 @@ func TestChartIgnoresItsAlias(t *testing.T) {
 	}
 }
 
-// Two aliases with one name are refused. Either printed value mends that, and the other alias keeps its objects.
+// Two aliases whose objects would have the same name are rejected. Either of the suggested values resolves
+// the conflict, and the other alias keeps its objects.
 func TestChartAdvisesAliases(t *testing.T) {
 	suite.Kubernetes(t)
 	advice := regexp.MustCompile(`If (\S+) is new, set (\S+)`)

@@ -31,7 +31,8 @@ func nextSteps(t *testing.T, report string, texts ...string) (script string) {
 	return script
 }
 
-// TestDebiansPackage spoils the etcd of Debian under a real systemd, and takes the steps that diagnose prints.
+// TestDebiansPackage breaks Debian's etcd package in several ways under a real systemd, and follows the steps
+// that diagnose prints.
 func TestDebiansPackage(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

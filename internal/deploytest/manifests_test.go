@@ -368,7 +368,7 @@ func TestChartBacksUp(t *testing.T) {
 	}
 }
 
-// The backup job counts a backup only if it is told to.
+// The backup job runs a census of the backup only if backup.census is set.
 func TestChartCountsBackups(t *testing.T) {
 	suite.Kubernetes(t)
 	for value, want := range map[string]bool{"true": true, "false": false} {

@@ -51,7 +51,8 @@ func forms(t *testing.T) map[string][]byte {
 // Keeping longLabel makes the exporter's rules too large for one object.
 const longLabel = "the_business_unit_that_owns_and_pays_for_this_etcd_cluster"
 
-// Helm and the program fill the same forms, each with code of its own.
+// The chart and the program apply the site's settings with separate code, so their rules, dashboards,
+// templates and routes are compared.
 func TestChartFollowsTheSite(t *testing.T) {
 	suite.Kubernetes(t)
 	for name, section := range map[string]string{

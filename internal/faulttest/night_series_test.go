@@ -311,7 +311,8 @@ func runsOf(values []float64) []run {
 	return runs
 }
 
-// The nights invent their series. Those that say what is up must be as a real exporter and etcd had them.
+// The simulated nights use synthetic series. The series that describe availability must match those recorded
+// from a real exporter and etcd.
 func TestNightsAgreeWithRecordings(t *testing.T) {
 	staged := map[string]fault{
 		"follower-killed":     {trouble: killed, hit: []int{0}},

@@ -17,7 +17,7 @@ func (f fault) flapping(on, off time.Duration) fault {
 	return f
 }
 
-// These nights are too rare to leave them to a few dozen draws.
+// These scenarios are too rare to appear reliably among a few dozen randomly generated nights.
 func TestHardNights(t *testing.T) {
 	suite.Rules(t)
 

@@ -13,7 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Each flaw makes the test fail that is supposed to find it.
+// Each known flaw of other rule bundles is introduced into our rules, and the unit test that covers it must
+// then fail.
 func TestFlawsOfOthersAreFound(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()

@@ -46,7 +46,7 @@ var ownForm = map[string]string{
 	"EtcdServerClusterUnreachable": "missing input is its condition, and it holds itself for a day",
 }
 
-// A page that does not know that it fires is resolved as soon as its input disappears.
+// A paging rule must read its own ALERTS series. Otherwise it would resolve as soon as its input disappears.
 func TestPagesOutlastTheirInput(t *testing.T) {
 	t.Parallel()
 	for _, r := range bundledPages(t) {
