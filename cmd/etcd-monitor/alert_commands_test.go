@@ -56,7 +56,7 @@ func commandsForCluster(t *testing.T, ruleFile, cluster string) []string {
 	return all
 }
 
-func TestCommandsOfAlertsNeedNothingFilledIn(t *testing.T) {
+func TestCommandsOfAlertsHaveNoPlaceholders(t *testing.T) {
 	unfilled := regexp.MustCompile(`\$[{A-Za-z_]|\b[A-Z]{3,}\b`)
 	for _, name := range rules.Names {
 		for _, line := range alertCommands(t, fileText(t, filepath.Join(repo, "rules", rules.FileName(name))), "prod") {
@@ -68,7 +68,7 @@ func TestCommandsOfAlertsNeedNothingFilledIn(t *testing.T) {
 }
 
 // A repeated message is pasted again, when the first backup may be the only one with the deleted keys.
-func TestCommandsOfAlertsOverwriteNoBackup(t *testing.T) {
+func TestCommandsOfAlertsNeverOverwriteBackups(t *testing.T) {
 	toFile := regexp.MustCompile(`snapshot save \S*[^/\s](\s|$)`)
 	for _, name := range rules.Names {
 		for _, line := range alertCommands(t, fileText(t, filepath.Join(repo, "rules", rules.FileName(name))), "prod") {
@@ -79,7 +79,7 @@ func TestCommandsOfAlertsOverwriteNoBackup(t *testing.T) {
 	}
 }
 
-func TestCommandsOfAlertsKeepNamesAsText(t *testing.T) {
+func TestCommandsOfAlertsShellQuoteClusterNames(t *testing.T) {
 	suite.Integration(t)
 	for _, name := range []string{"prod", `it's "$(echo x)" \ #: {{ . }}`, "'; echo `echo x` '", "-ü *"} {
 		text, err := rules.Render(rules.Exporter, rules.Options{ConfigFile: "/" + name, StatusPage: "http://127.0.0.1"})
@@ -94,7 +94,7 @@ func TestCommandsOfAlertsKeepNamesAsText(t *testing.T) {
 	}
 }
 
-func TestCommandForEventsFollowsTheExportersAddress(t *testing.T) {
+func TestAlertCommandFetchesEventsFromConfiguredURL(t *testing.T) {
 	for api, want := range map[string]string{
 		"{}":                        "http://localhost:8080/api/v1/events",
 		"{host: '::1', port: 9000}": "'http://[::1]:9000/api/v1/events'",

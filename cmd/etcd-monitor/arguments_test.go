@@ -46,8 +46,8 @@ func flagSpellings(f *kingpin.FlagModel) [][]string {
 	return spellings
 }
 
-// TestFlagsInEveryPosition puts every flag of every command before, between and after the command names.
-func TestFlagsInEveryPosition(t *testing.T) {
+// TestFlagsAreAcceptedInAnyPosition puts every flag of every command before, between and after the command names.
+func TestFlagsAreAcceptedInAnyPosition(t *testing.T) {
 	app, check := normalizeChecker(t)
 	for _, c := range app.Model().FlattenedCommands() {
 		names := strings.Fields(c.FullCommand)
@@ -70,7 +70,7 @@ func TestFlagsInEveryPosition(t *testing.T) {
 	}
 }
 
-func TestFlagsBeforeCtl(t *testing.T) {
+func TestFlagsBeforeCtlArePassedToCtl(t *testing.T) {
 	_, check := normalizeChecker(t)
 	for _, f := range ctlFlags() {
 		for _, flag := range flagSpellings(f) {
@@ -83,7 +83,7 @@ func TestFlagsBeforeCtl(t *testing.T) {
 	}
 }
 
-func TestSpecialArguments(t *testing.T) {
+func TestArgumentNormalisationEdgeCases(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "flags", "# a comment\n--endpoints\na:1\n")
 	write(t, "nested", "@flags\nctl\nput\n@k\n")
@@ -112,7 +112,7 @@ func TestSpecialArguments(t *testing.T) {
 	}
 }
 
-func TestRejectedLeadingFlags(t *testing.T) {
+func TestInvalidFlagsBeforeCommandAreRejected(t *testing.T) {
 	loop := filepath.Join(t.TempDir(), "loop")
 	write(t, loop, "@"+loop)
 	cases := map[string]string{
@@ -140,7 +140,7 @@ func TestRejectedLeadingFlags(t *testing.T) {
 	}
 }
 
-func TestGroupsListTheirSubcommands(t *testing.T) {
+func TestCommandGroupsListTheirSubcommands(t *testing.T) {
 	app, _ := newApp(io.Discard, io.Discard)
 	for _, group := range app.Model().Commands {
 		if len(group.Commands) == 0 || slices.ContainsFunc(group.Commands, func(c *kingpin.CmdModel) bool { return c.Default }) {
@@ -158,7 +158,7 @@ func TestGroupsListTheirSubcommands(t *testing.T) {
 	}
 }
 
-func TestHelpInEveryPosition(t *testing.T) {
+func TestHelpIsAcceptedInAnyPosition(t *testing.T) {
 	app, _ := newApp(io.Discard, io.Discard)
 	for _, c := range slices.Concat(app.Model().Commands, app.Model().FlattenedCommands(), ctl.Commands()) {
 		if c.Name == "ctl" {

@@ -29,7 +29,7 @@ func usedByDisk(t *testing.T, flags []string) any {
 	return []any{c, to, f.format, f.output, f.quiet}
 }
 
-func TestBenchmarkDiskMistakes(t *testing.T) {
+func TestBenchmarkDiskRejectsInvalidFlags(t *testing.T) {
 	for _, flag := range []string{"--duration=0s", "--duration=5", "--timeout=0s", "--slo-p99-ms=0", "--push-required"} {
 		name, _, _ := strings.Cut(flag, "=")
 		if code, _, stderr := commandLine(t.Context(), "benchmark disk absent", flag); code != cli.ExitUsage || !strings.Contains(stderr, name) {
@@ -38,7 +38,7 @@ func TestBenchmarkDiskMistakes(t *testing.T) {
 	}
 }
 
-func TestBenchmarkDiskIsPrintedStoredAndPushed(t *testing.T) {
+func TestBenchmarkDiskPrintsSavesAndPushesReport(t *testing.T) {
 	pushes := make(chan string, 10)
 	gateway := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

@@ -38,9 +38,9 @@ type earlierRun struct {
 // earlierFigure is the throughput and the p99 of an earlier run.
 const earlierFigure = 123456789.0
 
-// TestBenchmarkEndings follows every ending, after every kind of earlier run, from the command
+// TestBenchmarkOutcomesReachAlertsAndDashboard follows every ending, after every kind of earlier run, from the command
 // through a real Pushgateway to the alerts and the dashboard.
-func TestBenchmarkEndings(t *testing.T) {
+func TestBenchmarkOutcomesReachAlertsAndDashboard(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	write := "write --engine=h2 --connections=1 --timeout=1m --endpoints=" + c.Member(0).Endpoint()

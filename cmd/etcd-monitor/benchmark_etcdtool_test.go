@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-func TestCommandLinesOfEtcdsBenchmarkTool(t *testing.T) {
+func TestUpstreamBenchmarkFlagsGetMigrationHint(t *testing.T) {
 	for line, foreign := range map[string]string{
 		"put --conns=100 --clients=1000 --total=100000 --val-size=256": "put, --conns, --total, --val-size:",
 		"--target-leader --conns 1 --clients 1 put --sequential-keys":  "--conns, put, --sequential-keys:",
@@ -28,7 +28,7 @@ func TestCommandLinesOfEtcdsBenchmarkTool(t *testing.T) {
 	}
 }
 
-func TestLoginFlagsOfEtcdctlLeadToOursAndToNoOtherLoad(t *testing.T) {
+func TestBenchmarkSuggestsOurFlagsForEtcdctlLogin(t *testing.T) {
 	for line, ours := range map[string]string{
 		"benchmark read --rate=20 --user=shop:secret":             "--username",
 		"benchmark read --rate=20 --user shop:secret":             "--username",
@@ -46,7 +46,7 @@ func TestLoginFlagsOfEtcdctlLeadToOursAndToNoOtherLoad(t *testing.T) {
 	}
 }
 
-func TestEquivalentsAreComplete(t *testing.T) {
+func TestDocsCoverUpstreamBenchmarkArguments(t *testing.T) {
 	page, err := os.ReadFile("../../docs/" + equivalentsPage)
 	etcdtest.OK(t, err)
 

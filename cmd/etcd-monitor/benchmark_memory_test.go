@@ -45,9 +45,9 @@ func resident(t *testing.T, program, endpoint, engine string, ops int) (peak flo
 	}
 }
 
-// TestBenchmarkMemory: latencies are kept in histograms, so ten times as many
+// TestBenchmarkMemoryUseIsBounded: latencies are kept in histograms, so ten times as many
 // operations need no more memory.
-func TestBenchmarkMemory(t *testing.T) {
+func TestBenchmarkMemoryUseIsBounded(t *testing.T) {
 	suite.Alone(t) // It reads as fast as it can.
 	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), buildtest.Program(t, buildtest.Exporter)
 	few := resident(t, program, c.Member(0).Endpoint(), "h2", 10_000)
@@ -59,8 +59,8 @@ func TestBenchmarkMemory(t *testing.T) {
 	}
 }
 
-// TestSoakBenchmarkMemory does the same with 10 million reads.
-func TestSoakBenchmarkMemory(t *testing.T) {
+// TestSoakBenchmarkMemoryUseIsBounded does the same with 10 million reads.
+func TestSoakBenchmarkMemoryUseIsBounded(t *testing.T) {
 	suite.Soak(t, "takes long")
 	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), buildtest.Program(t, buildtest.Exporter)
 	for _, engine := range []string{"h2", "grpc"} {

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 )
 
-func TestLongPreparationIsAnnouncedWithoutTerminal(t *testing.T) {
+func TestProgressAnnouncesSlowPopulateWithoutTTY(t *testing.T) {
 	populate := func(elapsed time.Duration, done int64, left float64) benchmark.Progress {
 		return benchmark.Progress{Phase: "populate", Elapsed: elapsed, Done: done, Total: 10_000, Left: left}
 	}

@@ -28,7 +28,7 @@ func commandLine(ctx context.Context, line string, more ...string) (code int, st
 	return code, out.String(), errs.String()
 }
 
-func TestBenchmarkMistakes(t *testing.T) {
+func TestBenchmarkRejectsInvalidArguments(t *testing.T) {
 	for line, want := range map[string]string{
 		"benchmark fly":                                      "fly",
 		"benchmark write --ops=none":                         `--ops: "none" is not an integer`,
@@ -65,8 +65,8 @@ func TestBenchmarkMistakes(t *testing.T) {
 	}
 }
 
-// TestBenchmarkMistakesInVariables: errors about a variable name its flag.
-func TestBenchmarkMistakesInVariables(t *testing.T) {
+// TestBenchmarkRejectsInvalidEnvVars: errors about a variable name its flag.
+func TestBenchmarkRejectsInvalidEnvVars(t *testing.T) {
 	for name, want := range map[string]string{
 		"INSECURE_SKIP_VERIFY": `--pushgateway.insecure-skip-verify: "x" is not true or false`,
 		"EXPECTED_INTERVAL":    `--pushgateway.expected-interval: "x" is not a duration`,
@@ -80,8 +80,8 @@ func TestBenchmarkMistakesInVariables(t *testing.T) {
 	}
 }
 
-// TestBenchmark runs benchmarks on a real etcd, with each exit code.
-func TestBenchmark(t *testing.T) {
+// TestBenchmarkOutputAndExitCodes runs benchmarks on a real etcd, with each exit code.
+func TestBenchmarkOutputAndExitCodes(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	endpoints := "--endpoints=" + c.Member(0).Endpoint()
@@ -131,9 +131,9 @@ func TestBenchmark(t *testing.T) {
 	}
 }
 
-// TestBenchmarkInterrupted: Ctrl-C and SIGTERM have different exit codes. The
+// TestInterruptedBenchmarkPrintsPartialResults: Ctrl-C and SIGTERM have different exit codes. The
 // partial results are printed, and marked as interrupted.
-func TestBenchmarkInterrupted(t *testing.T) {
+func TestInterruptedBenchmarkPrintsPartialResults(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	for cause, code := range map[string]int{"interrupt signal received": cli.ExitInterrupted, "terminated signal received": cli.ExitTerminated} {
@@ -191,9 +191,9 @@ func TestBenchmarkCompare(t *testing.T) {
 	}
 }
 
-// TestGatewaySecret: a Pushgateway URL with a password is rejected before
+// TestPushgatewayURLWithPasswordIsRejected: a Pushgateway URL with a password is rejected before
 // anything runs, and the error does not contain the password.
-func TestGatewaySecret(t *testing.T) {
+func TestPushgatewayURLWithPasswordIsRejected(t *testing.T) {
 	for _, url := range []string{"http://u:s3cret@127.0.0.1:9091", "https://s3cret@gateway", "u:s3cret@gateway:9091", "http://u:s3cret@gateway:port"} {
 		for _, byVariable := range []bool{false, true} {
 			line := "benchmark write --endpoints=127.0.0.1:1"
@@ -214,9 +214,9 @@ func TestGatewaySecret(t *testing.T) {
 	}
 }
 
-// TestBenchmarkOutput: the benchmark does not start if its output file cannot
+// TestBenchmarkHandlesUnwritableOutput: the benchmark does not start if its output file cannot
 // be written. If writing fails later, the results are still printed and pushed.
-func TestBenchmarkOutput(t *testing.T) {
+func TestBenchmarkHandlesUnwritableOutput(t *testing.T) {
 	dir := t.TempDir()
 	for _, path := range []string{filepath.Join(dir, "none", "x.json"), dir} {
 		code, _, errs := commandLine(t.Context(), "benchmark write --endpoints=127.0.0.1:1 --output="+path)
@@ -269,9 +269,9 @@ type brokenPipe struct{}
 
 func (brokenPipe) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
-// TestBenchmarkFindsEndpoints: endpoints can come from a target file, and
+// TestBenchmarkUsesServiceDiscovery: endpoints can come from a target file, and
 // errors of service discovery name the configuration key.
-func TestBenchmarkFindsEndpoints(t *testing.T) {
+func TestBenchmarkUsesServiceDiscovery(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	dir := t.TempDir()
@@ -293,9 +293,9 @@ func TestBenchmarkFindsEndpoints(t *testing.T) {
 	}
 }
 
-// TestBenchmarkPushesFailure: a failed run is pushed too, whether or not the
+// TestBenchmarkPushesFailedRuns: a failed run is pushed too, whether or not the
 // engine is chosen automatically.
-func TestBenchmarkPushesFailure(t *testing.T) {
+func TestBenchmarkPushesFailedRuns(t *testing.T) {
 	for _, engine := range []string{"auto", "h2"} {
 		pushes := make(chan string, 10)
 		gateway := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { pushes <- r.Method }))
@@ -308,7 +308,7 @@ func TestBenchmarkPushesFailure(t *testing.T) {
 	}
 }
 
-func TestTransactionIsAcceptedForTxn(t *testing.T) {
+func TestBenchmarkAcceptsTransactionAsAliasForTxn(t *testing.T) {
 	c := fake.New(t, 1)
 	file := filepath.Join(t.TempDir(), "config.yml")
 	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {default: {type: transaction}}\n"), 0o600))

@@ -26,15 +26,15 @@ type staged struct {
 	role int
 }
 
-// The other causes need a machine with CPU time to spare, so they are in TestSoakCauses.
-func TestCauseOfASlowDisk(t *testing.T) {
+// The other causes need a machine with CPU time to spare, so they are in TestSoakDiagnoseAndExplainIdentifyEveryCause.
+func TestDiagnoseAndExplainIdentifySlowDisk(t *testing.T) {
 	suite.Integration(t)
 	findsCauses(t, "", staged{cause.Disk, 0})
 }
 
-// TestSoakCauses stages each cause on each release, on the linked one three times, and three pairs.
+// TestSoakDiagnoseAndExplainIdentifyEveryCause stages each cause on each release, on the linked one three times, and three pairs.
 // If ETCD_MONITOR_INCIDENT_LOGS names a directory, the logs of the members are kept there.
-func TestSoakCauses(t *testing.T) {
+func TestSoakDiagnoseAndExplainIdentifyEveryCause(t *testing.T) {
 	suite.Soak(t, "takes ten minutes on an idle machine")
 
 	for _, kind := range incident.Kinds {
@@ -55,15 +55,15 @@ func TestSoakCauses(t *testing.T) {
 	}
 }
 
-// The other loads are in TestSoakLoads.
-func TestLoginsAreNoOtherCause(t *testing.T) {
+// The other loads are in TestSoakWorkloadsAreNotMisdiagnosed.
+func TestLoginLoadIsNotMisdiagnosed(t *testing.T) {
 	suite.Alone(t)
 	checkNoFalseCause(t, incident.Loads[0], "", 1)
 }
 
-// TestSoakLoads runs each workload that matches no known cause, on clusters of one and three members, and
+// TestSoakWorkloadsAreNotMisdiagnosed runs each workload that matches no known cause, on clusters of one and three members, and
 // checks that no false cause is reported.
-func TestSoakLoads(t *testing.T) {
+func TestSoakWorkloadsAreNotMisdiagnosed(t *testing.T) {
 	suite.Soak(t, "takes ten minutes on an idle machine")
 
 	for _, load := range incident.Loads {

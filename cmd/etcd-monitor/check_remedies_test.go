@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// TestCheckConfigRemedies checks that check config prints which policy may change which cluster, when, and
+// TestCheckConfigPrintsRemediationPolicies checks that check config prints which policy may change which cluster, when, and
 // within what limits.
-func TestCheckConfigRemedies(t *testing.T) {
+func TestCheckConfigPrintsRemediationPolicies(t *testing.T) {
 	const clusters = `
 clusters:
   - {name: east, endpoints: [a:1], operations: {enabled: true}, backups: east, labels: {env: prod}}

@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// TestCheckRulesOfBenchmarks: misspelt names of benchmark metrics are reported
+// TestCheckRulesReportsUnknownBenchmarkMetrics: misspelt names of benchmark metrics are reported
 // too.
-func TestCheckRulesOfBenchmarks(t *testing.T) {
+func TestCheckRulesReportsUnknownBenchmarkMetrics(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "benchmark.rules.yml")
 	for metric, want := range map[string]int{
 		"etcd_monitor_benchmark_latency_p99_seconds": cli.ExitOK,

@@ -29,8 +29,8 @@ If serve runs with --web.config.file, callers also need the password or certific
 Remedies will not change any cluster: remediation.enabled is false.
 `
 
-// TestCheckConfigAccess: check config prints who has access to what.
-func TestCheckConfigAccess(t *testing.T) {
+// TestCheckConfigPrintsAccessRights: check config prints who has access to what.
+func TestCheckConfigPrintsAccessRights(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, `
 clusters:
@@ -56,7 +56,7 @@ api:
 }
 
 // Behind a proxy on this host, all requests look local.
-func TestCheckConfigAccessBehindProxy(t *testing.T) {
+func TestCheckConfigOmitsLocalAccessBehindProxy(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	for external, local := range map[string]bool{"http://localhost:8080": true, "https://monitor.example.com/etcd": false} {
 		write(t, file, "api: {host: 127.0.0.1, external_url: '"+external+"'}\n")
@@ -125,9 +125,9 @@ func TestCheckConfig(t *testing.T) {
 	}
 }
 
-// TestCheckConfigPrint: each value is printed with its origin. Flags override
+// TestCheckConfigPrintsOriginOfEachValue: each value is printed with its origin. Flags override
 // variables, and variables override the file.
-func TestCheckConfigPrint(t *testing.T) {
+func TestCheckConfigPrintsOriginOfEachValue(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, "etcd:\n  name: mine\n  endpoints: [a:1]\n  auth: {username: u, password: hunter2}\n"+
 		"monitoring: {health_check_interval: 20s, metrics_interval: 20s, hash_interval: 1h}\nremediation: {cooldown: 24h}\n")

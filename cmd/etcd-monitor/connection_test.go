@@ -27,7 +27,7 @@ func runProgram(t *testing.T, program, line string, variables ...string) (code i
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 
-func TestFailedConnectionOrLoginBeginsWithItsReason(t *testing.T) {
+func TestConnectionAndLoginErrorsStartWithReason(t *testing.T) {
 	suite.Integration(t)
 	program := buildtest.Program(t, buildtest.Exporter)
 
@@ -81,7 +81,7 @@ func TestFailedConnectionOrLoginBeginsWithItsReason(t *testing.T) {
 	}
 }
 
-func TestOnlyEtcdctlUsesTheProxy(t *testing.T) {
+func TestHTTPSProxyAffectsEtcdctlButNotBenchmark(t *testing.T) {
 	suite.Integration(t)
 	program := buildtest.Program(t, buildtest.Exporter)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})

@@ -13,7 +13,7 @@ import (
 )
 
 // Backups in an object store are saved, pruned and checked, and then downloaded for a restore.
-func TestCtlObjectStore(t *testing.T) {
+func TestCtlSnapshotCommandsWorkWithObjectStore(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})

@@ -209,7 +209,7 @@ func steps(printed string) []step {
 
 // A cluster that has lost two of three machines works again after somebody has copied
 // the printed commands to the machines that the text names.
-func TestRecoverFromSurvivor(t *testing.T) {
+func TestRecoverQuorumFromSurvivingMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	s := newSite(t, etcdtest.Binary(t, "3.5"))
@@ -226,7 +226,7 @@ func TestRecoverFromSurvivor(t *testing.T) {
 
 // The log of a member that has crashed does not record its last entry as committed, and etcd 3.4 drops
 // that entry if it is forced to form a new cluster. A member that is stopped in order has no such gap.
-func TestRecoverWithAndWithoutACrash(t *testing.T) {
+func TestRecoverQuorumFromCrashedOrRunningMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for name, crashed := range map[string]bool{"crashed": true, "running": false} {

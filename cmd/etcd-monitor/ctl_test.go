@@ -40,9 +40,9 @@ func runAs(t *testing.T, env []string, stdin string, args ...string) result {
 
 var changing = regexp.MustCompile(`(?m)^{"level".*|took = \S+|"(revision|raft_term|member_id|mod_revision)":\d+`)
 
-// TestCtl runs commands on a configured cluster, with TLS. Those of etcdctl
+// TestCtlCommandsOnRealCluster runs commands on a configured cluster, with TLS. Those of etcdctl
 // must have the same output and exit code as in etcdctl itself.
-func TestCtl(t *testing.T) {
+func TestCtlCommandsOnRealCluster(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true}})
 	dir := t.TempDir()
@@ -184,7 +184,7 @@ func statusOf(t *testing.T, file string, ctl func(stdin string, args ...string) 
 }
 
 // Signals are passed on to etcdctl, and its exit code is returned.
-func TestCtlSignal(t *testing.T) {
+func TestCtlInterruptReleasesLockAndExitsZero(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	out := &buffer{}
@@ -204,7 +204,7 @@ func TestCtlSignal(t *testing.T) {
 
 // etcdctl replaces ctl. Signals that were ignored at the start stay ignored, as with
 // nohup, and if ctl is killed, no child is left that could hold a lock.
-func TestCtlIsReplaced(t *testing.T) {
+func TestCtlReplacesItsProcessWithEtcdctl(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	out := &buffer{}
@@ -234,7 +234,7 @@ func TestCtlIsReplaced(t *testing.T) {
 }
 
 // A pipe, as from sops or envsubst, can be read only once.
-func TestCtlConfigurationFromPipe(t *testing.T) {
+func TestCtlReadsConfigFromPipe(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})

@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// TestLoneDash: "-" is standard input where the help says so, and otherwise a name like any other.
-func TestLoneDash(t *testing.T) {
+// TestDashMeansStdinOnlyWhereDocumented: "-" is standard input where the help says so, and otherwise a name like any other.
+func TestDashMeansStdinOnlyWhereDocumented(t *testing.T) {
 	t.Parallel()
 	history := "--storage.path=" + filepath.Join(t.TempDir(), "history.db")
 	for _, tt := range []struct {

@@ -74,7 +74,7 @@ func TestDiagnoseShowsStallsThatOnlyTheExporterSaw(t *testing.T) {
 	})
 }
 
-func TestDiagnoseShowsAnOutageForAnHour(t *testing.T) {
+func TestDiagnoseMentionsPastOutageForOneHour(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		members := fake.New(t, 1)
 		asInAlerts := exportOnSimulatedNetwork(t, members, "/etcd")
@@ -96,7 +96,7 @@ func TestDiagnoseShowsAnOutageForAnHour(t *testing.T) {
 	})
 }
 
-func TestDiagnoseMatchesAClusterThatIsDownByItsDiscoveredEndpoints(t *testing.T) {
+func TestDiagnoseMatchesDownClusterByTargetFile(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		members := fake.New(t, 1)
 		exportOnSimulatedNetwork(t, members, "")
@@ -112,7 +112,7 @@ func TestDiagnoseMatchesAClusterThatIsDownByItsDiscoveredEndpoints(t *testing.T)
 	})
 }
 
-func TestDiagnoseWorksWhateverListensOnTheExportersPort(t *testing.T) {
+func TestDiagnoseToleratesBadExporterResponses(t *testing.T) {
 	for reason, handle := range map[string]http.HandlerFunc{
 		"it requires a login":        func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) },
 		"status page: https://":      func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadRequest) },

@@ -12,7 +12,7 @@ import (
 )
 
 // The quota is 2048 MiB.
-func TestDiagnoseGrowth(t *testing.T) {
+func TestDiagnoseReportsFastDatabaseGrowth(t *testing.T) {
 	for name, test := range map[string]struct {
 		size, rate float64 // MiB, and MiB per second
 		seconds    float64 // for which it grows

@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestALogShowsWhyAMemberIsDown(t *testing.T) {
+func TestDiagnoseUsesLogToExplainWhyMemberIsDown(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "info"})
 	m := c.Member(2)
@@ -57,7 +57,7 @@ func TestALogShowsWhyAMemberIsDown(t *testing.T) {
 	}
 }
 
-func TestBadLogsFailBeforeTheObservation(t *testing.T) {
+func TestDiagnoseFailsFastOnInvalidLogFiles(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		dir := t.TempDir()
 		other, two := filepath.Join(dir, "other.log"), filepath.Join(dir, "two.yaml")

@@ -33,15 +33,15 @@ var realFaults = map[string]func(c *etcdtest.Cluster, first, second *etcdtest.Me
 }
 
 // Without a quorum, a real etcd does not respond to login requests.
-func TestDiagnoseALoginWithoutQuorum(t *testing.T) {
+func TestDiagnoseHandlesQuorumLossWithAuthEnabled(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	diagnosePair(t, "two killed", pairedFaults{login: true})
 }
 
-// TestSoakPairs runs diagnose on a real etcd with combinations of faults, like those that
-// TestDiagnoseSaysOnlyWhatIsTrue simulates.
-func TestSoakPairs(t *testing.T) {
+// TestSoakDiagnoseIsAccurateForCombinedFaults runs diagnose on a real etcd with combinations of faults, like those that
+// TestDiagnoseIsAccurateForAllFaultCombinations simulates.
+func TestSoakDiagnoseIsAccurateForCombinedFaults(t *testing.T) {
 	suite.Soak(t, "takes five minutes on an idle machine")
 	for fault := range realFaults {
 		for _, b := range []pairedFaults{{slowDisks: true}, {login: true}, {closedPorts: true}, {slowDisks: true, login: true}} {

@@ -9,7 +9,7 @@ import (
 )
 
 // A frozen member, like a machine without power, does not close its connections.
-func TestDiagnoseFindsSilentPeersThroughOneEndpoint(t *testing.T) {
+func TestDiagnoseFindsFrozenPeersThroughOneEndpoint(t *testing.T) {
 	suite.Alone(t) // A member that is starved of CPU time is silent too.
 	for _, release := range []string{"3.4", "3.5", "3.6", "linked"} {
 		t.Run(release, func(t *testing.T) {

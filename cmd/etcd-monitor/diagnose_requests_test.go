@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-func TestDiagnoseShowsTwoSlowWritesFromItsOwnLook(t *testing.T) {
+func TestDiagnoseReportsSlowWritesSeenWhileRunning(t *testing.T) {
 	const histogram = `etcd_server_request_duration_seconds_bucket{success="true",type="Put",le="1.024"} 0
 etcd_server_request_duration_seconds_bucket{success="true",type="Put",le="2.048"} %[1]d
 etcd_server_request_duration_seconds_sum{success="true",type="Put"} %[2]g

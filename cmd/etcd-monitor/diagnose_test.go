@@ -29,7 +29,7 @@ import (
 )
 
 // relaxedThresholds keeps a busy machine, on which members are really slow, from changing the verdict.
-// TestDiagnoseSpeed has the default thresholds.
+// TestDiagnoseReportsSlownessOnlyForSlowMembers has the default thresholds.
 const relaxedThresholds = " --max-latency-ms=60000 --threshold.backend-commit-p99-seconds=1m" +
 	" --threshold.wal-fsync-p99-seconds-warning=30s --threshold.wal-fsync-p99-seconds-critical=1m"
 
@@ -57,8 +57,8 @@ func diagnosis(t *testing.T, code int, args string, want ...string) string {
 	return out.String()
 }
 
-// TestDiagnose breaks a real cluster step by step.
-func TestDiagnose(t *testing.T) {
+// TestDiagnoseReportsFaultsOfRealCluster breaks a real cluster step by step.
+func TestDiagnoseReportsFaultsOfRealCluster(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 16 << 20, LogLevel: "error"})
 	at := "--endpoints=" + strings.Join(c.Endpoints(), ",")
@@ -86,8 +86,8 @@ func TestDiagnose(t *testing.T) {
 	}
 }
 
-// TestDiagnoseSpeed: with the default thresholds, there is a finding about speed only if the members are slow.
-func TestDiagnoseSpeed(t *testing.T) {
+// TestDiagnoseReportsSlownessOnlyForSlowMembers: with the default thresholds, there is a finding about speed only if the members are slow.
+func TestDiagnoseReportsSlownessOnlyForSlowMembers(t *testing.T) {
 	const ms = time.Millisecond
 	for name, test := range map[string]struct {
 		delay, fsync, commit time.Duration
@@ -155,7 +155,7 @@ func exposeDisk(ctx context.Context, c *fake.Cluster, fsync, commit time.Duratio
 }
 
 // The report says which clients request what from which member.
-func TestDiagnoseClients(t *testing.T) {
+func TestDiagnoseReportsClientTrafficPerMember(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	old, err := grpc.NewClient(strings.TrimPrefix(c.Member(0).ClientURL(), "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -188,21 +188,21 @@ func TestDiagnoseClients(t *testing.T) {
 }
 
 // An expired certificate prevents the connection, but the report names it.
-func TestDiagnoseExpired(t *testing.T) {
+func TestDiagnoseReportsExpiredCertificate(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error", TLS: etcdtest.TLS{Client: true, ServerNotAfter: time.Now().Add(-time.Hour)}})
 	diagnosis(t, exitUnhealthy, "--endpoints="+c.Member(0).ClientURL()+" --cacert="+c.CA().File, "expired", "tls_expired", "openssl s_client -connect 127.0.0.1:")
 }
 
 // There is a report even if no endpoint responds.
-func TestDiagnoseNothing(t *testing.T) {
+func TestDiagnoseReportsThatNoEndpointResponds(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint is responding", "nothing is listening on that port")
 	})
 }
 
 // The second member of a cluster was added and never started, which costs the quorum.
-func TestDiagnoseBeginsWithTheDeepestCause(t *testing.T) {
+func TestDiagnoseListsRootCauseFirst(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})

@@ -57,8 +57,8 @@ var circumstances = map[string]func(*stage){
 	"client ports dropped":   func(s *stage) { s.closePorts(fake.Hang, 1, 2) },
 }
 
-// TestDiagnoseSaysOnlyWhatIsTrue stages every combination of faults of the leader and two followers, in every circumstance.
-func TestDiagnoseSaysOnlyWhatIsTrue(t *testing.T) {
+// TestDiagnoseIsAccurateForAllFaultCombinations stages every combination of faults of the leader and two followers, in every circumstance.
+func TestDiagnoseIsAccurateForAllFaultCombinations(t *testing.T) {
 	t.Parallel()
 	for circumstance, arrange := range circumstances {
 		for _, leader := range faultsOfMembers {
@@ -78,8 +78,8 @@ func TestDiagnoseSaysOnlyWhatIsTrue(t *testing.T) {
 	}
 }
 
-// TestDiagnoseWithOneRequestLate lets each request of a healthy cluster time out in turn.
-func TestDiagnoseWithOneRequestLate(t *testing.T) {
+// TestDiagnoseReportsUnknownIfRequestTimesOut lets each request of a healthy cluster time out in turn.
+func TestDiagnoseReportsUnknownIfRequestTimesOut(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"Maintenance/Status", "Cluster/MemberList"} {
 		t.Run(kind, func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestDiagnoseWithOneRequestLate(t *testing.T) {
 }
 
 // If etcd really rejects the password, the rejected login is the first finding.
-func TestDiagnoseAWrongPassword(t *testing.T) {
+func TestDiagnoseReportsWrongPasswordFirst(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		s := newStage(t)

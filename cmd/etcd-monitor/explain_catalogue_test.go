@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 )
 
-func TestFacesAgreeOnLogs(t *testing.T) {
+func TestExplainAndDiagnoseAgreeOnLogFindings(t *testing.T) {
 	file, err := os.ReadFile("testdata/log_examples.txt")
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-func TestExplain(t *testing.T) {
+func TestExplainOutputAndExitCodes(t *testing.T) {
 	suite.Integration(t)
 	const (
 		log   = "../../internal/judge/logs/testdata/starts/3.7-stall.log.gz"

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestExportOfNoFile: a mistyped path is an error, not an empty history.
-func TestExportOfNoFile(t *testing.T) {
+// TestExportFailsIfHistoryFileIsMissing: a mistyped path is an error, not an empty history.
+func TestExportFailsIfHistoryFileIsMissing(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "absent.db")
 	code, stdout, stderr := runCommand(t, "export", "--storage.path="+file)
@@ -20,9 +20,9 @@ func TestExportOfNoFile(t *testing.T) {
 	}
 }
 
-// TestCheckConfigHistory: a history that cannot be used is a warning, since clusters are
+// TestCheckConfigWarnsAboutUnusableHistoryFile: a history that cannot be used is a warning, since clusters are
 // monitored all the same. Checking creates no file.
-func TestCheckConfigHistory(t *testing.T) {
+func TestCheckConfigWarnsAboutUnusableHistoryFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "history.db")

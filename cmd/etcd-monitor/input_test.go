@@ -224,8 +224,8 @@ func TestEveryFlagHasAnEffectOrAWarning(t *testing.T) {
 	}
 }
 
-// TestFlagsOfWorkloads: a benchmark warns of exactly those options that its report does not list.
-func TestFlagsOfWorkloads(t *testing.T) {
+// TestBenchmarkWarnsAboutFlagsUnusedByWorkload: a benchmark warns of exactly those options that its report does not list.
+func TestBenchmarkWarnsAboutFlagsUnusedByWorkload(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
@@ -245,8 +245,8 @@ func TestFlagsOfWorkloads(t *testing.T) {
 	}
 }
 
-// TestFlagsThatDependOnOthers: a flag that needs another one, or that another one replaces.
-func TestFlagsThatDependOnOthers(t *testing.T) {
+// TestWarnsIfFlagIsOverriddenOrNeedsAnother: a flag that needs another one, or that another one replaces.
+func TestWarnsIfFlagIsOverriddenOrNeedsAnother(t *testing.T) {
 	t.Parallel()
 	const stop = " --endpoints=127.0.0.1:1 --output=." // before it connects
 	for line, want := range map[string]string{
@@ -274,9 +274,9 @@ func TestFlagsThatDependOnOthers(t *testing.T) {
 	}
 }
 
-// TestVariablesWithoutEffect checks that an environment variable with no effect causes a warning, unless it
+// TestWarnsAboutEnvVarsWithNoEffect checks that an environment variable with no effect causes a warning, unless it
 // is meant for another command.
-func TestVariablesWithoutEffect(t *testing.T) {
+func TestWarnsAboutEnvVarsWithNoEffect(t *testing.T) {
 	t.Setenv("ETCD_MONITOR_PUSHGATEWAY_USERNAME", "ann")
 	t.Setenv("ETCD_MONITOR_PROBE_KEY_PREFIX", "/p")
 	t.Setenv("ETCD_MONITOR_BENCHMARK_ENABLED", "true")
@@ -291,7 +291,7 @@ func TestVariablesWithoutEffect(t *testing.T) {
 	}
 }
 
-func TestUnknownVariables(t *testing.T) {
+func TestWarnsAboutUnknownEnvVars(t *testing.T) {
 	t.Parallel()
 	environ := []string{
 		"HOME=/", "ETCD_MONITOR_LOG_LEVEL=debug", "ETCD_MONITOR_CONFIG_FILE=f", "ETCD_MONITOR_PUSHGATEWAY_URL=u", "ETCD_MONITOR_FORMAT=csv", "ETCD_MONITOR_EMPTY=",
@@ -307,9 +307,9 @@ func TestUnknownVariables(t *testing.T) {
 	}
 }
 
-// TestCheckFailsForWhatNeverWorked uses a CORS origin that can never match. check config fails, but serve
+// TestBadCORSOriginFailsCheckConfigButNotServe uses a CORS origin that can never match. check config fails, but serve
 // only warns, because released versions start with such a file.
-func TestCheckFailsForWhatNeverWorked(t *testing.T) {
+func TestBadCORSOriginFailsCheckConfigButNotServe(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, "etcd: {endpoints: ['127.0.0.1:1']}\napi: {cors: {enabled: true, allowed_origins: ['a b']}}")
 	if code, _, stderr := runCommand(t, "check", "config", file); code != cli.ExitFailed || !strings.Contains(stderr, "can never match") {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestASignalEndsABusyCommand(t *testing.T) {
+func TestSignalStopsBusyCommandExceptServe(t *testing.T) {
 	for name, want := range map[string]time.Duration{"diagnose": 3 * time.Second, "check config": 3 * time.Second, "serve": time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())

@@ -22,9 +22,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestInvalidYAMLHasAPlace checks that every command that reads YAML reports the line and column of an error,
+// TestYAMLErrorsIncludeLineAndColumn checks that every command that reads YAML reports the line and column of an error,
 // even if its parser does not.
-func TestInvalidYAMLHasAPlace(t *testing.T) {
+func TestYAMLErrorsIncludeLineAndColumn(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.yml")
 	readers := []string{
 		"check config " + file, "check rules " + file, "check alertmanager " + file, "check config --endpoints=127.0.0.1:1 --web.config.file=" + file,
@@ -49,8 +49,8 @@ func TestInvalidYAMLHasAPlace(t *testing.T) {
 	}
 }
 
-// TestEncryptedKeyOfTheServer: the web configuration gets the explanations that other keys get.
-func TestEncryptedKeyOfTheServer(t *testing.T) {
+// TestCheckConfigReportsEncryptedServerKey: the web configuration gets the explanations that other keys get.
+func TestCheckConfigReportsEncryptedServerKey(t *testing.T) {
 	dir := t.TempDir()
 	ca, err := etcdtest.NewCA(dir, "ca")
 	etcdtest.OK(t, err)
@@ -73,9 +73,9 @@ func onlyJSON(t *testing.T, log string) {
 	}
 }
 
-// TestEveryLineHasTheFormat triggers messages that do not come from our logger, and checks that they are
+// TestEveryLogLineUsesConfiguredFormat triggers messages that do not come from our logger, and checks that they are
 // logged as JSON too.
-func TestEveryLineHasTheFormat(t *testing.T) {
+func TestEveryLogLineUsesConfiguredFormat(t *testing.T) {
 	suite.Integration(t)
 	// This Alertmanager sends a second response, about which net/http complains.
 	alertmanager := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -109,7 +109,7 @@ func TestEveryLineHasTheFormat(t *testing.T) {
 	contains(t, p.log.String()+second.String(), []string{"ETCD_MONITOR_ENDPOINT", "address already in use"}, nil)
 }
 
-func TestLinesOfGRPC(t *testing.T) {
+func TestGRPCLogsUseConfiguredFormat(t *testing.T) {
 	var out buffer
 	log, _, err := logging.New(logging.Options{Writer: &out, Format: "json"})
 	etcdtest.OK(t, err)

@@ -16,7 +16,7 @@ import (
 
 // The log goes to the configured file. If that cannot be opened, the error
 // names the key.
-func TestLogFile(t *testing.T) {
+func TestLogIsWrittenToConfiguredFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "app.log")
 	l := config.Logging{Output: "file", File: config.LogFile{Path: path, MaxSize: 1}}
 	log, err := openLog(t.Context(), l, io.Discard, io.Discard)
@@ -37,7 +37,7 @@ func TestLogFile(t *testing.T) {
 }
 
 // Neither logging nor the exit waits for a reader that has stalled, and the exit code is kept.
-func TestStalledLog(t *testing.T) {
+func TestStalledLogReaderDoesNotBlockExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stderr := stalledWriter{t.Context().Done()}
 		// An audit line waits for the reader until the signal to stop.

@@ -15,9 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestLogWithoutReader: monitoring goes on if the program that reads the log has ended, as in
+// TestServeSurvivesClosedLogPipe: monitoring goes on if the program that reads the log has ended, as in
 // "etcd-monitor 2>&1 | head".
-func TestLogWithoutReader(t *testing.T) {
+func TestServeSurvivesClosedLogPipe(t *testing.T) {
 	suite.Integration(t)
 	suite.Starts(t, "etcd-monitor")
 

@@ -19,9 +19,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestMistakes: errors in the command line name the flag, and print no stack
+// TestInvalidCommandLinesGiveClearErrors: errors in the command line name the flag, and print no stack
 // trace.
-func TestMistakes(t *testing.T) {
+func TestInvalidCommandLinesGiveClearErrors(t *testing.T) {
 	dir := t.TempDir()
 	pem := filepath.Join(dir, "x.pem")
 	if err := os.WriteFile(pem, []byte("no certificate"), 0o600); err != nil {
@@ -88,7 +88,7 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-func TestHelpAndVersion(t *testing.T) {
+func TestHelpAndVersionOutput(t *testing.T) {
 	for _, c := range []struct{ args, want, not string }{
 		{"--help", "--endpoints", "--secrets-dir"},
 		{"serve --help", "--[no-]probe.write", "render"},
@@ -106,8 +106,8 @@ func TestHelpAndVersion(t *testing.T) {
 	}
 }
 
-// TestArgumentsFile: @file stands for the arguments in the file, one per line.
-func TestArgumentsFile(t *testing.T) {
+// TestArgumentsAreReadFromFile: @file stands for the arguments in the file, one per line.
+func TestArgumentsAreReadFromFile(t *testing.T) {
 	dir := t.TempDir()
 	file, arguments := filepath.Join(dir, "monitor.yml"), filepath.Join(dir, "args.txt")
 	write(t, file, "etcd: {endpoints: [a:1]}\n")
@@ -118,9 +118,9 @@ func TestArgumentsFile(t *testing.T) {
 	}
 }
 
-// TestUnreachableIsNoReasonToExit runs the documented command line without any
+// TestServeKeepsRunningIfEtcdIsUnreachable runs the documented command line without any
 // etcd, then shuts it down.
-func TestUnreachableIsNoReasonToExit(t *testing.T) {
+func TestServeKeepsRunningIfEtcdIsUnreachable(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	logs := &buffer{}
@@ -162,9 +162,9 @@ func TestUnreachableIsNoReasonToExit(t *testing.T) {
 	}
 }
 
-// TestEnvironment: flags override our own variables, and those override
+// TestPrecedenceOfFlagsAndEnvVars: flags override our own variables, and those override
 // etcdctl's.
-func TestEnvironment(t *testing.T) {
+func TestPrecedenceOfFlagsAndEnvVars(t *testing.T) {
 	usage := func(args ...string) string {
 		var out, errs bytes.Buffer
 		runContext(t.Context(), args, &out, &errs)

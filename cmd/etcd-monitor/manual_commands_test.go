@@ -17,10 +17,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// TestManualCommandLines: etcd-monitor, etcdctl and etcdutl accept each of their command lines
+// TestManualCommandLinesAreValid: etcd-monitor, etcdctl and etcdutl accept each of their command lines
 // that we show: in the documents, in the files for deployment, in alerts, on the page, and in
 // the help and the messages of the program.
-func TestManualCommandLines(t *testing.T) {
+func TestManualCommandLinesAreValid(t *testing.T) {
 	f, p := newLineFinder(), newLineParser(t)
 	for _, source := range []struct {
 		name  string
@@ -61,8 +61,8 @@ var proseLookalikes = []string{
 	"etcd-monitor ctl defrag --data-dir", // a mistake for which we have a hint
 }
 
-// TestManualCommandLinesFindMistakes plants a mistake in each way of showing a command.
-func TestManualCommandLinesFindMistakes(t *testing.T) {
+// TestManualCommandLineCheckerDetectsErrors plants a mistake in each way of showing a command.
+func TestManualCommandLineCheckerDetectsErrors(t *testing.T) {
 	f, p := newLineFinder(), newLineParser(t)
 	for _, c := range []struct {
 		find func(block) []shownLine

@@ -33,8 +33,8 @@ var foreignFlags = []string{
 // flagInSpan matches a flag, or the prefix of some, which ends with a dot or a dash.
 var flagInSpan = regexp.MustCompile(`(?:^| )--(?:\[no-\])?([a-z][a-z0-9.-]*)`)
 
-// TestManualFlags: flags that inline code names without their command exist.
-func TestManualFlags(t *testing.T) {
+// TestManualMentionsOnlyExistingFlags: flags that inline code names without their command exist.
+func TestManualMentionsOnlyExistingFlags(t *testing.T) {
 	own := flagsOfAllCommands()
 	others := slices.Concat(foreignFlags, etcdtest.FlagNames())
 	var hasFlag func(c *cobra.Command, name string) bool
@@ -100,8 +100,8 @@ var notOurKeys = []string{
 	"alertmanager.alertmanagerSpec", // a value of kube-prometheus-stack
 }
 
-// TestManualKeys: keys of the configuration and values of the chart in inline code exist.
-func TestManualKeys(t *testing.T) {
+// TestManualMentionsOnlyExistingConfigKeys: keys of the configuration and values of the chart in inline code exist.
+func TestManualMentionsOnlyExistingConfigKeys(t *testing.T) {
 	values := readObject(t, chartDir+"/values.schema.json")
 	ours := below(values, "properties", "config") // generated from the table of keys
 	checked := 0
@@ -128,8 +128,8 @@ func TestManualKeys(t *testing.T) {
 // setValue matches a value that a command of Helm sets, without dots that are quoted.
 var setValue = regexp.MustCompile(`--set(?:-file|-string)?[ =]'?([\w.]+)`)
 
-// TestManualHelmCommands: the values that commands set with --set are values of the chart.
-func TestManualHelmCommands(t *testing.T) {
+// TestManualSetsOnlyExistingHelmValues: the values that commands set with --set are values of the chart.
+func TestManualSetsOnlyExistingHelmValues(t *testing.T) {
 	values := readObject(t, chartDir+"/values.schema.json")
 	checked := 0
 	for _, p := range readManual(t) {
@@ -164,8 +164,8 @@ func hasKey(schema yamlObject, path []string) bool {
 // package tests those of our metrics.
 var seriesName = regexp.MustCompile(`\b(\w+:\w+:\w+|etcd\w*:\w+|Etcd[A-Z]\w+|etcd_(?:server|disk|mvcc|network|debugging|snap|cluster)_\w*[a-z])\b`)
 
-// TestManualSeries: recording rules, alerts and metrics of etcd that the manual names exist.
-func TestManualSeries(t *testing.T) {
+// TestManualMentionsOnlyExistingAlertsAndMetrics: recording rules, alerts and metrics of etcd that the manual names exist.
+func TestManualMentionsOnlyExistingAlertsAndMetrics(t *testing.T) {
 	known := map[string]bool{
 		"EtcdCluster": true, "EtcdInspection": true, // our custom resources
 		"EtcdTest":                  true, // the alert that users send by hand
@@ -195,8 +195,8 @@ func TestManualSeries(t *testing.T) {
 	}
 }
 
-// TestManualVariables: the variables that the manual names have an effect.
-func TestManualVariables(t *testing.T) {
+// TestManualMentionsOnlyExistingEnvVars: the variables that the manual names have an effect.
+func TestManualMentionsOnlyExistingEnvVars(t *testing.T) {
 	variable := regexp.MustCompile(`\bETCD_MONITOR_[A-Z0-9_]*[A-Z0-9]\b`)
 	for _, p := range readManual(t) {
 		for _, b := range slices.Concat(p.prose, p.blocks) {
@@ -210,8 +210,8 @@ func TestManualVariables(t *testing.T) {
 	}
 }
 
-// TestManualHasEveryFlagOfServe finds flags that only --help knows.
-func TestManualHasEveryFlagOfServe(t *testing.T) {
+// TestManualDocumentsEveryServeFlag finds flags that only --help knows.
+func TestManualDocumentsEveryServeFlag(t *testing.T) {
 	var named []string
 	for _, span := range manualSpans(t) {
 		for _, m := range flagInSpan.FindAllStringSubmatch(span.text, -1) {

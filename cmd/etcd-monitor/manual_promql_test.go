@@ -19,8 +19,8 @@ var (
 	queryInBlock = regexp.MustCompile(`(?m)^[^\s#].*(\n[ )].*)*`)
 )
 
-// TestManualPromQL lets promtool parse the queries, each as a rule that is named after its place.
-func TestManualPromQL(t *testing.T) {
+// TestManualPromQLQueriesParse lets promtool parse the queries, each as a rule that is named after its place.
+func TestManualPromQLQueriesParse(t *testing.T) {
 	suite.Rules(t)
 	var rules []yamlObject
 	add := func(where, query string) {

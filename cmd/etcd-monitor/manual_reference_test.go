@@ -21,8 +21,8 @@ const commandsPreface = "# Commands\n\n" +
 	"A command's flags also apply to its subcommands. " +
 	"Flags that set a configuration key, such as `--endpoints`, are listed in [Configuration](configuration.md).\n"
 
-// TestManualReferenceOfCommands compares docs/commands.md with what the program declares.
-func TestManualReferenceOfCommands(t *testing.T) {
+// TestManualReferenceMatchesDeclaredCommands compares docs/commands.md with what the program declares.
+func TestManualReferenceMatchesDeclaredCommands(t *testing.T) {
 	const path = repo + "/docs/commands.md"
 	want := commandsDocument()
 	if *update {

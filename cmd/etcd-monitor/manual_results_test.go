@@ -16,9 +16,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestManualExitCodes: the tables of exit codes have each code of their command, with its
+// TestManualExitCodesMatchProgram: the tables of exit codes have each code of their command, with its
 // meaning. The tests of the commands bring these cases about.
-func TestManualExitCodes(t *testing.T) {
+func TestManualExitCodesMatchProgram(t *testing.T) {
 	for _, c := range []struct {
 		document, head string
 		meanings       map[int]string
@@ -54,9 +54,9 @@ func TestManualExitCodes(t *testing.T) {
 	manualSays(t, "benchmarking.md", fmt.Sprintf("| worse | %d |", exitSLOMissed))
 }
 
-// TestManualErrors brings about the errors and warnings that configuration.md and
+// TestManualErrorsMatchCheckConfigOutput brings about the errors and warnings that configuration.md and
 // troubleshooting.md describe.
-func TestManualErrors(t *testing.T) {
+func TestManualErrorsMatchCheckConfigOutput(t *testing.T) {
 	const policy = "remediation: {enabled: true, policies: [{name: fragmentation, %s}]}"
 	for _, c := range []struct {
 		document, says string
@@ -91,8 +91,8 @@ func TestManualErrors(t *testing.T) {
 	}
 }
 
-// TestManualSamples compares the output that the manual shows with that of the commands.
-func TestManualSamples(t *testing.T) {
+// TestManualSampleOutputMatchesRealOutput compares the output that the manual shows with that of the commands.
+func TestManualSampleOutputMatchesRealOutput(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c, dir := etcdtest.New(t, etcdtest.Options{Members: 3, LogLevel: "error"}), t.TempDir()

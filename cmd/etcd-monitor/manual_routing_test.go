@@ -42,9 +42,9 @@ type amRoute struct {
 	Routes   []*amRoute `yaml:"routes,omitempty"`
 }
 
-// TestManualWhoIsNotified compares the table in notifications.md with the routes that amtool
+// TestManualNotificationTableMatchesRoutes compares the table in notifications.md with the routes that amtool
 // chooses, for the bundled configuration and for every combination of channels.
-func TestManualWhoIsNotified(t *testing.T) {
+func TestManualNotificationTableMatchesRoutes(t *testing.T) {
 	suite.Rules(t)
 	routings := everyRouting(t)
 	file := joinRoutings(t, routings)
@@ -87,9 +87,9 @@ func TestManualWhoIsNotified(t *testing.T) {
 	}
 }
 
-// TestManualPagerDutyAlone: render alertmanager warns if a severity reaches no person,
+// TestManualPagerDutyOnlyWarningIsPrinted: render alertmanager warns if a severity reaches no person,
 // unless the configuration asks for that.
-func TestManualPagerDutyAlone(t *testing.T) {
+func TestManualPagerDutyOnlyWarningIsPrinted(t *testing.T) {
 	manualSays(t, "notifications.md", "With PagerDuty alone, warnings and info reach only the console, and `render alertmanager` warns about that")
 	for _, c := range []struct{ channels, more, want string }{
 		{"pagerduty console", "", "warning info"},

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestManualTestingRules runs the commands of the page on its files. The example must notice other limits and labels.
-func TestManualTestingRules(t *testing.T) {
+// TestManualRuleTestingExampleWorks runs the commands of the page on its files. The example must notice other limits and labels.
+func TestManualRuleTestingExampleWorks(t *testing.T) {
 	suite.Rules(t)
 	blocks := readManualPage(t, repo+"/docs/testing-rules.md").blocks
 	if len(blocks) != 3 {

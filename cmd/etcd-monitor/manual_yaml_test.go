@@ -27,8 +27,8 @@ const chartDir = repo + "/deploy/helm/etcd-monitor"
 // yamlObject is a mapping of YAML or JSON.
 type yamlObject = map[string]any
 
-// TestManualYAML checks each YAML block with the program that it is meant for.
-func TestManualYAML(t *testing.T) {
+// TestManualYAMLBlocksAreValid checks each YAML block with the program that it is meant for.
+func TestManualYAMLBlocksAreValid(t *testing.T) {
 	suite.Rules(t)
 	c := newYAMLChecker(t)
 	kinds := map[string]int{}
@@ -50,8 +50,8 @@ func TestManualYAML(t *testing.T) {
 	t.Log(kinds)
 }
 
-// TestManualYAMLFindsMistakes plants a mistake in each kind of block.
-func TestManualYAMLFindsMistakes(t *testing.T) {
+// TestManualYAMLCheckerDetectsErrors plants a mistake in each kind of block.
+func TestManualYAMLCheckerDetectsErrors(t *testing.T) {
 	suite.Rules(t)
 	c := newYAMLChecker(t)
 	for text, want := range map[string]string{
@@ -114,7 +114,7 @@ func (c *yamlChecker) check(text string) (kind string, err error) {
 	case has("apiVersion"):
 		return "object of Kubernetes", c.object(o)
 	case has("tests"):
-		return "test of rules", nil // TestManualTestingRules runs it
+		return "test of rules", nil // TestManualRuleTestingExampleWorks runs it
 	case has("scrape_configs", "rule_files"):
 		return "configuration of Prometheus", c.prometheus(o)
 	case has("relabel_configs", "metric_relabel_configs"):

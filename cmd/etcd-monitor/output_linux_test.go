@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestFullDisk: no command succeeds or panics if its output cannot be written.
-func TestFullDisk(t *testing.T) {
+// TestCommandsFailCleanlyIfOutputDiskIsFull: no command succeeds or panics if its output cannot be written.
+func TestCommandsFailCleanlyIfOutputDiskIsFull(t *testing.T) {
 	suite.Integration(t)
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	etcdtest.OK(t, err)

@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPipe: a command that waits for a pipe to which nobody writes ends with a signal.
-func TestPipe(t *testing.T) {
+// TestSignalStopsCommandBlockedOnPipe: a command that waits for a pipe to which nobody writes ends with a signal.
+func TestSignalStopsCommandBlockedOnPipe(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
@@ -41,8 +41,8 @@ func TestPipe(t *testing.T) {
 	_ = f.Close()
 }
 
-// TestQuotedVariables: quotes that docker --env-file passes on are not a part of a value.
-func TestQuotedVariables(t *testing.T) {
+// TestEnvVarWithLiteralQuotesIsRejected: quotes that docker --env-file passes on are not a part of a value.
+func TestEnvVarWithLiteralQuotesIsRejected(t *testing.T) {
 	t.Setenv("ETCD_MONITOR_STORAGE_PATH", `"/data/history.db"`)
 	var out bytes.Buffer
 	if code := runContext(t.Context(), []string{"check", "config"}, &out, &out); code != cli.ExitUsage || !strings.Contains(out.String(), "ETCD_MONITOR_STORAGE_PATH: the quotes") {
@@ -50,9 +50,9 @@ func TestQuotedVariables(t *testing.T) {
 	}
 }
 
-// TestPipeAtReload: each file that a reload reads becomes a pipe in turn. That reload fails, and
+// TestReloadRejectsNamedPipes: each file that a reload reads becomes a pipe in turn. That reload fails, and
 // the next one works.
-func TestPipeAtReload(t *testing.T) {
+func TestReloadRejectsNamedPipes(t *testing.T) {
 	suite.Integration(t)
 	dir := t.TempDir()
 	ca, err := etcdtest.NewCA(dir, "ca")
@@ -78,8 +78,8 @@ func TestPipeAtReload(t *testing.T) {
 	p.end()
 }
 
-// TestPipeAtStart: the configuration can come from a pipe, as with --config.file=<(...).
-func TestPipeAtStart(t *testing.T) {
+// TestServeReadsConfigFromPipeAtStartup: the configuration can come from a pipe, as with --config.file=<(...).
+func TestServeReadsConfigFromPipeAtStartup(t *testing.T) {
 	suite.Integration(t)
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	etcdtest.OK(t, syscall.Mkfifo(pipe, 0o600))

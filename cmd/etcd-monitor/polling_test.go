@@ -13,10 +13,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPolling: a changed file is loaded. An invalid one is logged once, a
+// TestConfigPollingReloadsChangedFile: a changed file is loaded. An invalid one is logged once, a
 // missing one not at all. One that refers to a missing file is loaded when that
 // file appears.
-func TestPolling(t *testing.T) {
+func TestConfigPollingReloadsChangedFile(t *testing.T) {
 	suite.Integration(t) // serve has a real listener, so it waits for four polls on the real clock.
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

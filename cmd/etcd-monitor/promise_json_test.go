@@ -131,8 +131,8 @@ var withoutFields = []string{
 	"render alertmanager", "render all", "render config", "render dashboards", "render prometheusrule", "render rules", "render runbook", "render templates",
 }
 
-// TestEveryCommandHasItsJSONPromised: a new command needs a row in one of the tables above.
-func TestEveryCommandHasItsJSONPromised(t *testing.T) {
+// TestEveryCommandIsInJSONCompatibilityTables: a new command needs a row in one of the tables above.
+func TestEveryCommandIsInJSONCompatibilityTables(t *testing.T) {
 	var names []string
 	for _, name := range ctl.EtcdctlCommands() {
 		if !hasSubcommands(name, ctl.EtcdctlCommands()) {
@@ -170,9 +170,9 @@ func offersJSON(c *kingpin.CmdModel) bool {
 	})
 }
 
-// TestPromiseOfJSON runs every command of ctl with -w json. The fields that released versions
+// TestPromiseJSONFieldsStayCompatible runs every command of ctl with -w json. The fields that released versions
 // printed are still there and have the same type, also if a command of etcdctl became one of ours.
-func TestPromiseOfJSON(t *testing.T) {
+func TestPromiseJSONFieldsStayCompatible(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Learners: 1})
 	words := map[string]string{

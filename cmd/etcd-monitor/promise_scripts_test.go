@@ -18,9 +18,9 @@ import (
 // comment.
 var inDocument = regexp.MustCompile(`(?m)(?:^|[ /(])etcd-monitor ((?:'[^']*'|"[^"]*"|[^|;&<>#)'"\n])+)`)
 
-// TestPromiseOfScripts: the command lines in the documents of released versions are
+// TestPromiseDocumentedCommandLinesStayValid: the command lines in the documents of released versions are
 // still valid.
-func TestPromiseOfScripts(t *testing.T) {
+func TestPromiseDocumentedCommandLinesStayValid(t *testing.T) {
 	scripts := promise.Offer{}
 	for _, b := range documentBlocks(t) {
 		if !slices.Contains([]string{"sh", "text", "console", "bash"}, b.language) {
@@ -43,9 +43,9 @@ func TestPromiseOfScripts(t *testing.T) {
 	})
 }
 
-// TestPromiseOfRules: "check rules" accepts the rules of released versions, which are
+// TestPromiseReleasedRuleFilesStayValid: "check rules" accepts the rules of released versions, which are
 // still in use somewhere: the metrics that they need exist.
-func TestPromiseOfRules(t *testing.T) {
+func TestPromiseReleasedRuleFilesStayValid(t *testing.T) {
 	for _, name := range []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"} {
 		for _, sample := range promise.Samples(t, name+".gz", func() []byte {
 			text, err := os.ReadFile(filepath.Join(repo, "rules", name))

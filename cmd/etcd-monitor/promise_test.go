@@ -57,7 +57,7 @@ func accepts(now, before string) bool {
 	return true
 }
 
-func TestAccepts(t *testing.T) {
+func TestAcceptsDetectsIncompatibleFlagChanges(t *testing.T) {
 	for _, c := range []struct {
 		before, now string
 		want        bool

@@ -145,8 +145,8 @@ func contains(t *testing.T, text string, lines, not []string) {
 	}
 }
 
-// TestReload loads valid and invalid files in turn, by signal and over HTTP.
-func TestReload(t *testing.T) {
+// TestConfigReloadBySignalAndHTTP loads valid and invalid files in turn, by signal and over HTTP.
+func TestConfigReloadBySignalAndHTTP(t *testing.T) {
 	suite.Integration(t)
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, monitorFile(50, "east", "west"))
@@ -213,8 +213,8 @@ func (p *process) signal(s syscall.Signal) {
 	}
 }
 
-// TestSignalWithoutFile: without a configuration file, SIGHUP does nothing.
-func TestSignalWithoutFile(t *testing.T) {
+// TestSIGHUPIsHarmlessWithoutConfigFile: without a configuration file, SIGHUP does nothing.
+func TestSIGHUPIsHarmlessWithoutConfigFile(t *testing.T) {
 	suite.Integration(t)
 	p := program(t, "--endpoints=127.0.0.1:1", "--web.listen-address=127.0.0.1:0")
 	p.signal(syscall.SIGHUP)

@@ -19,9 +19,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRemediesTest: the command shows what would have been proposed for stored history, also for
+// TestRemediesTestCommandReplaysHistory: the command shows what would have been proposed for stored history, also for
 // a cluster that cannot be reached now.
-func TestRemediesTest(t *testing.T) {
+func TestRemediesTestCommandReplaysHistory(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		file, _ := withFragmentedHistory(t)
@@ -58,8 +58,8 @@ func TestRemediesTest(t *testing.T) {
 	})
 }
 
-// TestRemediesTestFromPipe: the configuration can come from a pipe, which can be read only once.
-func TestRemediesTestFromPipe(t *testing.T) {
+// TestRemediesTestCommandReadsConfigFromPipe: the configuration can come from a pipe, which can be read only once.
+func TestRemediesTestCommandReadsConfigFromPipe(t *testing.T) {
 	suite.Integration(t)
 	_, text := withFragmentedHistory(t)
 	got := runAs(t, os.Environ(), text, "etcd-monitor", "remedies", "test", "--config.file=/dev/stdin", "--from=5h")
@@ -79,9 +79,9 @@ func withFragmentedHistory(t *testing.T) (file, text string) {
 	return file, text
 }
 
-// TestRemediesTestOfOwnPolicies checks that no configured policy is silently skipped, even though remediation
+// TestRemediesTestCommandReportsUntestedPolicies checks that no configured policy is silently skipped, even though remediation
 // is disabled.
-func TestRemediesTestOfOwnPolicies(t *testing.T) {
+func TestRemediesTestCommandReportsUntestedPolicies(t *testing.T) {
 	t.Parallel()
 	const others = `{name: nospace, mode: "off"}, {name: slow_leader, mode: "off"}, {name: learner, mode: "off"}, `
 	for policy, c := range map[string]struct {
@@ -138,7 +138,7 @@ func storeHistory(t *testing.T, file string, from time.Time) {
 	<-done
 }
 
-func TestRemediesResetFindsEndpoints(t *testing.T) {
+func TestRemediesResetUsesServiceDiscovery(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c, dir := etcdtest.New(t, etcdtest.Options{Members: 1}), t.TempDir()

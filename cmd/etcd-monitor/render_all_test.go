@@ -103,7 +103,7 @@ func filesIn(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-func TestRenderAllForPrometheus(t *testing.T) {
+func TestRenderAllWritesValidPrometheusConfig(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	r := renderSite(t, `
@@ -126,7 +126,7 @@ prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: j
 	}
 }
 
-func TestRenderAllLeavesOtherAlertsAlone(t *testing.T) {
+func TestRenderAllKeepsRoutingOfUnrelatedAlerts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	own := renderSite(t, "{}")
@@ -158,7 +158,7 @@ func TestRenderAllLeavesOtherAlertsAlone(t *testing.T) {
 	}
 }
 
-func TestRenderWithoutHelperAlerts(t *testing.T) {
+func TestRenderOmitsHelperAlertsIfDisabled(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		value, alerts string
@@ -192,7 +192,7 @@ func TestRenderWithoutHelperAlerts(t *testing.T) {
 	}
 }
 
-func TestRenderWarnsOfARejectedConsole(t *testing.T) {
+func TestRenderWarnsIfConsoleWebhookNeedsToken(t *testing.T) {
 	t.Parallel()
 	const remote = "api: {external_url: 'http://monitor.example.com'}\n"
 	dir := t.TempDir()
@@ -212,7 +212,7 @@ func TestRenderWarnsOfARejectedConsole(t *testing.T) {
 	}
 }
 
-func TestRenderAllWritesNothingAfterAMistake(t *testing.T) {
+func TestRenderAllWritesNothingIfFlagIsInvalid(t *testing.T) {
 	t.Parallel()
 	for _, mistake := range []string{
 		"--quota=8", "--dashboard-base-url=grafana", "--prometheus.keep-labels=job", "--prometheus.etcd-selector=etcd",
@@ -227,7 +227,7 @@ func TestRenderAllWritesNothingAfterAMistake(t *testing.T) {
 }
 
 // Released versions print these files whatever the shell has set for etcdctl.
-func TestRenderNeedsNoEtcd(t *testing.T) {
+func TestRenderIgnoresInvalidEtcdctlEnvVars(t *testing.T) {
 	t.Setenv("ETCDCTL_CACERT", "absent")
 	t.Setenv("ETCD_MONITOR_PROMETHEUS_CLUSTER_LABEL", "etcd_name")
 	for _, line := range []string{"render rules", "render prometheusrule", "render templates", "render dashboards fleet"} {

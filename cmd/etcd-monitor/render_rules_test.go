@@ -57,7 +57,7 @@ func TestRenderRunbookOmitsAnchors(t *testing.T) {
 }
 
 // The generated directory has everything that Alertmanager needs.
-func TestRenderAlertmanager(t *testing.T) {
+func TestRenderAlertmanagerWritesConfigAndSecrets(t *testing.T) {
 	dir := t.TempDir()
 	file, out := filepath.Join(dir, "monitor.yml"), filepath.Join(dir, "out")
 	const secret = "https://hooks.slack.com/services/T0/B0/s3cr3t"
@@ -107,7 +107,7 @@ alerts:
 }
 
 // Symbolic links in the output directory are not followed.
-func TestRenderAlertmanagerStaysInside(t *testing.T) {
+func TestRenderAlertmanagerDoesNotFollowSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	file, out, elsewhere := filepath.Join(dir, "monitor.yml"), filepath.Join(dir, "out"), filepath.Join(dir, "elsewhere")
 	write(t, file, `{alerts: {slack: {enabled: true, webhook_url: "https://x.example.com/y", channel: c}}}`)

@@ -43,10 +43,10 @@ func (c *canaries) absent(t *testing.T, where, text string) {
 	}
 }
 
-// TestSecretsStaySecret puts a canary into every secret of the configuration,
+// TestConfigSecretsNeverAppearInOutput puts a canary into every secret of the configuration,
 // and searches for them in the debug log, on every page, in errors about
 // invalid files, and in the output of check config.
-func TestSecretsStaySecret(t *testing.T) {
+func TestConfigSecretsNeverAppearInOutput(t *testing.T) {
 	suite.Integration(t)
 	c := &canaries{}
 	right, inFile := c.new("right"), c.new("file")
@@ -116,10 +116,10 @@ func TestSecretsStaySecret(t *testing.T) {
 	c.absent(t, "check config", out+errs)
 }
 
-// TestFlagsLeakNoSecrets sets every flag of every command to a URL with a
+// TestPasswordsInFlagsNeverAppearInOutput sets every flag of every command to a URL with a
 // password, together with an unknown flag. The output must not contain the
 // password.
-func TestFlagsLeakNoSecrets(t *testing.T) {
+func TestPasswordsInFlagsNeverAppearInOutput(t *testing.T) {
 	c := &canaries{}
 	app := kingpin.New("etcd-monitor", "")
 	addServe(app)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestGCFollowsTheHeap(t *testing.T) {
+func TestGCPercentAdaptsToHeapUsage(t *testing.T) {
 	const small, large, quiet, busy = 5 << 20, 12 << 20, 1 << 20, 50 << 20
 	for name, tc := range map[string]struct {
 		gogc, limit string

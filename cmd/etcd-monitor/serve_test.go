@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// TestListenAddresses: --web.listen-address takes precedence over the file, even if
+// TestListenAddressFlagOverridesConfigFile: --web.listen-address takes precedence over the file, even if
 // it repeats the default.
-func TestListenAddresses(t *testing.T) {
+func TestListenAddressFlagOverridesConfigFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	if err := os.WriteFile(file, []byte("api: {port: 9}\netcd: {endpoints: [a:1]}\n"), 0o600); err != nil {

@@ -82,7 +82,7 @@ func nothingRejected(t *testing.T, hub string, sites []string) {
 	}
 }
 
-func TestTwoSitesWithDefaultRules(t *testing.T) {
+func TestDefaultRulesDoNotCollideAcrossTwoSites(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	hub, native := fleetPrometheus(t, "{}"), filepath.Join(renderSite(t, "{}").dir, "prometheus/etcd-native.rules.yml")

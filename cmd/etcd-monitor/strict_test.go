@@ -46,9 +46,9 @@ func startAndStop(t *testing.T, args ...string) (int, string) {
 	return code, l.all.String()
 }
 
-// TestCheckIsAsStrictAsServe: check config finds what prevents serve from starting, names
+// TestCheckConfigIsAsStrictAsServe: check config finds what prevents serve from starting, names
 // it in the same words, and creates nothing.
-func TestCheckIsAsStrictAsServe(t *testing.T) {
+func TestCheckConfigIsAsStrictAsServe(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	write(t, "dsn", "host=127.0.0.1 port=none")

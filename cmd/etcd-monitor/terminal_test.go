@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestTerminal: on a terminal, characters that change the direction of a line are written out
+// TestBidiCharactersAreEscapedOnTerminal: on a terminal, characters that change the direction of a line are written out
 // by every command, those of etcdctl included. Pipes get the text as it is.
-func TestTerminal(t *testing.T) {
+func TestBidiCharactersAreEscapedOnTerminal(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	const key = "gnp\u202egpj"

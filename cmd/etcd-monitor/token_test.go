@@ -10,7 +10,7 @@ import (
 )
 
 // The token is printed, and only its hash is in the file.
-func TestToken(t *testing.T) {
+func TestTokenCommandPrintsTokenAndStoresOnlyHash(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens")
 	for i, name := range []string{"prometheus", "ci"} {

@@ -15,9 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestExamples checks that the example in the help of each command is valid: it belongs to
+// TestHelpExamplesAreValid checks that the example in the help of each command is valid: it belongs to
 // that command, and all of its flags exist.
-func TestExamples(t *testing.T) {
+func TestHelpExamplesAreValid(t *testing.T) {
 	for command, whole := range examples {
 		example := whole
 		if _, piped, ok := strings.Cut(whole, " | etcd-monitor "); ok {
@@ -73,8 +73,8 @@ func TestHelpFitsTwoScreens(t *testing.T) {
 	}
 }
 
-// TestEverySwitchShowsItsDefault reads the help of each command.
-func TestEverySwitchShowsItsDefault(t *testing.T) {
+// TestHelpShowsDefaultOfEveryBooleanFlag reads the help of each command.
+func TestHelpShowsDefaultOfEveryBooleanFlag(t *testing.T) {
 	commands := append(slices.Collect(maps.Keys(examples)), "ctl defrag", "ctl member remove")
 	want := map[string]string{
 		"collector.hash": "off.", "collector.quorum": "on.", "cleanup": "on.", "fuse-alarm": "on.", "fuse-leader-change": "off.",
@@ -92,8 +92,8 @@ func TestEverySwitchShowsItsDefault(t *testing.T) {
 	}
 }
 
-// TestHelpBeginsWithOwnFlags checks the order of the groups of flags.
-func TestHelpBeginsWithOwnFlags(t *testing.T) {
+// TestHelpListsCommandSpecificFlagsFirst checks the order of the groups of flags.
+func TestHelpListsCommandSpecificFlagsFirst(t *testing.T) {
 	for command, groups := range map[string][]string{
 		"diagnose":          {"Flags:", "--hash", "Cluster:", "--endpoints", "TLS to etcd:", "--cacert", "Alerting thresholds:", "--max-error-rate", "Global flags:", "--help"},
 		"benchmark compare": {"Arguments:", "Flags:", "--allowed", "Flags for all subcommands:", "--ops", "Objectives and limits:", "--max-error-rate", "Pushgateway:"},

@@ -8,9 +8,9 @@ import (
 	"github.com/prometheus/common/version"
 )
 
-// TestCompleteVersion tests what a binary knows about itself without linker flags, and that
+// TestVersionFallsBackToBuildInfo tests what a binary knows about itself without linker flags, and that
 // these take precedence.
-func TestCompleteVersion(t *testing.T) {
+func TestVersionFallsBackToBuildInfo(t *testing.T) {
 	before, revision, date := version.Version, version.Revision, version.BuildDate
 	t.Cleanup(func() { version.Version, version.Revision, version.BuildDate = before, revision, date })
 	cloned := []debug.BuildSetting{{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.time", Value: "2026-01-31T03:04:05Z"}}

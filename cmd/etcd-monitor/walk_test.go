@@ -20,15 +20,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestWhatIsValidStarts tries random configurations: serve starts with what check config accepts,
+// TestServeStartsWithRandomValidConfigs tries random configurations: serve starts with what check config accepts,
 // and stops. Their number is fixed, so that a slow machine tries the same ones as a quick one.
-func TestWhatIsValidStarts(t *testing.T) {
+func TestServeStartsWithRandomValidConfigs(t *testing.T) {
 	walkConfigurations(t, func(tried int) bool { return tried < 200 })
 }
 
-// TestSoakConfigurations checks for ten minutes that serve starts with every random configuration that check
+// TestSoakServeStartsWithRandomValidConfigs checks for ten minutes that serve starts with every random configuration that check
 // config accepts.
-func TestSoakConfigurations(t *testing.T) {
+func TestSoakServeStartsWithRandomValidConfigs(t *testing.T) {
 	end := time.Now().Add(suite.SoakFor(t, 10*time.Minute))
 	walkConfigurations(t, func(int) bool { return time.Now().Before(end) })
 }

@@ -31,7 +31,7 @@ func explain(t testing.TB, logs ...string) Report {
 	return r
 }
 
-// recorded returns a log of real members. Those in incidents are from TestSoakCauses.
+// recorded returns a log of real members. Those in incidents are from TestSoakDiagnoseAndExplainIdentifyEveryCause.
 func recorded(t testing.TB, name string) string {
 	t.Helper()
 	log, err := os.ReadFile(filepath.Join("testdata", name))
