@@ -23,7 +23,7 @@ var guarded = []string{
 
 // The chart gives pods the Secret for TLS and logins. Probes still work, and the
 // ServiceMonitor has the credentials that a scrape needs.
-func TestChartGuardsThePort(t *testing.T) {
+func TestChartSecuresMetricsPortWithTLSAndAuth(t *testing.T) {
 	suite.Kubernetes(t)
 	values := append([]string{"preset=kubeadm", "prometheusOperator.enabled=true"}, guarded...)
 	manifest := objects(t, template(t, "", values...))

@@ -52,7 +52,7 @@ func commandsOfAlerts(t *testing.T, manifest []byte) (commands [][]string) {
 	return slices.CompactFunc(commands, slices.Equal)
 }
 
-func TestChartRunsCommandsOfAlertsInItsPods(t *testing.T) {
+func TestChartAlertCommandsUseKubectlExec(t *testing.T) {
 	suite.Kubernetes(t)
 	ofAServer := regexp.MustCompile(`/etc/|/var/|journalctl|-- curl|exporter's host`)
 	for kind, values := range map[string]string{"DaemonSet": "preset=kubeadm", "Deployment": "endpoints={127.0.0.1:1}"} {

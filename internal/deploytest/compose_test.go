@@ -16,11 +16,11 @@ func exporterOfCompose(t *testing.T) object {
 	return in[object](t, documents(t, read(t, "compose.yaml"))[0], "services", "etcd-monitor")
 }
 
-func TestComposeBuildsOurImage(t *testing.T) {
+func TestComposeBuildContextContainsDockerfile(t *testing.T) {
 	read(t, path.Join(in[string](t, exporterOfCompose(t), "build", "context"), "Dockerfile"))
 }
 
-func TestComposeHasWhatCommandsOfAlertsNeed(t *testing.T) {
+func TestComposeContainerSupportsAlertCommands(t *testing.T) {
 	const source = "./compose/etcd-monitor.yml"
 	_, _, err := config.Load(absolute(t, source), config.Overrides{})
 	etcdtest.OK(t, err)

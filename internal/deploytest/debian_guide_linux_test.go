@@ -21,8 +21,8 @@ const (
 	debianAlertmanager = "/etc/prometheus/alertmanager.yml"
 )
 
-// TestGuideOnDebian follows the first half of docs/getting-started.md. From step 6 on, alerts are sent without delay.
-func TestGuideOnDebian(t *testing.T) {
+// TestGuideOnDebianWorksAsWritten follows the first half of docs/getting-started.md. From step 6 on, alerts are sent without delay.
+func TestGuideOnDebianWorksAsWritten(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	s := startDebian(t)
@@ -38,7 +38,7 @@ func TestGuideOnDebian(t *testing.T) {
 	s.tryLaterSettings()
 }
 
-func TestSoakGuideOnDebian(t *testing.T) {
+func TestSoakGuideOnDebianWithRealAlertDelays(t *testing.T) {
 	suite.Soak(t, "waits for the alert as long as the reader does")
 	s := startDebian(t)
 	defer s.logIfFailed()
@@ -60,7 +60,7 @@ func (s debianServer) blocks(page, heading string) (all []string) {
 }
 
 func (s debianServer) followGuide(hurry func()) {
-	blocks := s.blocks("getting-started.md", "On a server")[1:] // TestReleaseDeb installs the package.
+	blocks := s.blocks("getting-started.md", "On a server")[1:] // TestReleaseDebInstallsUpgradesAndUninstalls installs the package.
 	next := func() string {
 		block := blocks[0]
 		blocks = blocks[1:]

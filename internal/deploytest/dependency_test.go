@@ -40,7 +40,7 @@ func under(flags []string, aliases ...string) (all []string) {
 }
 
 // An alias alone changes no name or selector.
-func TestChartIgnoresItsAlias(t *testing.T) {
+func TestChartAliasDoesNotChangeNamesOrSelectors(t *testing.T) {
 	suite.Kubernetes(t)
 	for alias, flags := range map[string][]string{
 		"orders": withBackups, "searchEtcd": withOperator, "named": {withBackups[0], "--set=nameOverride=watch"},
@@ -55,7 +55,7 @@ func TestChartIgnoresItsAlias(t *testing.T) {
 
 // Two aliases whose objects would have the same name are rejected. Either of the suggested values resolves
 // the conflict, and the other alias keeps its objects.
-func TestChartAdvisesAliases(t *testing.T) {
+func TestChartSuggestsFixForAliasNameConflict(t *testing.T) {
 	suite.Kubernetes(t)
 	advice := regexp.MustCompile(`If (\S+) is new, set (\S+)`)
 	for _, tt := range []struct{ release, first, second, values, want string }{
@@ -92,7 +92,7 @@ func TestChartAdvisesAliases(t *testing.T) {
 }
 
 // With a name of its own, each alias has its own objects, which select only its pods.
-func TestChartUnderAliases(t *testing.T) {
+func TestChartAliasesGetSeparateObjects(t *testing.T) {
 	suite.Kubernetes(t)
 	aliases := []string{"orders", "orders-cluster", "searchEtcd"}
 	parent := umbrella(t, chart, aliases...)
@@ -127,7 +127,7 @@ func TestChartUnderAliases(t *testing.T) {
 	}
 }
 
-func TestChartRefusesRivals(t *testing.T) {
+func TestChartRejectsConflictingAliases(t *testing.T) {
 	suite.Kubernetes(t)
 	parent := umbrella(t, chart, "a", "b")
 	external := under([]string{"--set=endpoints={https://10.0.0.1:2379}"}, "a", "b")
@@ -148,7 +148,7 @@ func TestChartRefusesRivals(t *testing.T) {
 	}
 }
 
-func TestChartObeysItsParent(t *testing.T) {
+func TestChartUsesValuesFromParentChart(t *testing.T) {
 	suite.Kubernetes(t)
 	flags := append(under(withBackups, "a", "b"),
 		"--set=a.enabled=true,b.enabled=false,a.imagePullSecrets[0].name=own",
@@ -178,7 +178,7 @@ func TestChartObeysItsParent(t *testing.T) {
 
 const openShift = "--api-versions=security.openshift.io/v1"
 
-func TestChartOnOpenShift(t *testing.T) {
+func TestChartOmitsUserAndGroupIDsOnOpenShift(t *testing.T) {
 	suite.Kubernetes(t)
 	for flags, fixed := range map[string]bool{
 		openShift: false, "--set=openshift=true": false, openShift + " --set=openshift=null": false,
@@ -201,7 +201,7 @@ func TestChartOnOpenShift(t *testing.T) {
 }
 
 // The output of helm template says what could not be looked up.
-func TestChartSaysWhatItCannotSee(t *testing.T) {
+func TestChartOutputNotesFailedClusterLookups(t *testing.T) {
 	suite.Kubernetes(t)
 	for want, values := range map[string][]string{
 		"# No ServiceMonitor and no alerts": {"--set=preset=kubeadm"},

@@ -172,7 +172,7 @@ func sameGroups(t *testing.T, got, want []any) {
 
 // Kubernetes rejects a changed selector, so existing installations of the first manifest
 // could not apply it again.
-func TestFirstManifest(t *testing.T) {
+func TestOriginalManifestKeepsSelectorAndSecretName(t *testing.T) {
 	made := objects(t, read(t, "kubernetes/etcd-monitor.yaml"))
 	labels := object{"app.kubernetes.io/name": "etcd-monitor"}
 	if got := in[object](t, made["Deployment"], "spec", "selector", "matchLabels"); !reflect.DeepEqual(got, labels) {

@@ -104,7 +104,7 @@ func argsOf(t *testing.T, program string, container object) []string {
 }
 
 // What the manual and the runbooks advise works in the pods, under any user.
-func TestChartPodsRunCommands(t *testing.T) {
+func TestChartPodsCanRunDocumentedCommands(t *testing.T) {
 	suite.Kubernetes(t)
 	tools(t)
 	endpoints := "endpoints={" + etcdtest.New(t, etcdtest.Options{}).Member(0).ClientURL() + "}"
@@ -143,7 +143,7 @@ func TestChartPodsRunCommands(t *testing.T) {
 }
 
 // The commands in alerts run in the exporter's container, where diagnose asks the exporter.
-func TestChartTellsDiagnoseTheExportersPort(t *testing.T) {
+func TestChartPassesExporterPortToDiagnose(t *testing.T) {
 	suite.Kubernetes(t)
 	daemons := objects(t, template(t, "workload.yaml", "preset=kubeadm", "port=9555"))["DaemonSet"]
 	variables := in[[]any](t, daemons, "spec", "template", "spec", "containers", 0, "env")

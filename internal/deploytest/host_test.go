@@ -31,9 +31,9 @@ func nextSteps(t *testing.T, report string, texts ...string) (script string) {
 	return script
 }
 
-// TestDebiansPackage breaks Debian's etcd package in several ways under a real systemd, and follows the steps
+// TestDiagnoseStepsRepairDebianEtcdPackage breaks Debian's etcd package in several ways under a real systemd, and follows the steps
 // that diagnose prints.
-func TestDebiansPackage(t *testing.T) {
+func TestDiagnoseStepsRepairDebianEtcdPackage(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	root := t.TempDir()

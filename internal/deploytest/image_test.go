@@ -40,7 +40,7 @@ func TestImageBuildsFromSources(t *testing.T) {
 	}
 }
 
-func TestImageContextHasWhatTheBuildReads(t *testing.T) {
+func TestDockerignoreKeepsAllBuildInputs(t *testing.T) {
 	suite.Integration(t)
 	needed := strings.Fields(runIn(t, "..", nil, "sed", "-n", "s/^include //p", "Makefile"))
 	for name := range strings.FieldsSeq(runIn(t, "..", nil, "go", "list", "-buildvcs=false", "-deps", "./cmd/...")) {
@@ -57,7 +57,7 @@ func TestImageContextHasWhatTheBuildReads(t *testing.T) {
 	}
 }
 
-func TestImagesAreAlike(t *testing.T) {
+func TestSourceAndReleaseDockerfilesMatch(t *testing.T) {
 	const kinds = "FROM|LABEL|COPY|ENV|USER|EXPOSE|ENTRYPOINT|CMD"
 	compiled := strings.Join(instructionsOf(t, "../Dockerfile", kinds), "\n")
 	packed := strings.Join(instructionsOf(t, "release.Dockerfile", kinds), "\n")
@@ -73,7 +73,7 @@ func TestImagesAreAlike(t *testing.T) {
 	}
 }
 
-func TestMakeDev(t *testing.T) {
+func TestMakeDevBuildsImageAndRunsCompose(t *testing.T) {
 	suite.Integration(t)
 	s := newMacSourceTree(t)
 	s.must(t, "make -s dev IMAGE=mine", "-f deploy/release.Dockerfile --platform linux/arm64", "called for mine: docker compose")
@@ -86,7 +86,7 @@ func TestMakeDev(t *testing.T) {
 	}
 }
 
-func TestMakeCrossbuildStopsAtAnError(t *testing.T) {
+func TestMakeCrossbuildFailsOnCompileError(t *testing.T) {
 	suite.Integration(t)
 	out, err := newSourceTree(t).try(t, "BROKEN_PACKAGE=./cmd/etcd-monitor make crossbuild")
 	if err == nil {

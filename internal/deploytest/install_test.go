@@ -40,7 +40,7 @@ func TestMakeInstallWithoutGo(t *testing.T) {
 	s.must(t, "make build; "+install+"; cmp bin/etcd-monitor prefix/bin/etcd-monitor")
 }
 
-func TestMakeBuildForPromu(t *testing.T) {
+func TestMakeBuildSupportsPromuCrossbuild(t *testing.T) {
 	suite.Integration(t)
 	s := newSourceTree(t)
 	binaries := in[[]any](t, documents(t, read(t, "../.promu.yml"))[0], "build", "binaries")

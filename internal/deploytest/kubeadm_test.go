@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestKubernetesKubeadmCommands lets kubeadm parse each of its commands in the manual and the code. With
+// TestKubernetesKubeadmAcceptsDocumentedCommands lets kubeadm parse each of its commands in the manual and the code. With
 // --help it runs nothing, but also ignores surplus words, so its usage must repeat all of them.
-func TestKubernetesKubeadmCommands(t *testing.T) {
+func TestKubernetesKubeadmAcceptsDocumentedCommands(t *testing.T) {
 	suite.Kubernetes(t)
 	kubeadm := filepath.Join(tools(t), "kubeadm")
 	if _, err := exec.LookPath(kubeadm); err != nil {

@@ -38,7 +38,7 @@ func checkSizes(t *testing.T, all []object) {
 	}
 }
 
-func TestManifestsFit(t *testing.T) {
+func TestManifestsStayWithinSizeLimits(t *testing.T) {
 	files, err := filepath.Glob(absolute(t, "kubernetes/*.yaml"))
 	etcdtest.OK(t, err)
 	for _, file := range files {
@@ -46,7 +46,7 @@ func TestManifestsFit(t *testing.T) {
 	}
 }
 
-func TestRenderedRulesFit(t *testing.T) {
+func TestRenderedRulesStayWithinSizeLimits(t *testing.T) {
 	quotas := rules.Quotas{}
 	for _, name := range limits.Names("cluster", limits.Clusters) {
 		quotas[name] = 8 << 30
@@ -121,7 +121,7 @@ func largestValues(t *testing.T, count int) []string {
 	return []string{"--values=" + file, "--namespace=" + longName}
 }
 
-func TestChartFits(t *testing.T) {
+func TestChartObjectsStayWithinSizeLimits(t *testing.T) {
 	suite.Kubernetes(t)
 	for name, flags := range map[string][]string{
 		"a fleet":         largestValues(t, limits.Clusters),
@@ -133,7 +133,7 @@ func TestChartFits(t *testing.T) {
 }
 
 // Version 1.2.0 accepted about 500 characters of names, and kubectl could apply it with about 130.
-func TestChartScopesAsManyClustersAsBefore(t *testing.T) {
+func TestChartScopedRulesFitWithSeveralNamespaces(t *testing.T) {
 	suite.Kubernetes(t)
 	withNames := func(count int) []object {
 		names := "--set=operator.namespaces={" + strings.Join(limits.Names("team", count), ",") + "}"
@@ -145,7 +145,7 @@ func TestChartScopesAsManyClustersAsBefore(t *testing.T) {
 }
 
 // Prometheus keeps the state of an alert only while its group stays in the same object.
-func TestChartUpgradeKeepsRules(t *testing.T) {
+func TestChartUpgradeKeepsPagingRulesInSameObject(t *testing.T) {
 	suite.Kubernetes(t)
 	places := func(dir string) map[string][]string {
 		all := map[string][]string{}

@@ -15,7 +15,7 @@ import (
 const managedValues = "preset=managed,prometheusOperator.enabled=true,apiServer.quota=8GiB"
 
 // The preset installs the rules that "etcd-monitor render" prints, one dashboard, and nothing else.
-func TestChartForManagedControlPlanes(t *testing.T) {
+func TestChartManagedPresetHasOnlyRulesAndDashboard(t *testing.T) {
 	suite.Kubernetes(t)
 	text, err := rules.PrometheusRule(rules.APIServer, rules.Links{}, rules.Manifest{})
 	etcdtest.OK(t, err)
@@ -39,7 +39,7 @@ func TestChartForManagedControlPlanes(t *testing.T) {
 }
 
 // Other presets get them only with a quota.
-func TestChartAddsAPIServerToExporter(t *testing.T) {
+func TestChartAddsAPIServerRulesIfQuotaIsSet(t *testing.T) {
 	suite.Kubernetes(t)
 	for quota, want := range map[string]bool{"": false, "2GiB": true} {
 		text := string(template(t, "", "preset=kubeadm,prometheusOperator.enabled=true,dashboards.enabled=true", "apiServer.quota="+quota))
@@ -51,7 +51,7 @@ func TestChartAddsAPIServerToExporter(t *testing.T) {
 	}
 }
 
-func TestChartRefusesWhatManagedCannotDo(t *testing.T) {
+func TestChartManagedPresetRejectsUnsupportedValues(t *testing.T) {
 	suite.Kubernetes(t)
 	for value, want := range map[string]string{
 		"apiServer.quota=":                "needs apiServer.quota",

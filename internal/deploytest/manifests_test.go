@@ -88,7 +88,7 @@ func templated(t *testing.T, only string, values ...string) ([]byte, error) {
 }
 
 // The manifests for kubectl are generated from the chart.
-func TestManifestsAreTheChart(t *testing.T) {
+func TestManifestsMatchRenderedChart(t *testing.T) {
 	suite.Kubernetes(t)
 	same := func(name, only string, values ...string) {
 		// Versions of Helm differ in the blank lines after a document.
@@ -105,7 +105,7 @@ func TestManifestsAreTheChart(t *testing.T) {
 }
 
 // The chart's rules equal the output of "etcd-monitor render".
-func TestChartRulesAreRendered(t *testing.T) {
+func TestChartRulesMatchRenderCommandOutput(t *testing.T) {
 	suite.Kubernetes(t)
 	made := documents(t, template(t, "prometheusrule.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.nativeRules=true",
 		"prometheusOperator.runbooks=https://runbooks.example.com/etcd", "prometheusOperator.grafana=https://grafana.example.com"))
@@ -122,7 +122,7 @@ func TestChartRulesAreRendered(t *testing.T) {
 
 // If receivers are configured, the operator selects alerts by the label
 // `namespace`.
-func TestChartDeliversByOperator(t *testing.T) {
+func TestChartRoutesAlertsWithAlertmanagerConfig(t *testing.T) {
 	suite.Kubernetes(t)
 	values := []string{
 		"preset=kubeadm", "prometheusOperator.enabled=true",
@@ -167,7 +167,7 @@ func TestChartDeliversByOperator(t *testing.T) {
 	}
 }
 
-func TestChartGroupIntervals(t *testing.T) {
+func TestChartDerivesGroupIntervalFromDedupWindow(t *testing.T) {
 	suite.Kubernetes(t)
 	for _, c := range []struct{ window, pages, others string }{
 		{pages: "1m", others: "5m"},
@@ -191,7 +191,7 @@ func TestChartGroupIntervals(t *testing.T) {
 
 // A complete configuration of Alertmanager finds its templates where the operator
 // mounts the Secret, which is not the directory of the configuration.
-func TestChartHoldsAlertmanagerConfig(t *testing.T) {
+func TestChartStoresAlertmanagerConfigInSecret(t *testing.T) {
 	suite.Kubernetes(t)
 	secret := objects(t, template(t, "alertmanager.yaml", "preset=kubeadm", "alertmanager.namespace=monitoring", "--set-file=alertmanager.config=../rules/alertmanager.yml"))["Secret"]
 	if got := in[string](t, secret, "metadata", "namespace"); got != "monitoring" {
@@ -207,7 +207,7 @@ func TestChartHoldsAlertmanagerConfig(t *testing.T) {
 }
 
 // Grafana's sidecar may look for dashboards in one namespace only.
-func TestChartDashboardsNamespace(t *testing.T) {
+func TestChartPutsDashboardsInConfiguredNamespace(t *testing.T) {
 	suite.Kubernetes(t)
 	for value, want := range map[string]string{"": "own", "cattle-dashboards": "cattle-dashboards"} {
 		made := objects(t, template(t, "dashboards.yaml", "preset=kubeadm", "dashboards.enabled=true", "--namespace=own", "dashboards.namespace="+value))["ConfigMap"]
@@ -218,7 +218,7 @@ func TestChartDashboardsNamespace(t *testing.T) {
 }
 
 // Relabelings of the user come after ours, which stay.
-func TestChartRelabels(t *testing.T) {
+func TestChartAppendsUserRelabelings(t *testing.T) {
 	suite.Kubernetes(t)
 	made := objects(t, template(t, "servicemonitor.yaml", "preset=kubeadm", "prometheusOperator.enabled=true",
 		"prometheusOperator.endpoint.relabelings[0].targetLabel=region", "prometheusOperator.endpoint.metricRelabelings[0].targetLabel=region"))["ServiceMonitor"]
@@ -231,7 +231,7 @@ func TestChartRelabels(t *testing.T) {
 }
 
 // A path in the external URL would also move the paths of probes and metrics.
-func TestChartRefusesPath(t *testing.T) {
+func TestChartRejectsExternalURLWithPath(t *testing.T) {
 	suite.Kubernetes(t)
 	if _, err := templated(t, "", "preset=kubeadm", "config.api.external_url=https://m.example.com/etcd"); err == nil || !strings.Contains(err.Error(), "must not have a path") {
 		t.Errorf("a path: %v", err)
@@ -241,7 +241,7 @@ func TestChartRefusesPath(t *testing.T) {
 
 // The chart mounts what the storage of history needs, and rejects a file that
 // several pods would have to share.
-func TestChartKeepsHistory(t *testing.T) {
+func TestChartConfiguresHistoryStorage(t *testing.T) {
 	suite.Kubernetes(t)
 	const claim, directory = "etcd-monitor-history", "/var/lib/etcd-monitor"
 	external := []string{"preset=external", "endpoints={https://10.0.0.1:2379}", "tls.secretName=tls"}
@@ -333,7 +333,7 @@ func TestChartBacksUpToObjectStore(t *testing.T) {
 
 // The backup job can read the key of every preset, also if it belongs to another
 // user, and has a container with a valid name for each cluster.
-func TestChartBacksUp(t *testing.T) {
+func TestChartBackupJobCapabilitiesAndContainerNames(t *testing.T) {
 	suite.Kubernetes(t)
 	clusters := func(names ...string) []string {
 		values := []string{"preset=external", "backup.volume.persistentVolumeClaim.claimName=backup"}
@@ -369,7 +369,7 @@ func TestChartBacksUp(t *testing.T) {
 }
 
 // The backup job runs a census of the backup only if backup.census is set.
-func TestChartCountsBackups(t *testing.T) {
+func TestChartRunsBackupCensusOnlyIfEnabled(t *testing.T) {
 	suite.Kubernetes(t)
 	for value, want := range map[string]bool{"true": true, "false": false} {
 		job := template(t, "backup.yaml", "preset=kubeadm", "backup.enabled=true", "backup.census="+value)
@@ -380,7 +380,7 @@ func TestChartCountsBackups(t *testing.T) {
 }
 
 // Prometheus rejects a timeout longer than the interval.
-func TestChartScrapeTimeout(t *testing.T) {
+func TestChartScrapeTimeoutNeverExceedsInterval(t *testing.T) {
 	suite.Kubernetes(t)
 	for interval, want := range map[string]any{"5s": nil, "9000ms": nil, "10s": "10s", "1m": "10s"} {
 		monitor := objects(t, template(t, "servicemonitor.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.interval="+interval))["ServiceMonitor"]
@@ -391,7 +391,7 @@ func TestChartScrapeTimeout(t *testing.T) {
 }
 
 // In a values file, a section whose lines are all comments is null.
-func TestChartAcceptsNull(t *testing.T) {
+func TestChartAcceptsNullSectionsInValues(t *testing.T) {
 	suite.Kubernetes(t)
 	values := []string{"preset=kubeadm", "prometheusOperator.enabled=true"}
 	want := template(t, "", values...)

@@ -97,7 +97,7 @@ func lasting(t *testing.T, all []object) (lines []string) {
 }
 
 // An upgrade keeps the names, selectors and users of every object.
-func TestChartKeepsInstallations(t *testing.T) {
+func TestChartUpgradeKeepsNamesAndSelectors(t *testing.T) {
 	suite.Kubernetes(t)
 	n := func(length int) string { return strings.Repeat("n", length) }
 	for _, tt := range []struct {
@@ -172,7 +172,7 @@ func valid(t *testing.T, all []object) {
 }
 
 // All legal names of releases can be installed side by side.
-func TestChartTakesAnyRelease(t *testing.T) {
+func TestChartAcceptsAnyValidReleaseName(t *testing.T) {
 	suite.Kubernetes(t)
 	for _, flags := range [][]string{withBackups, append([]string{"--set=operator.crds=false"}, withOperator...)} {
 		var all []object
@@ -183,7 +183,7 @@ func TestChartTakesAnyRelease(t *testing.T) {
 	}
 }
 
-func TestChartOverridesNames(t *testing.T) {
+func TestChartAppliesNameOverrides(t *testing.T) {
 	suite.Kubernetes(t)
 	long := strings.Repeat("n", 70)
 	for _, tt := range []struct{ release, values, want string }{

@@ -19,9 +19,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestKubernetesOperations runs operations on the etcd of a real API server,
+// TestKubernetesWritesContinueDuringMaintenance runs operations on the etcd of a real API server,
 // while a client writes through that API server.
-func TestKubernetesOperations(t *testing.T) {
+func TestKubernetesWritesContinueDuringMaintenance(t *testing.T) {
 	suite.Kubernetes(t)
 	underLoad(t)
 	k := startControlPlane(t)

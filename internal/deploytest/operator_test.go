@@ -22,7 +22,7 @@ import (
 )
 
 // The CustomResourceDefinitions are generated from the Go types.
-func TestChartKnowsTheTypes(t *testing.T) {
+func TestChartCRDsMatchGoTypes(t *testing.T) {
 	suite.Kubernetes(t)
 	tools(t)
 	dir := t.TempDir()
@@ -41,7 +41,7 @@ func TestChartKnowsTheTypes(t *testing.T) {
 
 // Only the operator gets a token for the API server, and it can read Secrets only in
 // the namespaces that it was given.
-func TestChartLimitsTheOperator(t *testing.T) {
+func TestChartGivesOperatorMinimalPermissions(t *testing.T) {
 	suite.Kubernetes(t)
 	external := []string{"preset=external", "operator.enabled=true"}
 	made := objects(t, template(t, "", append([]string{"operator.namespaces={team}"}, external...)...))

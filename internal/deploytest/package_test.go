@@ -60,8 +60,8 @@ func (s server) seesQuorum(cluster string) {
 	})
 }
 
-// TestReleaseDeb installs the package, upgrades it over a changed configuration, and removes it.
-func TestReleaseDeb(t *testing.T) {
+// TestReleaseDebInstallsUpgradesAndUninstalls installs the package, upgrades it over a changed configuration, and removes it.
+func TestReleaseDebInstallsUpgradesAndUninstalls(t *testing.T) {
 	s := startServer(t, map[string]string{})
 	content := s.sh("dpkg-deb --contents /srv/etcd-monitor.deb")
 	for _, file := range packaged {
@@ -89,8 +89,8 @@ func TestReleaseDeb(t *testing.T) {
 	s.sh("dpkg --purge etcd-monitor && test -s /var/lib/etcd-monitor/history.db && ls /var/lib/etcd-backup/*.db")
 }
 
-// TestReleaseDebUpgradesTheLastRelease: the configuration, the enabled units and the history of the last release stay in use.
-func TestReleaseDebUpgradesTheLastRelease(t *testing.T) {
+// TestReleaseDebUpgradesFromPreviousRelease: the configuration, the enabled units and the history of the last release stay in use.
+func TestReleaseDebUpgradesFromPreviousRelease(t *testing.T) {
 	previous := os.Getenv("ETCD_MONITOR_PREVIOUS_DEB")
 	if previous == "" {
 		t.Skip("*** NOT TESTED: the upgrade, because ETCD_MONITOR_PREVIOUS_DEB does not name the package of the last release ***")
@@ -131,7 +131,7 @@ func TestReleaseDebUpgradesTheLastRelease(t *testing.T) {
 }
 
 // The package takes over the flags and the history of a unit that was copied by hand, and whose user was a dynamic one.
-func TestReleaseDebAfterAManualInstallation(t *testing.T) {
+func TestReleaseDebTakesOverManualInstallation(t *testing.T) {
 	released(t, debPattern)
 	program, err := binary()
 	etcdtest.OK(t, err)
@@ -162,7 +162,7 @@ func TestReleaseDebAfterAManualInstallation(t *testing.T) {
 }
 
 // Whatever an administrator has done to the units, the package can be upgraded and removed.
-func TestReleaseDebWithChangedUnits(t *testing.T) {
+func TestReleaseDebToleratesModifiedSystemdUnits(t *testing.T) {
 	s := startServer(t, map[string]string{})
 	for _, change := range []string{
 		"systemctl mask --now etcd-monitor etcd-backup.timer",
@@ -180,7 +180,7 @@ func TestReleaseDebWithChangedUnits(t *testing.T) {
 }
 
 // The manual of 0.1.0 put the configuration where the package has its own. This is the command of docs/upgrading.md.
-func TestReleaseDebOverAnEarlierConfiguration(t *testing.T) {
+func TestReleaseDebKeepsExistingConfigFile(t *testing.T) {
 	s := startServer(t, map[string]string{})
 	s.sh(`mkdir /etc/etcd-monitor && echo 'etcd: {name: earlier, endpoints: ["127.0.0.1:2379"]}' >/etc/etcd-monitor/etcd-monitor.yml`)
 	s.sh("dpkg --install --force-confold /srv/etcd-monitor.deb </dev/null && systemctl enable --now etcd-monitor")
@@ -188,7 +188,7 @@ func TestReleaseDebOverAnEarlierConfiguration(t *testing.T) {
 }
 
 // The restrictions of the unit leave it what an object store needs: the access keys, the network and temporary files.
-func TestReleaseDebSavesToABucket(t *testing.T) {
+func TestReleaseDebSavesBackupsToS3(t *testing.T) {
 	released(t, debPattern)
 	s := startServer(t, map[string]string{"usr/local/bin/versitygw": buildtest.Tool(t, "versitygw")})
 	s.sh("mkdir -p /srv/store/bucket /srv/meta && systemd-run versitygw --access=KEY_ID --secret=SECRET --port=127.0.0.1:9000 posix --sidecar=/srv/meta /srv/store")
@@ -205,7 +205,7 @@ func TestReleaseDebSavesToABucket(t *testing.T) {
 
 // rpm calls the scripts with other arguments and in another order than dpkg. The database of a
 // machine with dpkg has no package that could meet a dependency.
-func TestReleaseRPMUnderSystemd(t *testing.T) {
+func TestReleaseRPMInstallsReinstallsAndUninstalls(t *testing.T) {
 	s := startServer(t, map[string]string{"srv/etcd-monitor.rpm": releasedRPM(t)})
 	s.sh("rpm --upgrade --nodeps /srv/etcd-monitor.rpm && ! systemctl is-active etcd-monitor")
 	s.sh("systemctl enable --now etcd-monitor")
@@ -229,7 +229,7 @@ func releasedRPM(t *testing.T) string {
 	return file
 }
 
-func TestReleaseRPM(t *testing.T) {
+func TestReleaseRPMContainsFilesAndScripts(t *testing.T) {
 	file := releasedRPM(t)
 	query := func(flags ...string) string {
 		return runIn(t, ".", nil, append([]string{"rpm", "--query", "--package", file}, flags...)...)

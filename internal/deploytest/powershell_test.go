@@ -27,8 +27,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
-// TestPowerShellInCheckout runs build.ps1 in a copy of this checkout.
-func TestPowerShellInCheckout(t *testing.T) {
+// TestPowerShellBuildScriptWorksInCheckout runs build.ps1 in a copy of this checkout.
+func TestPowerShellBuildScriptWorksInCheckout(t *testing.T) {
 	suite.Alone(t)
 	p := copyOfCheckout(t)
 
@@ -105,14 +105,14 @@ func TestPowerShellInCheckout(t *testing.T) {
 	})
 }
 
-// TestPowerShellInSmallModule covers the slow commands cheaply, and without a git repository.
-func TestPowerShellInSmallModule(t *testing.T) {
+// TestPowerShellSlowCommandsWorkInSmallModule covers the slow commands cheaply, and without a git repository.
+func TestPowerShellSlowCommandsWorkInSmallModule(t *testing.T) {
 	suite.Alone(t)
 	smallModule(t).checkSlowCommands(t)
 }
 
-// TestPowerShellUpdatesModules uses a directory as the module proxy, because the project's own updates would need the internet.
-func TestPowerShellUpdatesModules(t *testing.T) {
+// TestPowerShellScriptUpdatesGoModules uses a directory as the module proxy, because the project's own updates would need the internet.
+func TestPowerShellScriptUpdatesGoModules(t *testing.T) {
 	suite.Alone(t)
 	p := smallModule(t)
 	p.env = []string{"GOPROXY=file://" + p.dir + "/.proxy", "GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw"}
@@ -141,7 +141,7 @@ func TestPowerShellUpdatesModules(t *testing.T) {
 	}
 }
 
-func TestPowerShellReportsFailures(t *testing.T) {
+func TestPowerShellScriptReportsFailures(t *testing.T) {
 	suite.Alone(t)
 	for _, test := range []struct {
 		commands, file, text, want string
@@ -171,7 +171,7 @@ func TestPowerShellReportsFailures(t *testing.T) {
 	}
 }
 
-func TestPowerShellAtThePrompt(t *testing.T) {
+func TestPowerShellScriptWorksInteractively(t *testing.T) {
 	suite.Alone(t)
 	p := smallModule(t)
 	p.write(t, "cmd/etcd-monitor/main.go", `package main; import "os"; func main() { println(os.Args[1]) }`)

@@ -246,7 +246,7 @@ func (p *pod) worksWhole(t *testing.T) {
 
 // From the single loopback address in a preset, the exporter finds all members,
 // with the flags and the configuration from the manifest.
-func TestPresetsFindEveryMember(t *testing.T) {
+func TestEveryPresetDiscoversAllMembers(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, secured())
 	for preset := range presets {

@@ -19,7 +19,7 @@ func newFork(t *testing.T) sourceTree {
 	return s
 }
 
-func TestForkPublishesUnderItsOwner(t *testing.T) {
+func TestForkPublishesToItsOwnRegistry(t *testing.T) {
 	suite.Integration(t)
 	newFork(t).must(t, "mkdir .build; make -s publish-image publish-chart publish-files; cat .build/notes.md",
 		"docker build -f deploy/release.Dockerfile ",
@@ -32,7 +32,7 @@ func TestForkPublishesUnderItsOwner(t *testing.T) {
 }
 
 // GitHub sets GITHUB_REPOSITORY in every workflow, also in one that only builds these sources.
-func TestDockerBuildKeepsTheChartsImageNameInAnyWorkflow(t *testing.T) {
+func TestDockerBuildTagsChartImageNameEvenInFork(t *testing.T) {
 	suite.Integration(t)
 	s := newFork(t)
 	documented := in[string](t, documents(t, read(t, "helm/etcd-monitor/values.yaml"))[0], "image", "repository")
@@ -56,7 +56,7 @@ func TestDockerBuildKeepsTheChartsImageNameInAnyWorkflow(t *testing.T) {
 	}
 }
 
-func TestForkReleaseNamesItsImage(t *testing.T) {
+func TestForkReleaseRefersToItsOwnImage(t *testing.T) {
 	suite.Integration(t)
 	s := newFork(t)
 	const packChart = "tools/release.sh chart .; tar -xf *.tgz; cat etcd-monitor/{Chart,values}.yaml"

@@ -69,7 +69,7 @@ func judgesEtcd(t *testing.T, program string) {
 	}
 }
 
-func TestReleaseChecksums(t *testing.T) {
+func TestReleaseChecksumsCoverEveryFile(t *testing.T) {
 	list := released(t, "sha256sums.txt")
 	files, err := filepath.Glob(filepath.Join(filepath.Dir(list), "*"))
 	etcdtest.OK(t, err)
@@ -83,7 +83,7 @@ func TestReleaseChecksums(t *testing.T) {
 }
 
 // The archive works by itself, and has a licence and an entry in the bill of materials for each module that is linked.
-func TestReleaseArchive(t *testing.T) {
+func TestReleaseArchiveRunsAndHasLicencesAndSBOM(t *testing.T) {
 	name := fmt.Sprintf("etcd-monitor-%s.linux-%s", ourVersion(t), runtime.GOARCH)
 	dir := t.TempDir()
 	runIn(t, dir, nil, "tar", "-xf", released(t, name+".tar.gz"))
@@ -108,7 +108,7 @@ func TestReleaseArchive(t *testing.T) {
 }
 
 // A bill of materials names the platform of its program, not that of the machine which built it.
-func TestReleasePlatformOfBills(t *testing.T) {
+func TestReleaseSBOMsNameTargetPlatform(t *testing.T) {
 	bills, err := filepath.Glob(filepath.Join(filepath.Dir(released(t, "sha256sums.txt")), "*.cdx.json"))
 	if err != nil || len(bills) == 0 {
 		t.Fatalf("%d bills of materials, %v", len(bills), err)
@@ -128,17 +128,17 @@ func TestReleasePlatformOfBills(t *testing.T) {
 	}
 }
 
-func TestReleaseChart(t *testing.T) {
+func TestReleaseChartMatchesSource(t *testing.T) {
 	dir := t.TempDir()
 	runIn(t, dir, nil, "tar", "-xf", released(t, "etcd-monitor-"+ourVersion(t)+".tgz"))
 
-	// These lines name whoever publishes the chart, which TestForkReleaseNamesItsImage checks.
+	// These lines name whoever publishes the chart, which TestForkReleaseRefersToItsOwnImage checks.
 	const addresses = `--ignore-matching-lines=^home: \|^sources: \|^  repository: \|eq $repository `
 	runIn(t, ".", nil, "diff", "--recursive", "--exclude=.helmignore", addresses, "helm/etcd-monitor", filepath.Join(dir, "etcd-monitor"))
 }
 
-// TestReleaseGoInstall installs the last commit as a tagged module, from a clone that stands in for GitHub.
-func TestReleaseGoInstall(t *testing.T) {
+// TestReleaseWorksWithGoInstall installs the last commit as a tagged module, from a clone that stands in for GitHub.
+func TestReleaseWorksWithGoInstall(t *testing.T) {
 	released(t, "sha256sums.txt")
 	dir, tag := t.TempDir(), "v"+ourVersion(t)
 	origin := filepath.Join(dir, "origin")

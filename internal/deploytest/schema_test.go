@@ -34,7 +34,7 @@ var types = map[string]object{
 
 // Helm rejects misspelt keys of the exporter's configuration too. The document
 // is generated from the same table that the exporter uses to read it.
-func TestSchemaKnowsTheConfiguration(t *testing.T) {
+func TestHelmSchemaCoversAllConfigKeys(t *testing.T) {
 	config := object{"type": "object"}
 	for _, m := range row.FindAllStringSubmatch(string(read(t, "../docs/configuration.md")), -1) {
 		kind, ok := types[m[2]]

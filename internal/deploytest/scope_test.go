@@ -36,7 +36,7 @@ func writeJSON(t *testing.T, file string, value any) {
 }
 
 // Helm finds the selectors with a regular expression. PromQL's parser checks that it found all, and nothing else.
-func TestChartScopesEverySelector(t *testing.T) {
+func TestChartScopesEveryPromQLSelectorToRelease(t *testing.T) {
 	suite.Kubernetes(t)
 	flags := []string{
 		"--set=preset=kubeadm,prometheusOperator.nativeRules=true",
@@ -95,7 +95,7 @@ func troubles() (series []object) {
 	return series
 }
 
-func TestChartAlertsForItsOwnClusters(t *testing.T) {
+func TestChartReleaseAlertsOnlyOnItsOwnClusters(t *testing.T) {
 	suite.Kubernetes(t)
 	releases := map[string][]any{
 		"kops":   groupsOf(t, "kops", ownOnly, "--set=preset=kops,clusterName=prod"),
@@ -156,7 +156,7 @@ func TestChartAlertsForItsOwnClusters(t *testing.T) {
 	}
 }
 
-func TestChartRefusesAScopeThatFindsNothing(t *testing.T) {
+func TestChartRejectsValuesThatBreakRuleScoping(t *testing.T) {
 	suite.Kubernetes(t)
 	var many []string
 	for i := range 100 {

@@ -53,7 +53,7 @@ const longLabel = "the_business_unit_that_owns_and_pays_for_this_etcd_cluster"
 
 // The chart and the program apply the site's settings with separate code, so their rules, dashboards,
 // templates and routes are compared.
-func TestChartFollowsTheSite(t *testing.T) {
+func TestChartAppliesSiteSettingsLikeRenderCommand(t *testing.T) {
 	suite.Kubernetes(t)
 	for name, section := range map[string]string{
 		"default": `{}`,
@@ -191,7 +191,7 @@ func exceptions(top object, waitKey, groupKey string, matchersOf func(object) st
 	return all
 }
 
-func TestChartKeepsTheWatchdogForItsReceiver(t *testing.T) {
+func TestChartKeepsWatchdogAlertIfItHasAReceiver(t *testing.T) {
 	suite.Kubernetes(t)
 	generated := func(a config.Alerts) string {
 		d, err := rules.Alertmanager(a, rules.DeliveryOptions{})
@@ -222,7 +222,7 @@ func TestChartKeepsTheWatchdogForItsReceiver(t *testing.T) {
 	}
 }
 
-func TestChartRefusesLabelsThatCannotWork(t *testing.T) {
+func TestChartRejectsInvalidPrometheusSettings(t *testing.T) {
 	suite.Kubernetes(t)
 	const delivered = "prometheusOperator.nativeRules=true,alertmanager.receivers.critical.slackConfigs[0].channel=a"
 	for value, want := range map[string]string{

@@ -22,7 +22,7 @@ func slackChannel(t *testing.T, given string, values ...string) object {
 	return in[object](t, made["AlertmanagerConfig"], "spec", "receivers", 1, "slackConfigs", 0)
 }
 
-func TestChartKeepsSlackSettings(t *testing.T) {
+func TestChartPreservesUserSlackSettings(t *testing.T) {
 	suite.Kubernetes(t)
 	const given = `{"channel": "etcd", "title": "Ours", "sendResolved": false}`
 	if got := slackChannel(t, given); !reflect.DeepEqual(got, decode(t, given)) {
@@ -37,7 +37,7 @@ func TestChartKeepsSlackSettings(t *testing.T) {
 	}
 }
 
-func TestChartFormatsSlack(t *testing.T) {
+func TestChartFormatsSlackMessages(t *testing.T) {
 	suite.Kubernetes(t)
 	channel := slackChannel(t, `{"channel": "etcd"}`, formatSlack, "config.prometheus.cluster_label=etcd")
 	templates, err := amtemplate.FromGlobs(nil)

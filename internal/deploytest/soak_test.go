@@ -26,11 +26,11 @@ import (
 // of the chart's ServiceMonitor.
 const scrapes = "global: {scrape_interval: 15s, scrape_timeout: 10s, evaluation_interval: 30s}\n"
 
-// TestSoakHealthyCluster runs the chart's defaults on a healthy cluster for
+// TestSoakHealthyClusterFiresNoAlerts runs the chart's defaults on a healthy cluster for
 // half an hour, or for the duration in ETCD_MONITOR_SOAK. No alert may fire.
 // Then it updates the pods one by one, like a DaemonSet. That must not cause
 // alerts or gaps in the metrics either.
-func TestSoakHealthyCluster(t *testing.T) {
+func TestSoakHealthyClusterFiresNoAlerts(t *testing.T) {
 	quiet := suite.SoakFor(t, 30*time.Minute)
 	const settle = 30 * time.Second // minReadySeconds
 	options := secured()

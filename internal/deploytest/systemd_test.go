@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSystemd installs the units as their comments and docs/installation.md say, with a key that
+// TestSystemdUnitsRunExporterAndBackup installs the units as their comments and docs/installation.md say, with a key that
 // only root can read, and runs them under a systemd of its own.
-func TestSystemd(t *testing.T) {
+func TestSystemdUnitsRunExporterAndBackup(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	root := t.TempDir()

@@ -35,9 +35,9 @@ const application = `{apiVersion: v1, kind: Namespace, metadata: {name: NAME}}
     versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}
 `
 
-// TestKubernetesUndelete deletes a namespace and a CRD with kubectl and brings them back, once from
+// TestKubernetesUndeleteRestoresNamespaceAndCRD deletes a namespace and a CRD with kubectl and brings them back, once from
 // the history and once from a backup, while the controllers run.
-func TestKubernetesUndelete(t *testing.T) {
+func TestKubernetesUndeleteRestoresNamespaceAndCRD(t *testing.T) {
 	suite.Kubernetes(t)
 	k := startEncrypted(t)
 	k.apply(t, "{apiVersion: v1, kind: ConfigMap, metadata: {name: elsewhere}, data: {state: before}}")

@@ -28,8 +28,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
-// TestWineProgram runs the program for Windows against real etcd.
-func TestWineProgram(t *testing.T) {
+// TestWineRunsWindowsBinaryAgainstRealEtcd runs the program for Windows against real etcd.
+func TestWineRunsWindowsBinaryAgainstRealEtcd(t *testing.T) {
 	suite.Alone(t)
 	program := filepath.Join(t.TempDir(), "etcd-monitor.exe")
 	compileForWine(t, "./cmd/etcd-monitor/wine.go", "main", "-o", program)
@@ -48,16 +48,16 @@ func TestWineProgram(t *testing.T) {
 	}
 }
 
-// TestWinePackages runs the tests that build.ps1 runs on Windows.
-func TestWinePackages(t *testing.T) {
+// TestWineRunsWindowsUnitTests runs the tests that build.ps1 runs on Windows.
+func TestWineRunsWindowsUnitTests(t *testing.T) {
 	suite.Alone(t)
 	for _, dir := range windowsPackages(t) {
 		t.Run(filepath.Clean(dir), func(t *testing.T) { testInWine(t, dir) })
 	}
 }
 
-// TestWineLocks tests the code for Windows in packages that build.ps1 leaves out.
-func TestWineLocks(t *testing.T) {
+// TestWineRunsBackupAndProcessTests tests the code for Windows in packages that build.ps1 leaves out.
+func TestWineRunsBackupAndProcessTests(t *testing.T) {
 	suite.Alone(t)
 
 	// The tests that are left out need symbolic links or an fstab.
