@@ -13,7 +13,7 @@ import (
 const apiServerRules = "etcd-apiserver.rules.yml"
 
 // Each cluster gets its own quota, whatever its name, or else the common one.
-func TestQuotasReachPrometheus(t *testing.T) {
+func TestAPIServerRulesUsePerClusterQuotas(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	const odd = `a=b "$1" \ #: ü`

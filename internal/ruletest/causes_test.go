@@ -39,7 +39,7 @@ func causeQuery(r rule) string {
 }
 
 // Rule files cannot share a template, so this keeps the copies equal.
-func TestDescriptionsBeginWithTheCause(t *testing.T) {
+func TestAlertDescriptionsBeginWithTheCause(t *testing.T) {
 	unused := check.ExplainedKinds()
 	for _, r := range rulesOf(t, exporterRules) {
 		delete(unused, r.Labels["kind"])
@@ -63,7 +63,7 @@ func TestDescriptionsBeginWithTheCause(t *testing.T) {
 	}
 }
 
-func TestCatchAllHasTheCodesOfTheCatalogue(t *testing.T) {
+func TestCatchAllAlertCodesMatchCheckCatalogue(t *testing.T) {
 	var codes []string
 	for _, c := range check.All() {
 		if c.Alert == check.CatchAll && c.ID != check.CatchAllKind {
@@ -79,7 +79,7 @@ func TestCatchAllHasTheCodesOfTheCatalogue(t *testing.T) {
 }
 
 // Two sites may have clusters and members of the same name.
-func TestCauseIsOfTheSameSite(t *testing.T) {
+func TestCauseQueriesFilterBySiteLabel(t *testing.T) {
 	text := strings.Join(strings.Fields(renderFor(t, rules.Exporter, promql.Site{ClusterLabel: "etcd", Keep: []string{"site"}})), " ")
 	all, pinned := strings.Count(text, "_cluster_cause{"), strings.Count(text, "_cluster_cause{etcd=%q,site=%q,kind=")
 	values := strings.Repeat("$labels.etcd $labels.site $labels.member $labels.alarm ", 2)

@@ -15,7 +15,7 @@ func bundledAlerts(t *testing.T) []rule {
 	return slices.DeleteFunc(all, func(r rule) bool { return r.Labels["kind"] == "" }) // The others take the kind of another alert.
 }
 
-func TestEveryKindHasItsCheck(t *testing.T) {
+func TestEveryAlertKindIsInCheckCatalogue(t *testing.T) {
 	for _, r := range bundledAlerts(t) {
 		if check.OfKind(r.Labels["kind"]) == "" {
 			t.Errorf("the kind %s of %s has no entry in internal/judge/check", r.Labels["kind"], r.Alert)
@@ -23,7 +23,7 @@ func TestEveryKindHasItsCheck(t *testing.T) {
 	}
 }
 
-func TestChecksNameTheirAlerts(t *testing.T) {
+func TestCheckCatalogueRefersToExistingAlerts(t *testing.T) {
 	alerts := bundledAlerts(t)
 	for _, c := range check.All() {
 		if c.Alert != "" && !slices.ContainsFunc(alerts, func(r rule) bool { return r.Alert == c.Alert }) {

@@ -24,10 +24,10 @@ func rulesOfRelease1(t *testing.T, file string) []rule {
 	return rulesOf(t, promise.Unzip(t, filepath.Join(promise.Dir(t), "released", "2026-12-27_1.0.0", file+".gz")))
 }
 
-// TestSoakCostOfRules reports the CPU time that Prometheus needs for the queries of each rule set, on
+// TestSoakRuleCPUCostScalesLinearly reports the CPU time that Prometheus needs for the queries of each rule set, on
 // copies of a real cluster and its exporter. MIXIN_ALERTS is the path of the alerts of etcd's
 // mixin, as YAML.
-func TestSoakCostOfRules(t *testing.T) {
+func TestSoakRuleCPUCostScalesLinearly(t *testing.T) {
 	suite.Soak(t, "measures")
 	sets := map[string][]rule{
 		"native": rulesOf(t, nativeRules), "native of 1.0.0": rulesOfRelease1(t, nativeRules),

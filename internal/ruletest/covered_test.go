@@ -86,7 +86,7 @@ var labelUsed = regexp.MustCompile(`\$labels\.(\w+)`)
 
 // Alerts have every label that their annotations use. A label lost in an
 // aggregation would leave a gap in the sentence.
-func TestMessagesNameLabelsThatAreThere(t *testing.T) {
+func TestAnnotationsUseOnlyExistingLabels(t *testing.T) {
 	_, firing := seen(t)
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
 		for part, text := range r.Annotations {

@@ -58,7 +58,7 @@ func about(cluster, name, severity string, labels ...string) alerttest.Alert {
 }
 
 // The routes lead to the right receivers, according to Alertmanager itself.
-func TestRoutes(t *testing.T) {
+func TestAlertsAreRoutedToCorrectReceivers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	table := []struct {
@@ -105,7 +105,7 @@ func TestRoutes(t *testing.T) {
 }
 
 // amtool accepts the configuration in both modes.
-func TestAmtoolAccepts(t *testing.T) {
+func TestAmtoolAcceptsAlertmanagerConfig(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	amtool := buildtest.Tool(t, "amtool")
@@ -119,7 +119,7 @@ func TestAmtoolAccepts(t *testing.T) {
 
 // Each channel of an alert's severity gets it once when it fires, and once when
 // it is resolved; PagerDuty gets the same incident key.
-func TestDeliveryToReceivers(t *testing.T) {
+func TestReceiversGetFiringAndResolvedNotifications(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	everyDaemon(t, 300, func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks) {

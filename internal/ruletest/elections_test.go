@@ -12,7 +12,7 @@ import (
 
 // A sample counts until the next scrape. An alert that waits less long than that would fire on a
 // single one, unless it looks at the age of the sample.
-func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
+func TestSingleScrapeCannotSatisfyForDuration(t *testing.T) {
 	checks := []string{"time() - timestamp("}
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
 		checksAge := slices.ContainsFunc(checks, func(check string) bool { return strings.Contains(r.Expr, check) })
@@ -31,7 +31,7 @@ func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
 	}
 }
 
-func TestElectionsAtLongestInterval(t *testing.T) {
+func TestElectionDoesNotAlertAtLongestScrapeInterval(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	elections(t, longestInterval)

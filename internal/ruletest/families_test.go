@@ -58,7 +58,7 @@ const (
 )
 
 // Each family that the rules read, and that all releases export, is dropped in a cluster of its own.
-func TestEveryNativeFamilyIsMissed(t *testing.T) {
+func TestAlertFiresIfEtcdMetricFamilyIsMissing(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	common := scrapedBy(t, nativeRules)
@@ -83,7 +83,7 @@ func TestEveryNativeFamilyIsMissed(t *testing.T) {
 }
 
 // The metrics of each collector are dropped in one cluster, and the collector is off in another.
-func TestEveryCollectorIsMissed(t *testing.T) {
+func TestAlertFiresIfCollectorMetricsAreMissing(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	mayBeEmpty := []string{"hash", "certificates", "backups", "prose"}

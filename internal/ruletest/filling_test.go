@@ -204,14 +204,14 @@ func (m sizeMetrics) measure(t *testing.T, random *rand.Rand, all []database, en
 	return figures
 }
 
-func TestFilling(t *testing.T) {
+func TestFillingUpAlertsFireOnlyForDangerousGrowth(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	warnsInTime(t, 240)
 	ignoresHarmlessGrowth(t, 220, 160)
 }
 
-func TestSoakFilling(t *testing.T) {
+func TestSoakFillingUpAlertsFireOnlyForDangerousGrowth(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	warnsInTime(t, math.Inf(1))
 	ignoresHarmlessGrowth(t, 420, 20, 130, 200, 260)

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-func TestNoHelpersRemovesNothingElse(t *testing.T) {
+func TestNoHelpersOptionRemovesOnlyHelperAlerts(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		set     string

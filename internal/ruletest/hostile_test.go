@@ -61,7 +61,7 @@ var (
 )
 
 // Whatever labels and annotations contain arrives as harmless text.
-func TestHostileValues(t *testing.T) {
+func TestNotificationsEscapeHostileLabelValues(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	everyDaemon(t, 300, func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks) {

@@ -200,7 +200,7 @@ var mutes = []struct {
 }
 
 // Alerts mute others only in the same cluster.
-func TestInhibition(t *testing.T) {
+func TestInhibitionAppliesOnlyWithinCluster(t *testing.T) {
 	suite.Integration(t)
 	// The table leaves out the label type. This adds it before other tests read the same alerts.
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
@@ -239,7 +239,7 @@ func TestInhibition(t *testing.T) {
 
 // A dead exporter causes no warnings. Members scraped through it look
 // down, but those scraped directly are still judged normally.
-func TestInhibitionByMonitorDown(t *testing.T) {
+func TestMonitorDownInhibitsOnlyDependentWarnings(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	table := []struct {

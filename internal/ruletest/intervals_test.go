@@ -27,13 +27,13 @@ const longestInterval = 2 * time.Minute
 var scrapeIntervals = []time.Duration{tick, 15 * time.Second, 30 * time.Second, time.Minute, 90 * time.Second, longestInterval}
 
 // The hardest corner of the matrix, without the alerts whose tests last for hours.
-func TestAlertsFireAtLongestInterval(t *testing.T) {
+func TestAlertsFireAtLongestScrapeInterval(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	everyAlertFires(t, longestInterval, asExponential, time.Hour)
 }
 
-func TestSoakIntervalsAndHistograms(t *testing.T) {
+func TestSoakAlertsWorkForAllIntervalsAndHistogramTypes(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	for _, every := range scrapeIntervals {
 		t.Run(every.String()+"/elections", func(t *testing.T) {

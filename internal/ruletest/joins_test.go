@@ -18,7 +18,7 @@ func parseExpr(t *testing.T, r rule) parser.Expr {
 
 // Thanos Ruler and vmalert add their external labels to every series that they write. Scraped and
 // aggregated series lack them, so a join between the two kinds must name its labels.
-func TestJoinsIgnoreTheRulersLabel(t *testing.T) {
+func TestJoinsIgnoreRulerExternalLabels(t *testing.T) {
 	for _, file := range ruleFiles {
 		for _, r := range rulesOf(t, file) {
 			report := func(join *parser.BinaryExpr) {

@@ -44,18 +44,18 @@ var layouts = []layout{
 // longFiles have hours or days of samples, and take nearly half of the time.
 var longFiles = regexp.MustCompile(`_(quiet|planned|days|slowly|slowburn|watchers)\.yml$`)
 
-func TestRulesInOtherLayouts(t *testing.T) {
+func TestRulesWorkWithOtherLabelLayouts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	inLayouts(t, func(file string) bool { return !longFiles.MatchString(file) }, layouts...)
 }
 
-func TestSoakRulesInOtherLayouts(t *testing.T) {
+func TestSoakRulesWorkWithOtherLabelLayouts(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	inLayouts(t, longFiles.MatchString, layouts...)
 }
 
-func TestSoakRulesWithNativeHistograms(t *testing.T) {
+func TestSoakRulesWorkWithNativeHistograms(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	withMeans := map[string]bool{"exporter_means.yml": true, "native_means.yml": true} // The rules read those only from classic series.
 	inLayouts(t, func(string) bool { return true },
@@ -86,7 +86,7 @@ func inLayouts(t *testing.T, chosen func(file string) bool, all ...layout) {
 	}
 }
 
-// different returns a test file without the tests that have not changed: TestRules has seen them.
+// different returns a test file without the tests that have not changed: TestRulesPassPromtoolUnitTests has seen them.
 func different(original, changed string) string {
 	before := strings.Split(original, nextTest)
 	var kept []string

@@ -15,7 +15,7 @@ import (
 
 // Each known flaw of other rule bundles is introduced into our rules, and the unit test that covers it must
 // then fail.
-func TestFlawsOfOthersAreFound(t *testing.T) {
+func TestUnitTestsCatchFlawsOfOtherRuleBundles(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	for _, f := range flaws {
@@ -72,7 +72,7 @@ var (
 // A range must contain several scrapes, even if Prometheus scrapes every two
 // minutes, or once a minute and one scrape fails. Other bundles use rate() over one minute, which
 // then has no result.
-func TestRangesHoldScrapes(t *testing.T) {
+func TestRangeSelectorsSpanEnoughScrapes(t *testing.T) {
 	found := 0
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
 		expr := instead.ReplaceAllStringFunc(inQuotes.ReplaceAllString(r.Expr, ""), func(s string) string {
@@ -106,7 +106,7 @@ var (
 
 // The table of other bundles' flaws (docs/migrating.md) names existing alerts,
 // and tests that cover them. Every flaw that fits in a single rule is in flaws.
-func TestMigratingNamesWhatExists(t *testing.T) {
+func TestMigrationGuideCitesExistingAlertsAndTests(t *testing.T) {
 	_, table, ok := strings.Cut(read(t, "../docs/migrating.md"), "\n|---|---|---|---|\n")
 	if !ok {
 		t.Fatal("docs/migrating.md has no table of four columns")

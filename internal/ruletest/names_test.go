@@ -25,7 +25,7 @@ func alerts(t *testing.T, file string) []string {
 
 // The routes and inhibition rules name existing alerts. Without this test, a
 // typo would only show when someone is paged needlessly.
-func TestAlertmanagerNamesAlertsThatExist(t *testing.T) {
+func TestAlertmanagerConfigUsesOnlyExistingAlerts(t *testing.T) {
 	known := slices.Concat(alerts(t, "etcd-monitor.rules.yml"), alerts(t, "etcd-native.rules.yml"), alerts(t, apiServerRules))
 	either := func(s string) bool { return slices.Contains(known, s) }
 	found := 0

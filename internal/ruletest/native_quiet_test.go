@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// TestNativeQuietDays generates tests/native_quiet.yml: the metrics of a
+// TestNativeQuietDaysFixtureIsUpToDate generates tests/native_quiet.yml: the metrics of a
 // healthy etcd clusters on normal working days, which must not fire any alerts. Each has the name
 // of its day.
 // After a change, run `go test ./internal/ruletest -update` to rewrite it.
-func TestNativeQuietDays(t *testing.T) {
+func TestNativeQuietDaysFixtureIsUpToDate(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	b.WriteString(nativeQuietPreface)

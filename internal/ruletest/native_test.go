@@ -25,7 +25,7 @@ EtcdServerSlowWatchers EtcdServerSnapshotSendFailing EtcdServerVersionSkew EtcdS
 EtcdServerWatcherExplosion EtcdServerWatcherLeak EtcdServerWritesSlow EtcdServerMetricsMissing EtcdServerTargetNeverUp
 `
 
-func TestNativeAlertsAreTheList(t *testing.T) {
+func TestNativeAlertsMatchExpectedList(t *testing.T) {
 	want := strings.Fields(nativeAlerts)
 	slices.Sort(want)
 	if got := alerts(t, nativeRules); !slices.Equal(got, want) {
@@ -62,9 +62,9 @@ func exposed(t *testing.T, release string) map[string][]string {
 	return all
 }
 
-// TestExpositions checks which metrics exist in which release, as the rules
+// TestEtcdReleasesExposeExpectedMetrics checks which metrics exist in which release, as the rules
 // expect. Another test compares the expositions with real members.
-func TestExpositions(t *testing.T) {
+func TestEtcdReleasesExposeExpectedMetrics(t *testing.T) {
 	for name, want := range map[string][]string{
 		// No metric has the label cluster, so the rules fall back to the job.
 		"etcd_server_id":         releases,
@@ -127,7 +127,7 @@ var (
 
 // Every metric in the native rules is exported by the releases that the rules
 // support.
-func TestNativeMetricsExist(t *testing.T) {
+func TestNativeRulesUseOnlyExistingMetrics(t *testing.T) {
 	all := rulesOf(t, nativeRules)
 	recorded := map[string]bool{}
 	for _, r := range all {

@@ -15,7 +15,7 @@ import (
 
 // Tables of chosen pairs miss the pairs that nobody thought of. Whatever else an alert has, its severity
 // alone must keep a page from being the target of an inhibition.
-func TestNoPageIsMuted(t *testing.T) {
+func TestCriticalAlertsAreNeverInhibited(t *testing.T) {
 	t.Parallel()
 	var conf struct {
 		Rules []struct {
@@ -47,7 +47,7 @@ var ownForm = map[string]string{
 }
 
 // A paging rule must read its own ALERTS series. Otherwise it would resolve as soon as its input disappears.
-func TestPagesOutlastTheirInput(t *testing.T) {
+func TestCriticalAlertsKeepFiringIfInputDisappears(t *testing.T) {
 	t.Parallel()
 	for _, r := range bundledPages(t) {
 		form := regexp.MustCompile(`(?s)^# starts\n.+\nor \(\n  # holds\n  (0 \* )?group by \([\w, ]+\) ` +
@@ -59,7 +59,7 @@ func TestPagesOutlastTheirInput(t *testing.T) {
 }
 
 // Some rulers do not write ALERTS. A page may then end too early, but it must still begin.
-func TestPagesBeginWithoutAlerts(t *testing.T) {
+func TestCriticalAlertsCanFireWithoutALERTSSeries(t *testing.T) {
 	t.Parallel()
 	records := map[string]string{}
 	for _, rules := range bundled(t) {

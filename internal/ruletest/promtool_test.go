@@ -53,7 +53,7 @@ func runPromtool(t *testing.T, args ...string) (string, error) {
 // ruleFiles are the rule files.
 var ruleFiles = []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml", apiServerRules}
 
-func TestRulesLint(t *testing.T) {
+func TestRulesPassPromtoolLint(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	promtool(t, append([]string{"check", "rules", "--lint=all", "--lint-fatal"}, ruleFiles...)...)
@@ -69,8 +69,8 @@ func unitTests(t *testing.T, pattern string) []string {
 	return files
 }
 
-// TestRules runs each file unchanged, as users do.
-func TestRules(t *testing.T) {
+// TestRulesPassPromtoolUnitTests runs each file unchanged, as users do.
+func TestRulesPassPromtoolUnitTests(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	for _, file := range unitTests(t, "*.yml") {

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// TestQuietDays generates tests/exporter_quiet.yml: the metrics of a healthy
+// TestExporterQuietDaysFixtureIsUpToDate generates tests/exporter_quiet.yml: the metrics of a healthy
 // cluster on normal working days, which must not fire any alerts. After a
 // change, run `go test ./internal/ruletest -update` to rewrite it.
-func TestQuietDays(t *testing.T) {
+func TestExporterQuietDaysFixtureIsUpToDate(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(quietPreface)
 	write := func(name string, s inputs, news ...string) {

@@ -39,10 +39,10 @@ var ofRareFaults = strings.Fields(`etcd_server:cluster_retired etcd_server:rival
 
 // An invented cluster would hide the external label of that name, and the series of two sites would
 // collide in a central store.
-func TestRecordsInventNoCluster(t *testing.T) {
+func TestRecordingRulesDoNotAddClusterLabel(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
-	const quota = "etcd_apiserver:configured_quota_bytes" // TestQuotasReachPrometheus has its labels.
+	const quota = "etcd_apiserver:configured_quota_bytes" // TestAPIServerRulesUsePerClusterQuotas has its labels.
 	targets := []string{`job="bare"`, `cluster="named",job="one"`, `cluster="named",job="two"`}
 
 	inputs := input(quota, `name="bare"`, "99x12") + input(quota, `name="named"`, "99x12")
@@ -74,12 +74,12 @@ func TestRecordsInventNoCluster(t *testing.T) {
 }
 
 // Every alert uses the job if there is no label cluster. Otherwise one cluster would have two names.
-func TestAlertsKnowTheCluster(t *testing.T) {
+func TestAlertsUseJobIfClusterLabelIsMissing(t *testing.T) {
 	for _, r := range slices.Concat(rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
 		if r.Alert == "EtcdServerFaultKnown" || r.Labels["kind"] == "warning_returned" { // They have the labels of the other alerts.
 			continue
 		}
-		if r.Record == "etcd_server:partly_unseen" { // It removes the copy again, as TestRecordsInventNoCluster shows.
+		if r.Record == "etcd_server:partly_unseen" { // It removes the copy again, as TestRecordingRulesDoNotAddClusterLabel shows.
 			continue
 		}
 		if copies := strings.Contains(r.Expr, `"cluster", "$1", "either"`); copies != (r.Alert != "") {
@@ -98,7 +98,7 @@ func (e *etcd) inputs() string {
 }
 
 // Pending alerts are series too, and those do have the job as their cluster.
-func TestNothingIsPendingAfterStart(t *testing.T) {
+func TestNoAlertIsPendingAfterClusterStartup(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	e := newEtcd(nativeLayouts[0])
@@ -110,7 +110,7 @@ func TestNothingIsPendingAfterStart(t *testing.T) {
 
 // Version 1.0.0 recorded the job as the cluster. Those series stay in the ranges, and after a restart
 // of Prometheus they look current for five more minutes.
-func TestUpgradeFiresNothing(t *testing.T) {
+func TestUpgradingRulesFiresNoAlerts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	var all []rule

@@ -14,7 +14,7 @@ import (
 )
 
 // The binary contains the files of the directory rules.
-func TestRulesAreTheFiles(t *testing.T) {
+func TestEmbeddedRulesMatchRuleFiles(t *testing.T) {
 	for name, file := range map[string]string{rules.Exporter: "etcd-monitor.rules.yml", rules.Native: "etcd-native.rules.yml", rules.APIServer: apiServerRules} {
 		got, err := rules.Rules(name, rules.Links{})
 		if err != nil || string(got) != read(t, file) {
@@ -30,7 +30,7 @@ func TestRulesAreTheFiles(t *testing.T) {
 	}
 }
 
-func TestLinksAreReplaced(t *testing.T) {
+func TestRunbookAndDashboardURLsCanBeOverridden(t *testing.T) {
 	for _, name := range rules.Names {
 		before, err := rules.Rules(name, rules.Links{})
 		if err != nil {
@@ -97,7 +97,7 @@ func decode(t *testing.T, text []byte) map[string]any {
 
 // The objects for prometheus-operator contain the same rules as the files, and
 // so do the copies in deploy/kubernetes.
-func TestPrometheusRule(t *testing.T) {
+func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 	for name, file := range map[string]string{rules.Exporter: "prometheusrule.yaml", rules.Native: "prometheusrule-native.yaml"} {
 		got, err := rules.PrometheusRule(name, rules.Links{}, rules.Manifest{})
 		if err != nil {

@@ -18,7 +18,7 @@ import (
 var mutedRecord = regexp.MustCompile(`record: (\w+):warning_muted\n.*\n.*\n((?: {12}.*\n)+)`)
 
 // Prometheus cannot ask Alertmanager what it mutes, so each rule file has the inhibition rules in PromQL.
-func TestMutedRecordsFollowTheInhibitionRules(t *testing.T) {
+func TestMutedRecordsMatchInhibitionRules(t *testing.T) {
 	var conf struct {
 		Rules []struct {
 			Source []string `yaml:"source_matchers"`

@@ -82,7 +82,7 @@ EtcdSlowWatchers EtcdSnapshotNeverTaken EtcdSnapshotTooOld EtcdSnapshotUnproven 
 EtcdWatcherLeak EtcdWritesSlow EtcdWarningReturned
 `
 
-func TestAlertsAreTheList(t *testing.T) {
+func TestExporterAlertsMatchExpectedList(t *testing.T) {
 	want := strings.Fields(exporterAlerts)
 	slices.Sort(want)
 	got := alerts(t, exporterRules)
@@ -99,7 +99,7 @@ func TestAlertsAreTheList(t *testing.T) {
 }
 
 // All files may be loaded, so no alert name may be in two.
-func TestFilesShareNoName(t *testing.T) {
+func TestRuleNamesAreUniqueAcrossFiles(t *testing.T) {
 	file := map[string]string{}
 	for _, name := range ruleFiles {
 		for _, r := range rulesOf(t, name) {
@@ -130,7 +130,7 @@ var pages = strings.Fields(`quorum_lost cluster_unreachable split_brain cluster_
 	quorum_unknown revision_went_back member_data_differs apiserver_database_near_quota apiserver_writes_failing clients_locked_out
 	database_filling_up`)
 
-func TestLabels(t *testing.T) {
+func TestAlertLabelsFollowConventions(t *testing.T) {
 	for file, origin := range origins {
 		seen := map[string]bool{}
 		for _, r := range rulesOf(t, file) {
@@ -178,7 +178,7 @@ func TestLabels(t *testing.T) {
 
 // VictoriaMetrics does not have these functions of Prometheus, and vmalert does not start if a
 // rule uses one. Its timestamp() ignores that a series has ended.
-func TestRulesSuitVictoriaMetrics(t *testing.T) {
+func TestRulesAreCompatibleWithVictoriaMetrics(t *testing.T) {
 	unknown := regexp.MustCompile(`\b(histogram_count|histogram_sum|double_exponential_smoothing|info|max_of|min_of|ts_of_\w+|start_timestamp)\(`)
 	age := regexp.MustCompile(`\btimestamp\((\w+)\)(?: >= \d+ and (\w+))?`)
 	for _, file := range ruleFiles {
@@ -196,7 +196,7 @@ func TestRulesSuitVictoriaMetrics(t *testing.T) {
 }
 
 // Prometheus 2.42, the oldest that the manual names, does not load a file with these functions.
-func TestRulesSuitOldestPrometheus(t *testing.T) {
+func TestRulesAreCompatibleWithOldestPrometheus(t *testing.T) {
 	unknown := regexp.MustCompile(`\b(histogram_(?:avg|stddev|stdvar|quantiles)|first_over_time|mad_over_time|sort_by_label\w*|limitk|limit_ratio)\(`)
 	for _, file := range ruleFiles {
 		for _, r := range rulesOf(t, file) {
@@ -209,7 +209,7 @@ func TestRulesSuitOldestPrometheus(t *testing.T) {
 
 // Mimir and Grafana Cloud reject groups with more than 20 rules, unless somebody raises
 // their limit (ruler_max_rules_per_rule_group).
-func TestGroupsAreSmall(t *testing.T) {
+func TestRuleGroupsHaveAtMost20Rules(t *testing.T) {
 	for _, file := range ruleFiles {
 		var doc struct {
 			Groups []struct {
@@ -247,7 +247,7 @@ var condition = regexp.MustCompile(`\{\{ (?:else )?if [^{}]*\}\}`)
 // ofNoCluster matches the alerts that are about an exporter.
 var ofNoCluster = regexp.MustCompile(`^EtcdMonitor(Down|NeverUp|ConfigRejected|Watchdog|Storage)`)
 
-func TestAnnotations(t *testing.T) {
+func TestAlertAnnotationsFollowConventions(t *testing.T) {
 	for file := range origins {
 		for _, r := range rulesOf(t, file) {
 			if r.Alert == "" {
@@ -299,7 +299,7 @@ var oneEndpoint = regexp.MustCompile(`etcdctl [^` + "`" + `\n]*--endpoints=`)
 
 // Every alert has a runbook, and every runbook belongs to an alert. The file of an
 // alert that shares the runbook of another one only links to it.
-func TestRunbooks(t *testing.T) {
+func TestEveryAlertHasAWellFormedRunbook(t *testing.T) {
 	pages, err := filepath.Glob("../docs/runbooks/*.md")
 	if err != nil {
 		t.Fatal(err)
@@ -347,7 +347,7 @@ func TestRunbooks(t *testing.T) {
 
 // Alerts for the same fault share a runbook, whichever file they are in, and it says
 // what each of them measures.
-func TestRunbooksAreShared(t *testing.T) {
+func TestAlertsForSameFaultShareRunbook(t *testing.T) {
 	alertsOf := map[string][]string{} // by kind
 	for _, file := range ruleFiles {
 		for _, r := range rulesOf(t, file) {
@@ -382,7 +382,7 @@ var (
 
 // The rules use only existing metrics: of the exporter, of benchmarks and censuses, of the
 // Pushgateway, or recorded by other rules.
-func TestMetricsExist(t *testing.T) {
+func TestExporterRulesUseOnlyExistingMetrics(t *testing.T) {
 	known := map[string]bool{"push_time_seconds": true, "push_failure_time_seconds": true}
 	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z0-9_]+)` \\| (?:gauge|counter|histogram|summary)").FindAllStringSubmatch(read(t, "../docs/metrics.md"), -1) {
 		known[m[1]] = true
@@ -418,7 +418,7 @@ func TestMetricsExist(t *testing.T) {
 var literal = regexp.MustCompile(`(?:\* |, )([0-9.]+)\)?$`)
 
 // The fallback values in the rules are the exporter's defaults.
-func TestThresholdsFallBackToTheDefaults(t *testing.T) {
+func TestFallbackThresholdsMatchExporterDefaults(t *testing.T) {
 	want := map[string]float64{}
 	for _, t := range config.Thresholds(nil).Effective(0, false) {
 		want[t.Name] = t.Value

@@ -59,7 +59,7 @@ func silences(t *testing.T, link string, alert labelSet) bool {
 	return true
 }
 
-func TestSilenceCoversWhatWasShown(t *testing.T) {
+func TestSilenceLinkMatchesOnlyNotifiedAlerts(t *testing.T) {
 	t.Parallel()
 	with := func(name, value string) labelSet {
 		labels := labelSet{"alertname": "EtcdNetworkPartition", "severity": "warning", "cluster": "prod", "team": "a", "member": "m0"}

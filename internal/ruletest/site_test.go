@@ -25,7 +25,7 @@ func renderFor(t *testing.T, name string, site promql.Site) string {
 	return string(text)
 }
 
-func TestEveryNativeLimitStandsInItsRules(t *testing.T) {
+func TestEveryNativeLimitAppearsInRenderedRules(t *testing.T) {
 	t.Parallel()
 	limits := map[string]float64{}
 	for i, limit := range config.NativeLimits() {
@@ -46,7 +46,7 @@ func TestEveryNativeLimitStandsInItsRules(t *testing.T) {
 }
 
 // A site that kept a label by which the rules group or join would change what they mean.
-func TestLabelsOfRulesCannotBeKept(t *testing.T) {
+func TestGroupingAndJoinLabelsAreReserved(t *testing.T) {
 	t.Parallel()
 	lists := regexp.MustCompile(`\b(?:by|without|on|ignoring|group_left|group_right) \(([\w, ]+)\)|"(\w+)", "\$1"`)
 	for _, file := range ruleFiles {
@@ -62,7 +62,7 @@ func TestLabelsOfRulesCannotBeKept(t *testing.T) {
 
 // The label team comes from the cluster's configuration, so the exporter's `up` lacks it. Both sites have
 // an exporter of the same name, and only that in the north fails, during an outage of its cluster.
-func TestKeptLabelsThatTheTargetLacks(t *testing.T) {
+func TestAlertsKeepLabelsMissingFromUpSeries(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	const target = `instance="localhost:8080",job="etcd-monitor"`
@@ -86,7 +86,7 @@ func TestKeptLabelsThatTheTargetLacks(t *testing.T) {
 }
 
 // All series of a site vanish if its Prometheus stops writing to the central one.
-func TestVanishedExporterWithANamesake(t *testing.T) {
+func TestMonitorDownDistinguishesExportersBySite(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	testSite(t, rules.Exporter, promql.Site{Keep: []string{"site"}}, `
@@ -102,7 +102,7 @@ func TestVanishedExporterWithANamesake(t *testing.T) {
 `)
 }
 
-func TestWarningsAboutAnExporterReachEachTeam(t *testing.T) {
+func TestExporterWarningsFireForEachTeam(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	testSite(t, rules.Exporter, promql.Site{Keep: []string{"team"}}, `
@@ -122,7 +122,7 @@ func TestWarningsAboutAnExporterReachEachTeam(t *testing.T) {
 }
 
 // Exporter a is down and b has vanished. Each had a cluster of both teams.
-func TestPageAboutAnExporterNamesTheClustersOfItsTeam(t *testing.T) {
+func TestMonitorDownListsOnlyEachTeamsClusters(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	const cluster = `
@@ -161,7 +161,7 @@ func TestPageAboutAnExporterNamesTheClustersOfItsTeam(t *testing.T) {
         exp_alerts:`+each(page)+"\n")
 }
 
-func TestSelectedTargetsAreEtcdWhateverTheirName(t *testing.T) {
+func TestEtcdSelectorOverridesJobNameMatching(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	testSite(t, rules.Native, promql.Site{Selector: `role="store"`}, `
@@ -195,13 +195,13 @@ func testRendered(t *testing.T, name string, options rules.Options, test string)
 	promtool(t, append([]string{"test", "rules"}, files...)...)
 }
 
-func TestRulesForTwoSites(t *testing.T) {
+func TestQuorumRulesKeepTwoSitesSeparate(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	inTwoSites(t, "*_quorum.yml")
 }
 
-func TestSoakRulesForTwoSites(t *testing.T) {
+func TestSoakAllRulesKeepTwoSitesSeparate(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	inTwoSites(t, "*.yml")
 }

@@ -44,7 +44,7 @@ func stallSeries(member string, interval time.Duration, classic, native bool, mi
 
 // Three stalls raise both alerts and two never do, however often Prometheus scrapes, and however it
 // stores histograms.
-func TestStallsAtAnyInterval(t *testing.T) {
+func TestStallAlertsWorkAtAnyScrapeInterval(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	text := "rule_files: [../" + exporterRules + ", ../" + nativeRules + "]\nevaluation_interval: 1m\ntests:\n"

@@ -15,7 +15,7 @@ func alertsForPeople(t *testing.T) []rule {
 }
 
 // Prometheus expands an annotation while the alert fires, so a figure would be out of date at its end.
-func TestResolutionsAreInThePast(t *testing.T) {
+func TestResolvedAnnotationsUsePastTense(t *testing.T) {
 	past := regexp.MustCompile(`\b(was|were|had|did|held|fell|went|\w+ed)\b`)
 	stale := regexp.MustCompile(`\$value|\.Value|\bis\b`)
 	for _, r := range alertsForPeople(t) {

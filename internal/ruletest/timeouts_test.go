@@ -8,7 +8,7 @@ import (
 
 // Of 100 probes a minute, 98 are answered within a second, and two time out after 4 to 8 s. This is
 // not in rules/tests, because an older promtool cannot read native histograms.
-func TestNativePercentileIncludesTimeouts(t *testing.T) {
+func TestNativeHistogramP99IncludesProbeTimeouts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	const probe = `cluster="prod",member="m1",op="write"`

@@ -113,7 +113,7 @@ func (h watcherHistory) expectations() string {
 	return inTime + once + expectation(end, fmt.Sprintf("count_over_time(%s[%s])", firing, at(watchedDays-h.resolvesBy)))
 }
 
-func TestOnlyLeaksOfWatchersWarn(t *testing.T) {
+func TestWatcherAlertsFireOnlyForLeaks(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	for file, metric := range map[string]string{exporterRules: "etcd_monitor_member_watchers", nativeRules: "etcd_debugging_mvcc_watcher_total"} {
