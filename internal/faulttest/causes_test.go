@@ -31,7 +31,7 @@ var needHistory = []check.ID{
 }
 
 // The examples of the catalogue go through the exporter, Prometheus and Alertmanager.
-func TestFirstMessageNamesTheCause(t *testing.T) {
+func TestFirstNotificationNamesTheCause(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	series, first := map[string][]run{}, map[string]check.Finding{}
@@ -67,7 +67,7 @@ func TestFirstMessageNamesTheCause(t *testing.T) {
 	t.Logf("%d of %d examples send a message", sent, len(first))
 }
 
-func TestCauseOnItsWayThroughPrometheus(t *testing.T) {
+func TestCauseReachesAlertDescriptionInEdgeCases(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	const hostile = `{{ $value }} %s "\ <!channel>`

@@ -31,8 +31,8 @@ var (
 	firingCache    = flag.String("firing-cache", "", "keep what fired in this directory, so that a comparison replays only what has changed")
 )
 
-// TestEarlierRules lists the alerts that fire with only one version of the rules, or at other times.
-func TestEarlierRules(t *testing.T) {
+// TestCompareAlertsWithEarlierRuleVersion lists the alerts that fire with only one version of the rules, or at other times.
+func TestCompareAlertsWithEarlierRuleVersion(t *testing.T) {
 	suite.Rules(t)
 	if *earlierRules == "" {
 		t.Skip("nothing to compare: -earlier-rules names no directory")
@@ -240,7 +240,7 @@ func (d *divergences) report(t *testing.T) {
 	}
 }
 
-func TestDiverge(t *testing.T) {
+func TestDivergeDescribesFiringTimeDifferences(t *testing.T) {
 	once := []span{{From: 5 * time.Minute, To: 10 * time.Minute}}
 	for want, present := range map[string][]span{
 		"":                          {{From: 4 * time.Minute, To: 11 * time.Minute}},

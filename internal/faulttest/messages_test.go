@@ -33,13 +33,13 @@ func TestMessages(t *testing.T) {
 	replay(t, wanted...)
 }
 
-func TestSoakMessages(t *testing.T) {
+func TestSoakNotificationsMatchGoldenFile(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	replay(t, "all")
 }
 
 // With the exporter's rules alone, the usual faults raise one alert each, with the helper alerts and without.
-func TestOneAlertForOneFault(t *testing.T) {
+func TestCommonFaultsRaiseOneAlertEach(t *testing.T) {
 	suite.Rules(t)
 	want := map[string]string{
 		"leader killed": "EtcdMemberDown", "all killed": "EtcdClusterUnreachable",

@@ -313,7 +313,7 @@ func runsOf(values []float64) []run {
 
 // The simulated nights use synthetic series. The series that describe availability must match those recorded
 // from a real exporter and etcd.
-func TestNightsAgreeWithRecordings(t *testing.T) {
+func TestSimulatedSeriesMatchRecordedSeries(t *testing.T) {
 	staged := map[string]fault{
 		"follower-killed":     {trouble: killed, hit: []int{0}},
 		"two-of-three-killed": {trouble: killed, hit: []int{0, 1}},

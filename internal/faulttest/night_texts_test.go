@@ -75,7 +75,7 @@ func (n night) wasTrue(c claim, r reading, sent, frozen time.Duration) bool {
 }
 
 // Alertmanager may repeat a message at any time, so this reads all that Prometheus posts.
-func TestTextsStayTrueThroughTheNight(t *testing.T) {
+func TestAlertTextsStayAccurateAsFaultsEvolve(t *testing.T) {
 	suite.Rules(t)
 
 	both := setup{exporters: 1, exporterRules: true, nativeRules: true}

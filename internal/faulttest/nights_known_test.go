@@ -18,7 +18,7 @@ func (f fault) flapping(on, off time.Duration) fault {
 }
 
 // These scenarios are too rare to appear reliably among a few dozen randomly generated nights.
-func TestHardNights(t *testing.T) {
+func TestAlertingHandlesRareFaultSequences(t *testing.T) {
 	suite.Rules(t)
 
 	exporter, native := setup{exporters: 1, exporterRules: true}, setup{exporters: 1, nativeRules: true}

@@ -13,8 +13,8 @@ import (
 // staleAfter is how long after a single slow spell a page may still begin.
 const staleAfter = 2 * time.Minute
 
-// TestNightsInEverySetup loads only the exporter's rules, because a native page would hide a missing one.
-func TestNightsInEverySetup(t *testing.T) {
+// TestExporterRulesAlertInEveryBundledSetup loads only the exporter's rules, because a native page would hide a missing one.
+func TestExporterRulesAlertInEveryBundledSetup(t *testing.T) {
 	suite.Rules(t)
 	for i, shipped := range setups.All(t) {
 		t.Run(shipped.Name, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestNightsInEverySetup(t *testing.T) {
 	}
 }
 
-func TestSlowSpells(t *testing.T) {
+func TestRecurringSlowSyncsKeepPageFiring(t *testing.T) {
 	suite.Rules(t)
 	for name, s := range map[string]setup{
 		"exporter":      {exporters: 1, exporterRules: true},
@@ -68,7 +68,7 @@ func TestSlowSpells(t *testing.T) {
 }
 
 // Each of these would open and close a page in turns, or blame etcd for the exporter.
-func TestRecurringTroubleThatIsNoOutage(t *testing.T) {
+func TestRareRestartsAndExporterCrashesAreNotOutages(t *testing.T) {
 	suite.Rules(t)
 	both := setup{exporters: 1, exporterRules: true, nativeRules: true, proxied: true, shipped: setups.Setup{Voters: 1}}
 	for name, f := range map[string]fault{

@@ -58,7 +58,7 @@ func TestNights(t *testing.T) {
 	drawNights(t, 36)
 }
 
-func TestSoakNights(t *testing.T) {
+func TestSoakAlertingHandlesRandomOnCallNights(t *testing.T) {
 	suite.Soak(t, "takes an hour")
 	drawNights(t, 1000)
 }

@@ -136,7 +136,7 @@ func checkPageIsShort(t *testing.T, page string) {
 }
 
 // Grafana-managed alerting returns nothing for a query, so a text must not draw a conclusion from that.
-func TestTextsWithoutQuery(t *testing.T) {
+func TestDescriptionsStayValidWithoutQueryResults(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	needsQuery := regexp.MustCompile(`min_available_nodes|would (cost|keep)|has lost its quorum|[:,.]\.|^ | $`)
@@ -155,7 +155,7 @@ func TestTextsWithoutQuery(t *testing.T) {
 }
 
 // In the worst case, each member has a different cause of the greatest length, so that no two share a paragraph.
-func TestMessagesFitEveryChannel(t *testing.T) {
+func TestNotificationsFitChannelSizeLimits(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	kept := []string{"region", "team", "environment"}
@@ -190,7 +190,7 @@ func TestMessagesFitEveryChannel(t *testing.T) {
 	}
 }
 
-func TestMembersWithOneCauseShareAParagraph(t *testing.T) {
+func TestNotificationsGroupMembersByCause(t *testing.T) {
 	down := func(member, code string) template.Alert {
 		return template.Alert{
 			Status:      "firing",
@@ -211,7 +211,7 @@ func TestMembersWithOneCauseShareAParagraph(t *testing.T) {
 	}
 }
 
-func TestSinceIsTheStartOfTheOldestFiringAlert(t *testing.T) {
+func TestSinceTemplateUsesOldestFiringAlert(t *testing.T) {
 	alerts := template.Alerts{
 		{Status: "resolved", StartsAt: epoch},
 		{Status: "firing", StartsAt: epoch.Add(2 * time.Hour)},

@@ -69,7 +69,7 @@ var newerThanRecordings = map[string]string{
 }
 
 // A rule would be silent in every replay if the recordings lacked its input.
-func TestRecordingsHaveWhatRulesRead(t *testing.T) {
+func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 	text, err := os.ReadFile(metricsFile)
 	etcdtest.OK(t, err)
 

@@ -30,7 +30,7 @@ type relapse struct {
 }
 
 // Each warning that an inhibition rule can mute is staged in a cluster of its own.
-func TestWarningThatEndedMutedIsAnnouncedAgain(t *testing.T) {
+func TestWarningIsResentAfterResolvingWhileInhibited(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 

@@ -142,7 +142,7 @@ func (p pauses) position(values []float64, all [][]float64) []run {
 	return runs
 }
 
-func TestStretch(t *testing.T) {
+func TestStretchInsertsScrapesIntoSeries(t *testing.T) {
 	gone := math.NaN()
 	table := []struct {
 		name   string
