@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Alertmanager is a daemon that runs until the test ends.
+// Alertmanager is a real Alertmanager process that runs until the test ends.
 type Alertmanager struct {
 	URL string
 
@@ -38,7 +38,7 @@ func Run(t testing.TB, binary, file string, args ...string) *Alertmanager {
 	}, args...)...)
 	var logs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &logs, &logs
-	cmd.Dir = t.TempDir() // a different directory, or relative paths would work by accident
+	cmd.Dir = t.TempDir() // so that relative paths cannot work by accident
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func (a *Alertmanager) Alerts() []Alert {
 	return all
 }
 
-// Metrics returns its metrics.
+// Metrics returns the text of Alertmanager's /metrics page.
 func (a *Alertmanager) Metrics() string {
 	a.t.Helper()
 	var text string

@@ -1,6 +1,5 @@
-// Package alerttest provides the environment of Alertmanager for tests: the
-// daemon itself, as a process, and servers that receive its e-mails and its
-// messages to Slack, PagerDuty and webhooks.
+// Package alerttest runs a real Alertmanager for tests, together with fake servers that receive its email,
+// Slack, PagerDuty and webhook notifications.
 package alerttest
 
 import (

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// read decodes the JSON of a request.
+// read decodes the JSON body of a request into v and returns the raw body. If that fails, it fails the test
+// and responds with status 400.
 func (s *Sinks) read(w http.ResponseWriter, r *http.Request, v any) (text string, ok bool) {
 	body, err := io.ReadAll(r.Body)
 	if err == nil {
@@ -22,8 +23,8 @@ func (s *Sinks) read(w http.ResponseWriter, r *http.Request, v any) (text string
 	return string(body), true
 }
 
-// Slack responds to incoming webhooks with "ok". Alertmanager accepts nothing
-// else.
+// slack records a Slack webhook message and responds with "ok", the only plain-text response that
+// Alertmanager accepts.
 func (s *Sinks) slack(w http.ResponseWriter, r *http.Request) {
 	var m struct {
 		Attachments []struct {
@@ -75,7 +76,7 @@ func (s *Sinks) pagerDuty(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusAccepted)
 }
 
-// webhook records each alert.
+// webhook checks the bearer token and records one Note for each alert in the request.
 func (s *Sinks) webhook(w http.ResponseWriter, r *http.Request) {
 	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+Token)) != 1 {
 		s.errorf("webhook: wrong token")

@@ -13,11 +13,10 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Local writes our Alertmanager configuration, from the directory shipped,
-// adapted to the sinks: with their addresses and secret files, and with every
-// duration divided by factor. webhook replaces the URL of etcd-monitor's own
-// receiver; "" means the sink's. Nothing else changes, so the tests cover the
-// configuration that users get.
+// Local copies the bundled Alertmanager configuration from the directory shipped and returns the path of the
+// copy. The copy uses the sinks' addresses and secret files, and every duration is divided by factor. webhook
+// replaces the URL of etcd-monitor's own receiver; "" selects the webhook sink. Nothing else changes, so the
+// tests cover the configuration that users get.
 func (s *Sinks) Local(t testing.TB, shipped string, factor int, webhook string) string {
 	t.Helper()
 	out := readFile(t, filepath.Join(shipped, "alertmanager.yml"))
@@ -39,14 +38,15 @@ func (s *Sinks) Local(t testing.TB, shipped string, factor int, webhook string) 
 	return writeFile(t, dir, "alertmanager.yml", out)
 }
 
-// Durations in routes and rules. The groups are the text before, the duration, and the text after.
+// These patterns match durations in routes and rules. Each captures the preceding text, the duration and the
+// following text.
 var (
 	timing  = regexp.MustCompile(`((?:group_wait|group_interval|repeat_interval): )(\d+[smh])(\b)`)
 	waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for|interval): )(\d+[smhd])($)`)
 	looking = regexp.MustCompile(`(\[|offset )(\d+[smhd])(\]|:|\s)`)
 )
 
-// divide shortens durations in a text, to no less than a millisecond.
+// divide divides every matching duration in text by factor, with a minimum of one millisecond.
 func divide(t testing.TB, text string, durations *regexp.Regexp, factor int) string {
 	t.Helper()
 	return durations.ReplaceAllStringFunc(text, func(found string) string {
@@ -59,8 +59,8 @@ func divide(t testing.TB, text string, durations *regexp.Regexp, factor int) str
 	})
 }
 
-// Rules writes a rule file to dir, with every duration divided by factor, both
-// in `for` and in ranges.
+// Rules copies a rule file to dir and returns the path of the copy. Every duration is divided by factor, both
+// in `for` clauses and in range selectors.
 func Rules(t testing.TB, file, dir string, factor int) string {
 	t.Helper()
 	text := divide(t, readFile(t, file), waiting, factor)

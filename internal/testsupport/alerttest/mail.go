@@ -26,7 +26,7 @@ func (s *Sinks) serveMail(l net.Listener) (stop func()) {
 	serving.Go(func() { _ = srv.Serve(l) })
 	return func() {
 		_ = srv.Close()
-		_ = l.Close() // the server does not know it yet if the test ends at once
+		_ = l.Close() // Serve may not have registered the listener yet
 		serving.Wait()
 	}
 }
@@ -80,8 +80,7 @@ var (
 	severity = regexp.MustCompile(`severity="([^"]*)"`)
 )
 
-// readMail records a mail. Its Text is the subject, the text part and the HTML
-// part.
+// readMail parses an email into a Note, whose Text contains the subject, the plain-text part and the HTML part.
 func readMail(r io.Reader) (Note, error) {
 	m, err := mail.ReadMessage(r)
 	if err != nil {

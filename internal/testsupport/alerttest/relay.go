@@ -10,8 +10,8 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// Relay adds a mail server for a configuration that is not ours. It offers STARTTLS, needs no login,
-// and records the subject of any mail, with the channel "relay".
+// Relay starts an extra SMTP server for testing configurations other than the bundled one. It offers
+// STARTTLS, requires no login, and records the subject of every email under the channel "relay".
 func (s *Sinks) Relay(l net.Listener, config *tls.Config) {
 	srv := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) {
 		return relayed{Session: &session{sinks: s, known: true}, sinks: s}, nil
@@ -22,7 +22,7 @@ func (s *Sinks) Relay(l net.Listener, config *tls.Config) {
 	s.t.Cleanup(func() { _, _ = srv.Close(), l.Close() })
 }
 
-// relayed hides the login of a session.
+// relayed wraps an SMTP session so that it does not offer authentication.
 type relayed struct {
 	smtp.Session
 

@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// The credentials that the sinks require. Each is the content of a file in
-// Secrets.
+// The credentials that the sinks require. The secrets are also written to files in Sinks.Secrets.
 const (
 	smtpUser, smtpPassword = "etcd-monitor@example.com", "the mail server's password"
 	routingKey             = "0123456789abcdef0123456789abcdef"
@@ -20,26 +19,26 @@ const (
 	Token = "the webhook's token"
 )
 
-// Note is one message received on one channel.
+// Note is one notification received on one channel.
 type Note struct {
 	Channel  string // email, slack, pagerduty, webhook, watchdog
-	Alert    string // its name; "" for a message about several alerts
-	Title    string // the first line; a webhook has none
+	Alert    string // alert name; "" if the message covers several alerts
+	Title    string // subject or title; empty for webhooks
 	Cluster  string
 	Severity string
 	Resolved bool
 	Key      string // PagerDuty's incident key
 	At       time.Time
-	Text     string              // the whole message: the mail, or the JSON
-	Header   map[string][]string // of a mail
+	Text     string              // full text of the email or JSON body
+	Header   map[string][]string // email headers; nil for other channels
 }
 
-// Sinks are servers for everything that Alertmanager sends. They reject
-// messages without the right credentials, and fail the test.
+// Sinks is a set of fake servers that receive every kind of notification from Alertmanager. A message with
+// missing or wrong credentials fails the test.
 type Sinks struct {
-	MailAddress string // of the SMTP server
-	URL         string // of the HTTP server
-	Secrets     string // directory of the files with the credentials
+	MailAddress string // host:port of the SMTP server
+	URL         string // base URL of the HTTP server
+	Secrets     string // directory that contains the credential files
 
 	t     testing.TB
 	mu    sync.Mutex // guards the fields below
@@ -97,8 +96,8 @@ func (s *Sinks) Find(cond func(Note) bool) []Note {
 	return slices.DeleteFunc(s.Notes(), func(n Note) bool { return !cond(n) })
 }
 
-// Await waits for a message for which cond holds. It also accepts earlier
-// messages.
+// Await returns the first message for which cond holds, including messages received before the call. It fails
+// the test if none arrives within limit.
 func (s *Sinks) Await(t testing.TB, limit time.Duration, what string, cond func(Note) bool) Note {
 	t.Helper()
 	var found []Note
@@ -108,7 +107,7 @@ func (s *Sinks) Await(t testing.TB, limit time.Duration, what string, cond func(
 	return found[0]
 }
 
-// summary lists the received messages, one word each.
+// summary returns a short description of each received message.
 func (s *Sinks) summary() []string {
 	var out []string
 	for _, n := range s.Notes() {
@@ -121,7 +120,7 @@ func (s *Sinks) summary() []string {
 	return out
 }
 
-// titled finds the name of the alert in a first line.
+// titled captures the alert name in a notification's title.
 var titled = regexp.MustCompile(`^\[[^]]+\] (\w+)`)
 
 func (s *Sinks) add(n Note) {
@@ -134,7 +133,7 @@ func (s *Sinks) add(n Note) {
 	s.notes = append(s.notes, n)
 }
 
-// errorf fails the test unless its cleanup has begun, which may stop Alertmanager in the middle of a message.
+// errorf fails the test, unless cleanup has begun. Cleanup may stop Alertmanager halfway through sending a message.
 func (s *Sinks) errorf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
