@@ -1,5 +1,5 @@
-// Package checktest has an example of the evidence for each entry of the catalogue of checks. The
-// tests of the catalogue, its reference page and the tests of all faces use the same examples.
+// Package checktest provides example evidence for each check in the catalogue. The catalogue's tests, its
+// reference page and the tests of every output format share these examples.
 package checktest
 
 import (
@@ -16,19 +16,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Now is the time of all examples. It is early, because the clock of promtool begins at zero.
+// Now is the current time in all examples. It is close to the Unix epoch because promtool's clock starts at zero.
 var Now = time.Unix(1200, 0).UTC()
 
 const clusterID = 0xc1
 
-// Member changes a member that works. The members are m1, m2 and so on, with the IDs 1, 2 and so
-// on, and m1 leads.
+// Member describes a test member as a modification of a healthy one. Members are named m1, m2 and so on, with
+// IDs 1, 2 and so on, and m1 is the leader.
 type Member func(*cluster.Answer, *cluster.ListedMember)
 
-// Well is a member that works.
+// Well is a healthy member.
 func Well(*cluster.Answer, *cluster.ListedMember) {}
 
-// Fails is a member whose endpoint fails for that reason.
+// Fails returns a member whose endpoint fails for the given reason.
 func Fails(why cluster.Reason) Member {
 	return func(a *cluster.Answer, _ *cluster.ListedMember) {
 		f := cluster.Failure{Reason: why, After: 5 * time.Second}
@@ -36,69 +36,70 @@ func Fails(why cluster.Reason) Member {
 	}
 }
 
-// Killed is a member whose process has ended.
+// Killed is a member whose process has exited, so connections to it are refused.
 var Killed = Fails(cluster.ReasonRefused)
 
-// Waits is a member whose read has timed out after that time.
+// Waits returns a member whose linearizable read timed out after d.
 func Waits(d time.Duration) Member {
 	return func(a *cluster.Answer, _ *cluster.ListedMember) {
 		a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: d}}
 	}
 }
 
-// Leaderless is a member that answers, and has no leader.
+// Leaderless is a member that responds but has no leader.
 func Leaderless(a *cluster.Answer, l *cluster.ListedMember) {
 	a.Status.Leader = 0
 	Waits(5*time.Second)(a, l)
 }
 
-// Unstarted is a member that was added, and has never run.
+// Unstarted is a member that was added to the cluster but has never started.
 func Unstarted(a *cluster.Answer, l *cluster.ListedMember) {
 	*a, l.Name, l.ClientURLs = cluster.Answer{}, "", nil
 }
 
-// Unasked is a member to which no endpoint leads.
+// Unasked is a member that is in the member list but is not reachable through any endpoint.
 func Unasked(a *cluster.Answer, _ *cluster.ListedMember) { *a = cluster.Answer{} }
 
-// Stray is an endpoint that belongs to no member, and at which nothing listens.
+// Stray is an endpoint that belongs to no member and refuses connections.
 func Stray(a *cluster.Answer, l *cluster.ListedMember) {
 	Killed(a, l)
 	a.Last, l.ID = cluster.Identity{}, 0
 }
 
-// Learner is a learner that works.
+// Learner is a healthy learner.
 func Learner(a *cluster.Answer, l *cluster.ListedMember) {
 	a.Status.IsLearner, l.IsLearner, a.Read = true, true, cluster.Read{Outcome: cluster.ReadNotApplicable}
 }
 
-// Reports is a member with another status.
+// Reports returns a member whose Status response is modified by change.
 func Reports(change func(*cluster.Status)) Member {
 	return func(a *cluster.Answer, _ *cluster.ListedMember) { change(a.Status) }
 }
 
-// Runs is a member of that release.
+// Runs returns a member that reports the given etcd version.
 func Runs(version string) Member { return Reports(func(s *cluster.Status) { s.Version = version }) }
 
-// Holds is a member whose database has that many bytes. Its quota is 1 GiB.
+// Holds returns a member with the given database size in bytes. Its quota is 1 GiB.
 func Holds(bytes float64) Member {
 	return Reports(func(s *cluster.Status) {
 		s.DBSize, s.DBInUse = cluster.Known(int64(bytes)), cluster.Known(int64(bytes))
 	})
 }
 
-// Alarms is a member that reports these alarms.
+// Alarms returns a member that reports the given alarms.
 func Alarms(alarms ...cluster.Alarm) Member {
 	return Reports(func(s *cluster.Status) { s.Alarms = alarms })
 }
 
-// Listed is a member with these URLs in the member list.
+// Listed returns a member with the given client and peer URLs in the member list.
 func Listed(client, peer string) Member {
 	return func(_ *cluster.Answer, l *cluster.ListedMember) {
 		l.ClientURLs, l.PeerURLs = []string{client}, []string{peer}
 	}
 }
 
-// Observed returns one round of requests to these members. Its second pass has the same answers.
+// Observed returns one observation of the given members. Endpoints that are rechecked in the second pass give
+// the same responses as in the first.
 func Observed(members ...Member) cluster.Observation {
 	o := cluster.Observation{Cluster: "main", Start: Now.Add(-time.Second), End: Now}
 	for i, change := range members {
@@ -135,23 +136,23 @@ func working(id cluster.ID) (cluster.Answer, cluster.ListedMember) {
 	return answer, cluster.ListedMember{ID: id, Name: name, ClientURLs: []string{answer.Endpoint}, PeerURLs: []string{"http://" + name + ":2380"}}
 }
 
-// View is the evidence, for tests that may not import package fleet.
+// View is an alias of fleet.View for tests that are not allowed to import package fleet.
 type View = fleet.View
 
-// Cluster is the view of a cluster under construction.
+// Cluster is a builder for a fleet.View.
 type Cluster struct {
 	fleet.View
 
 	slowProbes []check.SlowProbes
 }
 
-// Of returns a cluster of these members.
+// Of returns a cluster with the given members.
 func Of(members ...Member) Cluster { return From(Observed(members...)) }
 
-// Three returns a cluster of three members that work.
+// Three returns a cluster of three healthy members.
 func Three() Cluster { return Of(Well, Well, Well) }
 
-// From returns the cluster after that round, with the default thresholds.
+// From builds a cluster from an observation, using the default thresholds.
 func From(o cluster.Observation) Cluster {
 	v := fleet.View{Verdict: cluster.Judge(o), Quotas: map[cluster.ID]cluster.Quota{}, Endpoints: map[cluster.ID]string{}}
 	v.Thresholds, v.BlindSpots = config.Thresholds{}.Effective(v.Verdict.Voters.Get()), v.Verdict.BlindSpots
@@ -165,20 +166,21 @@ func From(o cluster.Observation) Cluster {
 	return Cluster{View: v}
 }
 
-// With returns the cluster with more evidence. A change must replace maps and slices, not write to them.
+// With returns a copy of the cluster with change applied. The copy is shallow, so change must replace maps
+// and slices instead of modifying them.
 func (c Cluster) With(change func(*fleet.View)) Cluster {
 	change(&c.View)
 	return c
 }
 
-// Limit returns the cluster with another value of a threshold.
+// Limit returns a copy of the cluster with the named threshold set to value.
 func (c Cluster) Limit(name string, value float64) Cluster {
 	others := slices.DeleteFunc(slices.Clone(c.Thresholds), func(t config.Threshold) bool { return t.Name == name })
 	c.Thresholds = append(others, config.Threshold{Name: name, Value: value})
 	return c
 }
 
-// Metrics returns the cluster with these values among the metrics of a member.
+// Metrics returns a copy of the cluster in which a member exposes the given metric values and histograms.
 func (c Cluster) Metrics(member cluster.ID, values map[string]float64, histograms ...cluster.DigestHistogram) Cluster {
 	d := cluster.Digest{At: Now, Histograms: histograms}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -189,7 +191,8 @@ func (c Cluster) Metrics(member cluster.ID, values map[string]float64, histogram
 	return c
 }
 
-// Requests returns the cluster in which clients with these versions of etcd's library use a member.
+// Requests returns a copy of the cluster in which a member receives requests from the given etcd client
+// library versions.
 func (c Cluster) Requests(member cluster.ID, versions ...cluster.Rate) Cluster {
 	usage := map[cluster.ID]fleet.Usage{member: {Requests: cluster.Known(0.0), Versions: versions}}
 	maps.Copy(usage, c.Usage)
@@ -197,7 +200,8 @@ func (c Cluster) Requests(member cluster.ID, versions ...cluster.Rate) Cluster {
 	return c
 }
 
-// Presents returns the cluster in which these certificates were seen. Those without a date last a year.
+// Presents returns a copy of the cluster in which the given certificates were observed. A certificate without
+// NotAfter expires in a year.
 func (c Cluster) Presents(certificates ...cluster.Certificate) Cluster {
 	c.Certificates = slices.Clone(certificates)
 	for i := range c.Certificates {
@@ -208,8 +212,8 @@ func (c Cluster) Presents(certificates ...cluster.Certificate) Cluster {
 	return c
 }
 
-// PeerPorts returns the cluster in which connections to the peer ports of m1, m2 and so on have
-// failed for these reasons, or have succeeded for "".
+// PeerPorts sets the result of connecting to the peer ports of m1, m2 and so on. Each argument is a failure
+// reason, or "" for success.
 func (c Cluster) PeerPorts(reasons ...cluster.Reason) Cluster {
 	c.View.PeerPorts = nil
 	for i, why := range reasons {
@@ -222,7 +226,8 @@ func (c Cluster) PeerPorts(reasons ...cluster.Reason) Cluster {
 	return c
 }
 
-// Connects returns the cluster in which new connections to m1, m2 and so on fail for these reasons, or work for "".
+// Connects sets the result of opening a new client connection to m1, m2 and so on. Each argument is a failure
+// reason, or "" for success.
 func (c Cluster) Connects(reasons ...cluster.Reason) Cluster {
 	c.NewConnections = cluster.NewConnections{}
 	for i, why := range reasons {
@@ -236,13 +241,14 @@ func (c Cluster) Connects(reasons ...cluster.Reason) Cluster {
 	return c
 }
 
-// SlowFor returns the cluster with a cause of slowness, which was last seen that long ago.
+// SlowFor returns a copy of the cluster with a diagnosed cause of slowness. ago is the time since the cause
+// was last seen.
 func (c Cluster) SlowFor(ago time.Duration, kind cause.Kind, member, text string) Cluster {
 	c.Cause = &cause.Verdict{At: Now.Add(-ago), Symptom: "Reads timed out.", Findings: []cause.Finding{{Kind: kind, Member: member, Text: text}}}
 	return c
 }
 
-// Judged returns the view with its health, as the fleet would.
+// Judged runs the checks as package fleet does, and returns the view with Health filled in.
 func (c Cluster) Judged() fleet.View {
 	c.Health = check.Assess(c.Evidence(Now))
 	if c.Cause != nil {
@@ -258,7 +264,7 @@ func (c Cluster) Judged() fleet.View {
 	return c.View
 }
 
-// Findings returns the findings with their steps.
+// Findings returns the cluster's findings, including their remediation steps.
 func (c Cluster) Findings() []check.Finding {
 	v := c.Judged()
 	return v.Findings(config.Cluster{}, "etcd-monitor ctl", Now)
@@ -269,7 +275,7 @@ func slowLogin(a *cluster.Answer, l *cluster.ListedMember) {
 	a.StatusFailure.Login, a.Read.Failure.Login = cluster.LoginUnanswered, cluster.LoginUnanswered
 }
 
-// readRejected is a member of etcd 3.4 that wants a login.
+// readRejected is an etcd 3.4 member that serves Status but rejects reads without a login.
 func readRejected(a *cluster.Answer, _ *cluster.ListedMember) {
 	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{Reason: cluster.ReasonAuth}}
 }

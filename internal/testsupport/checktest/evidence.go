@@ -50,7 +50,8 @@ func lowerRevision(member cluster.ID) func(*fleet.View) {
 	}
 }
 
-// unconfirmedRevision is a cluster that was at revision 500, and is not asked again about its 50.
+// unconfirmedRevision returns a cluster whose revision appears to have dropped from 500 to 50, with no second
+// response to confirm the drop.
 func unconfirmedRevision() Cluster {
 	o := Observed(Well, Well, Well)
 	c, before := From(o), cluster.RevisionMark{Cluster: clusterID, Revision: 500}
@@ -61,14 +62,15 @@ func unconfirmedRevision() Cluster {
 	return c
 }
 
-// Grows lets the database of a member grow.
+// Grows returns a change that makes a member's database grow at the given rate.
 func Grows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
 	return func(v *fleet.View) {
 		v.Growth = map[cluster.ID]cluster.Growth{member: {Size: bytesPerSecond, InUse: bytesPerSecond, Over: 2 * time.Minute}}
 	}
 }
 
-// Compacted is a cluster of Kubernetes whose members started that long ago, and have not compacted it since.
+// Compacted returns a Kubernetes etcd cluster that has not been compacted since its members started. ago is
+// the time since that start.
 func Compacted(ago time.Duration) Cluster {
 	start := float64(Now.Add(-ago).Unix())
 	return Three().Metrics(1, values{cluster.DigestStartTime: start, cluster.DigestLastCompaction: start}).With(func(v *fleet.View) {
@@ -77,7 +79,7 @@ func Compacted(ago time.Duration) Cluster {
 	})
 }
 
-// SlowP99 is what the 99th percentile of SlowSyncs certainly exceeds, in seconds.
+// SlowP99 is a lower bound, in seconds, for the 99th percentile latency in SlowSyncs.
 const SlowP99 = 0.256
 
 func slowHistogram(name string) cluster.DigestHistogram {
@@ -86,7 +88,8 @@ func slowHistogram(name string) cluster.DigestHistogram {
 	}}
 }
 
-// SlowSyncs is a cluster in which m2 has slow WAL fsyncs or backend commits.
+// SlowSyncs returns a cluster in which m2 has slow WAL fsyncs or slow backend commits, depending on the
+// histogram name.
 func SlowSyncs(histogram string) Cluster {
 	return Three().Metrics(2, nil, slowHistogram(histogram)).With(func(v *fleet.View) {
 		d := v.Digests[0].Digest
@@ -96,7 +99,7 @@ func SlowSyncs(histogram string) Cluster {
 	})
 }
 
-// Stalled lets m2 have stalls that ended so many seconds ago, the oldest first.
+// Stalled returns a change that records stalls on m2. ago lists how many seconds ago each stall ended, oldest first.
 func Stalled(why cluster.StallCause, length time.Duration, ago ...int) func(*fleet.View) {
 	var stalls fleet.Stalls
 	for _, seconds := range ago {
@@ -106,7 +109,8 @@ func Stalled(why cluster.StallCause, length time.Duration, ago ...int) func(*fle
 	return func(v *fleet.View) { v.Stalls = map[cluster.ID]fleet.Stalls{2: stalls} }
 }
 
-// ReadsTake lets so many linearizable reads through these members take so many seconds.
+// ReadsTake returns a change that records the given number of linearizable reads on each member, all with the
+// same latency in seconds.
 func ReadsTake(reads int, seconds float64, members ...string) func(*fleet.View) {
 	return func(v *fleet.View) {
 		for _, m := range members {
@@ -116,7 +120,8 @@ func ReadsTake(reads int, seconds float64, members ...string) func(*fleet.View) 
 	}
 }
 
-// OlderReadsTook stretches the windows of ReadsTake with older reads that took so many seconds.
+// OlderReadsTook returns a change that pads the latency windows from ReadsTake to the minimum sample count,
+// using older reads with the given latency in seconds.
 func OlderReadsTook(seconds float64) func(*fleet.View) {
 	return func(v *fleet.View) {
 		v.Latency = slices.Clone(v.Latency)
@@ -128,12 +133,12 @@ func OlderReadsTook(seconds float64) func(*fleet.View) {
 	}
 }
 
-// Expires is a cluster with a certificate that expires after that time.
+// Expires returns a cluster whose server certificate expires after the given duration.
 func Expires(in time.Duration) Cluster {
 	return Three().Presents(cluster.Certificate{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: Now.Add(in)})
 }
 
-// PeerCertificate is that of a host, from a CA with that key.
+// PeerCertificate returns a peer certificate for host, issued by the CA with the given key ID.
 func PeerCertificate(host, keyID string) cluster.Certificate {
 	return cluster.Certificate{Kind: "peer", Endpoint: "https://" + host + ":2380", Subject: "CN=" + host, Issuer: "CN=ca", IssuerKeyID: keyID}
 }
@@ -143,7 +148,7 @@ var (
 	clientCertificate = cluster.Certificate{Kind: "peer", Endpoint: "https://m2:2380", Subject: "CN=m2", NotForServers: true}
 )
 
-// ForKubernetes returns the cluster with API servers that have these versions of etcd's library.
+// ForKubernetes returns a copy of c that serves Kubernetes API servers with the given etcd client library versions.
 func ForKubernetes(c Cluster, libraries ...string) Cluster {
 	var rates []cluster.Rate
 	for _, version := range libraries {
@@ -157,7 +162,7 @@ func slowWatchers(v *fleet.View) {
 	v.Usage = map[cluster.ID]fleet.Usage{2: {SlowWatchers: cluster.Known(3.0)}}
 }
 
-// Watched is a cluster whose members have so many watchers.
+// Watched returns a three-member cluster with the given number of watchers on each member.
 func Watched(m1, m2, m3 float64) Cluster {
 	c := Three()
 	for i, watchers := range []float64{m1, m2, m3} {
@@ -166,10 +171,10 @@ func Watched(m1, m2, m3 float64) Cluster {
 	return c
 }
 
-// BackedUp is a cluster with these backups.
+// BackedUp returns a healthy three-member cluster with the given backups.
 func BackedUp(b fleet.Backups) Cluster { return Three().With(func(v *fleet.View) { v.Backups = &b }) }
 
-// BackupOf is one backup of that age.
+// BackupOf returns a backup state with a single backup of the given age.
 func BackupOf(age time.Duration) fleet.Backups {
 	return fleet.Backups{OK: true, State: backup.State{Count: 1, Last: Now.Add(-age)}}
 }
@@ -180,7 +185,8 @@ func endangeredBackup() fleet.Backups {
 	return b
 }
 
-// SlowRequests lets that many of the requests to m2 take 1.5 s. The others take a millisecond.
+// SlowRequests returns a change that records requests to m2. all is their total number and slow is the number
+// that took 1.5 s. The rest took 1 ms.
 func SlowRequests(op string, slow, all uint64) func(*fleet.View) {
 	fast := all - slow
 	latency := cluster.RequestLatency{

@@ -10,17 +10,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Example is a running cluster in which an entry finds something.
+// Example is a running cluster for which the check with the given ID reports a finding.
 type Example struct {
 	ID      check.ID
 	Cluster Cluster
-	Text    string // a part of the text of the finding
+	Text    string // expected substring of the finding's text
 }
 
 // GiB is the quota of the members, in bytes.
 const GiB = 1 << 30
 
-// Examples has one for each entry that the exporter can find. The first of an entry is the usual case.
+// Examples contains at least one example for each check that the exporter can report. The first example for a
+// check is the typical case.
 var Examples = []Example{
 	{check.NotObserved, Cluster{View: fleet.View{Verdict: cluster.Verdict{Cluster: "main"}}}, "has not been checked yet"},
 	{check.SplitBrain, Of(Well, ledBy2, ledBy2), "Two leaders are serving at the same time"},

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
-// OwnLog returns the evidence in the log of m1, as diagnose reads it on that member's host.
+// OwnLog analyses m1's log as diagnose would on that member's host, and returns the evidence.
 func OwnLog(log string, here *host.Host, running bool) (check.Logs, error) {
 	analysis := logs.New(Now)
 	if running {

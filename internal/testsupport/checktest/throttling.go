@@ -6,7 +6,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Throttled gives the exporter a CPU limit that explains slow probes, except those of the given members.
+// Throttled adds slow probes that are explained by CPU throttling of the exporter. The members in slowAnyway
+// also get a slow probe that throttling does not explain.
 func (c Cluster) Throttled(slowAnyway ...string) Cluster {
 	c.slowProbes = SlowProbesAt("m1", time.Second, 0, 30, 60)
 	for _, member := range slowAnyway {
@@ -15,7 +16,8 @@ func (c Cluster) Throttled(slowAnyway ...string) Cluster {
 	return c
 }
 
-// SlowProbesAt returns a probe of 200 ms for each of the intervals that end at these seconds.
+// SlowProbesAt returns one 200 ms probe for each entry in seconds. An entry is the end of the probe's
+// interval, counted from two minutes before Now.
 func SlowProbesAt(member string, throttled time.Duration, seconds ...int) (slow []check.SlowProbes) {
 	start := Now.Add(-2 * time.Minute)
 	for _, s := range seconds {
