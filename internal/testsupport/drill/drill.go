@@ -8,30 +8,31 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Releases are the releases of etcd on which drills run.
+// Releases lists the etcd releases that drills run against.
 var Releases = []string{"3.5", "3.6", "3.7"}
 
-// Drill is one fault with one way to end it.
+// Drill is a test that injects one fault and follows one procedure to resolve it.
 type Drill struct {
 	Name string
-	// Follows has the sections of runbooks, such as "EtcdMemberDown#diagnosis", of which the
-	// drill runs every command. It may run no others.
+	// Follows lists the runbook sections that the drill covers, such as "EtcdMemberDown#diagnosis". The drill
+	// must run every command in them and may not use other sections.
 	Follows []string
 	// Options describes the cluster. The drill sets the binary and the names.
 	Options etcdtest.Options
-	// Stages has the findings that are true, beside those on processes and links, and those of the alert that Diagnose expects.
+	// Stages lists additional findings that the drill makes true. Findings about the state of processes and
+	// network links, and those for the alert passed to Diagnose, need not be listed.
 	Stages []check.ID
 	// Only limits the drill to these releases, if the fault cannot be caused on the others.
 	Only []string
-	// Quick drills are part of make test-integration.
+	// Quick includes the drill in make test-integration.
 	Quick bool
 	Run   func(*Site)
 
-	// edit changes the runbooks, to prove that a mistake in them fails the drill.
+	// edit modifies a runbook before use, so that a test can check that a mistake fails the drill.
 	edit func(page string) string
 }
 
-// Perform runs the drill on a new cluster of that release.
+// Perform runs the drill on a new cluster with the given etcd release.
 func (d Drill) Perform(t testing.TB, release string) {
 	t.Helper()
 	if len(d.Only) > 0 && !slices.Contains(d.Only, release) {

@@ -18,13 +18,13 @@ const (
 	manifest  = "  - command:\n    - etcd\n"
 )
 
-// kubelet stands in for that of every machine: it stops and starts a member when its manifest changes.
+// kubelet fakes the kubelet on every machine. It stops or restarts a member when the member's manifest changes.
 type kubelet struct {
 	mu   sync.Mutex
-	seen map[int]string // the manifest of each machine, by index; "" if it has none
+	seen map[int]string // last manifest seen, by machine index; "" if there was none
 }
 
-// RunKubelets makes the members static pods. One that has ended stays so until its manifest changes.
+// RunKubelets runs the members as static pods. A member that exits is not restarted until its manifest changes.
 func (s *Site) RunKubelets() {
 	k := &s.systemd.kubelet
 	k.mu.Lock()
@@ -52,7 +52,7 @@ func (s *Site) RunKubelets() {
 
 func (m *Machine) manifest() string { return filepath.Join(m.realPath(manifests), "etcd.yaml") }
 
-// sync makes a member follow its manifest.
+// sync restarts a member if its manifest has changed, and stops it if the manifest was removed.
 func (k *kubelet) sync(ctx context.Context, m *Machine) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -13,14 +13,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Machine is the host of a member. For its commands, /var/lib/etcd and the unit etcd are those
-// of that member.
+// Machine is the host of one member. In commands run on it, /var/lib/etcd and the systemd unit etcd refer to
+// that member.
 type Machine struct {
 	*etcdtest.Member
 	site *Site
 }
 
-// Machine returns the machine of m1, m2 and so on, whose address in the runbooks is 10.0.0.n.
+// Machine returns the machine of member n, counted from 1. The runbooks refer to it as 10.0.0.n.
 func (s *Site) Machine(n int) *Machine { return &Machine{s.Cluster.Member(n - 1), s} }
 
 // Machines returns all machines.
@@ -68,12 +68,12 @@ func (m *Machine) Lead() {
 	})
 }
 
-// example matches what a reader has to replace: an address, or an absolute path.
+// example matches the example addresses and absolute paths that a reader has to replace.
 var example = regexp.MustCompile(`(https://)?10\.0\.0\.(\d)(?:([: ])(2379|2380))?|` +
 	`(^|[\s='"])(/(?:etc|var|srv|mnt|usr/local)/[\w./-]*|` + platform.Parked + `\b[\w./-]*)`)
 
-// adapt replaces the placeholders and the examples in a text by the values of the site. No path
-// that remains leads to the files of the machine that runs the test.
+// adapt replaces the placeholders, example addresses and paths in text with the site's real values. Paths are
+// redirected so that commands do not touch the test host's own files.
 func (m *Machine) adapt(text string) string {
 	for placeholder, value := range m.site.placeholders {
 		text = regexp.MustCompile(`\b`+regexp.QuoteMeta(placeholder)+`\b`).ReplaceAllLiteralString(text, value)
@@ -88,7 +88,7 @@ func (m *Machine) adapt(text string) string {
 	})
 }
 
-// realAddress returns the address of a member in the form of the example.
+// realAddress returns a member's real address in the same format as the example address it replaces.
 func (s *Site) realAddress(scheme string, index int, separator, port string) string {
 	members := s.Cluster.Members()
 	member := members[min(index, len(members)-1)] // the examples have three members, the site may have fewer
@@ -112,13 +112,13 @@ func (m *Machine) realPath(path string) string {
 	const dataDir, pki = "/var/lib/etcd", "/etc/kubernetes/pki/etcd/"
 	c := m.site.Cluster
 	switch {
-	case strings.HasPrefix(path, os.TempDir()): // a command has printed a real path
+	case strings.HasPrefix(path, os.TempDir()): // already a real path, printed by an earlier command
 		return path
 	case strings.HasPrefix(path, dataDir):
 		return m.DataDir() + strings.TrimPrefix(path, dataDir)
 	case strings.HasPrefix(path, manifests), path == platform.Parked, filepath.Dir(path) == platform.Parked:
 		return filepath.Join(m.site.Dir, "host-"+m.Name(), path)
-	case strings.HasPrefix(path, platform.Parked): // The test's own programs may be in the cache of root.
+	case strings.HasPrefix(path, platform.Parked): // The test's own binaries may be in root's cache directory.
 		return path
 	case path == pki+"ca.crt" && c.CA() != nil:
 		return c.CA().File

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Exporter is the etcd-monitor of a site, which the runbooks call $MONITOR.
+// Exporter is a site's etcd-monitor process, which the runbooks refer to as $MONITOR.
 type Exporter struct {
 	URL string
 
@@ -25,8 +25,9 @@ type Exporter struct {
 	cmd   *exec.Cmd // nil while it is stopped
 }
 
-// Serve starts the site's exporter with these flags. Without any, it monitors the site's cluster,
-// which must need no certificate and no login. The first command that mentions $MONITOR does that.
+// Serve starts the site's exporter with the given flags. Without flags, the exporter monitors the site's
+// cluster, which must not require a certificate or a login. The first command that mentions $MONITOR calls
+// Serve automatically.
 func (s *Site) Serve(flags ...string) *Exporter {
 	s.T.Helper()
 	if len(flags) == 0 {
@@ -55,16 +56,16 @@ func (e *Exporter) start() error {
 	})
 }
 
-// Kill ends the exporter.
+// Kill kills the exporter and waits for it to exit.
 func (e *Exporter) Kill() {
 	if e.cmd != nil {
 		_ = e.cmd.Process.Kill()
-		_ = e.cmd.Wait() // it reports the signal
+		_ = e.cmd.Wait() // the error only reports the kill signal
 		e.cmd = nil
 	}
 }
 
-// Await waits until the page at that path, such as /metrics, is as wanted.
+// Await polls the exporter's page at path, such as /metrics, until wanted returns true for it.
 func (e *Exporter) Await(what, path string, wanted func(page string) bool) {
 	e.site.T.Helper()
 	e.site.Eventually(what, func(ctx context.Context) error {
@@ -76,7 +77,7 @@ func (e *Exporter) Await(what, path string, wanted func(page string) bool) {
 	})
 }
 
-// exporterUnit carries out what systemctl does with the unit etcd-monitor.
+// exporterUnit emulates systemctl commands for the etcd-monitor unit.
 func (s *Site) exporterUnit(args string) error {
 	switch e := s.exporter; {
 	case e != nil && args == "status etcd-monitor" && e.cmd == nil:
@@ -90,7 +91,7 @@ func (s *Site) exporterUnit(args string) error {
 	return fmt.Errorf("no stand-in for: systemctl %s", args)
 }
 
-// serveMonitoring starts the servers that a command mentions, unless they are running.
+// serveMonitoring starts the exporter or Prometheus if the command refers to it and it has not been started yet.
 func (s *Site) serveMonitoring(command string) {
 	s.T.Helper()
 	if strings.Contains(command, "$MONITOR") && s.exporter == nil {
@@ -115,7 +116,7 @@ func (s *Site) Scrape() {
 	cmd := suite.Command(s.T, buildtest.Tool(s.T, "prometheus"), "--config.file="+file, "--web.listen-address="+address)
 	cmd.Dir = s.Dir
 	etcdtest.OK(s.T, etcdtest.StartCommand(cmd))
-	s.T.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
+	s.T.Cleanup(func() { _ = cmd.Wait() }) // the process is killed when the test ends
 
 	s.prometheus = "http://" + address
 	s.Eventually("Prometheus is ready", func(ctx context.Context) error {

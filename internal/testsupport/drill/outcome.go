@@ -14,17 +14,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// The keys of every site. No drill may lose or change one.
+// These constants describe the test keys that every site starts with. A drill must not lose or change any of them.
 const (
-	// Prefix is the start of their names.
+	// Prefix is the common prefix of the test keys.
 	Prefix = "/shop/"
-	// Value is the value of each.
+	// Value is the value of every test key.
 	Value = "RIGHT-CONTENT"
 	keys  = 100
 )
 
-// fill writes the site's keys, of which one has a lease, and waits until all voting members have
-// them.
+// fill writes the site's test keys, one of them with a lease, and waits until they have reached all voting members.
 func (s *Site) fill() {
 	s.T.Helper()
 	ctx := s.T.Context()
@@ -45,9 +44,9 @@ func (s *Site) fill() {
 	}
 }
 
-// Recovered checks with a plain client that the problem has ended. The cluster must have that
-// many voting members, of which m1 is one. Each must accept a write and have the site's keys, and
-// no alarm may be active. A client that follows the member list must be able to write.
+// Recovered waits until a plain etcd client confirms that the cluster has recovered. The cluster must have
+// the given number of voting members, including m1. Each must accept a write and return the test keys, and no
+// alarm may be active. A client that syncs its endpoints from the member list must also be able to write.
 func (s *Site) Recovered(voters int) {
 	s.T.Helper()
 	s.Eventually("the cluster has recovered", func(ctx context.Context) error {
@@ -72,7 +71,7 @@ func (s *Site) Recovered(voters int) {
 			}
 		}
 
-		// A client that follows the member list drops the endpoints that it was given.
+		// Sync replaces the client's endpoints with the URLs in the member list.
 		if err := client.Sync(ctx); err != nil {
 			return err
 		}
@@ -81,7 +80,7 @@ func (s *Site) Recovered(voters int) {
 	})
 }
 
-// serves returns nil if the member works, is part of that cluster, and has the site's keys.
+// serves returns an error unless the member is healthy, belongs to the given cluster and has all the test keys.
 func (s *Site) serves(ctx context.Context, member *pb.Member, clusterID uint64) error {
 	if len(member.ClientURLs) == 0 {
 		return errors.New("it has never started")

@@ -40,7 +40,7 @@ func (s *Site) Blocks(name string) [][]string {
 	return nil
 }
 
-// page returns the runbook of an alert, or for "tasks" the manual's page of common tasks.
+// page returns the runbook for the named alert. The name "tasks" selects docs/tasks.md instead.
 func (s *Site) page(name string) string {
 	s.T.Helper()
 	text, err := docs.Runbook(name)
@@ -57,16 +57,15 @@ func (s *Site) Commands(name string) []string {
 	return slices.Concat(s.Blocks(name)...)
 }
 
-// Follow runs the commands of a section on this machine, and returns what they print. Each
-// must succeed.
+// Follow runs a section's commands on this machine and returns their output. Every command must succeed.
 func (m *Machine) Follow(name string) string {
 	m.site.T.Helper()
 	return m.Run(m.site.Commands(name)...)
 }
 
-// Inspect runs the commands of a section that only looks at the fault, and returns what they
-// print. They may fail because of the fault. The output must have each of the texts for which the
-// runbook tells its reader to look.
+// Inspect runs the commands of a diagnostic section and returns their output. The commands may fail because
+// of the fault. The output must contain each of texts, which are the strings that the runbook tells the
+// reader to look for.
 func (m *Machine) Inspect(name string, texts ...string) string {
 	m.site.T.Helper()
 	output := m.Try(m.site.Commands(name)...)
@@ -74,7 +73,7 @@ func (m *Machine) Inspect(name string, texts ...string) string {
 	return output
 }
 
-// Shows fails the drill unless the output has each of the texts.
+// Shows fails the drill unless output contains each of texts.
 func (s *Site) Shows(output string, texts ...string) {
 	s.T.Helper()
 	for _, text := range texts {
@@ -85,8 +84,9 @@ func (s *Site) Shows(output string, texts ...string) {
 	}
 }
 
-// Find returns the first group of a regular expression in an output: a command in a sentence, or
-// an ID that the reader copies into the next command.
+// Find returns the first capture group of a regular expression in output, and fails the drill if there is no
+// match. Drills use it to extract a suggested command, or an ID that the reader would copy into the next
+// command.
 func (s *Site) Find(output, expression string) string {
 	s.T.Helper()
 	match := regexp.MustCompile(expression).FindStringSubmatch(output)
@@ -96,9 +96,9 @@ func (s *Site) Find(output, expression string) string {
 	return match[1]
 }
 
-// Diagnose runs `etcd-monitor diagnose` with these flags, and returns its report, which must lead
-// to the runbook of the alert. That proves that the drill has caused the right fault. The report
-// must also begin with that fault, or with a cause of it.
+// Diagnose runs `etcd-monitor diagnose` with the given flags and returns its report. The report must refer to
+// the alert's runbook, which shows that the drill injected the right fault. Its first finding must be that
+// fault or one of its causes.
 func (m *Machine) Diagnose(alert string, flags ...string) string {
 	m.site.T.Helper()
 	report := m.Try(strings.Join(append([]string{"etcd-monitor diagnose --duration=2s"}, flags...), " "))
@@ -114,7 +114,7 @@ func (m *Machine) Diagnose(alert string, flags ...string) string {
 	return report
 }
 
-// holdAgainstTheTruth fails the drill if diagnose finds anything that it has not staged.
+// holdAgainstTheTruth fails the drill if diagnose reports a fault that the drill did not inject.
 func (m *Machine) holdAgainstTheTruth(alert string, flags []string) {
 	s := m.site
 	s.T.Helper()
@@ -125,7 +125,7 @@ func (m *Machine) holdAgainstTheTruth(alert string, flags []string) {
 		}
 	}
 
-	// For a moment after a fault, members still report the state before it.
+	// Retry, because members keep reporting their old state for a moment after a fault.
 	s.Eventually("every finding is true", func(context.Context) error {
 		var reports struct{ Clusters []diagnose.Report }
 		out := m.Try(strings.Join(append([]string{"etcd-monitor diagnose --duration=2s --format=json"}, flags...), " "))
@@ -142,7 +142,7 @@ func (m *Machine) holdAgainstTheTruth(alert string, flags []string) {
 // firstFinding captures all IDs on the first line of findings.
 var firstFinding = regexp.MustCompile(`\nWHY\n.*? \[(\w+(?:\] \[\w+)*)\]\n`)
 
-// leadsTo reports whether a finding has that alert, or can cause one that has.
+// leadsTo reports whether a check maps to the given alert, either directly or through a finding that it can cause.
 func leadsTo(id check.ID, alert string) bool {
 	c := id.Check()
 	return c.Alert == alert || slices.ContainsFunc(c.Explains, func(effect check.ID) bool { return leadsTo(effect, alert) })

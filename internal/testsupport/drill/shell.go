@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// shell is the script that runs one command. Variables and functions outlast it in a file, as
-// they would in the operator's shell.
+// shell is the wrapper script that runs one command. It saves variables and functions to a file, so that they
+// persist between commands as they would in an operator's shell.
 const shell = `
 set -o pipefail
 [[ -e ~/.shell ]] && source ~/.shell
@@ -31,7 +31,7 @@ exit $status
 type Process struct {
 	site     *Site
 	command  string
-	terminal *os.File      // where the operator types
+	terminal *os.File      // keyboard end of the pseudo-terminal
 	ended    chan struct{} // closed when err is set
 	err      error
 
@@ -71,7 +71,7 @@ func (m *Machine) Start(command string) *Process {
 	return p
 }
 
-// Write records the output, and answers the questions in it.
+// Write records the command's output and answers any confirmation or password prompt in it.
 func (p *Process) Write(output []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -107,7 +107,7 @@ func (p *Process) Await(text string) string {
 	return p.Output()
 }
 
-// Wait waits until the command has succeeded, and returns its output.
+// Wait waits for the command to exit and returns its output. It fails the drill if the command fails.
 func (p *Process) Wait() string {
 	p.site.T.Helper()
 	output, err := p.result()
@@ -119,14 +119,14 @@ func (p *Process) Wait() string {
 }
 
 var (
-	// misuse is how programs reject a command line, whatever the state of the cluster.
+	// misuse matches the usage errors that indicate an invalid command line, regardless of the cluster's state.
 	misuse = regexp.MustCompile(`(?i)unknown (long |short |shorthand )?(flag|command|option)|(invalid|unrecognized|illegal) (option|argument)|^usage:|\nusage:|` +
 		`unexpected argument|expected command|try --help|command not found|syntax error|parse error|conflicting environment variable|curl: option|no stand-in`)
-	// missing matches the programs that a machine for development need not have.
+	// missing matches the "command not found" error for tools that are optional on a development machine.
 	missing = regexp.MustCompile(`\b(curl|jq|openssl|iostat|vmstat|pidstat|ionice|pidof|nc|ping|lsof|dmesg|zstd|ss): command not found`)
 )
 
-// result waits for the end of the command. It fails the drill if the command was wrong in itself.
+// result waits for the command to exit. It fails the drill if the command line was invalid or the command timed out.
 func (p *Process) result() (string, error) {
 	t := p.site.T
 	t.Helper()
@@ -145,7 +145,7 @@ func (p *Process) result() (string, error) {
 	return output, p.err
 }
 
-// Run runs commands on this machine, and returns what they print. Each must succeed.
+// Run runs commands on this machine and returns their output. Every command must succeed.
 func (m *Machine) Run(commands ...string) string {
 	m.site.T.Helper()
 	var all strings.Builder
@@ -160,13 +160,13 @@ func (m *Machine) Try(commands ...string) string {
 	m.site.T.Helper()
 	var all strings.Builder
 	for _, command := range commands {
-		output, _ := m.Start(command).result() // the caller judges by the output
+		output, _ := m.Start(command).result() // the caller checks the output instead
 		all.WriteString(output)
 	}
 	return all.String()
 }
 
-// Refused runs a command that must fail, and returns what it prints.
+// Refused runs a command that must fail and returns its output.
 func (m *Machine) Refused(command string) string {
 	m.site.T.Helper()
 	output, err := m.Start(command).result()
@@ -176,8 +176,8 @@ func (m *Machine) Refused(command string) string {
 	return output
 }
 
-// Repeat runs a command until it succeeds, if the runbook says to do so, and returns the output
-// of the last run.
+// Repeat runs a command until it succeeds and returns the output of the last run. Use it only if the runbook
+// tells the reader to retry.
 func (m *Machine) Repeat(command string) (output string) {
 	m.site.T.Helper()
 	m.site.Eventually(command, func(context.Context) (err error) {
@@ -189,7 +189,7 @@ func (m *Machine) Repeat(command string) (output string) {
 	return output
 }
 
-// skipIfIncomplete ends a drill that cannot succeed because a program is not installed.
+// skipIfIncomplete skips the drill if one of its commands needed a program that is not installed.
 func (s *Site) skipIfIncomplete() {
 	s.T.Helper()
 	if s.absent != "" {

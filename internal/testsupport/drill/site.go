@@ -14,12 +14,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// patience limits every wait and every command. It is long, as the machine may be busy.
+// patience is the timeout for every wait and every command. It is generous because the machine may be busy.
 const patience = 2 * time.Minute
 
-// Site is a cluster on machines of its own, and the shell of its operator. The members are called
-// m1, m2 and so on, learners last. The machines share a working directory and the shell's
-// variables. The cluster holds some keys, which [Site.Recovered] expects to find again.
+// Site is the environment of a drill: a cluster with one simulated machine per member, and an operator's
+// shell. The members are named m1, m2 and so on, with learners last. All machines share a working directory
+// and shell variables. The cluster contains test keys, which [Site.Recovered] expects to be intact.
 type Site struct {
 	T       testing.TB
 	Release string // such as "3.6"
@@ -29,11 +29,11 @@ type Site struct {
 	drill        Drill
 	env          []string
 	placeholders map[string]string
-	ran          map[string]bool // commands, as they were printed
+	ran          map[string]bool // commands run so far, exactly as printed
 	systemd      *systemd
 	exporter     *Exporter // nil until it is needed
-	absent       string    // a program that a command needed, and that is not installed
-	prometheus   string    // its URL, once it is needed
+	absent       string    // a required program that is not installed, or ""
+	prometheus   string    // URL of Prometheus; "" until it is started
 }
 
 func newSite(t testing.TB, d Drill, release string) *Site {
@@ -50,18 +50,18 @@ func newSite(t testing.TB, d Drill, release string) *Site {
 	return s
 }
 
-// NewCluster starts another cluster like that of the site, without its keys.
+// NewCluster starts another cluster with the same options as the site's, but without the test keys.
 func (s *Site) NewCluster() *etcdtest.Cluster {
 	s.T.Helper()
 	o := s.drill.Options
 	o.Names = []string{"m1", "m2", "m3", "m4", "m5", "m6"}
-	if s.Release != "3.7" { // that one is linked into the test
+	if s.Release != "3.7" { // etcd 3.7 is linked into the test binary
 		o.Binary = etcdtest.Binary(s.T, s.Release)
 	}
 	return etcdtest.New(s.T, o)
 }
 
-// Move replaces all machines by empty ones with other addresses, on which etcd does not run.
+// Move replaces all machines with new ones that have different addresses, no data and no running etcd.
 func (s *Site) Move() {
 	s.T.Helper()
 	old := s.Cluster
@@ -73,7 +73,7 @@ func (s *Site) Move() {
 	s.connect()
 }
 
-// openShell prepares the shell as the first page of the runbooks says.
+// openShell sets up the shell as described in the runbooks' README.
 func (s *Site) openShell() {
 	s.T.Helper()
 	release := max(s.Release, "3.5") // etcd 3.4 has no etcdutl.
@@ -87,8 +87,8 @@ func (s *Site) openShell() {
 	s.connect()
 }
 
-// connect runs the first block of the runbooks' README, without the lines that it says to leave
-// out if the cluster has no TLS or no authentication.
+// connect runs the first command block in the runbooks' README. As the README instructs, it omits the TLS and
+// authentication lines if the cluster does not use them.
 func (s *Site) connect() {
 	s.T.Helper()
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "runbooks", "README.md"))
@@ -113,11 +113,10 @@ func (s *Site) connect() {
 	}
 }
 
-// Set gives a placeholder of the commands, such as MEMBER_ID, its value.
+// Set sets the value that replaces a placeholder, such as MEMBER_ID, in commands.
 func (s *Site) Set(placeholder, value string) { s.placeholders[placeholder] = value }
 
-// InPlaceOf makes the commands about an example member, such as m3 at 10.0.0.3, apply to this
-// machine, until the returned function is called.
+// InPlaceOf substitutes this machine for an example member in commands, such as m3 at 10.0.0.3, until undo is called.
 func (m *Machine) InPlaceOf(example int) (undo func()) {
 	name, address := fmt.Sprintf("m%d", example), fmt.Sprintf("10.0.0.%d", example)
 	m.site.Set(name, m.Name())
@@ -138,7 +137,7 @@ func (s *Site) WriteFile(name, content string) string {
 	return path
 }
 
-// exporterDir holds etcd-monitor, which is built once for all drills. Cleanup removes it.
+// exporterDir contains the etcd-monitor binary, which is built once for all drills. Cleanup removes the directory.
 var exporterDir string
 
 var buildExporter = sync.OnceValues(func() (dir string, err error) {
@@ -151,5 +150,5 @@ var buildExporter = sync.OnceValues(func() (dir string, err error) {
 	return exporterDir, buildtest.Compile(context.Background(), buildtest.Exporter, filepath.Join(exporterDir, "etcd-monitor"))
 })
 
-// Cleanup removes what all drills of a test binary share.
+// Cleanup removes the temporary files shared by all drills in a test binary.
 func Cleanup() error { return os.RemoveAll(exporterDir) }

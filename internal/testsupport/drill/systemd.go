@@ -18,8 +18,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
-// standIns defines the commands of systemd, the kubelet and Compose in the shell. systemctl asks the test,
-// which owns the processes. The others must not reach a real node or cluster.
+// standIns defines shell functions that fake the systemd, Kubernetes and Compose commands. The fake systemctl
+// forwards its arguments to the test, which owns the processes. The other fakes keep commands from reaching a
+// real node or cluster.
 const standIns = `
 systemctl() {
 	local answer
@@ -44,7 +45,7 @@ kubectl() { crictl; }
 kubeadm() { crictl; }
 `
 
-// installStandIns writes the stand-ins as programs, for the steps that start a shell of their own.
+// installStandIns also installs the fake commands as executables, for steps that start their own shell.
 func installStandIns(dir string) error {
 	const program = "#!/usr/bin/env bash" + standIns + `"${0##*/}" "$@"`
 	for _, name := range []string{"systemctl", "crictl", "docker", "kubectl", "kubeadm"} {
@@ -55,15 +56,15 @@ func installStandIns(dir string) error {
 	return nil
 }
 
-// systemd stands in for the service manager of every machine.
+// systemd fakes the service manager on every machine.
 type systemd struct {
 	site    *Site
 	address string
 	kubelet kubelet
 
 	mu      sync.Mutex                    // guards the fields below
-	flags   map[*etcdtest.Member][]string // what the operator has added to the unit of etcd
-	environ map[*etcdtest.Member][]string // what `set-environment` has set, as flags
+	flags   map[*etcdtest.Member][]string // flags that the operator added to the etcd unit
+	environ map[*etcdtest.Member][]string // variables from `set-environment`, converted to flags
 }
 
 func newSystemd(s *Site) *systemd {
@@ -88,12 +89,12 @@ func newSystemd(s *Site) *systemd {
 	return d
 }
 
-// env returns the variables that tell the stand-ins on which machine they run.
+// env returns the environment variables that tell the fake commands which machine they are running on.
 func (d *systemd) env(m *Machine) []string {
 	return []string{"DRILL_SYSTEMD=" + d.address, "DRILL_MACHINE=" + strconv.Itoa(m.Index()+1), "DRILL_LOG=" + m.LogFile()}
 }
 
-// serve answers one call of systemctl with its exit code and its output.
+// serve handles one systemctl call and replies with the exit code and output.
 func (d *systemd) serve(conn net.Conn) {
 	defer conn.Close()
 	line, err := bufio.NewReader(conn).ReadString('\n')
@@ -164,8 +165,7 @@ func (d *systemd) launch(m *Machine) error {
 	return m.Launch(slices.Concat(d.flags[m.Member], d.environ[m.Member])...)
 }
 
-// ready waits as systemd does for etcd, whose unit has Type=notify: until the member has joined a
-// cluster with a quorum.
+// ready waits until the member has joined a cluster with a quorum, as systemd does for an etcd unit with Type=notify.
 func (m *Machine) ready(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if !m.Running() {
@@ -180,7 +180,7 @@ func (m *Machine) ready(ctx context.Context) error {
 	return fmt.Errorf("etcd has not become ready: %w", ctx.Err())
 }
 
-// Configure adds flags to the unit of etcd, as the operator does with an editor.
+// Configure adds flags to the member's etcd unit, as an operator would by editing the unit file.
 func (m *Machine) Configure(flags ...string) {
 	d := m.site.systemd
 	d.mu.Lock()
@@ -188,11 +188,11 @@ func (m *Machine) Configure(flags ...string) {
 	d.flags[m.Member] = append(d.flags[m.Member], flags...)
 }
 
-// joinSetting matches a setting for a new member, as a flag of `ctl` or a variable of etcdctl.
+// joinSetting matches a setting for a new member, printed as a flag by `ctl` or as an environment variable by
+// etcdctl.
 var joinSetting = regexp.MustCompile(`(?:--|ETCD_)((?i:name|initial[-_][a-z_-]+))=['"]?([^\s'"]+)`)
 
-// ConfigureAsPrinted adds the settings that `member add` or `member replace` has printed to the
-// unit of etcd.
+// ConfigureAsPrinted adds the settings printed by `member add` or `member replace` to the member's etcd unit.
 func (m *Machine) ConfigureAsPrinted(output string) {
 	m.site.T.Helper()
 	settings := joinSetting.FindAllStringSubmatch(output, -1)
@@ -205,9 +205,9 @@ func (m *Machine) ConfigureAsPrinted(output string) {
 	}
 }
 
-// Join runs a command that adds this machine's member and waits for it. Meanwhile, it starts the
-// member with the printed flags, and with the commands that the text gives for that. It returns
-// the output of the first command.
+// Join runs a command that adds this machine's member and then waits for it to start. While the command is
+// waiting, Join configures the member with the printed flags and runs the start commands. It returns the
+// output of the first command.
 func (m *Machine) Join(command string, start ...string) string {
 	m.site.T.Helper()
 	adding := m.Start(command)

@@ -31,5 +31,5 @@ func openTerminal(t testing.TB) (keyboard, input *os.File, err error) {
 	return keyboard, input, nil
 }
 
-// killGroup kills a shell with the commands that it has started.
+// killGroup kills a shell and every command in its process group.
 func killGroup(shell *os.Process) error { return unix.Kill(-shell.Pid, unix.SIGKILL) }

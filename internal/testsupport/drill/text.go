@@ -16,7 +16,7 @@ var (
 	openingSh   = regexp.MustCompile("^ *(?:\\d+\\. |\\* )?```sh$")
 )
 
-// sections returns the sections of a runbook that have commands.
+// sections returns those sections of a runbook that contain commands.
 func sections(page string) []section {
 	var all []section
 	var anchor string
@@ -48,8 +48,8 @@ var blockHead = regexp.MustCompile(`3<<'(\w+)'`)
 
 var functionHead = regexp.MustCompile(`^\w+\(\) \{`)
 
-// split returns the commands of a script. A command is a line, unless it is continued with a
-// backslash, a pipe or &&, defines a function, or has a here-document.
+// split splits a script into commands. Each line is one command, unless it ends in a backslash, a pipe or &&,
+// or starts a function definition or a here-document.
 func split(script string) []string {
 	var commands []string
 	var open, terminator string
@@ -87,7 +87,7 @@ const printedBlock = `(?ms:^(?:LAST_STATUS=\S+ )?sh -eu .*?^STEP$)`
 var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?(` + printedBlock +
 	`|(?:\[ |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
 
-// Printed returns the lines and blocks of an output that are commands, in their order.
+// Printed extracts the commands from a program's output, in order. A command is a single line or a multi-line block.
 func Printed(output string) []string {
 	var commands []string
 	for _, m := range printedCommand.FindAllStringSubmatch(output, -1) {
@@ -99,12 +99,12 @@ func Printed(output string) []string {
 // Step is a numbered step, as `repair quorum` and `snapshot restore` print it.
 type Step struct {
 	Text     string
-	Commands []string // for systemd
+	Commands []string // the systemd variant of the commands
 }
 
 var stepNumber = regexp.MustCompile(`(?m)^# \d+\. `)
 
-// Steps returns the numbered steps of an output.
+// Steps parses the numbered steps in a program's output.
 func Steps(output string) []Step {
 	var steps []Step
 	for _, part := range stepNumber.Split(output, -1)[1:] {
