@@ -41,7 +41,7 @@ type Grant struct {
 
 func (a Auth) on() bool { return a.RootPassword != "" }
 
-// roles returns the roles that are defined, and those that are only mentioned.
+// roles returns the defined roles, the root role, and any role that a user refers to without defining it.
 func (a Auth) roles() []Role {
 	all := append(slices.Clone(a.Roles), Role{Name: rootUser})
 	for _, u := range a.Users {
@@ -73,9 +73,8 @@ func (c *Cluster) EnableAuth(ctx context.Context, a Auth) error {
 	return each(c.Members(), func(m *Member) error { return m.await(ctx, m.serves) })
 }
 
-// callLearner is Member.call for a learner with authentication on. A learner
-// accepts no logins, but after a moment it knows the tokens issued by voting
-// members.
+// callLearner implements Member.call for a learner when authentication is enabled. A learner rejects logins,
+// but accepts a token issued by a voting member after a short delay.
 func (m *Member) callLearner(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
 	token, err := m.c.login(ctx)
 	if err != nil {
@@ -90,7 +89,7 @@ func (m *Member) callLearner(ctx context.Context, f func(context.Context, *clien
 	return retry(ctx, rpctypes.ErrInvalidAuthToken, func() error { return f(ctx, cl) })
 }
 
-// login returns a token of root.
+// login authenticates as root and returns the auth token.
 func (c *Cluster) login(ctx context.Context) (string, error) {
 	var endpoints []string
 	for _, m := range c.voters() {

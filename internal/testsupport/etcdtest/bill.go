@@ -14,29 +14,28 @@ import (
 
 // Usage is the CPU time and memory of a process.
 type Usage struct {
-	CPU time.Duration // since its start
-	RSS int64         // resident bytes, now
-	// Own is the anonymous part of RSS (RssAnon). The rest are pages of files, such as the program
-	// itself, which the kernel can drop.
+	CPU time.Duration // total since the process started
+	RSS int64         // current resident set size in bytes
+	// Own is the anonymous part of RSS (RssAnon). The remainder is file-backed pages, such as the executable,
+	// which the kernel can evict.
 	Own int64
 }
 
-// Bill is the cost of one kind of work, added up over a benchmark.
+// Bill accumulates the wall-clock and CPU time of one kind of work during a benchmark.
 type Bill struct {
 	c    *Cluster
 	pid  int
 	wall []time.Duration
-	// CPU time used by the worker's process, and by the processes of all
-	// members.
+	// own is the CPU time used by the measured process, and etcd is the CPU time used by all members.
 	own, etcd time.Duration
 }
 
-// Bill starts a bill for work that the process pid does with the cluster.
+// Bill returns a meter for the work that process pid does against the cluster.
 func (c *Cluster) Bill(pid int) *Bill { return &Bill{c: c, pid: pid} }
 
-// Pay does the work n times, with a pause before each: real scrapes do not
-// follow each other directly, and find cold caches. Alternate between kinds of
-// work, so that other load on the machine affects them equally.
+// Pay runs work n times and adds its cost to the totals. It pauses before each run, because real scrapes are
+// spaced out and find cold caches. Callers should alternate between kinds of work, so that other load on the
+// machine affects them equally.
 func (l *Bill) Pay(b *testing.B, n int, pause time.Duration, work func()) {
 	b.Helper()
 	etcd, own := l.c.CPU(b), l.used(b)
@@ -57,15 +56,15 @@ func (l *Bill) used(b *testing.B) time.Duration {
 	return u.CPU
 }
 
-// Less subtracts what would have been used in the same time without any work.
+// Less subtracts the CPU time of an idle baseline measured over the same length of time.
 func (l *Bill) Less(idle *Bill) {
 	l.own = max(l.own-idle.own, 0)
 	l.etcd = max(l.etcd-idle.etcd, 0)
 }
 
-// Report reports the cost of doing the work once: the median time, the CPU time
-// of its own process and that of etcd, and the ratio to floor, the minimum
-// possible cost.
+// Report reports the cost of one run as benchmark metrics: the median wall-clock time, the CPU time of the
+// measured process and the CPU time of etcd. Each is also reported as a ratio to floor, the minimum possible
+// cost.
 func (l *Bill) Report(b *testing.B, name string, floor *Bill) {
 	b.Helper()
 	add := func(what string, of func(*Bill) float64) {
@@ -84,8 +83,8 @@ func (l *Bill) middle() time.Duration {
 	return l.wall[len(l.wall)/2]
 }
 
-// StatusRound requests the Status of every member once, concurrently, on open
-// connections. No monitoring of a cluster can cost less.
+// StatusRound returns a function that sends one Status request to every member, concurrently and over
+// established connections. That is the minimum cost of monitoring a cluster.
 func (c *Cluster) StatusRound(b *testing.B) func() {
 	b.Helper()
 	creds := insecure.NewCredentials()

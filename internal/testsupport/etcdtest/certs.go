@@ -52,8 +52,8 @@ func newCerts(dir string, o TLS) (certs, error) {
 	return cs, nil
 }
 
-// Config uses the certificate and trusts the authority, for servers and
-// clients.
+// Config returns a TLS configuration that presents the given certificate and trusts this CA. It works for
+// both servers and clients.
 func (ca *CA) Config(own KeyPair) (*tls.Config, error) {
 	cert, err := tls.LoadX509KeyPair(own.CertFile, own.KeyFile)
 	if err != nil {

@@ -16,8 +16,7 @@ import (
 )
 
 const (
-	// callTimeout limits one call. Functions that wait for something repeat the
-	// call.
+	// callTimeout is the timeout of a single request. Functions that wait for a condition retry the request.
 	callTimeout = 2 * time.Second
 	rootUser    = "root"
 )
@@ -70,15 +69,14 @@ func (c *Cluster) dial(ctx context.Context, password string, endpoints []string)
 // Client is Dial for a test. The client is closed when the test ends.
 func (c *Cluster) Client(t testing.TB, endpoints ...string) *clientv3.Client {
 	t.Helper()
-	// The test's context ends before its cleanup functions, which may still
-	// read.
+	// The test's context is cancelled before the cleanup functions run, and they may still use the client.
 	cl, err := c.Dial(context.WithoutCancel(t.Context()), endpoints...)
 	OK(t, err)
 	t.Cleanup(func() { _ = cl.Close() })
 	return cl
 }
 
-// direct returns the address where the member itself listens, without proxy.
+// direct returns the client URL on which the member itself listens, bypassing any proxy.
 func (m *Member) direct() string { return m.c.clientScheme() + m.clientAddr }
 
 // call runs f with a client for this member only, and with a timeout.
@@ -127,7 +125,8 @@ func (m *Member) answers(ctx context.Context) error {
 	return err
 }
 
-// serves returns nil if the member is fully functional, and stores its ID.
+// serves returns an error unless the member serves a read (a serializable read for a learner). On success, it
+// stores the member's ID.
 func (m *Member) serves(ctx context.Context) error {
 	var opts []clientv3.OpOption
 	if m.learner.Load() {
@@ -142,7 +141,7 @@ func (m *Member) serves(ctx context.Context) error {
 	})
 }
 
-// setID stores the member's ID, by which the proxies recognize its connections.
+// setID stores the member's ID and registers it with the proxies, which use it to recognise the member's connections.
 func (m *Member) setID(id uint64) {
 	m.id.Store(id)
 	m.c.net.introduce(id, m.index)

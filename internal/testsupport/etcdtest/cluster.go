@@ -22,12 +22,12 @@ type Cluster struct {
 	certs certs
 	net   *network
 
-	clones atomic.Int64 // how many there are
+	clones atomic.Int64 // number of clones created by CloneDataDir
 
 	mu        sync.Mutex // guards the fields below
 	members   []*Member
 	unstarted []unstarted
-	processes []*process // all that were ever started: members, clones, gateways and gRPC proxies
+	processes []*process // every member, clone, gateway and gRPC proxy ever started
 	password  string     // root's password, once authentication is on
 }
 
@@ -61,7 +61,7 @@ func startOnce(ctx context.Context, o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make directory: %w", err)
 	}
-	// Members of two clusters must not mistake each other for their own.
+	// By default the token is unique, so that members of different clusters cannot join each other.
 	c := &Cluster{o: o, dir: dir, token: cmp.Or(o.Token, filepath.Base(dir)), net: newNetwork()}
 	if err := c.start(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -130,8 +130,8 @@ func (c *Cluster) Close() error {
 // certificates.
 func (c *Cluster) Dir() string { return c.dir }
 
-// Members returns all members that were ever started: voting members first,
-// then in the order of their start. Removed members stay in the list.
+// Members returns all members that were ever started, including removed ones. The initial voting members come
+// first, followed by the others in the order they were started.
 func (c *Cluster) Members() []*Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// RaiseAlarm activates an alarm that names any member ID, or none with 0. It returns when every
-// running voting member has applied it.
+// RaiseAlarm activates an alarm for an arbitrary member ID, or for no member if the ID is 0. It returns when
+// every running voting member has applied the alarm.
 func (c *Cluster) RaiseAlarm(ctx context.Context, kind pb.AlarmType, member uint64) error {
 	err := c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		_, err := pb.NewMaintenanceClient(cl.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
@@ -28,8 +28,8 @@ func (c *Cluster) RaiseAlarm(ctx context.Context, kind pb.AlarmType, member uint
 	return each(c.voters(), func(m *Member) error { return m.await(ctx, m.Read) })
 }
 
-// ChangeValues restarts the member with old replaced in all its keys and values, as by a bad
-// disk. The replacement must have the same length.
+// ChangeValues simulates disk corruption. It stops the member, replaces old in all its keys and values, and
+// starts it again. The replacement must have the same length as old.
 func (m *Member) ChangeValues(ctx context.Context, old, replacement string) error {
 	if len(old) != len(replacement) {
 		return errors.New("the replacement has another length")
@@ -54,8 +54,8 @@ func (m *Member) ChangeValues(ctx context.Context, old, replacement string) erro
 	})
 }
 
-// damage stops the member when it has applied everything, changes the bucket that has its keys
-// by revision, and starts it again.
+// damage waits for the member to catch up and stops it. It then calls change on the bbolt bucket that stores
+// the keys by revision, and starts the member again.
 func (m *Member) damage(ctx context.Context, change func(revisions *bbolt.Bucket) error) error {
 	if err := m.await(ctx, m.Read); err != nil {
 		return err

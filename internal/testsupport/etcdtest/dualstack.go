@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
-// DualStack returns the options for three members that have an IPv4 and an IPv6 address, and
-// advertise both. The last one advertises the URL lost instead of its IPv4 address.
+// DualStack returns options for three members that each listen on and advertise an IPv4 and an IPv6 address.
+// The last member advertises the URL given in lost instead of its IPv4 address.
 func DualStack(t testing.TB, lost string) Options {
 	t.Helper()
 	o := Options{Members: 3}

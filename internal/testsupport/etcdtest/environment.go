@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// forgetUsersCluster removes the variables with which an operator's shell names a real cluster
-// and its login. A process that a test has started keeps the variables that the test gave it.
+// forgetUsersCluster unsets the environment variables that could point a test at the user's real cluster or
+// credentials. It does nothing in a subprocess started by a test, which keeps the variables that the test
+// gave it.
 func forgetUsersCluster() {
 	startedByGoTest := slices.Contains(os.Args, "-test.paniconexit0")
 	if !startedByGoTest {

@@ -37,17 +37,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// argsEnv is the environment variable with the command line of a member, as
-// JSON. The test binary would try to parse flags.
+// argsEnv names the environment variable that holds a member's command line as JSON. Real arguments cannot be
+// used, because the test binary would try to parse them as its own flags.
 const argsEnv = "ETCDTEST_ARGS"
 
-// memberEnv is the environment variable with the path of another binary that calls Main, to
-// run the members with. make sets it: with the race detector, etcd takes several times
-// as much CPU.
+// memberEnv names the environment variable that holds the path of an alternative binary for running members.
+// That binary must call Main. make sets the variable, because etcd uses several times as much CPU when built
+// with the race detector.
 const memberEnv = "ETCDTEST_MEMBER"
 
-// raceEnv has the settings of the race detector. By default, every program with it sleeps for a
-// second before it ends.
+// raceEnv names the environment variable that configures the race detector. By default, a race-enabled
+// program sleeps for a second before it exits.
 const raceEnv = "GORACE"
 
 // startLimit is how long to wait for a cluster or member to start. One cluster
@@ -55,11 +55,13 @@ const raceEnv = "GORACE"
 // long.
 const startLimit = time.Minute
 
-// Main turns the process into an etcd member if Start or New started it for
-// that purpose, and then never returns. Otherwise it lets only two tests run in
-// parallel, because clusters make each other slow, and spends more memory than time on
-// garbage; programs that they start end at once. An explicit -parallel, GOGC or GORACE takes
-// precedence. Tests ask no name server, unless they bring their own.
+// Main runs the process as an etcd member if Start or New launched it for that purpose, and in
+// that case never returns.
+//
+// Otherwise it configures the process for tests. At most two tests run in parallel, because
+// clusters slow each other down. The garbage collector trades memory for speed, and race-enabled
+// subprocesses exit without a delay. An explicit -parallel, GOGC or GORACE takes precedence. DNS
+// queries fail unless a test supplies its own resolver.
 func Main() {
 	raw, ok := os.LookupEnv(argsEnv)
 	if !ok {
@@ -73,7 +75,7 @@ func Main() {
 		if os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(400)
 		}
-		_ = os.Setenv(raceEnv, "atexit_sleep_ms=0 "+os.Getenv(raceEnv)) // the last one counts
+		_ = os.Setenv(raceEnv, "atexit_sleep_ms=0 "+os.Getenv(raceEnv)) // later options take precedence
 		return
 	}
 	if err := os.Unsetenv(argsEnv); err != nil {
@@ -84,7 +86,7 @@ func Main() {
 		fatal(fmt.Errorf("read %s: %w", argsEnv, err))
 	}
 	go obey(os.Stdin)
-	os.Args = args // etcd's subcommands (gateway, grpc-proxy) read them there
+	os.Args = args // etcd's gateway and grpc-proxy subcommands read os.Args
 	etcdmain.Main(args)
 	os.Exit(0)
 }
@@ -124,9 +126,9 @@ func OK(t testing.TB, err error) {
 	}
 }
 
-// Eventually waits until cond holds, and fails the test if that takes longer
-// than limit. what describes the condition. The longer it takes, the less often cond is called:
-// after a minute, once a second.
+// Eventually polls until cond holds, and fails the test if that takes longer than limit. what describes the
+// condition in the failure message. The polling interval grows gradually and reaches one second after a
+// minute.
 func Eventually(t testing.TB, limit time.Duration, what string, cond func() bool) {
 	t.Helper()
 	for began := time.Now(); !cond(); {

@@ -40,13 +40,13 @@ func (c *Cluster) Partition(groups [][]int, f Fault) error {
 	})
 }
 
-// CutOneWay breaks what member `from` sends to member `to`. Unlike a packet
-// filter, it does not affect the other direction.
+// CutOneWay breaks the link from member `from` to member `to`. Unlike a packet filter, it does not affect
+// messages in the other direction.
 func (c *Cluster) CutOneWay(from, to int, f Fault) error {
 	return c.changePeers([]int{from, to}, func() { c.net.faults[hop{from, to}] = f })
 }
 
-// Delay delays everything between members, in each direction; 0 ends it.
+// Delay delays all traffic between members by d in each direction. Zero removes the delay.
 func (c *Cluster) Delay(d time.Duration) error {
 	return c.changePeers(nil, func() { c.net.delay = d })
 }
@@ -62,7 +62,7 @@ func (c *Cluster) changePeers(indices []int, alter func()) error {
 	return nil
 }
 
-// Heal repairs all links between members: no faults and no delay.
+// Heal removes all faults and delays from the links between members.
 func (c *Cluster) Heal() {
 	c.net.change(func() {
 		maps.DeleteFunc(c.net.faults, func(h hop, _ Fault) bool { return h.from != client })
@@ -70,9 +70,8 @@ func (c *Cluster) Heal() {
 	})
 }
 
-// CutClient closes all client connections to member i and refuses new ones.
-// They are accepted and then reset. Only for a killed member without proxies
-// does the operating system refuse them.
+// CutClient closes all client connections to member i. New connections are accepted and then reset. To get a
+// real "connection refused" error, kill a member that has no proxies.
 func (c *Cluster) CutClient(i int) error { return c.breakClient(i, Cut) }
 
 // BlackholeClient accepts client connections to member i but delivers nothing.
@@ -82,8 +81,7 @@ func (c *Cluster) breakClient(i int, f Fault) error {
 	return c.changeClient(i, func() { c.net.faults[hop{client, i}] = f })
 }
 
-// DelayClient delays everything between clients and member i, in each
-// direction; 0 ends it.
+// DelayClient delays all traffic between clients and member i by d in each direction. Zero removes the delay.
 func (c *Cluster) DelayClient(i int, d time.Duration) error {
 	return c.changeClient(i, func() { c.net.delays[i] = d })
 }
@@ -107,7 +105,8 @@ func (c *Cluster) changeClient(i int, alter func()) error {
 	return nil
 }
 
-// BrokenLinks reports whether member i has a broken or delayed link to another member, and to its clients.
+// BrokenLinks reports whether any of member i's peer links is broken or delayed, and whether its client link
+// is broken.
 func (c *Cluster) BrokenLinks(i int) (peers, clients bool) {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
@@ -117,7 +116,7 @@ func (c *Cluster) BrokenLinks(i int) (peers, clients bool) {
 	return peers || c.net.delay > 0, c.net.faults[hop{client, i}] != 0
 }
 
-// check returns an error for an index without a member.
+// check returns an error if any of the member indices is out of range.
 func (c *Cluster) check(indices ...int) error {
 	n := len(c.Members())
 	for _, i := range indices {

@@ -13,9 +13,9 @@ import (
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 )
 
-// Rewind kills all members and starts them from a snapshot, or without any data if path is "".
-// Unlike after Restore, the IDs of the cluster and its members stay the same. If bump is not 0,
-// it is added to the revision of the snapshot, as by etcdutl's --bump-revision.
+// Rewind kills all members and restarts them from a snapshot, or with no data if path is "". Unlike Restore,
+// it preserves the cluster and member IDs. A non-zero bump is added to the snapshot's revision, as with
+// etcdutl's --bump-revision.
 func (c *Cluster) Rewind(ctx context.Context, path string, bump uint64) error {
 	members := c.Members()
 	err := each(members, func(m *Member) error {
@@ -33,8 +33,8 @@ func (c *Cluster) Rewind(ctx context.Context, path string, bump uint64) error {
 	return boot(ctx, members...)
 }
 
-// DropRevisions restarts the member without its last n revisions, which it still counts as
-// applied. Releases 3.5.0 to 3.5.2 did that to themselves when they were killed under load.
+// DropRevisions restarts the member without its last n revisions, which it still considers applied. This
+// reproduces the data loss that etcd 3.5.0 to 3.5.2 could suffer when killed under load.
 func (m *Member) DropRevisions(ctx context.Context, n uint64) error {
 	return m.damage(ctx, func(keys *bbolt.Bucket) error { // each key begins with its revision
 		last, _ := keys.Cursor().Last()

@@ -44,17 +44,16 @@ func (m *Member) Launch(flags ...string) error {
 	return nil
 }
 
-// Use makes the member run that etcd binary, with its existing data, from its next
-// start on. "" is the etcd that is linked into this binary.
+// Use selects the etcd binary for the member's next start, keeping its data. "" selects the etcd that is
+// linked into this binary.
 func (m *Member) Use(binary string) (err error) {
 	m.binary = binary
 	m.version, err = versionOf(binary)
 	return err
 }
 
-// Restart kills the member if it is running, starts it again, and waits until
-// it responds to a Status request. Without a quorum, etcd takes 5 s for that,
-// and 3.4 never responds.
+// Restart kills the member if it is running, starts it again, and waits until it responds to a Status
+// request. Without a quorum, that takes 5 s, and etcd 3.4 never responds.
 func (m *Member) Restart(ctx context.Context) error {
 	return m.restart(ctx, m.answers)
 }
@@ -78,7 +77,8 @@ func (m *Member) restart(ctx context.Context, ready func(context.Context) error,
 	})
 }
 
-// boot starts all members before it waits until they serve, as none does without a quorum.
+// boot launches all the members and then waits until they serve. It cannot wait for one at a time, because no
+// member serves without a quorum.
 func boot(ctx context.Context, members ...*Member) error {
 	for _, m := range members {
 		if err := m.Launch(); err != nil {
@@ -109,7 +109,8 @@ func (m *Member) await(ctx context.Context, ready func(context.Context) error) e
 	}
 }
 
-// retry calls f again while it fails with that error, until ctx ends. It returns the last error of f.
+// retry calls f for as long as it fails with the given transient error, or until ctx ends. It returns the
+// last result of f.
 func retry(ctx context.Context, passing error, f func() error) error {
 	for {
 		if err := f(); !errors.Is(err, passing) || pause(ctx) != nil {
@@ -118,8 +119,7 @@ func retry(ctx context.Context, passing error, f func() error) error {
 	}
 }
 
-// pause waits for one poll interval, or until ctx ends, and then returns its
-// error.
+// pause sleeps for one poll interval. If ctx ends first, it returns the context's error.
 func pause(ctx context.Context) error {
 	select {
 	case <-time.After(pollInterval):
@@ -129,11 +129,9 @@ func pause(ctx context.Context) error {
 	}
 }
 
-// CloneDataDir starts a second process on a copy of the data of member i, with
-// different addresses, like a copied virtual machine. Member i must not be
-// running. Both have the same IDs. It makes sense only for a cluster with one
-// member. The clone is not in the cluster's list of members, but is stopped
-// with the cluster.
+// CloneDataDir simulates a cloned virtual machine. It starts a second process on a copy of member i's data,
+// with the same IDs but different addresses. Member i must not be running, and the cluster should have only
+// one member. The clone is not listed by Members, but is stopped with the cluster.
 func (c *Cluster) CloneDataDir(ctx context.Context, i int) (*Member, error) {
 	m := c.Member(i)
 	if m.Running() {

@@ -26,7 +26,7 @@ func (c *Cluster) Put(ctx context.Context, n, size int) error {
 	for i := range n {
 		key := fmt.Sprintf("etcdtest/put/%d", i)
 		_, err := cl.Put(ctx, key, value)
-		if errors.Is(err, rpctypes.ErrTimeout) { // a busy machine
+		if errors.Is(err, rpctypes.ErrTimeout) { // retry once, as the machine may be busy
 			_, err = cl.Put(ctx, key, value)
 		}
 		if err != nil {
@@ -36,8 +36,8 @@ func (c *Cluster) Put(ctx context.Context, n, size int) error {
 	return nil
 }
 
-// Waste leaves that many MiB of free space in the database file of every member, which
-// only a defragmentation gives back.
+// Waste leaves the given number of MiB unused in every member's database file. Only a defragmentation
+// reclaims that space.
 func (c *Cluster) Waste(ctx context.Context, mib int) error {
 	if err := errors.Join(c.Put(ctx, mib, 1<<20), c.Put(ctx, mib, 1<<10)); err != nil {
 		return err
@@ -54,7 +54,7 @@ func (c *Cluster) Waste(ctx context.Context, mib int) error {
 	if _, err := client.Compact(ctx, last.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
 		return err
 	}
-	// The other members compact in their own time.
+	// The other members compact asynchronously, so wait for each of them.
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for _, url := range c.Endpoints() {
@@ -105,9 +105,9 @@ func (c *Cluster) Load(t testing.TB, workers, size int) (stop func() int) {
 	}
 }
 
-// RaiseNoSpace writes until the database is full. It returns when every running
-// voting member has raised the alarm NOSPACE and knows about the others. It
-// requires a small Options.QuotaBytes: 16 MiB take less than a second.
+// RaiseNoSpace writes until the database is full. It returns when every running voting member has raised its
+// NOSPACE alarm and reports those of the others. It requires a small Options.QuotaBytes; filling 16 MiB takes
+// less than a second.
 func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 	if c.o.QuotaBytes <= 0 {
 		return errors.New("the cluster was started without Options.QuotaBytes")
@@ -130,10 +130,9 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 	})
 }
 
-// raise proposes the member's alarm, as the member itself does when it gets a
-// write and its database is full. Sending a write would not always work: the
-// sizes of the members' files differ by a few pages, and after the first alarm
-// no file grows.
+// raise activates the member's NOSPACE alarm, as the member itself does when it receives a write while its
+// database is full. Sending a write would be unreliable, because the members' file sizes differ by a few
+// pages and no file grows after the first alarm.
 func (m *Member) raise(ctx context.Context) error {
 	err := m.call(ctx, 5*callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		_, err := pb.NewMaintenanceClient(cl.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{

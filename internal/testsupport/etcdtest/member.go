@@ -21,20 +21,20 @@ type Member struct {
 	c                    *Cluster
 	index                int
 	name, binary         string
-	version              string // of the binary, "3.4"; "" for the linked one
+	version              string // minor version of the binary, such as "3.4"; "" for the linked etcd
 	state                string // --initial-cluster-state: new or existing
 	dataDir, log         string
-	clientAddr           string // where it listens; it may advertise a proxy instead
+	clientAddr           string // listen address; the member may advertise a proxy instead
 	peerAddr             string
 	metricsAddr          string   // empty without a metrics listener
-	joining              []string // see Join
+	joining              []string // extra flags passed to Join
 	clientLink, peerLink *proxy   // nil without proxies
 
 	id      atomic.Uint64
 	process atomic.Pointer[process] // nil before the first start
 	frozen  atomic.Pointer[process]
 	learner atomic.Bool
-	removed atomic.Bool // from the member list
+	removed atomic.Bool // whether it was removed from the member list
 }
 
 // newMember reserves addresses for a new member. Clients reach it at port, or
@@ -99,8 +99,8 @@ func (m *Member) DataDir() string { return m.dataDir }
 // LogFile returns the path of the member's log (its standard error).
 func (m *Member) LogFile() string { return m.log }
 
-// Endpoint returns the address for clients, as host:port, which is that of the
-// proxy if there is one.
+// Endpoint returns the host:port that clients connect to. If the member has a client proxy, this is the
+// proxy's address.
 func (m *Member) Endpoint() string {
 	if m.clientLink != nil {
 		return m.clientLink.addr()
@@ -131,19 +131,17 @@ func (m *Member) PeerURL() string {
 // Running reports whether the member has a process, frozen or not.
 func (m *Member) Running() bool { return m.process.Load().running() }
 
-// Kill ends the member's process with SIGKILL and waits for its end. It does
-// nothing if the member is not running.
+// Kill sends SIGKILL to the member and waits for it to exit. It does nothing if the member is not running.
 func (m *Member) Kill() error { return m.process.Load().kill() }
 
-// KillWithProxy also closes the proxy of the peer port until the next Launch, so that the member
-// looks like one that has none.
+// KillWithProxy is like Kill, but also closes the peer proxy's port until the next Launch. Peer connections
+// are then refused, as they would be without a proxy.
 func (m *Member) KillWithProxy() error {
 	return errors.Join(m.Kill(), m.peerLink.shut())
 }
 
-// Stop ends the member's process with SIGTERM, as an init system does, and
-// waits for its end. If ctx ends first, it kills the process and returns the
-// error.
+// Stop sends SIGTERM to the member, as an init system does, and waits for it to exit. If ctx ends first, Stop
+// kills the process and returns the context's error.
 func (m *Member) Stop(ctx context.Context) error {
 	if !m.Running() {
 		return nil
@@ -176,10 +174,10 @@ func (m *Member) Thaw() error {
 	return m.signal(thaw)
 }
 
-// Frozen reports whether the process that runs now is frozen.
+// Frozen reports whether the member's current process is frozen.
 func (m *Member) Frozen() bool { return m.Running() && m.frozen.Load() == m.process.Load() }
 
-// Syncs reports whether the member waits for the disk of this machine. etcd 3.4 cannot do otherwise.
+// Syncs reports whether the member calls fsync, and so depends on the speed of the local disk. etcd 3.4 always does.
 func (m *Member) Syncs() bool { return m.c.o.Fsync || m.version == "3.4" }
 
 func (m *Member) signal(send func(*os.Process) error) error {

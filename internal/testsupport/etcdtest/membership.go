@@ -51,9 +51,8 @@ func (c *Cluster) NewLearner() (*Member, error) {
 	return m, nil
 }
 
-// Join starts a member that was added to the member list, and waits until it
-// serves. flags override all others, for example with those that the command printed
-// which added it.
+// Join starts a member that was added to the member list and waits until it serves. The given flags override
+// all others, so a test can pass the flags printed by the command that added the member.
 func (m *Member) Join(ctx context.Context, flags ...string) error {
 	m.joining = flags
 	m.c.addMember(m)
@@ -78,13 +77,13 @@ func (c *Cluster) AddUnstartedVoter(ctx context.Context) (uint64, error) {
 	c.mu.Unlock()
 	return id, each(c.Members(), func(m *Member) error {
 		if m.learner.Load() {
-			return nil // does not answer such questions
+			return nil // learners do not serve MemberList
 		}
 		return m.await(ctx, func(ctx context.Context) error { return m.lists(ctx, id) })
 	})
 }
 
-// lists returns an error unless the member's own list has that member.
+// lists returns an error unless m's local member list contains the given ID.
 func (m *Member) lists(ctx context.Context, id uint64) error {
 	return m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		resp, err := cl.MemberList(ctx, clientv3.WithSerializable())
@@ -98,7 +97,7 @@ func (m *Member) lists(ctx context.Context, id uint64) error {
 	})
 }
 
-// add adds a member to the member list. etcd accepts it when the members have been
+// add adds a member to the member list. etcd accepts the change only after the existing members have been
 // connected for 5 seconds.
 func (c *Cluster) add(ctx context.Context, peerURL string, learner bool) (uint64, error) {
 	var id uint64
@@ -119,8 +118,8 @@ func (c *Cluster) add(ctx context.Context, peerURL string, learner bool) (uint64
 	return id, nil
 }
 
-// RemoveMember removes member i from the member list. Its process ends by
-// itself a moment later, and its data cannot be used again.
+// RemoveMember removes member i from the member list. Its process exits by itself shortly afterwards, and its
+// data cannot be reused.
 func (c *Cluster) RemoveMember(ctx context.Context, i int) error {
 	m := c.Member(i)
 	remove := func(ctx context.Context, cl *clientv3.Client) error {
@@ -198,16 +197,16 @@ func (c *Cluster) Promote(ctx context.Context, i int) error {
 	}
 }
 
-// steadily is like through, and repeats f while etcd rejects it because the members
-// have not been connected for long enough.
+// steadily is like withLeader, but retries f while etcd rejects it because the members have not been
+// connected for long enough.
 func (c *Cluster) steadily(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	return retry(ctx, rpctypes.ErrUnhealthy, func() error { return c.through(ctx, f) })
 }
 
-// through runs f with a client of the leader, bypassing proxies. Membership
-// changes may take several rounds of votes, hence the long timeout.
+// through calls f with a client connected directly to the leader, bypassing proxies. The timeout is long
+// because a membership change may take several rounds of voting.
 func (c *Cluster) through(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
 	i, err := c.WaitLeader(ctx)
 	if err != nil {

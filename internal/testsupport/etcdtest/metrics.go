@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Metric returns the sum of a counter or gauge in the member's own /metrics,
-// bypassing proxies, over all series with these labels; 0 if there are none.
+// Metric scrapes the member's /metrics directly, bypassing proxies. It returns the sum of all series of the
+// named counter or gauge that have the given labels, or 0 if there are none.
 func (m *Member) Metric(ctx context.Context, name string, labels map[string]string) (float64, error) {
 	families, err := m.metrics(ctx, name)
 	if err != nil {
@@ -30,10 +30,10 @@ func (m *Member) Metric(ctx context.Context, name string, labels map[string]stri
 	return sum, nil
 }
 
-// metrics parses the lines that begin with prefix. All of them take seconds of a busy machine with
-// the race detector, while the member goes on counting.
+// metrics scrapes the member and parses only the lines that begin with prefix. Parsing everything takes
+// seconds on a busy machine with the race detector, by which time the values are stale.
 func (m *Member) metrics(ctx context.Context, prefix string) (map[string]*dto.MetricFamily, error) {
-	ctx, cancel := context.WithTimeout(ctx, startLimit) // nobody repeats this call
+	ctx, cancel := context.WithTimeout(ctx, startLimit) // generous, because this call is not retried
 	defer cancel()
 	url := m.direct() + "/metrics"
 	if m.metricsAddr != "" {

@@ -22,24 +22,24 @@ const (
 	Blackhole
 )
 
-// Callers that are not a known member.
+// Placeholder indices for a dialler that is not a known member.
 const (
 	client  = -1 // a client of the cluster
 	anyPeer = -2 // a peer that has not identified itself yet
 )
 
-// hop is a direction between two members, or from a client to a member.
+// hop is a one-way link from one member to another, or from a client to a member.
 type hop struct{ from, to int }
 
-// network has the proxies of a cluster, and the state of the links.
+// network holds a cluster's proxies and the state of its links.
 type network struct {
-	tls *tls.Config // of peers; nil for plain HTTP
+	tls *tls.Config // peer TLS configuration; nil for plain HTTP
 
 	mu      sync.Mutex // guards the fields below
 	ids     map[string]int
 	faults  map[hop]Fault
-	delays  map[int]time.Duration // of a client's link, by member
-	delay   time.Duration         // of every peer link, each way
+	delays  map[int]time.Duration // one-way delay of client links, by member index
+	delay   time.Duration         // one-way delay of every peer link
 	changed chan struct{}         // closed and replaced with each change
 	conns   map[*conn]struct{}
 	proxies []*proxy
@@ -53,16 +53,15 @@ func newNetwork() *network {
 	}
 }
 
-// introduce maps a member's ID, with which peers identify themselves, to its
-// index.
+// introduce records the index of the member with the given ID. Peers identify themselves by ID in their requests.
 func (n *network) introduce(id uint64, index int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.ids[strconv.FormatUint(id, 16)] = index
 }
 
-// change changes the state, closes the connections that are now cut, and wakes
-// everything that waits.
+// change calls alter under the lock, closes the connections whose link is cut as a result, and wakes all
+// waiting goroutines.
 func (n *network) change(alter func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -92,8 +91,8 @@ func (n *network) faultOf(c *conn) Fault {
 	return n.faults[hop{dialler, c.callee}]
 }
 
-// faultOfAll is for the few requests between peers without a sender (versions,
-// lease renewals). They get through unless no peer can reach the member.
+// faultOfAll returns the fault for the few peer requests that do not identify their sender, such as version
+// checks and lease renewals. They get through unless no peer can reach the member.
 func (n *network) faultOfAll(callee int) Fault {
 	worst := Fault(0)
 	for _, from := range n.ids {
@@ -109,8 +108,8 @@ func (n *network) faultOfAll(callee int) Fault {
 	return worst
 }
 
-// look returns the current state of a connection, and a channel that is closed
-// when it changes.
+// look returns a connection's current fault and delay, and a channel that is closed at the next change to the
+// network.
 func (n *network) look(c *conn) (Fault, time.Duration, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -150,7 +149,7 @@ func (n *network) forget(c *conn) {
 	delete(n.conns, c)
 }
 
-// listen starts a proxy on port (0: any) in front of a member's address.
+// listen starts a proxy in front of a member's address. If port is 0, it picks a free port.
 func (n *network) listen(port int, target string, callee, dialler int) (*proxy, error) {
 	open := freeport.Listen
 	if port != 0 {
@@ -184,7 +183,7 @@ func (n *network) close() {
 	n.wg.Wait()
 }
 
-// reset closes a connection with a TCP reset instead of a regular end.
+// reset closes a connection with a TCP reset instead of a graceful shutdown.
 func reset(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)

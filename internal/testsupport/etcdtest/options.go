@@ -14,7 +14,7 @@ type Options struct {
 	Learners  int // running learners; more than one requires etcd 3.6
 	Unstarted int // voting members in the member list without a process
 
-	Names []string // of members, then learners; m0, m1, ... by default
+	Names []string // voter names, then learner names; m0, m1, ... by default
 	Token string   // initial cluster token; unique per cluster by default
 	Dir   string   // parent of the cluster's directory, which Close removes
 
@@ -24,24 +24,24 @@ type Options struct {
 	Binary   string
 	Binaries []string
 
-	ClientPorts     []int // of members, then learners; free ports by default
-	MetricsListener bool  // each member serves /metrics on a port of its own, too
-	Proxied         bool  // peer links go through proxies: Isolate, Partition, ...
-	ClientProxied   bool  // client links do, too: CutClient, ...
+	ClientPorts     []int // voter ports, then learner ports; free ports by default
+	MetricsListener bool  // also serve /metrics on a dedicated port
+	Proxied         bool  // proxy the peer links, as Isolate, Partition and Delay require
+	ClientProxied   bool  // proxy the client links, as CutClient and DelayClient require
 	TLS             TLS
 	Auth            Auth
 
-	QuotaBytes int64         // of the backend; etcd's default of 2 GiB if 0
+	QuotaBytes int64         // backend quota; 0 means etcd's default of 2 GiB
 	Heartbeat  time.Duration // 100 ms by default
 	Election   time.Duration // election timeout, 1 s by default
-	Fsync      bool          // whether members wait for the disk, as real ones do
-	LogLevel   string        // of the members; warn by default
+	Fsync      bool          // whether members call fsync, as in production
+	LogLevel   string        // etcd log level; warn by default
 
-	ExtraFlags  []string   // etcd flags for every member; they override ours
+	ExtraFlags  []string   // etcd flags for every member; they override the defaults
 	MemberFlags [][]string // etcd flags by member index; they override all others
 }
 
-// at returns the option of member i, or zero if the list ends before it.
+// at returns the option for member i, or the zero value if the list is too short.
 func at[T any](byMember []T, i int) (option T) {
 	if i < len(byMember) {
 		return byMember[i]

@@ -18,13 +18,13 @@ import (
 // process is a started member, gateway or proxy.
 type process struct {
 	cmd   *exec.Cmd
-	pipe  io.WriteCloser  // tells the child when this process has ended; also carries commands
+	pipe  io.WriteCloser  // the child's stdin, which carries commands; EOF makes the child exit
 	log   string          // path of its log
-	alive context.Context // ends with the process
+	alive context.Context // cancelled when the process exits
 }
 
-// launch runs etcd with args, using binary, or this binary if that is empty.
-// Close kills it.
+// launch starts etcd with args, using binary, or the current executable if binary is empty. Cluster.Close
+// kills the process.
 func (c *Cluster) launch(binary string, args []string, logPath string) (*process, error) {
 	env := environ()
 	if binary == "" {
@@ -56,7 +56,7 @@ func (c *Cluster) launch(binary string, args []string, logPath string) (*process
 	alive, ended := context.WithCancel(context.Background())
 	go func() {
 		defer ended()
-		_ = cmd.Wait() // closes the pipe; how it ended is in cmd.ProcessState
+		_ = cmd.Wait() // closes the pipe; the exit status is in cmd.ProcessState
 	}()
 	p := &process{cmd: cmd, pipe: pipe, log: logPath, alive: alive}
 	c.mu.Lock()
@@ -71,10 +71,10 @@ func environ() []string {
 	return slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "ETCD_") })
 }
 
-// running is false for nil, a process that was never started.
+// running reports whether the process is still alive. It returns false for a nil process, which was never started.
 func (p *process) running() bool { return p != nil && p.alive.Err() == nil }
 
-// kill kills the process immediately, frozen or not, and waits for its end.
+// kill kills the process, even if it is frozen, and waits for it to exit.
 func (p *process) kill() error {
 	if !p.running() {
 		return nil
@@ -117,9 +117,9 @@ func logTail(path string) string {
 	return strings.Join(all[max(0, len(all)-lines):], "")
 }
 
-// spawner runs functions that start commands on a single thread that never ends.
-// When the kernel ends children together with their parent, it means the thread that
-// started them, and Go may end its threads at any time.
+// spawner returns a channel whose functions are run on one OS thread that never exits. Commands must be
+// started on that thread, because the kernel sends the parent-death signal when the spawning thread exits,
+// and Go may terminate other threads at any time.
 var spawner = sync.OnceValue(func() chan<- func() {
 	in := make(chan func())
 	go func() {
@@ -131,9 +131,8 @@ var spawner = sync.OnceValue(func() chan<- func() {
 	return in
 })
 
-// StartCommand starts cmd so that it ends with this process (on Linux, however
-// that ends), and does not receive signals from our terminal. The error is that
-// of cmd.Start.
+// StartCommand starts cmd so that it does not receive signals from the terminal. On Linux, cmd is also killed
+// when this process exits for any reason. StartCommand returns the error from cmd.Start.
 func StartCommand(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = childAttr()
 	err := make(chan error)

@@ -13,21 +13,21 @@ import (
 type proxy struct {
 	net     *network
 	address string
-	ln      net.Listener // nil while it is shut; the network's lock guards it
+	ln      net.Listener // nil while the port is closed; guarded by the network's lock
 	target  string       // host:port
-	callee  int          // the member behind it
+	callee  int          // index of the member behind the proxy
 	dialler int          // client or anyPeer
 }
 
 func (p *proxy) addr() string { return p.address }
 
-// open accepts connections. The caller holds the network's lock.
+// open starts accepting connections on ln. The caller holds the network's lock.
 func (p *proxy) open(ln net.Listener) {
 	p.ln = ln
 	p.net.wg.Go(func() { p.serve(ln) })
 }
 
-// shut closes the port, if there is a proxy.
+// shut closes the proxy's listener. It does nothing if p is nil.
 func (p *proxy) shut() error {
 	if p == nil {
 		return nil
@@ -69,8 +69,7 @@ func (p *proxy) serve(ln net.Listener) {
 	}
 }
 
-// pass connects to the member and copies in both directions until both have
-// ended.
+// pass connects to the member and copies data in both directions until both sides have finished.
 func (p *proxy) pass(in net.Conn) {
 	c := &conn{net: p.net, callee: p.callee, dialler: p.dialler, gone: make(chan struct{})}
 	c.abort = sync.OnceFunc(func() {
@@ -107,7 +106,7 @@ func (p *proxy) pass(in net.Conn) {
 type conn struct {
 	net             *network
 	callee, dialler int
-	peerID          string // of the member that dials, as it writes it
+	peerID          string // hex ID of the dialling member, from its request header
 	stream          bool   // carries raft's messages from callee to dialler
 
 	abort func()        // closes the connection immediately
@@ -124,7 +123,7 @@ type chunk struct {
 // state of the network, and then closes dst. sniff inspects the requests of a
 // peer.
 func (c *conn) copy(dst, src net.Conn, sniff *sniffer) {
-	queue := make(chan chunk, 256) // what a delayed link holds
+	queue := make(chan chunk, 256) // buffers data while the link is delayed
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { c.read(src, sniff, queue) })
@@ -132,7 +131,7 @@ func (c *conn) copy(dst, src net.Conn, sniff *sniffer) {
 		if !c.allowed(ch.at) {
 			break
 		}
-		if len(ch.data) == 0 { // the end of what src sends
+		if len(ch.data) == 0 { // src has reached EOF
 			if half, ok := dst.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {
 				return
 			}
@@ -145,11 +144,11 @@ func (c *conn) copy(dst, src net.Conn, sniff *sniffer) {
 	c.abort()
 	reset(dst)
 	reset(src)
-	for range queue { // lets read go on to its end
+	for range queue { // drain the queue so that read can return
 	}
 }
 
-// read queues what src sends, and an empty chunk for its end.
+// read queues the data from src, followed by an empty chunk at EOF.
 func (c *conn) read(src net.Conn, sniff *sniffer, queue chan<- chunk) {
 	defer close(queue)
 	buf := make([]byte, 32<<10)
@@ -168,8 +167,8 @@ func (c *conn) read(src net.Conn, sniff *sniffer, queue chan<- chunk) {
 	}
 }
 
-// allowed waits until data that arrived at a given time may be delivered. It
-// returns false if the connection has ended before.
+// allowed blocks until data that arrived at the given time may be delivered. It returns false if the
+// connection is cut or closed first.
 func (c *conn) allowed(at time.Time) bool {
 	for {
 		fault, delay, changed := c.net.look(c)

@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// SlowDisk delays each of the member's disk syncs. 0 ends the delay, as does a
-// restart. It works only on Linux, for members that use the etcd linked into
-// this binary and sync to disk (Options.Fsync).
+// SlowDisk delays each of the member's disk syncs. A zero delay or a restart removes the delay. It works only
+// on Linux, for members that use the etcd linked into this binary and sync to disk (Options.Fsync).
 func (m *Member) SlowDisk(delay time.Duration) error {
 	p := m.process.Load()
 	switch {
@@ -40,14 +39,14 @@ func (m *Member) SlowDisk(delay time.Duration) error {
 	return fmt.Errorf("slow down the disk of %s: no answer; its log ends with:\n%s", m.name, logTail(m.log))
 }
 
-// obeyed is the start of the log line with which a member confirms SlowDisk.
+// obeyed is the prefix of the log line with which a member acknowledges SlowDisk.
 const obeyed = "etcdtest: fdatasync delay "
 
-// answers returns the lines of a log that start with obeyed.
+// answers returns the lines in a member's log that acknowledge SlowDisk calls.
 func answers(log string) []string {
 	text, err := os.ReadFile(log)
 	if err != nil {
-		return nil // none yet
+		return nil // the log does not exist yet
 	}
 	var all []string
 	for line := range strings.Lines(string(text)) {
@@ -58,9 +57,9 @@ func answers(log string) []string {
 	return all
 }
 
-// obey runs in the member. It receives delays through the pipe, and ends the
-// process when the other end of the pipe is closed. The kernel closes it when
-// the parent dies, so this works on every system.
+// obey runs in the member process. It reads disk delays from the pipe and applies them, and exits the process
+// when the pipe is closed. The kernel closes the pipe when the parent dies, so this prevents orphans on every
+// operating system.
 func obey(pipe io.Reader) {
 	var d disk
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {

@@ -54,7 +54,7 @@ func listenFdatasync() (int, error) {
 	return int(fd), nil
 }
 
-// caught is struct seccomp_notif.
+// caught mirrors the kernel's struct seccomp_notif.
 type caught struct {
 	id         uint64
 	pid, flags uint32
@@ -63,7 +63,7 @@ type caught struct {
 	args       [6]uint64
 }
 
-// verdict is struct seccomp_notif_resp.
+// verdict mirrors the kernel's struct seccomp_notif_resp.
 type verdict struct {
 	id    uint64
 	value int64
@@ -74,7 +74,7 @@ type verdict struct {
 // serve lets each intercepted call continue after the delay.
 func (d *disk) serve(listener int) {
 	for {
-		var c caught // must be zero
+		var c caught // the kernel requires a zeroed struct
 		_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(listener), unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&c)))
 		switch errno {
 		case 0:

@@ -9,18 +9,18 @@ import (
 	"time"
 )
 
-// Trouble is a period in which a member did not work.
+// Trouble is a period during which a member was unavailable.
 type Trouble struct {
 	Member   string
 	From, To time.Time
 }
 
-// noticed is how long a member may be in trouble before this must have been detected.
+// noticed is the maximum time that detecting a member's outage may take.
 const noticed = 3 * time.Second
 
-// OneStandsStill checks that no member was defragmented while another one was, or after
-// another one had been in trouble for a while. It returns the number of defragmentations. The
-// members must log at level info.
+// OneStandsStill fails the test if two members were defragmented at the same time, or if a defragmentation
+// started while another member had been unavailable for longer than outageDetectionTime. It returns the
+// number of defragmentations. The members must log at level info.
 func (c *Cluster) OneStandsStill(t testing.TB, troubles []Trouble) int {
 	t.Helper()
 	runs := c.defragmentations(t)
@@ -38,7 +38,7 @@ func (c *Cluster) OneStandsStill(t testing.TB, troubles []Trouble) int {
 	return len(runs)
 }
 
-// defragmentations returns those that the members' own logs show, in order.
+// defragmentations returns the defragmentations recorded in the members' logs, oldest first.
 func (c *Cluster) defragmentations(t testing.TB) []Trouble {
 	t.Helper()
 	var list []Trouble

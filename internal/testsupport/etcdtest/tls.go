@@ -28,7 +28,7 @@ type TLS struct {
 	// certificate, by default 127.0.0.1 and localhost. Use others to get a
 	// certificate with a wrong name.
 	ServerHosts []string
-	// ServerNotAfter is the expiry of that certificate, in a day by default.
+	// ServerNotAfter is when the server certificate expires. The default is in one day.
 	ServerNotAfter time.Time
 }
 
@@ -36,13 +36,13 @@ func (t TLS) on() bool { return t.Client || t.Peer }
 
 // Cert describes a certificate to issue.
 type Cert struct {
-	Name     string        // common name; a user of etcd where clients authenticate
+	Name     string        // common name, which etcd uses as the user name
 	Hosts    []string      // names and addresses for which it is valid as a server
 	NotAfter time.Time     // when it expires, in a day by default
-	Key      crypto.Signer // its private key, by default a new one of the curve P-256
+	Key      crypto.Signer // private key; a new P-256 key by default
 }
 
-// KeyPair has the paths of a certificate and its key, as PEM files.
+// KeyPair holds the paths of the PEM files for a certificate and its key.
 type KeyPair struct{ CertFile, KeyFile string }
 
 // CA is a certificate authority with a directory for its files.
@@ -74,8 +74,8 @@ func NewCA(dir, name string) (*CA, error) {
 	return ca, nil
 }
 
-// Issue creates a certificate for both servers and clients, each time with a
-// new file name. Errors are as for NewCA.
+// Issue creates a certificate that is valid for both server and client authentication, and writes it under a
+// unique file name. It fails for the same reasons as NewCA.
 func (ca *CA) Issue(c Cert) (KeyPair, error) {
 	template := certificate(c)
 	// etcd also uses its server certificate as a client certificate for itself.
@@ -94,7 +94,7 @@ func certificate(c Cert) *x509.Certificate {
 	}
 	serial := make([]byte, 16)
 	_, _ = rand.Read(serial) // never fails
-	serial[0] |= 1           // a serial number must have its first byte
+	serial[0] |= 1           // a non-zero first byte keeps the serial number at full length
 	template := &x509.Certificate{
 		SerialNumber: new(big.Int).SetBytes(serial),
 		Subject:      pkix.Name{CommonName: c.Name},
@@ -111,8 +111,8 @@ func certificate(c Cert) *x509.Certificate {
 	return template
 }
 
-// issue signs a certificate with the authority's key, or with its own if there is
-// no authority yet. If key is nil, it creates one.
+// issue signs a certificate with the CA's key, or self-signs it if the CA has no certificate yet. If key is
+// nil, it generates one.
 func (ca *CA) issue(file string, template *x509.Certificate, key crypto.Signer) (_ KeyPair, err error) {
 	if key == nil {
 		if key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// UsageOf returns the usage of a process. The CPU time is exact to the
-// nanosecond, while /proc/<pid>/stat has only hundredths of a second.
+// UsageOf returns the CPU and memory usage of a process. It reads the CPU time from schedstat, which has
+// nanosecond resolution, whereas /proc/<pid>/stat has only hundredths of a second.
 func UsageOf(pid int) (Usage, error) {
 	var u Usage
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))

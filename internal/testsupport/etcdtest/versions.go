@@ -29,7 +29,7 @@ func Binary(t testing.TB, release string) string {
 	return path
 }
 
-// Older reports whether a release, such as 3.5, precedes another. No release precedes "".
+// Older reports whether release, such as "3.5", precedes other. It returns false if other is "".
 func Older(release, other string) bool {
 	return goversion.Compare("go"+release, "go"+other) < 0 // Go numbers its releases in the same way.
 }

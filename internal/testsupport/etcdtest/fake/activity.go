@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Activity is what a member has done since its start. Its Metrics are for [Cluster.Expose].
+// Activity records what a member has done since it started. Pass the result of Metrics to [Cluster.Expose].
 type Activity struct {
 	Fsyncs, Commits, Defragmentations []time.Duration
 	Keys, Revision, LeasesExpired     int
@@ -20,7 +20,7 @@ func (a *Activity) Sync(n int, fsync, commit time.Duration) {
 	}
 }
 
-// Metrics returns the activity with etcd's names and buckets.
+// Metrics renders the activity in the Prometheus text format, with etcd's metric names and buckets.
 func (a *Activity) Metrics() string {
 	var b strings.Builder
 	b.WriteString("# TYPE etcd_server_id gauge\netcd_server_id{server_id=\"0\"} 1\nprocess_start_time_seconds 9e8\n")
@@ -34,7 +34,7 @@ func (a *Activity) Metrics() string {
 	return b.String()
 }
 
-// writeDurations writes a histogram whose bounds begin with first, and double.
+// writeDurations writes a histogram whose bucket bounds start at first and double with each bucket.
 func writeDurations(b *strings.Builder, name string, first time.Duration, buckets int, durations []time.Duration) {
 	sorted := slices.Sorted(slices.Values(durations))
 	fmt.Fprintf(b, "# TYPE %s histogram\n", name)

@@ -64,10 +64,9 @@ func TCP(t testing.TB, f func(net.Conn)) string {
 	return "http://" + ln.Addr().String()
 }
 
-// Preface is the start of an HTTP/2 server's response: the settings, all at
-// their defaults.
+// Preface is the connection preface of an HTTP/2 server: an empty SETTINGS frame.
 var Preface = []byte{0, 0, 0, 4, 0, 0, 0, 0, 0}
 
-// GoAway tells the client that this connection will not answer any of its
-// calls.
+// GoAway is an HTTP/2 GOAWAY frame, which tells the client that none of its requests on this connection will
+// be processed.
 var GoAway = []byte{0, 0, 8, 7, 0, 0, 0, 0, 0 /* last stream */, 0, 0, 0, 0 /* no error */, 0, 0, 0, 0}

@@ -3,18 +3,17 @@
 // calls that they receive.
 //
 //	c := fake.New(t, 3)
-//	c.Server(0).Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Header = nil }})
-//	c.Server(1).Wire(fake.Hang)
+//	c.Server(0).SetScript(fake.Script{Status: func(r *pb.StatusResponse) { r.Header = nil }})
+//	c.Server(1).SetConnMode(fake.Hang)
 //	c.Server(2).Kill()
 //
-// Tell and Wire change only what the clients of one member see. Kill, Freeze and
-// Isolate also cause elections and cost the quorum. TestFaultScenariosOnFakeCluster in package
-// observe compares that with etcd.
+// SetScript and SetConnMode affect only what the clients of one member see. Kill,
+// Freeze and Isolate also trigger elections and can cause a loss of quorum.
+// TestScenarios in package observe compares this behaviour with real etcd.
 //
-// The members store no keys; for real etcd, use package
-// etcdtest. Fakes are for responses that etcd never sends, and for more members
-// and rounds than real processes could handle. Inside simulated.Run, they listen
-// in memory.
+// Fake members store no keys; use package etcdtest for real etcd. Fakes are useful
+// for responses that etcd never sends, and for more members and rounds than real
+// processes could handle. Inside simulated.Run, they use the in-memory network.
 package fake
 
 import (
@@ -27,19 +26,19 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// ClusterID is the cluster ID of fake members, except for those of a Fleet.
+// ClusterID is the default cluster ID of fake members. Fleet numbers its clusters upwards from it.
 const ClusterID = 0xfa4e
 
-// Cluster is a set of fake members that know each other.
+// Cluster is a set of fake members that share a member list and a leader.
 type Cluster struct {
 	id      uint64
 	servers []*Server
 
 	mu        sync.Mutex    // guards the fields below
-	view                    // of the members that have a leader
-	changed   chan struct{} // closed and replaced by change
+	view                    // state reported by members that have a leader
+	changed   chan struct{} // closed and replaced on every state change
 	strangers []*pb.Member
-	exposed   [2]string // an exposition, split where the member's ID belongs
+	exposed   [2]string // metrics text before and after the member's ID
 }
 
 // New starts n members, with the first one as the leader. They are closed when
@@ -102,15 +101,15 @@ func (c *Cluster) Endpoints() []string {
 	return urls
 }
 
-// List adds entries without a server to the member list.
+// List adds extra entries to the member list. No server is started for them.
 func (c *Cluster) List(strangers ...*pb.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.strangers = append(c.strangers, strangers...)
 }
 
-// Expose makes all members serve these metrics, for example copied from a real
-// member, each with its own ID. By default they have none.
+// Expose makes all members serve the given metrics text, which may be copied from a real member. Each member
+// substitutes its own ID. By default, members serve no metrics.
 func (c *Cluster) Expose(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -143,7 +142,7 @@ func (c *Cluster) header(member uint64) *pb.ResponseHeader {
 	return &pb.ResponseHeader{ClusterId: c.id, MemberId: member, Revision: v.revision, RaftTerm: v.term}
 }
 
-// status returns the status of a member without a script.
+// status returns a member's default Status response, before any script is applied.
 func (c *Cluster) status(member uint64) *pb.StatusResponse {
 	h, v := c.header(member), c.viewOf(member)
 	return &pb.StatusResponse{

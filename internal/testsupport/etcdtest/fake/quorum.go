@@ -11,36 +11,37 @@ import (
 )
 
 const (
-	// ElectionTimeout is how long members still report a leader that they have lost. A majority
-	// then elects the first of its voters. etcd takes between once and twice as long.
+	// ElectionTimeout is how long members keep reporting a leader after losing contact with it. If a majority
+	// remains, its first voter then becomes the leader. Real etcd takes between one and two election
+	// timeouts.
 	ElectionTimeout = time.Second
 
 	// requestTimeout is how long etcd lets a request wait for a quorum.
 	requestTimeout = 5*time.Second + 2*ElectionTimeout
 )
 
-// view is what a member has learned from its leader.
+// view is the replicated cluster state as one member sees it.
 type view struct {
 	leader, term uint64
 	revision     int64
 	noSpace      bool
 }
 
-// condition is how a member takes part in the cluster. The zero value is a healthy member.
+// condition records the faults injected into a member. The zero value is a healthy member.
 type condition struct {
 	dead, frozen, isolated bool
 
 	lostAt time.Time // when it lost its leader; zero while it has one
-	last   view      // as of lostAt
+	last   view      // the member's view at lostAt
 }
 
 func (c condition) absent() bool { return c.dead || c.frozen || c.isolated }
 
-// Kill closes the member's connections and refuses new ones. Unlike with Wire(Refuse), the other
-// members miss it too: they elect another leader, or lose the quorum.
+// Kill closes the member's connections and refuses new ones. Unlike SetConnMode(Refuse), it also affects the
+// other members, which may elect a new leader or lose the quorum.
 func (s *Server) Kill() {
 	s.cluster.change(func() { s.condition.dead, s.condition.frozen = true, false })
-	_ = s.port.set(Refuse, false) // Only listening can fail.
+	_ = s.port.set(Refuse, false) // set can fail only when it reopens the listener.
 	s.port.thaw()
 }
 
@@ -59,14 +60,14 @@ func (s *Server) Freeze() {
 	s.cluster.change(func() { s.condition.frozen = true })
 }
 
-// Thaw undoes Freeze. The member answers what it has received meanwhile.
+// Thaw undoes Freeze. The member then responds to the requests that arrived while it was frozen.
 func (s *Server) Thaw() {
 	s.cluster.change(func() { s.condition.frozen = false })
 	s.port.thaw()
 }
 
-// Isolate cuts the member off from the others, but not from clients. It answers from what it had
-// learned before, and requests that need a quorum wait.
+// Isolate cuts the member off from its peers, but not from clients. The member responds with its last known
+// state, and requests that need a quorum block.
 func (s *Server) Isolate() { s.cluster.change(func() { s.condition.isolated = true }) }
 
 // Heal undoes Isolate for all members.
@@ -78,13 +79,13 @@ func (c *Cluster) Heal() {
 	})
 }
 
-// SetNoSpace raises or disarms the alarm NOSPACE of all members. While it is raised, Put is rejected.
+// SetNoSpace raises or disarms the NOSPACE alarm on all members. While the alarm is active, Put is rejected.
 func (c *Cluster) SetNoSpace(raised bool) { c.change(func() { c.noSpace = raised }) }
 
 // Elect makes member i the leader of the next term.
 func (c *Cluster) Elect(i int) { c.change(func() { c.leader, c.term = memberID(i), c.term+1 }) }
 
-// change calls f, works out which members still have a leader, and wakes the requests that wait.
+// change calls f, works out which members still have a leader, and wakes any blocked requests.
 func (c *Cluster) change(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,8 +108,8 @@ func (c *Cluster) change(f func()) {
 	c.changed = make(chan struct{})
 }
 
-// majority returns the voters that reach each other, or nil if they are too few. Entries from List
-// do not count. The caller holds mu.
+// majority returns the voters that can reach each other, or nil if they do not form a quorum. Entries added
+// by AddToMemberList do not count. The caller holds mu.
 func (c *Cluster) majority() []*Server {
 	voters := slices.DeleteFunc(c.Servers(), func(s *Server) bool { return s.script().Learner })
 	quorum := len(voters)/2 + 1
@@ -124,7 +125,8 @@ func (c *Cluster) led() bool {
 	return slices.ContainsFunc(c.majority(), func(s *Server) bool { return s.ID == c.leader })
 }
 
-// replaceLeader ends the term of a leader without a majority. The caller holds mu.
+// replaceLeader replaces a leader that has lost its majority, or leaves the cluster leaderless if there is no
+// quorum. The caller holds mu.
 func (c *Cluster) replaceLeader() {
 	switch majority := c.majority(); {
 	case c.led():
@@ -135,7 +137,7 @@ func (c *Cluster) replaceLeader() {
 	}
 }
 
-// viewOf returns what the member with that ID reports.
+// viewOf returns the cluster state as seen by the member with the given ID.
 func (c *Cluster) viewOf(member uint64) view {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -150,7 +152,7 @@ func (c *Cluster) viewOf(member uint64) view {
 	return own.last
 }
 
-// statusErrors returns the errors in the status of a member with that view.
+// statusErrors returns the Errors field of the Status response for a member with view v.
 func (c *Cluster) statusErrors(v view) (all []string) {
 	if v.leader == 0 {
 		all = append(all, rpctypes.ErrNoLeader.Error())
@@ -163,7 +165,7 @@ func (c *Cluster) statusErrors(v view) (all []string) {
 	return all
 }
 
-// awaitQuorum holds a request that needs a quorum until the member has a leader.
+// awaitQuorum blocks a request that needs a quorum until the member has a leader or the request times out.
 func (s *Server) awaitQuorum(ctx context.Context, request any) error {
 	if !needsQuorum(request) || s.script().Learner {
 		return nil

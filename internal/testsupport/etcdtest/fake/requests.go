@@ -14,13 +14,13 @@ import (
 // A Fault is a way in which one call fails.
 type Fault struct {
 	Name string
-	// Reason is what a client should conclude, as in cluster.Reason.
+	// Reason is the cluster.Reason that a client should report for this fault.
 	Reason string
 	// Answer returns the encoded response, or an error. It may block until ctx ends.
 	Answer func(ctx context.Context) ([]byte, error)
 }
 
-// Faults are the ways in which a call fails on a connection that works. For the others, see Wires.
+// Faults lists the ways in which a call can fail on a working connection. For broken connections, see ConnFaults.
 var Faults = []Fault{
 	{"silent", "timeout", func(ctx context.Context) ([]byte, error) { return nil, Silent(ctx, "") }},
 	{"unavailable", "unreachable", rejecting(codes.Unavailable, "the backend is gone")},
@@ -33,18 +33,18 @@ var Faults = []Fault{
 	{"empty", "invalid", func(context.Context) ([]byte, error) { return []byte{}, nil }},
 }
 
-// WrongPassword is how etcd rejects a login.
+// WrongPassword is the fault with which etcd rejects invalid credentials.
 var WrongPassword = Fault{"wrong password", "auth", rejecting(codes.InvalidArgument, "etcdserver: authentication failed, invalid user ID or password")}
 
-// Wires are the kinds of broken connections, by name.
+// Wires maps the name of each kind of broken connection to its mode.
 var Wires = map[string]Wire{"refuse": Refuse, "reset": Reset, "hang": Hang, "trickle": Trickle}
 
 func rejecting(code codes.Code, text string) func(context.Context) ([]byte, error) {
 	return func(context.Context) ([]byte, error) { return nil, status.Error(code, text) }
 }
 
-// kindOf returns the method of a request. Reads serve different purposes, so their key and their
-// consistency are added.
+// kindOf returns the string that identifies a request for Script.Fault. It is the method name, followed for
+// Range requests by the consistency level and the key, because reads serve different purposes.
 func kindOf(method string, request any) string {
 	r, ok := request.(*pb.RangeRequest)
 	switch {
@@ -64,7 +64,7 @@ func (s Script) fault(method string, request any) *Fault {
 	return s.Fault(kindOf(method, request))
 }
 
-// interceptStream applies Script.Fault to streams, and to services that a fake does not have.
+// interceptStream applies Script.Fault to streaming calls and to services that the fake does not implement.
 func (s *Server) interceptStream(service any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 	f := s.script().fault(info.FullMethod[strings.LastIndexByte(info.FullMethod, '.')+1:], nil)
 	if f == nil {
@@ -82,7 +82,7 @@ func unknownService(any, grpc.ServerStream) error {
 	return status.Error(codes.Unimplemented, "unknown service")
 }
 
-// watches accepts watches, which never get an event.
+// watches is a Watch service that accepts watches but never sends an event.
 type watches struct {
 	pb.UnimplementedWatchServer
 	*Server
@@ -99,8 +99,7 @@ func (w watches) Watch(stream pb.Watch_WatchServer) error {
 	}
 }
 
-// Kine is a script for a server that answers as kine does: without any ID, and with a made-up
-// member list.
+// Kine is a script that imitates kine, which reports no cluster or member IDs and returns a synthetic member list.
 var Kine = Script{
 	Status: func(r *pb.StatusResponse) {
 		r.Reset()
@@ -112,7 +111,7 @@ var Kine = Script{
 	},
 }
 
-// PeersAt is a value for Script.List: the first member has this peer URL.
+// PeersAt returns a Script.List function that sets the peer URL of the first member.
 func PeersAt(url string) func(*pb.MemberListResponse) {
 	return func(r *pb.MemberListResponse) { r.Members[0].PeerURLs = []string{url} }
 }

@@ -41,18 +41,18 @@ type Script struct {
 	List   func(*pb.MemberListResponse)
 	// Bytes replaces the encoded response.
 	Bytes func(method string, answer []byte) []byte
-	// Fault is called with the kind of each request, such as "KV/Range serializable health", and
-	// returns how it fails, or nil.
+	// Fault is called with the kind of each request, such as "KV/Range serializable health". It returns the
+	// fault to inject, or nil to serve the request normally.
 	Fault func(kind string) *Fault
-	// Learner makes the member a learner: it rejects what learners reject.
+	// Learner makes the member a learner, which rejects linearizable reads and MemberList.
 	Learner bool
-	// Token is the token that calls need, and that Authenticate returns.
+	// Token, if set, is the auth token that Authenticate returns and that other calls must present.
 	Token string
 }
 
 // Server is one fake member.
 type Server struct {
-	URL  string // of its client port, http://127.0.0.1:port
+	URL  string // client URL, such as http://127.0.0.1:port
 	ID   uint64
 	Name string
 
@@ -87,7 +87,7 @@ func newServer(t testing.TB, c *Cluster, id uint64, name string) (*Server, error
 	pb.RegisterAuthServer(s.grpc, api)
 	pb.RegisterLeaseServer(s.grpc, api)
 	pb.RegisterWatchServer(s.grpc, watches{Server: s})
-	s.web = webServer(s.either) // the port has added TLS
+	s.web = webServer(s.either) // TLS is already terminated by the port
 	return s, nil
 }
 
@@ -102,7 +102,7 @@ func (s *Server) close() {
 	_ = s.web.Close()
 }
 
-// either serves gRPC and the metrics on one connection.
+// either routes a request to the gRPC server or the metrics handler, depending on its content type.
 func (s *Server) either(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 		s.grpc.ServeHTTP(w, r)
@@ -126,7 +126,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	s.calls["GET /metrics"]++
 	s.mu.Unlock()
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	// In pieces of 4 KiB, like etcd: a client keeps buffers as large as the largest piece.
+	// Write in 4 KiB chunks as etcd does, because a client's buffers grow to the size of the largest chunk.
 	out := bufio.NewWriter(struct{ io.Writer }{w})
 	_, _ = out.WriteString(before)
 	if after != "" {
@@ -156,7 +156,7 @@ func (s *Server) script() Script {
 // ones.
 func (s *Server) Wire(w Wire) error { return s.port.set(w, false) }
 
-// WireNew changes how the member handles new connections, as a firewall does. The existing ones stay.
+// WireNew changes how the member handles new connections and leaves existing ones open, as a firewall would.
 func (s *Server) WireNew(w Wire) error { return s.port.set(w, true) }
 
 // Connections returns how many connections are open, and how many there have
@@ -170,8 +170,7 @@ func (s *Server) Calls() map[string]int {
 	return maps.Clone(s.calls)
 }
 
-// intercept handles every call: it counts and delays it, and replaces the
-// response.
+// intercept counts every unary call and applies the member's script to it.
 func (s *Server) intercept(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	method := info.FullMethod[strings.LastIndexByte(info.FullMethod, '.')+1:]
 	s.mu.Lock()

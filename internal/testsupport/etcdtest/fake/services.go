@@ -13,7 +13,7 @@ import (
 // errLearner is a learner's response to requests that it does not support.
 var errLearner = status.Error(codes.Unavailable, "etcdserver: rpc not supported for learner")
 
-// services is the part of etcd's API that a member has.
+// services implements the subset of etcd's gRPC API that a fake member supports.
 type services struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedKVServer

@@ -10,11 +10,11 @@ import (
 // A WebFault is a way in which an HTTP request fails.
 type WebFault struct {
 	Name string
-	// Says is a regular expression for the error of a client that tells the truth.
+	// Says is a regular expression that an accurate client error message must match.
 	Says string
-	// Body: the status is 200, so only a client that reads the body can notice the fault.
+	// Body is true if the status is 200, so that only a client that reads the body can detect the fault.
 	Body bool
-	// JSON: the body is valid JSON, but not what was asked for.
+	// JSON is true if the body is valid JSON but not the expected response.
 	JSON  bool
 	Serve http.HandlerFunc
 }
@@ -42,7 +42,8 @@ var WebFaults = []WebFault{
 	withBody("other JSON", `{"status":"success","data":{"resultType":"scalar","result":[0,"1"]}}`),
 }
 
-// hold waits until the client gives up. The server notices that only after it has read the request.
+// hold blocks until the client gives up. It drains the request body first, because the server cannot detect a
+// disconnect until then.
 func hold(_ http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	<-r.Context().Done()

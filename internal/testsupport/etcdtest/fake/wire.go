@@ -19,7 +19,7 @@ import (
 // Wire is how a member handles connections.
 type Wire int
 
-// The kinds of broken connections.
+// The connection modes. Serve is normal operation, and the others are faults.
 const (
 	Serve   Wire = iota
 	Refuse       // does not listen
@@ -28,17 +28,17 @@ const (
 	Trickle      // responds with one byte per second
 )
 
-// port passes the connections it accepts to gRPC or HTTP, unless Wire says
-// otherwise. Like etcd, it serves both on one address. The real listener may be
-// closed and reopened; the listeners of the two protocols stay.
+// port accepts connections and hands them to the gRPC or HTTP server, unless the connection mode is a fault.
+// Like etcd, it serves both protocols on one address. The real listener may be closed and reopened, while the
+// two per-protocol listeners stay open.
 type port struct {
 	t       testing.TB
 	addr    string
 	rpc     door
-	web     door // also for all of TLS, over which etcd serves HTTP/2 with a handler for both
+	web     door // also takes every TLS connection; as in etcd, one handler serves both
 	closing chan struct{}
-	// tls is nil for none. It is atomic because a client of another test may connect at any
-	// time, for which the port belonged to a member that is gone.
+	// tls is nil for plain text. It is atomic because a connection may arrive at any time from another test's
+	// client that is still dialling the port's previous owner.
 	tls atomic.Pointer[tls.Config]
 	// frozen is nil unless the member is frozen. The channel is closed when it thaws.
 	frozen atomic.Pointer[chan struct{}]
@@ -51,7 +51,7 @@ type port struct {
 	closed bool
 }
 
-// listen takes a port that is still free when the member listens again.
+// listen opens a listener on a reserved port, so that the member can listen on the same port again later.
 func listen(t testing.TB) (net.Listener, error) {
 	if simulated.Network(t) == nil {
 		return freeport.Listen()
@@ -101,12 +101,12 @@ func (p *port) take(c *conn) {
 	go p.sort(c)
 }
 
-// sort looks at the first bytes of a connection.
+// sort reads the first bytes of a connection and hands it to the gRPC or HTTP listener.
 func (p *port) sort(c *conn) {
 	p.awaitThaw()
 	config := p.tls.Load()
 	if config != nil {
-		p.mu.Lock() // dropAll reads it
+		p.mu.Lock() // dropAll reads c.Conn concurrently
 		c.Conn = tls.Server(c.Conn, config)
 		p.mu.Unlock()
 	}
@@ -190,7 +190,7 @@ func (p *port) count() (open, ever int) {
 	return len(p.conns), p.ever
 }
 
-// door is the listener of one protocol.
+// door is a net.Listener that receives the port's connections for one protocol.
 type door struct {
 	*port
 	handed chan net.Conn
@@ -228,7 +228,7 @@ type conn struct {
 	net.Conn
 	p    *port
 	slow bool
-	in   io.Reader // what was looked at, and then the rest
+	in   io.Reader // replays the peeked bytes, then reads from Conn
 }
 
 func (c *conn) Read(b []byte) (int, error) {
