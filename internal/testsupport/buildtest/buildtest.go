@@ -1,5 +1,5 @@
-// Package buildtest builds the programs that tests run, with the scripts in tools/. They
-// compile as make does, so a test finds in Go's cache what make has compiled.
+// Package buildtest builds the programs that tests run, using the scripts in tools/. The scripts compile in
+// the same way as make, so tests and make share Go's build cache.
 package buildtest
 
 import (
@@ -15,17 +15,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Exporter is the package of etcd-monitor, for [Compile] and [Program].
+// Exporter is the import path of etcd-monitor's main package, for use with [Compile] and [Program].
 const Exporter = "github.com/etcd-monitor/etcd-monitor/cmd/etcd-monitor"
 
-// exporterEnv is the environment variable with the path of an exporter that is built already.
-// make sets it, because linking one for each test takes seconds.
+// exporterEnv names the environment variable that holds the path of a prebuilt exporter. make sets it,
+// because linking the exporter again for each test takes seconds.
 const exporterEnv = "ETCDTEST_EXPORTER"
 
-// Compile builds a main package into the file. An error has the compiler's output.
+// Compile builds the main package pkg and writes the binary to file. On failure, the error includes the
+// compiler's output.
 func Compile(ctx context.Context, pkg, file string) error {
 	if built := os.Getenv(exporterEnv); pkg == Exporter && built != "" {
-		// If we wrote the copy ourselves, a child could inherit the open file, and nobody could execute it.
+		// Copy in a subprocess. If this process wrote the file, a child could inherit the open descriptor,
+		// and executing the file would fail with ETXTBSY.
 		if out, err := exec.CommandContext(ctx, "cp", built, file).CombinedOutput(); err != nil {
 			return fmt.Errorf("copy %s: %w\n%s", built, err, out)
 		}
@@ -36,7 +38,7 @@ func Compile(ctx context.Context, pkg, file string) error {
 	return err
 }
 
-// Program builds a main package into a directory of the test, and returns the file.
+// Program builds a main package in a temporary directory and returns the path of the binary.
 func Program(t testing.TB, pkg string) string {
 	t.Helper()
 	suite.Starts(t, pkg)
@@ -70,10 +72,10 @@ func Tool(t testing.TB, name string) string {
 	return path
 }
 
-var tools sync.Map // paths by name: the tests of the rules ask for promtool again and again
+var tools sync.Map // caches tool paths by name; the rule tests request promtool many times
 
-// Script runs a script in tools/ and returns what it printed, without the final line break.
-// An error has the script's standard error.
+// Script runs a script in tools/ and returns its standard output, trimmed of surrounding white space. On
+// failure, the error includes the script's standard error.
 func Script(ctx context.Context, name string, args ...string) (string, error) {
 	module, err := goMod()
 	if err != nil {
@@ -91,7 +93,7 @@ func Script(ctx context.Context, name string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-var running sync.Mutex // held while a script runs: parallel tests would all build the same
+var running sync.Mutex // serialises scripts, so that parallel tests do not repeat a build
 
 var goMod = sync.OnceValues(func() ([]byte, error) {
 	return exec.CommandContext(context.Background(), "go", "env", "GOMOD").Output()

@@ -22,7 +22,7 @@ const (
 	blockSize = 100
 )
 
-// own holds the blocks of this process.
+// own holds the port blocks that this process has claimed.
 var own struct {
 	sync.Mutex
 	guards    []net.Listener // listeners on the first ports of the blocks; never closed
@@ -47,7 +47,7 @@ func Listen() (net.Listener, error) {
 	}
 }
 
-// claim reserves a free block. The caller holds the lock of own.
+// claim reserves a free block of ports. The caller holds the lock.
 func claim() error {
 	var taken error
 	for _, block := range rand.Perm(blocks) {

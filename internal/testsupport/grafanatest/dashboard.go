@@ -18,7 +18,7 @@ type Dashboard struct {
 	Panels                                     []Panel
 }
 
-// Link is a link of a dashboard, a panel or a value.
+// Link is a link on a dashboard, a panel or a value.
 type Link struct {
 	Title, Type, URL      string
 	Tags                  []string
@@ -54,12 +54,12 @@ type Panel struct {
 	FieldConfig              FieldConfig
 	Options                  struct{ TextMode string }
 	Links                    []Link
-	Panels                   []Panel // of a collapsed row
+	Panels                   []Panel // the panels inside a collapsed row
 
 	text json.RawMessage
 }
 
-// UnmarshalJSON also keeps the whole text, for Grafana's library.
+// UnmarshalJSON decodes a panel and keeps its raw JSON, which Grafana's library needs.
 func (p *Panel) UnmarshalJSON(text []byte) error {
 	type fields Panel
 	p.text = slices.Clone(text)
@@ -73,14 +73,13 @@ type Target struct {
 	Instant, Range                    bool
 }
 
-// FieldConfig is how values are displayed: defaults, and overrides for some
-// fields.
+// FieldConfig holds a panel's default display settings and the overrides for specific fields.
 type FieldConfig struct {
 	Defaults  Field
 	Overrides []Override
 }
 
-// Field is how a field's values are displayed.
+// Field holds the display settings for a field's values.
 type Field struct {
 	Unit, NoValue string
 	Color         struct{ Mode string }
@@ -88,7 +87,7 @@ type Field struct {
 	Custom        map[string]any
 }
 
-// Override is how the fields that a matcher selects are displayed.
+// Override holds the display settings for the fields that a matcher selects.
 type Override struct {
 	Matcher    struct{ ID, Options string }
 	Properties []struct {
@@ -106,7 +105,7 @@ func Read(text []byte) (*Dashboard, error) {
 	return d, nil
 }
 
-// Drawn returns the panels without row headings, including those of collapsed rows.
+// Drawn returns all panels except row headings, including the panels inside collapsed rows.
 func (d *Dashboard) Drawn() []Panel {
 	var all []Panel
 	for _, p := range d.Panels {

@@ -1,4 +1,4 @@
-// Package grafanatest finds out what a person sees on a dashboard. It does the part of Grafana's server:
-// it replaces variables with values and sends the queries to Prometheus. Grafana's own library, which
-// tools/display runs, turns the results into text and colour.
+// Package grafanatest computes what a user sees on a dashboard. It acts as Grafana's server, interpolating
+// variables and sending the queries to Prometheus. Grafana's own library, run by tools/display, then turns
+// the results into text and colours.
 package grafanatest

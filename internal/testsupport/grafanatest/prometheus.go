@@ -13,8 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Prometheus is a server with its scrape interval, which Grafana has in the
-// data source's settings.
+// Prometheus is a data source: a server's URL and the scrape interval that Grafana is configured with.
 type Prometheus struct {
 	URL    string
 	Scrape time.Duration
@@ -84,8 +83,8 @@ func (p Prometheus) connect() (v1.API, error) {
 	return v1.NewAPI(client), err
 }
 
-// problem returns why a result cannot be used. Warnings from Prometheus count as
-// errors, because they mean that the result may be wrong.
+// problem returns an error if a query failed or produced warnings. Warnings count as errors, because they
+// mean that the result may be wrong.
 func problem(query string, warnings v1.Warnings, err error) error {
 	if err == nil && len(warnings) > 0 {
 		err = fmt.Errorf("warnings: %q", warnings)

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Page has some panels of a dashboard with the results of their queries. Times are in milliseconds.
+// Page holds a selection of dashboard panels together with their query results. Times are in milliseconds.
 type Page struct {
 	From   int64      `json:"from"`
 	To     int64      `json:"to"`
@@ -25,13 +25,13 @@ type Page struct {
 
 type answered struct {
 	Panel   json.RawMessage `json:"panel"`
-	Results [][]result      `json:"results"` // for each query
+	Results [][]result      `json:"results"` // one entry per query
 }
 
 type result struct {
 	Labels map[string]string `json:"labels"`
 	Times  []int64           `json:"times"`
-	Values []string          `json:"values"` // JSON has no number for NaN
+	Values []string          `json:"values"` // strings, because JSON cannot represent NaN
 }
 
 // Load runs the queries of the panels.
@@ -54,7 +54,7 @@ func (v *View) Load(ctx context.Context, panels ...Panel) (Page, error) {
 	return page, nil
 }
 
-// results sorts the series, because Prometheus promises no order.
+// results converts the series for Grafana's library. It sorts them, because Prometheus does not guarantee an order.
 func results(series []Series) []result {
 	slices.SortFunc(series, func(a, b Series) int { return strings.Compare(a.String(), b.String()) })
 
@@ -69,18 +69,18 @@ func results(series []Series) []result {
 	return all
 }
 
-// Sight is what a panel shows.
+// Sight is the content that a panel displays.
 type Sight struct {
 	Title, Type string
-	Empty       bool // No query has a result.
-	// Rows has the rows of a table, the states of each row of a timeline, or else one cell for each
-	// tile, bar or line. A line is described by its value at the end of the time range.
+	Empty       bool // true if no query returned data
+	// Rows holds the rows of a table or the states in each row of a timeline. For other panels, it holds one
+	// cell for each tile, bar or line. A line is represented by its value at the end of the time range.
 	Rows [][]Cell
 }
 
-// Cell is one text with its colour.
+// Cell is one displayed value with its colour and link.
 type Cell struct {
-	Name, Text string // Name is that of the column or the series.
+	Name, Text string // Name is the column or series name.
 	Color      string // "" for plain text
 	Link       string
 }
@@ -88,7 +88,7 @@ type Cell struct {
 // Cells returns the cells of all rows.
 func (s Sight) Cells() []Cell { return slices.Concat(s.Rows...) }
 
-// See asks Grafana's library what the panels of each page show.
+// See uses Grafana's library to compute what each panel on each page displays.
 func See(t testing.TB, pages ...Page) [][]Sight {
 	t.Helper()
 	var sights [][]Sight
@@ -98,7 +98,8 @@ func See(t testing.TB, pages ...Page) [][]Sight {
 	return sights
 }
 
-// Node runs the program in a directory of tools/ with JSON as its input. It skips the test without node.
+// Node runs the Node.js program in tools/<tool> with input encoded as JSON, and returns its output. It skips
+// the test if node or npm is not installed.
 func Node(t testing.TB, tool string, input any) []byte {
 	t.Helper()
 	suite.Starts(t, "node")

@@ -27,7 +27,7 @@ type View struct {
 
 	chosen Values
 	listed map[string][]string // the values that each variable offers
-	loaded map[Target][]result // what Load need not ask again
+	loaded map[Target][]result // query results cached by Load
 }
 
 // Open opens a dashboard: it finds the possible values of the variables, in
@@ -51,8 +51,8 @@ func (d *Dashboard) Open(ctx context.Context, p Prometheus, chosen Values, from,
 	return v, nil
 }
 
-// Offering returns a view of one hour in which the variables have the given possible values. It has
-// no Prometheus, so it can only interpolate.
+// Offering returns a one-hour view whose variables offer the values in listed. The view has no Prometheus, so
+// it can interpolate queries but not run them.
 func (d *Dashboard) Offering(listed, chosen Values) *View {
 	v := &View{Dashboard: d, To: time.Time{}.Add(time.Hour), Step: time.Minute, chosen: Values{}, listed: listed}
 	for _, variable := range d.Templating.List {
@@ -109,9 +109,9 @@ func (v *View) Offers(name string) []string { return v.listed[name] }
 // reference matches a variable in a query: $name or ${name}.
 var reference = regexp.MustCompile(`\$(?:\{(\w+)\}|(\w+))`)
 
-// Interpolate replaces variables with values, as Grafana does for Prometheus: a
-// single value as it is, several as alternatives in a regular expression, and
-// All with the variable's own setting, or also as alternatives.
+// Interpolate substitutes variables in a query as Grafana does for Prometheus. A single value is inserted
+// directly, and several values become a regular expression alternation. All expands to the variable's
+// AllValue if it has one, and otherwise to an alternation of all its values.
 func (v *View) Interpolate(expr string) (string, error) {
 	var wrong error
 	out := reference.ReplaceAllStringFunc(expr, func(name string) string {
@@ -121,7 +121,7 @@ func (v *View) Interpolate(expr string) (string, error) {
 			return fmt.Sprintf("%ds", int(v.rateInterval().Seconds()))
 		case "__range":
 			return fmt.Sprintf("%ds", int(v.To.Sub(v.From).Seconds()))
-		case "1": // of label_replace
+		case "1": // a capture group in label_replace, not a variable
 			return "$1"
 		}
 		i := slices.IndexFunc(v.Templating.List, func(of Variable) bool { return of.Name == name })
@@ -154,13 +154,13 @@ func (v *View) matching(variable Variable) string {
 	return "(" + strings.Join(quoted, "|") + ")"
 }
 
-// rateInterval returns $__rate_interval: at least four scrape intervals, and
-// one scrape interval more than the step.
+// rateInterval returns $__rate_interval, which is the step plus one scrape interval, but at least four scrape
+// intervals.
 func (v *View) rateInterval() time.Duration {
 	return max(v.Step+v.Prometheus.Scrape, 4*v.Prometheus.Scrape)
 }
 
-// Ask runs a query of a panel, for the latest value or for the whole range.
+// Ask runs one of a panel's queries, as an instant query or a range query.
 func (v *View) Ask(ctx context.Context, t Target) ([]Series, error) {
 	expr, err := v.Interpolate(t.Expr)
 	if err != nil {

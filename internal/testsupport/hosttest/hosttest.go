@@ -1,6 +1,6 @@
-// Package hosttest gives a test a machine of its own, on which it can install, spoil and start a real etcd: its own
-// processes, network, /etc, /root, /run, /var/lib and /var/log. Its tests hold what etcd-monitor says about a host
-// against what etcd does there.
+// Package hosttest gives a test an isolated machine on which it can install, misconfigure and start a real etcd. The
+// machine has its own processes, network, /etc, /root, /run, /var/lib and /var/log. The tests in this package compare
+// what etcd-monitor reports about a host with how etcd actually behaves there.
 //
 // TestSoakSpoilOneThing injects one fault at a time into a working host, for etcd 3.4 to 3.7 and each of three ways to
 // configure it. Every finding must be consistent with the fault. TestSpoilOneThing tries each fault on just one combination.
@@ -27,10 +27,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Address is the one that a machine has besides the loopback. It has no route to any other.
+// Address is a machine's only IP address besides loopback. The machine has no route to any other address.
 const Address = "192.0.2.10"
 
-// boot gets the programs etcd-monitor and etcd. It has no systemd: journalctl prints the file Journal.
+// boot is the script that sets up a machine. Its arguments are the paths of the etcd-monitor and etcd
+// binaries. The machine has no systemd, so a fake journalctl prints the Journal file.
 const boot = `set -eu
 mount -t tmpfs -o mode=755 none /run
 mkdir -m 700 /run/private
@@ -61,16 +62,18 @@ read -r until_the_test_ends`
 // Journal is the file that stands in for the journal of every unit.
 const Journal = "/var/log/journal.txt"
 
-// Machine is a host that ends with its test.
+// Machine is an isolated host built from Linux namespaces. It is destroyed when the test ends.
 type Machine struct {
-	// DefaultThresholds keeps those of speed from being raised. Only a test with suite.Alone may set it.
+	// DefaultThresholds keeps the default latency thresholds, which are otherwise raised. Only a test that
+	// calls suite.Alone may set it.
 	DefaultThresholds bool
 
 	t   testing.TB
-	pid string // of its first process
+	pid string // PID of the machine's init process
 }
 
-// New starts a machine with these programs as etcd-monitor and etcd. Without root, the test is skipped.
+// New starts a machine with the given binaries installed as etcd-monitor and etcd. It skips the test unless
+// it is running as root on Linux.
 func New(t testing.TB, monitor, etcd string) *Machine {
 	t.Helper()
 	suite.Starts(t, "a machine of its own")
@@ -85,20 +88,21 @@ func New(t testing.TB, monitor, etcd string) *Machine {
 	cmd.Stderr = &said
 	out, err := cmd.StdoutPipe()
 	etcdtest.OK(t, err)
-	_, err = cmd.StdinPipe() // It is closed even if the test is killed.
+	_, err = cmd.StdinPipe() // The pipe closes even if the test is killed, which shuts the machine down.
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, cmd.Start())
 	if line, _ := bufio.NewReader(out).ReadString('\n'); line != "ready\n" {
 		t.Skipf("*** NOT TESTED: this machine does not let root make another: %v: %s ***", cmd.Wait(), &said)
 	}
-	t.Cleanup(func() { _ = cmd.Wait() }) // The context of the test has ended it.
+	t.Cleanup(func() { _ = cmd.Wait() }) // The test's context has already killed the process.
 
 	first, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", cmd.Process.Pid))
 	etcdtest.OK(t, err)
 	return &Machine{t: t, pid: strings.TrimSpace(string(first))}
 }
 
-// anySpeed keeps other tests on the same processors, which make members really slow, from changing a verdict.
+// anySpeed holds environment variables that raise the latency thresholds. Without them, CPU load from other
+// tests could slow the members enough to change a verdict.
 var anySpeed = []string{
 	"ETCD_MONITOR_MAX_LATENCY_MS=60000", "ETCD_MONITOR_THRESHOLD_BACKEND_COMMIT_P99_SECONDS=1m",
 	"ETCD_MONITOR_THRESHOLD_WAL_FSYNC_P99_SECONDS_WARNING=30s", "ETCD_MONITOR_THRESHOLD_WAL_FSYNC_P99_SECONDS_CRITICAL=1m",
@@ -130,17 +134,17 @@ func (m *Machine) Run(script string) string {
 	return output
 }
 
-// Path returns where the test finds a file of the machine.
+// Path translates a path inside the machine into a path that the test process can open.
 func (m *Machine) Path(file string) string { return "/proc/" + m.pid + "/root" + file }
 
-// Write creates or replaces a file that everybody can read, with its directories.
+// Write creates or replaces a world-readable file on the machine, creating parent directories as needed.
 func (m *Machine) Write(file, text string) {
 	m.t.Helper()
 	etcdtest.OK(m.t, os.MkdirAll(filepath.Dir(m.Path(file)), 0o755))
 	etcdtest.OK(m.t, os.WriteFile(m.Path(file), []byte(text), 0o644))
 }
 
-// Read returns a file.
+// Read returns the contents of a file on the machine.
 func (m *Machine) Read(file string) string {
 	m.t.Helper()
 	text, err := os.ReadFile(m.Path(file))

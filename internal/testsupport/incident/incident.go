@@ -1,5 +1,5 @@
-// Package incident makes a real cluster slow, in each of the ways that etcd-monitor can name, and with
-// loads that it cannot.
+// Package incident slows down a real cluster, both with each cause that etcd-monitor can diagnose
+// and with loads that match no known cause.
 //
 //	c := incident.NewCluster(t, "") // or etcdtest.Binary(t, "3.5")
 //	stop := incident.Stage(t, c, cause.Disk, 1)
@@ -26,18 +26,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Kinds are the causes that Stage knows.
+// Kinds lists the causes that Stage can inject.
 var Kinds = []cause.Kind{cause.Disk, cause.CPU, cause.Network, cause.LargeReads, cause.Writes, cause.Maintenance}
 
 // The prefixes of the keys that the clients use.
 const (
-	Victims = "/app/leases/"  // small reads and writes, all the time
-	Large   = "/app/reports/" // read as a whole, for cause.LargeReads
+	Victims = "/app/leases/"  // continuous small reads and writes
+	Large   = "/app/reports/" // read in a single range request, for cause.LargeReads
 	Flooded = "/app/status/"  // for cause.Writes
 )
 
-// NewCluster starts three members that run that binary, or the linked etcd if it is "". A client of
-// each member makes about twenty small reads and writes a second, as real clusters always have some.
+// NewCluster starts three members with the given binary, or with the linked etcd if binary is "". Each member
+// receives about twenty small reads and writes per second, because real clusters always have background
+// traffic.
 func NewCluster(t testing.TB, binary string) *etcdtest.Cluster {
 	t.Helper()
 	return start(t, etcdtest.Options{Binary: binary, Proxied: true})
@@ -62,8 +63,8 @@ func start(t testing.TB, o etcdtest.Options) *etcdtest.Cluster {
 	return c
 }
 
-// Prepare writes the data that a cause needs. It comes before any cause is staged, and before
-// anything is measured, because it is a flood of writes itself.
+// Prepare writes the data that a cause needs. Call it before injecting any cause or measuring anything,
+// because it is itself a flood of writes.
 func Prepare(t testing.TB, c *etcdtest.Cluster, kind cause.Kind) {
 	t.Helper()
 	if kind != cause.LargeReads && kind != cause.Maintenance {
@@ -84,8 +85,8 @@ func Prepare(t testing.TB, c *etcdtest.Cluster, kind cause.Kind) {
 	}
 }
 
-// Stage lets a cause act on a member, until stop is called or the test ends. A slow network and a
-// flood of writes concern all members.
+// Stage injects a cause of slowness into a member until stop is called or the test ends. A slow network and a
+// flood of writes affect all members.
 func Stage(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop func()) {
 	t.Helper()
 	m := c.Member(member)
@@ -95,7 +96,7 @@ func Stage(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop
 	case cause.Disk:
 		return slowDisk(t, m, 150*time.Millisecond)
 
-	case cause.CPU: // This is what the kernel does to a container at its limit.
+	case cause.CPU: // Imitate how the kernel throttles a container at its CPU limit.
 		return repeat(t, 1, 15*time.Millisecond, func(ctx context.Context, _ int) error {
 			err := m.Freeze()
 			background.Sleep(ctx, 150*time.Millisecond)
@@ -129,7 +130,7 @@ func Stage(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop
 	return nil
 }
 
-// slowDisk delays every sync of a member. Another release than the linked one needs strace for that.
+// slowDisk delays each of a member's disk syncs. For an external etcd binary, this requires strace.
 func slowDisk(t testing.TB, m *etcdtest.Member, delay time.Duration) (stop func()) {
 	t.Helper()
 	err := m.SlowDisk(delay)
@@ -147,13 +148,14 @@ func slowDisk(t testing.TB, m *etcdtest.Member, delay time.Duration) (stop func(
 
 	stop = sync.OnceFunc(func() {
 		etcdtest.OK(t, tracer.Process.Signal(syscall.SIGTERM))
-		_ = tracer.Wait() // It reports the signal.
+		_ = tracer.Wait() // The error only reports the signal.
 	})
 	t.Cleanup(stop)
 	return stop
 }
 
-// repeat lets each worker make a call again and again, with a pause. Calls fail during an incident.
+// repeat starts workers that each run call in a loop, pausing between calls. Errors are ignored, because
+// calls are expected to fail during an incident.
 func repeat(t testing.TB, workers int, pause time.Duration, call func(ctx context.Context, worker int) error) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup

@@ -12,15 +12,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Password is that of root in a cluster under a Load, which needs it for logins.
+// Password is the root password of clusters created by Load.Start. The login load needs it.
 const Password = "secret"
 
-// Load is work of clients that no cause describes, or that only resembles one.
+// Load is a client workload that matches no known cause of slowness, or only resembles one.
 type Load struct {
 	Name string
-	// Method is what the clients call most; "" if that does not show the load.
+	// Method is the gRPC method that the clients call most often, or "" if the call counts do not reveal the load.
 	Method string
-	// Writes: the clients write much, so that a flood of writes is a true cause.
+	// Writes is true if the load is write-heavy, so that a write flood is a correct diagnosis.
 	Writes bool
 
 	workers int
@@ -28,12 +28,12 @@ type Load struct {
 	call    func(ctx context.Context, client *clientv3.Client, worker int) error
 }
 
-// Allows reports whether a cause can be true under the load. Any load can use up the CPU time.
+// Allows reports whether kind is an acceptable diagnosis for this load. Any load can exhaust the CPU.
 func (l Load) Allows(kind cause.Kind) bool {
 	return kind == cause.Unknown || kind == cause.CPU || (kind == cause.Writes && l.Writes)
 }
 
-// Loads keep one member busy. None of them reads more than one key.
+// Loads lists workloads that each keep one member busy. None of them reads more than one key.
 var Loads = []Load{
 	{Name: "logins", Method: "Auth/Authenticate", workers: 24, call: func(ctx context.Context, client *clientv3.Client, _ int) error {
 		_, err := client.Authenticate(ctx, "root", Password)
@@ -62,7 +62,8 @@ var Loads = []Load{
 	}},
 }
 
-// Start returns a cluster of so many members, whose first one is about to get the load. begin starts it.
+// Start starts a cluster with the given number of members and prepares the load. Calling begin applies the
+// load to the first member.
 func (l Load) Start(t testing.TB, binary string, members int) (c *etcdtest.Cluster, begin func() (stop func())) {
 	t.Helper()
 	c = start(t, etcdtest.Options{Binary: binary, Members: members, Auth: etcdtest.Auth{RootPassword: Password}, ExtraFlags: []string{"--bcrypt-cost=10"}})
@@ -85,7 +86,7 @@ func openWatches(t testing.TB, client *clientv3.Client) {
 	for range 2000 {
 		responses := client.Watch(t.Context(), watched)
 		go func() {
-			for range responses { // The events only have to be received.
+			for range responses { // Drain and discard the events.
 			}
 		}()
 	}
@@ -98,7 +99,7 @@ func writeHistory(t testing.TB, client *clientv3.Client) {
 	}
 }
 
-// replayHistory watches from the first revision, until it has got all that writeHistory wrote.
+// replayHistory watches from the first revision until it has received every event that writeHistory produced.
 func replayHistory(ctx context.Context, client *clientv3.Client, _ int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

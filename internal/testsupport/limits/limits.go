@@ -23,7 +23,7 @@ type Limit struct {
 	Source string
 }
 
-// The limits. Kubernetes objects keep some room to spare, for what a site adds.
+// The known limits. Those for Kubernetes objects leave headroom for users' own additions.
 var (
 	Label = Limit{190, Bytes, "below 200, which is Datadog's tag length and a common label_value_length_limit in Prometheus"}
 

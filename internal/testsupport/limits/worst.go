@@ -12,7 +12,7 @@ const (
 	NameLength = 63
 )
 
-// ClusterLabel names the etcd cluster at a site that keeps its own cluster label.
+// ClusterLabel is the label that identifies the etcd cluster when users already use "cluster" for something else.
 const ClusterLabel = "etcd_cluster"
 
 // KeptLabels returns the value of prometheus.keep_labels in the worst case.

@@ -1,7 +1,7 @@
-// Package oracle tells tests whether a cluster works, as an application would find out: it writes
-// through every member, reads through all of them, and remembers what was acknowledged.
+// Package oracle checks whether a cluster works from an application's point of view. It writes and
+// reads through every member, and remembers which writes were acknowledged.
 //
-// It imports nothing of etcd-monitor, so that it cannot share a mistake with what it judges.
+// It imports no other etcd-monitor package, so it cannot share a bug with the code under test.
 package oracle
 
 import (
@@ -20,34 +20,34 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Value begins each value that the oracle writes.
+// Value is the prefix of every value that the oracle writes.
 const Value = "acknowledged"
 
 const (
 	prefix = "/oracle/"
 	pause  = 500 * time.Millisecond // between two checks
-	// timeout limits a request. It is longer than an election, and than a hiccup of a busy machine.
+	// timeout is the request timeout. It is long enough to outlast an election or a brief stall on a busy machine.
 	timeout = 6 * time.Second
 )
 
-// ErrWrongData means that a member has answered, but without something that was acknowledged.
+// ErrWrongData means that a member's response lacked an acknowledged write.
 var ErrWrongData = errors.New("wrong data")
 
-// Oracle checks a cluster again and again, until the test ends.
+// Oracle checks a cluster repeatedly until the test ends.
 type Oracle struct {
 	t       testing.TB
 	members []*clientv3.Client
-	checks  int // that have begun
+	checks  int // number of checks started
 
 	mu           sync.Mutex
-	ended        *sync.Cond       // a check has ended, or the test
+	ended        *sync.Cond       // signalled when a check finishes or the test ends
 	acknowledged map[string]write // by key; no key is written twice
 	last         result
 	passed       time.Time // when the last successful check ended
-	wrongData    error     // the first one
+	wrongData    error     // first error that wrapped ErrWrongData
 }
 
-// write is what the cluster has promised about a key.
+// write is the acknowledged value and revision of a key.
 type write struct {
 	value    string
 	revision int64
@@ -72,7 +72,7 @@ func Start(t testing.TB, endpoints []string) *Oracle {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = c.Close() }) // it only reports that its context has ended
+		t.Cleanup(func() { _ = c.Close() }) // the only error is that the client's context was cancelled
 		o.members = append(o.members, c)
 	}
 
@@ -82,8 +82,8 @@ func Start(t testing.TB, endpoints []string) *Oracle {
 	return o
 }
 
-// FailedSince returns the error of the last check if none has succeeded since that time, and
-// nil otherwise. Before it returns an error, it waits for a check that begins after the call.
+// FailedSince returns nil if a check has succeeded since from, and otherwise the error of the latest check.
+// Before returning an error, it waits for the result of a fresh check.
 func (o *Oracle) FailedSince(from time.Time) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -107,14 +107,15 @@ func (o *Oracle) Check() error {
 	return o.last.err
 }
 
-// WrongData returns the first error with ErrWrongData that a check has had, or nil.
+// WrongData returns the first check error that wrapped ErrWrongData, or nil if there was none.
 func (o *Oracle) WrongData() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.wrongData
 }
 
-// Forget accepts that what was acknowledged so far is lost, as a user does who restores a backup.
+// Forget discards the record of acknowledged writes. Call it when data loss is expected, such as after
+// restoring a backup.
 func (o *Oracle) Forget() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -142,13 +143,13 @@ func (o *Oracle) run(ctx context.Context) {
 		}
 		select {
 		case <-time.After(pause):
-		case <-ctx.Done(): // one more check fails at once, and wakes those who wait
+		case <-ctx.Done(): // the next check fails immediately and wakes any waiters
 		}
 	}
 }
 
-// check writes a new key through every member. Then each member that has answered must return all
-// keys that were ever acknowledged. One whose write has failed may or may not exist.
+// check writes a new key through every member. Each member that responded must then return every key that was
+// ever acknowledged. A key whose write failed may or may not exist.
 func (o *Oracle) check(ctx context.Context) error {
 	o.checks++
 	writes := o.each(ctx, func(ctx context.Context, i int) error {
@@ -170,7 +171,7 @@ func (o *Oracle) check(ctx context.Context) error {
 	o.mu.Unlock()
 	reads := o.each(ctx, func(ctx context.Context, i int) error {
 		if errors.Is(writes[i], context.DeadlineExceeded) {
-			return nil // the check has failed already, and would wait as long again
+			return nil // the check has already failed; avoid a second timeout
 		}
 		return readBack(ctx, o.members[i], expected)
 	})

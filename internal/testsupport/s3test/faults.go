@@ -11,9 +11,9 @@ import (
 // A fault is a way in which a store fails a request.
 type fault struct {
 	name string
-	// reason matches what a run must say if the fault makes it fail.
+	// reason is a regular expression that the error must match if the fault makes a run fail.
 	reason string
-	// passing: a run must succeed if the fault happens only once.
+	// passing is true if a run must still succeed when the fault occurs only once.
 	passing bool
 	answer  func(w http.ResponseWriter, r *http.Request, store http.Handler)
 }
@@ -66,7 +66,7 @@ func record(r *http.Request, store http.Handler) *httptest.ResponseRecorder {
 	return answer
 }
 
-// answerHalf carries out a request and sends half of the body, or nothing if there is none.
+// answerHalf executes a request but sends only half of the response body. If the body is empty, it sends no response.
 func answerHalf(w http.ResponseWriter, r *http.Request, store http.Handler) {
 	if answer := record(r, store); answer.Body.Len() > 0 {
 		send(w, answer, answer.Body.Len(), answer.Body.Bytes()[:answer.Body.Len()/2])

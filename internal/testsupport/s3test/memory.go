@@ -18,15 +18,16 @@ import (
 // pageSize is small, so that a few objects need several pages.
 const pageSize = 4
 
-// Memory is a store with one bucket of any name. Unlike a [Server] it checks no signatures, but
-// it takes every key literally as Amazon S3 does, and a test can put a handler in front of it.
+// Memory is an in-memory object store with a single bucket, which accepts any bucket name. Unlike a [Server],
+// it does not check signatures. It treats keys literally, as Amazon S3 does, and tests can wrap it in their
+// own handler.
 type Memory struct {
-	Versioned bool // it answers as if removed objects were only hidden
+	Versioned bool // respond to deletions with a delete marker, like a versioned bucket
 
 	mu      sync.Mutex
 	objects map[string]object
-	uploads map[string]map[int][]byte // the parts by the ID of the upload
-	begun   int                       // uploads
+	uploads map[string]map[int][]byte // parts of multipart uploads, by upload ID
+	begun   int                       // number of multipart uploads started
 }
 
 type object struct {
@@ -62,20 +63,20 @@ func (m *Memory) Objects() map[string][]byte {
 	return all
 }
 
-// Unfinished returns how many uploads were neither completed nor aborted, and have parts.
+// Unfinished returns the number of multipart uploads that have parts but were neither completed nor aborted.
 func (m *Memory) Unfinished() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(slices.DeleteFunc(slices.Collect(maps.Values(m.uploads)), func(parts map[int][]byte) bool { return len(parts) == 0 }))
 }
 
-// Key returns the key that a request is about, or "" if it is about the bucket.
+// Key returns the object key of a request, or "" for a bucket-level request.
 func Key(r *http.Request) string {
 	_, key, _ := strings.Cut(r.URL.Path[1:], "/")
 	return key
 }
 
-// Fail answers with an error of S3.
+// Fail writes an S3 error response.
 func Fail(w http.ResponseWriter, status int, code, message string) {
 	w.WriteHeader(status)
 	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>%s</Message></Error>", code, message)
@@ -106,7 +107,7 @@ func (m *Memory) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// payload returns the content of a request, which without TLS is signed in chunks.
+// payload returns the request body, decoding the signed chunks that clients send when they do not use TLS.
 func payload(r *http.Request) ([]byte, error) {
 	rest, err := io.ReadAll(r.Body)
 	if err != nil || r.Header.Get("X-Amz-Decoded-Content-Length") == "" {
@@ -140,7 +141,7 @@ func (m *Memory) get(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Modified is the time of all objects in a [Memory].
+// Modified is the modification time of every object in a [Memory].
 var Modified = time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 
 func (m *Memory) remove(w http.ResponseWriter, key string) {
@@ -172,8 +173,8 @@ func (m *Memory) list(w http.ResponseWriter, query url.Values) {
 	fmt.Fprint(w, "</ListBucketResult>")
 }
 
-// upload answers a request of an upload in parts, unless it completes it. Then it returns the
-// object.
+// upload handles a multipart upload request. If the request completes the upload, upload returns the
+// assembled object and leaves the response to the caller.
 func (m *Memory) upload(w http.ResponseWriter, r *http.Request, body []byte) (whole []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -26,7 +26,7 @@ const (
 // Server is a server on a loopback address that runs until the test ends.
 type Server struct {
 	URL string
-	Dir string // with a directory for each bucket, and in it a file for each object
+	Dir string // data directory, with one subdirectory per bucket and one file per object
 
 	t      testing.TB
 	binary string
@@ -35,7 +35,7 @@ type Server struct {
 	cmd    *exec.Cmd
 }
 
-// Start starts a server that has the buckets, and sets the AWS_ variables for it.
+// Start starts a server with the given buckets and points the AWS_ environment variables at it.
 func Start(t testing.TB, buckets ...string) *Server {
 	t.Helper()
 	suite.Starts(t, "an object store")
@@ -43,7 +43,7 @@ func Start(t testing.TB, buckets ...string) *Server {
 	address := freeport.For(t)
 	dir, meta := t.TempDir(), t.TempDir()
 	s := &Server{URL: "http://" + address, Dir: dir, t: t, binary: buildtest.Tool(t, "versitygw"), args: []string{
-		"--access=" + AccessKey, "--secret=" + SecretKey, "--port=" + address, "--quiet", "--iam-dir=" + t.TempDir(), // or it does not know the code for an unknown access key
+		"--access=" + AccessKey, "--secret=" + SecretKey, "--port=" + address, "--quiet", "--iam-dir=" + t.TempDir(), // needed for the right error code on an unknown access key
 		"posix", "--sidecar=" + meta, dir, // not every file system has extended attributes
 	}}
 	for _, b := range buckets {
@@ -60,8 +60,8 @@ func Start(t testing.TB, buckets ...string) *Server {
 	return s
 }
 
-// Environment sets the AWS_ variables for the store at that URL, with the access keys of a
-// [Server] if there is one, and clears those of the user.
+// Environment clears the user's AWS_ environment variables. Unless url is empty, it then points them at that
+// URL, with the access keys of a [Server].
 func Environment(t testing.TB, url string) {
 	t.Helper()
 	for _, kv := range os.Environ() {
@@ -69,7 +69,7 @@ func Environment(t testing.TB, url string) {
 			t.Setenv(name, "")
 		}
 	}
-	t.Setenv("AWS_CONFIG_FILE", os.DevNull) // the profiles of whoever runs the tests must not count
+	t.Setenv("AWS_CONFIG_FILE", os.DevNull) // ignore the user's own AWS profiles
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
 	if url == "" {
 		return
@@ -99,8 +99,8 @@ func (s *Server) Kill() {
 	s.cmd = nil
 }
 
-// answers reports whether the server answers requests. It rejects this one, which has no
-// signature.
+// answers reports whether the server is responding. The probe is unsigned and gets rejected, which counts as
+// a response.
 func (s *Server) answers() bool {
 	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.URL, nil)
 	etcdtest.OK(s.t, err)

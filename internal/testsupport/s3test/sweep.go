@@ -12,20 +12,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// runLimit ends a run that hangs. It leaves time for every attempt at a request to stall.
+// runLimit is the timeout for a run that hangs. It is long enough for every retry of a request to stall.
 const runLimit = 10 * time.Minute
 
-// A Sweep records the requests of a good run, and then fails each of them in every way, once and
-// from then on. Each run must end, and either succeed or give the true reason. It must survive a
-// fault that passes.
+// A Sweep records the requests of a successful run, and then injects every fault into each request, both once
+// and permanently. Each run must terminate, and must either succeed or report the correct reason. A single
+// transient fault must not fail the run.
 type Sweep struct {
-	Objects map[string][]byte // in the store before each run
-	// Parallel is the number of runs at a time. Most of them wait for a stalled request.
+	Objects map[string][]byte // initial contents of the store for each run
+	// Parallel is the number of concurrent runs. Most runs spend their time waiting for a stalled request.
 	Parallel int
-	// Simulated puts each run on simulated time, one after another. Run must then dial nothing but the store.
+	// Simulated executes the runs sequentially in simulated time. Run must then connect only to the store.
 	Simulated bool
-	// Run works with the store at that URL, and returns the error that a user would see. It
-	// reports to t what must hold whether it has failed or not.
+	// Run performs the operation under test against the store at url, and returns the error that a user would
+	// see. It uses t to check invariants that must hold whether or not the operation failed.
 	Run func(ctx context.Context, t *testing.T, url string, store *Memory) error
 }
 
@@ -95,17 +95,17 @@ func (s Sweep) runAgainst(t *testing.T, b *saboteur) error {
 	return err
 }
 
-// request identifies a request in every run, even if others are sent at the same time.
+// request identifies the same request across runs, even if other requests are sent concurrently.
 type request struct {
 	kind   string
-	number int // among those of its kind
+	number int // position among requests of the same kind, from 1
 }
 
-// varying matches what differs from run to run: the time in the name of a new backup, and the
-// ID of an upload.
+// varying matches the parts of a request that differ between runs: a new backup's timestamp, upload IDs and
+// continuation tokens.
 var varying = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z|uploadId=\d+|continuation-token=\w+`)
 
-// saboteur stands in front of a store, and fails one request.
+// saboteur is a handler that wraps a store and injects a fault into one request.
 type saboteur struct {
 	store   *Memory
 	ended   context.Context
@@ -131,7 +131,7 @@ func (b *saboteur) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.fault.answer(w, r.WithContext(ctx), b.store)
 }
 
-// fails notes a request, and reports whether it is to fail.
+// fails records a request and reports whether it should fail.
 func (b *saboteur) fails(kind string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -15,26 +15,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// defaultSamples is what probe.samples: 0 stands for in a fleet as small as these.
+// defaultSamples is the effective value of probe.samples: 0 for the small fleets in these set-ups.
 const defaultSamples = 10
 
 // Settings are the configuration and the flags of an exporter.
 type Settings struct {
-	// Source is "chart", "defaults", "package", or the flags of a piece of advice.
+	// Source is where the settings come from: "chart", "defaults", "package", or a list of flags that the
+	// manual recommends.
 	Source string
 	// ProbeRate is the number of background reads of one kind per second, member and exporter; 0 if
 	// probes are off.
 	ProbeRate float64
-	// WriteProbe is set if there are as many writes, spread over the members.
+	// WriteProbe is true if write probes also run at ProbeRate, spread over the members.
 	WriteProbe bool
-	// LocalEndpoint is set if an exporter is given one member, and discovers the others.
+	// LocalEndpoint is true if the exporter is configured with one endpoint and discovers the other members.
 	LocalEndpoint bool
 
-	monitoring map[string]any    // the section of the configuration file
+	monitoring map[string]any    // monitoring section of the configuration file
 	flags      map[string]string // by name, without dashes
 }
 
-// Collectors says for each collector whether it is on.
+// Collectors returns whether each collector is enabled, by name.
 func (s Settings) Collectors() map[string]bool {
 	on := map[string]bool{}
 	for _, c := range collector.Infos() {
@@ -64,7 +65,8 @@ func (s Settings) Load(t testing.TB, endpoints []string) *config.File {
 	return file
 }
 
-// allSettings returns what we ship or recommend. Of settings that monitor alike, it keeps the first.
+// allSettings returns the bundled and recommended settings. If several sources result in the same monitoring
+// behaviour, it keeps only the first.
 func allSettings(t testing.TB) []Settings {
 	t.Helper()
 	var distinct []Settings

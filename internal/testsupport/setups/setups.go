@@ -1,5 +1,5 @@
-// Package setups has the table of set-ups in which the exporter and the rules must do their main job.
-// The settings are read from the files that ship or recommend them, so a change there is tested too.
+// Package setups lists the deployments in which the exporter and the rules must do their main job. The
+// settings are read from the bundled files and the manual, so changes to those files are tested too.
 package setups
 
 import (
@@ -22,11 +22,11 @@ type Setup struct {
 	Settings
 }
 
-// All returns set-ups in which any two of these meet in every possible way: the settings, the number of
-// voters, one exporter or one per node, and the scrape interval.
+// All returns set-ups that cover every pairwise combination of four dimensions: the settings, the
+// number of voters, the number of exporters (one, or one per node) and the scrape interval.
 //
-// Settings and voters have the most values, so no table can be shorter than their product. The other two
-// rotate through it.
+// Settings and voters have the most values, so their cross product is the shortest possible table.
+// The other two dimensions cycle through their values along it.
 func All(t testing.TB) []Setup {
 	t.Helper()
 	var all []Setup

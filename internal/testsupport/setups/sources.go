@@ -16,15 +16,16 @@ import (
 
 const tuningPage = "docs/tuning.md"
 
-// readSources reads the settings from the repository. The chart's come first, so that they meet a single
-// voter and the shortest scrape interval: its probes are the sparsest there.
+// readSources reads the settings from the repository. The chart's settings come first, so that All combines
+// them with a single voter and the shortest scrape interval. That combination has the fewest probes per
+// scrape.
 func readSources(t testing.TB) []Settings {
 	t.Helper()
 	root := repositoryRoot(t)
 	all := fromManifest(t, "chart", read(t, root, "deploy/kubernetes/kubeadm.yaml"))
 	all = append(all, Settings{Source: "defaults"}, fromFile(t, "package", read(t, root, "deploy/package/etcd-monitor.yml")))
 
-	// These are the chart with each of its presets, which internal/deploytest keeps up to date.
+	// These manifests are the chart rendered with each preset. internal/deploytest keeps them up to date.
 	manifests, err := os.ReadDir(filepath.Join(root, "deploy/kubernetes"))
 	must(t, err)
 	for _, m := range manifests {
@@ -90,8 +91,8 @@ func fromAdvice(text string) (found []Settings) {
 	return found
 }
 
-// monitoringFlag parses a word that sets how clusters are monitored. A flag that lacks its value is only
-// being mentioned.
+// monitoringFlag parses word as a flag that controls how clusters are monitored. It ignores a flag that needs
+// a value but has none, because the text is then only mentioning the flag.
 func monitoringFlag(word string) (name, value string, ok bool) {
 	name, value, hasValue := strings.Cut(strings.TrimPrefix(word, "--"), "=")
 	name, negated := strings.CutPrefix(name, "no-")

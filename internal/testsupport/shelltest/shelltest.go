@@ -1,4 +1,4 @@
-// Package shelltest checks the blocks of printed steps.
+// Package shelltest lints the shell blocks in the steps that etcd-monitor prints.
 package shelltest
 
 import (
@@ -14,7 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Check fails the test unless the steps have blocks, all of which pass shellcheck and have no blank line.
+// Check fails the test unless the steps contain at least one shell block, and every block passes shellcheck
+// and has no blank lines.
 func Check(t *testing.T, steps []display.Step) {
 	t.Helper()
 	if _, err := exec.LookPath("shellcheck"); err != nil {
@@ -38,7 +39,7 @@ func Check(t *testing.T, steps []display.Step) {
 			t.Errorf("a block has a blank line:\n%s", block)
 		}
 
-		// shellcheck does not look into a here-document.
+		// Strip the first and last lines, because shellcheck does not check inside a here-document.
 		file := filepath.Join(dir, fmt.Sprint(len(args)))
 		if err := os.WriteFile(file, []byte(strings.Join(lines[1:len(lines)-1], "\n")), 0o600); err != nil {
 			t.Fatal(err)

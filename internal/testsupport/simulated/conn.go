@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// window is how many unread bytes make a writer wait. net.Pipe has no buffer, and would block
-// HTTP/2 and TLS, in which both sides write at once.
+// window is the number of unread bytes at which a writer blocks. An unbuffered connection such as net.Pipe
+// would deadlock HTTP/2 and TLS, in which both sides write at once.
 const window = 1 << 20
 
 // conn is one end of a connection.
@@ -19,7 +19,7 @@ type conn struct {
 	addr net.Addr
 	peer *conn
 
-	// changed belongs to both ends, and its lock guards their fields below.
+	// changed is shared by both ends. Its lock guards the fields below on both ends.
 	changed *sync.Cond
 
 	incoming                    []segment
@@ -28,11 +28,11 @@ type conn struct {
 	closed, resets              bool
 }
 
-// segment is what one Write or Close has sent.
+// segment is the data or end-of-stream marker sent by one Write or Close.
 type segment struct {
 	arrives time.Time
 	data    []byte
-	end     error // what the reader gets from here on
+	end     error // if set, returned by this and every later Read
 }
 
 func newConns(from, to net.Addr) (client, server *conn) {
@@ -81,7 +81,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	c.changed.L.Lock()
 	defer c.changed.L.Unlock()
 	for {
-		// As with TCP, a writer does not know that the other end has closed until that news arrives.
+		// As with TCP, writes keep succeeding until the peer's close has had time to propagate.
 		var broken time.Time
 		if c.peer.closed {
 			broken = c.incoming[len(c.incoming)-1].arrives.Add(RoundTrip / 2)
@@ -137,7 +137,7 @@ func (c *conn) SetDeadline(t time.Time) error {
 func (c *conn) LocalAddr() net.Addr  { return c.addr }
 func (c *conn) RemoteAddr() net.Addr { return c.peer.addr }
 
-// change calls f unless the connection is closed, and wakes all that wait.
+// change calls f and wakes all waiters, unless the connection is closed.
 func (c *conn) change(f func()) error {
 	c.changed.L.Lock()
 	defer c.changed.L.Unlock()
@@ -150,7 +150,7 @@ func (c *conn) change(f func()) error {
 	return nil
 }
 
-// wait returns after a change, or at the first of the times that are not zero. The caller holds the lock.
+// wait blocks until the connection changes or the earliest non-zero time is reached. The caller holds the lock.
 func (c *conn) wait(times ...time.Time) {
 	for _, t := range times {
 		if !t.IsZero() {
@@ -160,5 +160,5 @@ func (c *conn) wait(times ...time.Time) {
 	c.changed.Wait()
 }
 
-// reached is false for the zero time, which means never.
+// reached reports whether t has passed. The zero time means never.
 func reached(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }

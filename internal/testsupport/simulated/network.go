@@ -16,12 +16,12 @@ const (
 	backlog = 4096
 )
 
-// network connects listeners and clients in memory. Its errors have the types of real ones,
-// because the product derives its reasons from them.
+// network connects listeners and clients in memory. It returns the same error types as real TCP, because
+// etcd-monitor classifies failures by error type.
 type network struct {
 	mu        sync.Mutex // guards the fields below
 	listeners map[string]*listener
-	ports     uint16 // that were given out
+	ports     uint16 // number of ports allocated so far
 }
 
 func (n *network) listen(address string) (net.Listener, error) {
@@ -72,7 +72,7 @@ func (n *network) Dial(ctx context.Context, d *net.Dialer, network, address stri
 	}
 }
 
-// resolve knows no name but localhost, unless the test brings its own resolver.
+// resolve parses an address. The only host name it resolves is localhost, unless the test supplies a resolver.
 func resolve(ctx context.Context, resolver *net.Resolver, address string) (*net.TCPAddr, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

@@ -22,28 +22,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// RoundTrip is how long it takes to connect, or to get an answer from a server that needs no time.
-// It is not zero, because a cause would then have the same time as its effect.
+// RoundTrip is the simulated network round-trip time, which is also how long it takes to connect. It is
+// non-zero so that an effect never has the same timestamp as its cause.
 const RoundTrip = time.Millisecond
 
-// networks has the network of each test that is inside Run.
+// networks maps each test that is inside Run to its network.
 var networks sync.Map
 
-// Run runs f on simulated time, which begins on 1 January 2000. All goroutines that f starts must
-// have ended after its clean-up, and it can call neither t.Run nor t.Parallel.
+// Run runs f in simulated time, which begins on 1 January 2000. All goroutines that f starts must have exited
+// by the end of its cleanup. f must not call t.Run or t.Parallel.
 func Run(t *testing.T, f func(t *testing.T)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		networks.Store(t, &network{listeners: map[string]*listener{}})
 		t.Cleanup(func() {
-			time.Sleep(RoundTrip) // The clock stops with the test, and the last connections are still closing.
+			time.Sleep(RoundTrip) // Let the last connections close before the clock stops.
 			networks.Delete(t)
 		})
 		f(t)
 	})
 }
 
-// Network returns the network of the test. Outside [Run] it is nil, which means the real one.
+// Network returns the test's in-memory network. Outside [Run] it returns nil, which means the real network.
 func Network(t testing.TB) config.Network {
 	if n, ok := networks.Load(t); ok {
 		return n.(*network)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// WebServer serves HTTP on the network of the test until that ends, and returns the URL.
+// WebServer serves h on the test's network until the test ends, and returns the server's URL.
 func WebServer(t testing.TB, h http.Handler) string {
 	t.Helper()
 	listener, err := Listen(t, "127.0.0.1:0")
@@ -21,8 +21,8 @@ func WebServer(t testing.TB, h http.Handler) string {
 	return server.URL
 }
 
-// ReplaceDefaultTransport leads http.DefaultTransport to the network of the test, for clients that
-// are made from it. That changes the whole process, so the test must not be parallel.
+// ReplaceDefaultTransport routes http.DefaultTransport through the test's network, for clients that are based
+// on it. This affects the whole process, so the test must not run in parallel.
 func ReplaceDefaultTransport(t testing.TB) {
 	before := http.DefaultTransport
 	t.Cleanup(func() { http.DefaultTransport = before })

@@ -10,13 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// Inconsistencies returns where a report contradicts itself, or the findings that explain has for the same log.
-// It reads fields, so it holds whatever was staged, and however the sentences are worded.
+// Inconsistencies lists the ways in which a report contradicts itself, or contradicts the findings of the
+// explain command for the same log. It inspects only structured fields, so it does not depend on the injected
+// fault or on the report's wording.
 func Inconsistencies(r diagnose.Report, explained ...check.Finding) []string {
 	return slices.Concat(hiddenByHealthy(r), unknownButMeasured(r), withheld(r, explained))
 }
 
-// hiddenByHealthy returns what a reader misses who stops at a first line that has no caution below it.
+// hiddenByHealthy lists the problems that a reader would miss because the report's first line says "healthy"
+// with no caution below it.
 func hiddenByHealthy(r diagnose.Report) (wrong []string) {
 	if r.Health != cluster.Healthy || r.Caution != "" {
 		return nil
@@ -38,8 +40,8 @@ func hiddenByHealthy(r diagnose.Report) (wrong []string) {
 	return wrong
 }
 
-// unknownButMeasured returns the members that have a latency, and are called unknown without a failure or an
-// answer of another cluster to show for it.
+// unknownButMeasured lists the members that are reported as unknown despite having a measured latency. It
+// accepts that combination if the report shows a failure, a proxy or a response from another cluster.
 func unknownButMeasured(r diagnose.Report) (wrong []string) {
 	showsWhoAnswered := slices.ContainsFunc(r.Findings, func(f check.Finding) bool {
 		return f.ID == check.ClusterIDMismatch && f.Source == check.ClientAPI && len(f.Figures) > 0
@@ -59,8 +61,8 @@ func unknownButMeasured(r diagnose.Report) (wrong []string) {
 	return wrong
 }
 
-// withheld returns the first warning of explain if a member has stopped without a cause, and the report
-// neither has that finding nor quotes its line.
+// withheld detects a report that gives no cause for a stopped member although the explain command found one.
+// It returns explain's first warning, unless the report includes that finding or quotes its log line.
 func withheld(r diagnose.Report, explained []check.Finding) []string {
 	withoutCause := slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.ID == check.MemberStopped && f.ExplainedBy == "" })
 	i := slices.IndexFunc(explained, warns)

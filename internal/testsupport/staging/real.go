@@ -8,9 +8,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Contradictions returns what a report on a real cluster claims against the state of its processes and links, and
-// against the further faults that the test has staged. The membership is taken from the report, because tests
-// also change it with the commands that they try.
+// Contradictions lists the claims in a report that contradict the state of a real cluster's processes and
+// links. also lists the findings for any other faults that the test has injected. The membership is taken
+// from the report, because the commands under test may have changed it.
 func Contradictions(c *etcdtest.Cluster, r diagnose.Report, also ...check.ID) []string {
 	t := Truth{Members: map[string]Condition{}, Also: also, RealTime: true}
 	members := c.Members()

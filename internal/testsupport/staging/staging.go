@@ -1,8 +1,8 @@
-// Package staging holds a report against what a test has done to the cluster.
+// Package staging checks a report against the faults that a test has injected into the cluster.
 //
-// Other tests ask whether the staged fault is named. This asks whether all the rest is true: each
-// finding, wherever it stands, and each field that claims something. A finding that has no
-// row here counts as false, unless the test says that it has staged it.
+// Other tests check that the injected fault is reported. This package checks that everything else
+// in the report is true, including every finding and every field that makes a claim. A finding
+// that has no rule here counts as false, unless the test declares that it injected that fault.
 package staging
 
 import (
@@ -14,35 +14,36 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// Condition is what was done to a member. The zero value is a voting member that works.
+// Condition is a bit set of the faults and role of a member. The zero value is a healthy voting member.
 type Condition uint
 
 // The conditions, which can be combined.
 const (
 	Stopped      Condition = 1 << iota
-	Frozen                 // its process exists, and answers nobody
-	Isolated               // from the other members
-	ClosedToUs             // its client port, while its peers reach it
-	SlowDisk               // or the disk of this machine, which may be slow
-	NeverStarted           // it is only in the member list
+	Frozen                 // the process exists but does not respond
+	Isolated               // cut off from its peers
+	ClosedToUs             // unreachable for clients, but reachable for its peers
+	SlowDisk               // its disk is slowed down, or is a real disk that may be slow
+	NeverStarted           // in the member list, but never started
 	Learner
 
 	absent = Stopped | Frozen | Isolated | NeverStarted
 	silent = Stopped | Frozen | ClosedToUs | NeverStarted
 )
 
-// Truth is all that was done to a cluster.
+// Truth is the actual state of a cluster, including every injected fault.
 type Truth struct {
-	Members map[string]Condition // by label
-	// Also has the findings for what conditions cannot express, such as an alarm.
+	Members map[string]Condition // keyed by member label
+	// Also lists the findings that are true because of faults that Condition cannot express, such as an alarm.
 	Also []check.ID
-	// SlowLogin says that etcd takes seconds to check our password.
+	// SlowLogin is true if etcd takes seconds to verify the password.
 	SlowLogin bool
-	// RealTime says that the members share the processors of a machine, so they may be slow without a fault.
+	// RealTime is true if the members are real processes that share a machine's CPUs, and so may be slow
+	// without any fault.
 	RealTime bool
 }
 
-// Report returns what the report claims against the truth, or against itself.
+// Report lists the claims in r that contradict the actual state or each other.
 func (t Truth) Report(r diagnose.Report) (wrong []string) {
 	wrong = Inconsistencies(r)
 	for _, f := range r.Findings {
@@ -54,7 +55,7 @@ func (t Truth) Report(r diagnose.Report) (wrong []string) {
 		}
 	}
 
-	// A login that did not finish has the same reason, with a help of its own.
+	// A login that timed out has the same reason as a rejected one, so compare the help texts.
 	for _, u := range r.Unreachable {
 		if u.Help == cluster.ReasonAuth.Help() && !slices.Contains(t.Also, check.LoginRejected) {
 			wrong = append(wrong, "the login is right, but is called rejected at "+u.Endpoint)
@@ -76,7 +77,7 @@ func (t Truth) allows(f check.Finding) bool {
 	case slices.Contains(t.Also, f.ID), f.ID.Check().Subject == check.Versions:
 		return true
 	case f.Severity == cluster.SeverityUnknown, f.ID == check.CauseUnknown:
-		return true // It claims nothing.
+		return true // Such a finding makes no claim.
 	case f.ID.Has(check.Slowness) && !f.ID.Has(check.Cause) && t.RealTime:
 		return true
 	}
@@ -114,7 +115,7 @@ func (t Truth) allows(f check.Finding) bool {
 	return false
 }
 
-// bearsOutClaim reports whether what a finding says beyond its ID can be true. A claim without a row is false.
+// bearsOutClaim reports whether the finding's Claim can be true. A claim that has no case below counts as false.
 func (t Truth) bearsOutClaim(f check.Finding) bool {
 	switch f.Claim {
 	case "":
@@ -129,7 +130,7 @@ func (t Truth) bearsOutClaim(f check.Finding) bool {
 	return false
 }
 
-// is reports whether a member is in one of the conditions. For "", any member may be.
+// is reports whether the member is in any of the given conditions. If member is "", it reports whether any member is.
 func (t Truth) is(member string, one Condition) bool {
 	if member != "" {
 		return t.Members[member]&one != 0
@@ -137,7 +138,7 @@ func (t Truth) is(member string, one Condition) bool {
 	return t.count(func(label string) bool { return t.Members[label]&one != 0 }) > 0
 }
 
-// waits reports whether a real member may have been started without a quorum, and so answers nobody yet.
+// waits reports whether a real member may be unresponsive because it was started without a quorum.
 func (t Truth) waits(member string) bool {
 	return t.RealTime && (t.is(member, Isolated) || t.tolerance(absent) < 0)
 }
@@ -146,7 +147,8 @@ func (t Truth) voters() int {
 	return t.count(func(label string) bool { return !t.is(label, Learner) })
 }
 
-// tolerance is how many more voting members can fail, if those in one of the conditions do not vote.
+// tolerance returns how many more voting members can fail, treating members in any of the given conditions as
+// already failed.
 func (t Truth) tolerance(gone Condition) int {
 	return t.count(func(label string) bool { return !t.is(label, gone|Learner) }) - cluster.QuorumSize(t.voters())
 }

@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	// SeedVariable is the environment variable with the seed. make soak puts a new one there.
+	// SeedVariable names the environment variable that holds the seed. make soak sets it to a new value.
 	SeedVariable = "ETCD_MONITOR_SEED"
 
-	// Seeded is in the output of every random test, before the command that repeats it.
+	// Seeded is the prefix of the log line in which every random test prints the command to reproduce it.
 	Seeded = "to repeat this random test: "
 
-	// usualSeed makes every run of CI try the same, so that none fails or passes by chance.
+	// usualSeed is the fixed default seed, so that CI runs do not pass or fail by chance.
 	usualSeed = 1
 )
 
-// Seed returns the seed of a random test, and logs the command that repeats the test with it.
-// It logs at once, because a test that panics or hangs has no later chance.
+// Seed returns the seed for a random test and logs the command that reproduces the run. It logs immediately,
+// in case the test later panics or hangs.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	seed := uint64(usualSeed)
@@ -38,13 +38,13 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
-// Random returns a source of random numbers that begins with the [Seed].
+// Random returns a random number generator initialised with [Seed].
 func Random(t testing.TB) *rand.Rand {
 	t.Helper()
 	return rand.New(rand.NewPCG(Seed(t), 0))
 }
 
-// repetition returns the command that runs one test with that seed, in the root of the repository.
+// repetition returns the command that reruns one test with the given seed from the repository root.
 func repetition(test string, seed uint64) string {
 	variables := []string{fmt.Sprintf("%s=%d", SeedVariable, seed)}
 	for _, name := range []string{TierVariable, Soaking} {

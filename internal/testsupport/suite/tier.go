@@ -1,6 +1,7 @@
-// Package suite decides in which run a test takes part, and gives random tests their seed.
+// Package suite assigns tests to tiers and provides seeds for random tests.
 //
-// Plain go test runs what needs only Go. Any other test begins with the name of its tier:
+// Plain go test runs the tests that need only Go. Every other test begins by calling the function
+// for its tier:
 //
 //	[Rules]         make test-rules
 //	[Integration]   make test-integration
@@ -8,8 +9,9 @@
 //	[Kubernetes]    make test-kubernetes
 //	[Soak]          make soak
 //
-// tools/testrun finds these calls in the source: in a test, and in the functions of its package's
-// tests that it calls, but not in methods. .ci/parts.txt says which tests of a tier the gate runs.
+// tools/testrun finds these calls in the source code. It looks in each test and in the package's
+// test helper functions that the test calls, but not in methods. .ci/parts.txt lists which tests
+// of each tier the CI gate runs.
 package suite
 
 import (
@@ -24,35 +26,35 @@ import (
 )
 
 const (
-	// TierVariable is the environment variable that turns on the tests of one tier, or of "all".
+	// TierVariable names the environment variable that selects which tier to run. The value "all" selects every tier.
 	TierVariable = "ETCDTEST_TIER"
 
-	// Soaking is the environment variable that turns on the soak tests, and all tiers with them. A
-	// duration in it overrides the length of those that run for a set time.
+	// Soaking names the environment variable that enables the soak tests and all tiers. If its value is a
+	// duration, it overrides the length of soak tests that run for a fixed time.
 	Soaking = "ETCD_MONITOR_SOAK"
 
-	// OtherTier and the name of a tier are the reason for which a test of that tier is skipped.
+	// OtherTier, followed by a tier name, is the skip message for a test whose tier is not selected.
 	OtherTier = "it runs with " + TierVariable + "="
 )
 
-// Tiers are the names of the tiers. Each is that of its function, in lower case.
+// Tiers lists the tier names. Each is the name of the tier's function in lower case.
 var Tiers = []string{"rules", "integration", "alone", "kubernetes"}
 
-// Rules marks a test that computes, with a tool such as promtool or for long, and does not depend
-// on the clock. It keeps all processors busy, so it must not start a cluster.
+// Rules marks a CPU-heavy test that does not depend on timing, such as one that runs promtool. These tests
+// keep all CPUs busy, so they must not start a cluster.
 func Rules(t testing.TB) {
 	t.Helper()
 	only(t, "rules")
 }
 
-// Integration marks a test that runs real programs, or needs root or Linux. A few of them run at a time.
+// Integration marks a test that runs real programs, or needs root or Linux. Only a few such tests run concurrently.
 func Integration(t testing.TB) {
 	t.Helper()
 	only(t, "integration")
 }
 
-// Alone marks a test that needs the machine for itself: it requires that real etcd is not slow, or
-// its load would make that of other tests slow.
+// Alone marks a test that needs the machine to itself, either because it requires a real etcd to be fast or
+// because its load would slow down other tests' clusters.
 func Alone(t testing.TB) {
 	t.Helper()
 	only(t, "alone")
@@ -68,7 +70,7 @@ func only(t testing.TB, tier string) {
 	t.Helper()
 	switch wanted := wantedTier(); {
 	case wanted == tier, wanted == "all":
-		t.Attr(TierVariable, tier) // By this, tools/testrun finds a test that names two tiers, and so runs in neither.
+		t.Attr(TierVariable, tier) // Lets tools/testrun detect a test that declares two tiers and so never runs.
 	case wanted == "", slices.Contains(Tiers, wanted):
 		t.Skip(OtherTier + tier)
 	default:
@@ -83,11 +85,11 @@ func wantedTier() string {
 	return os.Getenv(TierVariable)
 }
 
-// mainJobs has the tests that have called MainJob.
+// mainJobs is the set of tests that have called MainJob.
 var mainJobs sync.Map
 
-// MainJob lets a test start the etcd of our go.mod in plain go test, except with -short. Anything
-// may run beside it, so it must pass however slow that etcd is.
+// MainJob allows a test to start the etcd version in go.mod under plain go test, and skips the test with
+// -short. Any other test may run concurrently, so the test must pass however slow etcd is.
 func MainJob(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -96,8 +98,8 @@ func MainJob(t testing.TB) {
 	mainJobs.Store(t, true)
 }
 
-// Starts fails a test that has no tier for this program. Every function that starts a program for
-// a test calls it, so that plain go test goes on needing only Go.
+// Starts fails the test if it is about to start program without a suitable tier. Every helper that starts a
+// program calls it, which ensures that plain go test needs only Go.
 func Starts(t testing.TB, program string) {
 	t.Helper()
 	_, isMainJob := mainJobs.Load(t)
@@ -119,7 +121,7 @@ func Command(t testing.TB, program string, args ...string) *exec.Cmd {
 	return exec.CommandContext(t.Context(), program, args...)
 }
 
-// Soak skips the test unless make soak runs it. The reason says what it costs.
+// Soak skips the test unless it is run by make soak. reason explains why the test is expensive.
 func Soak(t testing.TB, reason string) {
 	t.Helper()
 	if os.Getenv(Soaking) == "" {

@@ -33,12 +33,12 @@ func (w *Witness) recent(kind string, period time.Duration) (found []record) {
 	return found
 }
 
-// statuses returns the answers to Status of the last period.
+// statuses returns the successful Status requests within the last period.
 func (w *Witness) statuses(period time.Duration) []record {
 	return slices.DeleteFunc(w.recent(Status, period), func(r record) bool { return r.err != nil })
 }
 
-// Latencies returns those of one kind of request in the last period, sorted, in seconds.
+// Latencies returns the sorted latencies, in seconds, of one kind of request within the last period.
 func (w *Witness) Latencies(kind string, period time.Duration) (seconds []float64) {
 	for _, r := range w.recent(kind, period) {
 		if r.waited() {
@@ -68,7 +68,7 @@ func (w *Witness) Latest() *pb.StatusResponse {
 	return answers[len(answers)-1].status
 }
 
-// Growth returns how fast the file and its used part grew in the last period, in bytes per second.
+// Growth returns how fast the database's total size and in-use size grew during the last period, in bytes per second.
 func (w *Witness) Growth(period time.Duration) (file, inUse float64) {
 	answers := w.statuses(period)
 	first, last := answers[0], answers[len(answers)-1]
@@ -79,7 +79,7 @@ func (w *Witness) Growth(period time.Duration) (file, inUse float64) {
 	return file, inUse
 }
 
-// LeaderChanges counts the terms with a leader that began in the last period.
+// LeaderChanges returns the number of new Raft terms that had a leader within the last period.
 func (w *Witness) LeaderChanges(period time.Duration) int {
 	terms := map[uint64]bool{}
 	for _, r := range w.statuses(period) {

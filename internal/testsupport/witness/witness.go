@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// The kinds of request. The first three have the names of the exporter's probes.
+// The kinds of request. The first three match the names of the exporter's probes.
 const (
 	Linearizable = "read_linearizable"
 	Serializable = "read_serializable"
@@ -29,19 +29,19 @@ const (
 )
 
 const (
-	// patience is longer than any stall that a test stages.
+	// patience is the request timeout. It is longer than any stall that a test injects.
 	patience = time.Minute
-	// connectionLife is how long one connection gets new requests.
+	// connectionLife is how long a connection is used for new requests before it is replaced.
 	connectionLife = 45 * time.Second
 )
 
 // Options describe the client.
 type Options struct {
-	URL    string // without TLS
+	URL    string // client URL; TLS is not supported
 	Dial   func(address string) (net.Conn, error)
 	Pace   time.Duration // the mean time between two requests of one kind
 	Kinds  []string
-	Random *rand.Rand // only Start uses it
+	Random *rand.Rand // used only during Start, to seed the client's own generator
 }
 
 // Witness is a running client.
@@ -50,7 +50,7 @@ type Witness struct {
 	running sync.WaitGroup
 
 	mu      sync.Mutex // guards records
-	records []record   // in the order in which they ended
+	records []record   // ordered by completion time
 }
 
 // Start runs a client until the test ends.
