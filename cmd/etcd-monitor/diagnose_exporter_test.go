@@ -138,7 +138,7 @@ func TestDiagnoseToleratesBadExporterResponses(t *testing.T) {
 	}
 }
 
-func TestServiceDefaultsOverrideTheExportersAddress(t *testing.T) {
+func TestServiceEnvFileOverridesListenAddress(t *testing.T) {
 	for defaults, want := range map[string]string{
 		`ARGS="--config.file=a.yml"`:                            "0.0.0.0:8080",
 		`ARGS="--config.file=a.yml --web.listen-address=:9379"`: ":9379",
@@ -151,7 +151,7 @@ func TestServiceDefaultsOverrideTheExportersAddress(t *testing.T) {
 	}
 }
 
-func TestServiceDefaultsOverrideTheExternalURL(t *testing.T) {
+func TestServiceEnvFileOverridesExternalURL(t *testing.T) {
 	configured := &url.URL{Scheme: "http", Host: "configured"}
 	for defaults, want := range map[string]string{
 		`ARGS="--config.file=a.yml"`:                      "http://configured",

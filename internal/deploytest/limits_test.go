@@ -76,7 +76,7 @@ func TestRenderedRulesStayWithinSizeLimits(t *testing.T) {
 }
 
 // Tools that read one YAML document, or patch an object by its name, would miss a second object.
-func TestRulesThatFitStayInOneObject(t *testing.T) {
+func TestRuleManifestIsNotSplitUnnecessarily(t *testing.T) {
 	site := promql.Site{ClusterLabel: "etcd_cluster", Keep: []string{"cluster", "site", "team"}}
 	text, err := rules.Manifest{}.Render(rules.Exporter, rules.Options{Site: site})
 	etcdtest.OK(t, err)

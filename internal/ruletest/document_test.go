@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
-// TestDocument compares docs/alerts.md with the rules. After a change, run `go
+// TestDocumentedAlertsMatchRules compares docs/alerts.md with the rules. After a change, run `go
 // test ./internal/ruletest -update` to rewrite it.
-func TestDocument(t *testing.T) {
+func TestDocumentedAlertsMatchRules(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(preface)
 	for _, s := range sections {

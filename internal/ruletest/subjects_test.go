@@ -13,7 +13,7 @@ var subjectDirs = map[string]string{exporterRules: "exporter/", nativeRules: "na
 // promtool evaluates every loaded rule at every step, so a file loads only the subjects that it needs. It
 // must load all of those, or a test that expects no alert would pass without the rule. It must also list
 // their groups, which promtool would otherwise evaluate in a random order.
-func TestLoadedSubjects(t *testing.T) {
+func TestLoadedSubjectsMatchWhatUnitTestsNeed(t *testing.T) {
 	for _, file := range unitTests(t, "*.yml") {
 		golden(t, file, withSubjects(t, read(t, file)))
 	}
