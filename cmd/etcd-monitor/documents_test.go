@@ -23,11 +23,11 @@ import (
 
 const repo = "../.."
 
-// TestCommandsOfDocuments runs the commands in the documentation: all sh
+// TestCommandsOfDocumentsRunSuccessfully runs the commands in the documentation: all sh
 // blocks, in order, in a directory like a checkout, with a real cluster and an
 // exporter that monitors it, and an object store. Commands that need what a test does not have
 // (another host, docker, openssl) are in text blocks.
-func TestCommandsOfDocuments(t *testing.T) {
+func TestCommandsOfDocumentsRunSuccessfully(t *testing.T) {
 	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 3})
 	s3test.Start(t, "bucket")
