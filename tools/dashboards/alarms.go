@@ -5,9 +5,10 @@ const (
 	putCount   = "etcd_mvcc_put_total"
 )
 
-// nativeAlarms is 1 for each alarm that is raised, 0 for a cluster that is known to have none, and otherwise NaN.
-// etcd's count may stay up after the alarm is disarmed, so this has the exceptions of EtcdServerAlarmActive.
-// It does not read that alert, which keeps firing for a while after a repair.
+// nativeAlarms returns a query that is 1 for each active alarm, 0 for a cluster that is known to have none,
+// and NaN otherwise. etcd's alarm count can stay above zero after an alarm is disarmed, so the query makes
+// the same exceptions as EtcdServerAlarmActive. It does not use that alert, which keeps firing for a while
+// after a repair.
 func nativeAlarms() string {
 	const by, sameAlarm = "cluster, alarm", " on (cluster, job, instance, server_id, alarm_type) "
 	counts, puts := instances.of(alarmCount), instances.gauge(perInstance, putCount)
@@ -19,7 +20,7 @@ func nativeAlarms() string {
 	raised := most("group", by, "label_join("+orJob(counted)+`, "alarm", "", "alarm_type")`) + " unless " + exported + " == 0" +
 		"\nor " + exported + " == 1"
 
-	// Under either alarm, etcd rejects every put.
+	// While a NOSPACE or CORRUPT alarm is active, etcd rejects every put.
 	writable := instances.of(putCount) + " > " + instances.of(putCount) + " offset 2m"
 	none := most("group", perCluster, orJob(counts+" or "+writable)+" or "+exported)
 	unknown := most("group", perCluster, orJob(lastIDs())) + " * NaN"
@@ -28,7 +29,8 @@ func nativeAlarms() string {
 	return "(" + firstOf(most("group", by, raised), "0 * "+none, unknown) + ")\nand on (cluster) " + chosenClusters()
 }
 
-// putsAtAlarm is the number of puts when an alarm was last raised. Without the rules, it looks back for a day.
+// putsAtAlarm returns a query for the value of the put counter when an alarm was last raised. If the
+// recording rules are not loaded, the query searches the last day.
 func putsAtAlarm() string {
 	counts := instances.of(alarmCount)
 	atRise := most("max", perInstance, instances.of(putCount)+" and"+sameTarget+"("+counts+" unless "+counts+" <= "+counts+" offset 1m)")
@@ -39,7 +41,9 @@ func putsAtAlarm() string {
 		"\nor " + most("max", perInstance, instances.of(putCount)+" offset 1d")
 }
 
-// alarmFell stands in for etcd_server:alarm_disarmed without the rules. A restart lowers the count too.
+// alarmFell returns a query for alarms whose count has dropped within the last day, as a fallback for the
+// recording rule etcd_server:alarm_disarmed. It excludes members that restarted, because a restart also
+// lowers the count.
 func alarmFell() string {
 	counts := instances.of(alarmCount)
 	restarted := func(metric string) string { return "resets(" + instances.of(metric) + "[1d]) > 0" }

@@ -5,7 +5,7 @@ import "fmt"
 // A graph with a threshold line must plot the value that the alert compares with that threshold. These
 // queries repeat the calculations of the rules, because the dashboards also have to work without them.
 
-// The texts of panels that exist both for the exporter's metrics and for etcd's.
+// These titles and descriptions are shared by panels that exist for both the exporter's metrics and etcd's own.
 const (
 	walFsyncTitle      = "WAL fsync p99 (lower bound)"
 	backendCommitTitle = "Backend commit p99 (lower bound)"
@@ -20,21 +20,23 @@ const (
 		" so high percentiles would include TCP and TLS handshakes." + aboutLowerBound + " Dashed line: the alert threshold."
 )
 
-// The upper bounds of the first buckets of etcd's histograms, in seconds.
+// These are the upper bounds, in seconds, of the first bucket of etcd's disk and peer round-trip histograms.
 const firstDiskBucket, firstPeerBucket = 0.001, 0.0001
 
-// bucketFloor rounds a quantile down to the bottom of its bucket. Buckets double in size from the first.
+// bucketFloor returns a query that rounds a quantile down to the lower bound of its bucket. The first bucket
+// ends at first, and each later bound is twice the previous one.
 func bucketFloor(quantile string, first float64) string {
 	return fmt.Sprintf("%g * 2 ^ (ceil(log2((%s) / %[1]g)) - 1)", first, quantile)
 }
 
-// peerRoundTrip is the value that the alerts for slow peers use.
+// peerRoundTrip returns a query for a lower bound of the p25 peer round-trip time, which is the value that
+// the slow-peer alerts use.
 func (s scope) peerRoundTrip(by, metric string) string {
 	return bucketFloor(s.quantile("0.25", by, metric), firstPeerBucket)
 }
 
-// nativeDiskP99 returns two lower bounds of a p99: the bottom of its bucket, and the mean.
-// The caller takes the higher one.
+// nativeDiskP99 returns a query for two lower bounds of a disk latency p99: the lower edge of its bucket, and
+// the mean. The caller must take the higher of the two.
 func nativeDiskP99(histogram string) string {
 	rate := func(suffix string) string { return instances.perSecond(histogram + suffix) }
 	classic, native := "histogram_quantile(0.99, "+rate("_bucket")+")", "histogram_quantile(0.99, "+rate("")+")"
@@ -43,8 +45,9 @@ func nativeDiskP99(histogram string) string {
 	return bucketFloor(classic+" or "+native, firstDiskBucket) + "\nor " + saying("source", "mean", mean)
 }
 
-// exportedDiskP99 is the highest of three lower bounds of a p99: the bottom of its bucket, the mean, and
-// the bound that the exporter calculates. The last two count only if they are not above that bucket.
+// exportedDiskP99 returns a query for the highest of three lower bounds of a disk latency p99: the lower edge
+// of its bucket, the mean, and the bound that the exporter calculates. The last two are ignored if they lie
+// above that bucket.
 func exportedDiskP99(prefix string) string {
 	histogram := prefix + "_duration_seconds"
 	rate := func(suffix string) string { return most("sum", perMember, members.perSecond(histogram+suffix)) }
@@ -56,12 +59,13 @@ func exportedDiskP99(prefix string) string {
 	return most("max", perMember, floor+"\nor "+mean+"\nor "+exported)
 }
 
-// slowestRead is the p99 of linearizable reads on the slowest member of each cluster.
+// slowestRead returns a query for the p99 latency of linearizable reads on the slowest member of each cluster.
 func slowestRead(window string) string {
 	return most("max", perCluster, clusters.probeQuantile("0.99", "read_linearizable", window))
 }
 
-// leaderChanges counts the changes of the last hour. increase() would extrapolate three to more than three.
+// leaderChanges returns a query for the number of leader changes in the last hour. It avoids increase(),
+// whose extrapolation would turn three changes into more than three.
 func leaderChanges() string {
 	hour := clusters.of("etcd_monitor_cluster_leader_changes_total") + "[1h]"
 	rise := "last_over_time(" + hour + ") - min_over_time(" + hour + ")"
@@ -70,13 +74,15 @@ func leaderChanges() string {
 	return most("max", perCluster, rise+"\nor "+acrossRestarts)
 }
 
-// leaderChangesThreshold allows one more change for each voting member beyond three.
+// leaderChangesThreshold returns a query for the hourly threshold for leader changes, which rises by one for
+// each voting member beyond three.
 func leaderChangesThreshold() string {
 	voters := most("max", perCluster, "max_over_time("+clusters.of("etcd_monitor_cluster_voters")+"[1h])")
 	return threshold("max_leader_changes_per_hour") + " + clamp_min(" + voters + " - 3, 0)"
 }
 
-// quotaWarningThreshold is the stricter of the thresholds for used space and for free space.
+// quotaWarningThreshold returns a query for the stricter of the warning thresholds for used space and for
+// free space, as a fraction of the quota.
 func quotaWarningThreshold() string {
 	used := clusters.of("etcd_monitor_threshold", `name="db_quota_ratio_warning"`)
 	return most("min", perCluster, used+" or 1 - "+threshold("min_free_quota_ratio"))

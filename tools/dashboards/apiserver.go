@@ -1,7 +1,8 @@
 package main
 
-// apiServer shows etcd as the API server of Kubernetes sees it. It reads what the rules for API
-// servers record, because only they have the quota, and the same names for every release.
+// apiServer returns the dashboard that shows etcd as the Kubernetes API server sees it. It queries the series
+// recorded by the API server rules, because only they include the quota and have the same names in every
+// Kubernetes release.
 func apiServer() *dashboard {
 	d := newDashboard("apiserver", "etcd / API server", "Shows etcd as the Kubernetes API server sees it, for managed control planes. It needs etcd-apiserver.rules.yml, and no exporter.")
 	d.Time.From = "now-6h"
@@ -19,7 +20,8 @@ const (
 	notRecorded = "not reported, or the rules are not loaded"
 )
 
-// recorded reads a series of the rules. It has a job instead of a cluster if their input has no cluster.
+// recorded returns a query for a series recorded by the API server rules. If the series has no cluster label,
+// its job is used as the cluster name.
 func recorded(by, metric string) string { return recordedAt(by, metric, "") }
 
 func recordedAt(by, metric, offset string) string {
@@ -27,7 +29,7 @@ func recordedAt(by, metric, offset string) string {
 	return most("max", by, clusters.of(metric)+offset+" or "+jobAsCluster(jobs.of(metric)+offset))
 }
 
-// lastHourChange is the difference of a gauge to its value an hour ago.
+// lastHourChange returns a query for the change in a recorded gauge over the last hour.
 func lastHourChange(by, metric string) string {
 	return recorded(by, metric) + "\n-\n" + recordedAt(by, metric, " offset 1h")
 }

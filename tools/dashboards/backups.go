@@ -1,6 +1,6 @@
 package main
 
-// backups judges the backups of each cluster as the three alerts on them do.
+// backups returns a table of each cluster's backup state, using the same criteria as the three backup alerts.
 func backups() *panel {
 	of := func(metric string) string { return clusters.gauge(perCluster, metric) }
 	number, tested := of("etcd_monitor_snapshots"), of("etcd_monitor_snapshots_proven")

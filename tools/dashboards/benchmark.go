@@ -1,7 +1,7 @@
 package main
 
-// benchmark shows the latest results that benchmarks pushed to a Pushgateway,
-// and their history.
+// benchmark returns the Benchmark dashboard, which shows the latest results pushed to a Pushgateway, and
+// their history.
 func benchmark() *dashboard {
 	d := newDashboard("benchmark", "etcd / Benchmark", "The latest result of each benchmark: whether it met its objectives, how it compares with earlier results, and whether the benchmark still runs.")
 	d.Time = timeRange{"now-7d", "now"}
@@ -22,37 +22,41 @@ const (
 	perRun string = "cluster, type, job"
 )
 
-// withPushedJob selects a metric. Without honor_labels, Prometheus renames the job under which it was pushed.
+// withPushedJob returns a query for metric with the job label under which it was pushed. Without
+// honor_labels, Prometheus renames that label to exported_job.
 func withPushedJob(metric string, matchers ...string) string {
 	return "label_replace(" + runs.of(metric, matchers...) + `, "job", "$1", "exported_job", "(.+)")`
 }
 
-// pushed is the value of a metric, however often the Pushgateway is scraped.
+// pushed returns a query for the value of a pushed metric, deduplicated in case several jobs scrape the Pushgateway.
 func pushed(by, metric string, matchers ...string) string {
 	return most("max", by, withPushedJob(metric, matchers...))
 }
 
-// age returns the time since the last run.
+// age returns a query for the seconds since each benchmark last ran.
 func age() string {
 	return "time()\n-\n" + pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds")
 }
 
-// intervals is the age as a multiple of the interval, for the benchmarks that have one.
+// intervals returns a query for the time since the last run as a multiple of the expected interval. It omits
+// benchmarks without an expected interval.
 func intervals() string {
 	return "(" + age() + ")\n/\n(" + pushed(perRun, "etcd_monitor_benchmark_expected_interval_seconds") + " > 0)"
 }
 
-// unlessOutcome ends a query, and leaves out the benchmarks whose last run had one of the outcomes.
+// unlessOutcome returns an unless clause that drops benchmarks whose last outcome matches the regular
+// expression outcomes.
 func unlessOutcome(outcomes string) string {
 	return "\nunless on (" + perRun + ")\n" + pushed(perRun, "etcd_monitor_benchmark_last_run_outcome", `result=~"`+outcomes+`"`)
 }
 
-// lastRun is a figure of the last run. After an incomplete run, the Pushgateway has only older ones.
+// lastRun returns a query for a metric of the last run. It omits failed and interrupted runs, because the
+// Pushgateway then still holds the values of an earlier run.
 func lastRun(by, metric string, matchers ...string) string {
 	return pushed(by, metric, matchers...) + unlessOutcome("failed|interrupted")
 }
 
-// objectives is 0 as long as an objective is missed, and 1 only if the last run met all of them.
+// objectives returns a query that is 0 while any objective is missed, and 1 only if the last run met all objectives.
 func objectives() string {
 	met := most("min", perRun, withPushedJob("etcd_monitor_benchmark_slo_met"))
 	successful := pushed(perRun, "etcd_monitor_benchmark_last_run_success") + " == 1"
@@ -85,7 +89,8 @@ func runCounts() []*panel {
 	}
 }
 
-// buckets returns one query per bucket, because Prometheus would sort them by name.
+// buckets returns one query per latency bucket. With a single query, the buckets would be sorted by name
+// instead of by latency.
 func buckets() []target {
 	var all []target
 	for _, b := range []string{"<1ms", "1-5ms", "5-10ms", "10-50ms", "50-100ms", "100-500ms", ">500ms"} {
@@ -94,7 +99,7 @@ func buckets() []target {
 	return all
 }
 
-// noRuns explains an empty panel.
+// noRuns is the "No data" hint for panels that need a benchmark result.
 const noRuns = "requires a completed benchmark that was pushed to a Pushgateway"
 
 func runTable() *panel {

@@ -2,16 +2,16 @@ package main
 
 import "slices"
 
-// cluster is the dashboard to keep open during an incident. It shows whether
-// the cluster works, who leads, which member is the problem, and whether it is
-// the disk, the network or the load.
+// cluster returns the Cluster dashboard, which is meant to stay open during an incident. It shows whether the
+// cluster is working, which member is the leader, which member has a problem, and whether the cause is the
+// disk, the network or the load.
 func cluster() *dashboard {
 	d := newDashboard("cluster", "etcd / Cluster", "Quorum, split brain, latency and database growth of one or more clusters, with the current findings.")
 	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
 	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`)
 	d.marks(leaderChanged, membershipChanged, defragmented)
 
-	// Panels have moved between rows, so their IDs are explicit. Headings are numbered after them.
+	// The panels have explicit IDs, so that links survive a move to another row. Row headings are numbered from 101.
 	d.lastID = 100
 	d.row("Overview", slices.Concat(overviewTiles(), []*panel{findings()}, overviewGraphs())...)
 	d.collapsedRow("Members", append(membershipTiles(), memberTable().id(11), unreachable().id(12))...)
@@ -93,8 +93,8 @@ func unreachable() *panel {
 	).size(24, 6).sorted("Member")
 }
 
-// probeLatency draws percentiles of one kind of probe, for the slowest member of each group.
-// legend names the labels in by.
+// probeLatency returns a graph of latency percentiles for the probe op, showing the slowest member of each
+// group. The legend argument must refer to the labels in by.
 func probeLatency(title, description, legend, by, op string) *panel {
 	percentile := func(name, quantile string) target {
 		return q(legend+" "+name, most("max", by, members.probeQuantile(quantile, op, rateInterval)))
@@ -115,7 +115,7 @@ func latencies() []*panel {
 		return most("avg", by, "increase("+m.of(metric, `op="read_linearizable"`)+"[$__rate_interval])")
 	}
 	heat := most("sum", "le", probed(perMember+", le", "etcd_monitor_probe_duration_seconds_bucket"))
-	// Where Prometheus stores both forms, each probe would be drawn twice.
+	// Use the native histogram only if there are no classic buckets. Otherwise each probe would be drawn twice.
 	native := "sum(" + probed(perMember, "etcd_monitor_probe_duration_seconds") + ")\nunless on ()\n" + heat
 	failed := most("sum", "cluster, op, reason", m.rate("cluster, member, op, reason", "etcd_monitor_probe_errors_total"))
 	return []*panel{
@@ -156,7 +156,7 @@ func raft() []*panel {
 	}
 }
 
-// noDigest explains why data from the members may be missing.
+// noDigest is the "No data" hint for panels that need the members' own metrics.
 const noDigest = "requires the digest collector. If Prometheus scrapes the members, see the Native dashboard"
 
 func maintenance() []*panel {
@@ -173,7 +173,7 @@ func maintenance() []*panel {
 
 const aboutReclaimable = "Space that defragmentation would free in each member's database file."
 
-// census shows what a census of the last backup found. It changes once a day at most.
+// census returns the panels that show the census of the latest backup. The data changes at most once a day.
 func census() []*panel {
 	c := clusters
 	const none = "requires a Pushgateway and etcd-monitor ctl snapshot save --census"
@@ -190,7 +190,7 @@ func census() []*panel {
 	}
 }
 
-// diskLatency draws the p99 of an operation. The names of its metrics start with prefix.
+// diskLatency returns a graph of the p99 latency of the disk operation whose metric names start with prefix.
 func diskLatency(title, description, prefix string, thresholds ...string) *panel {
 	reported := members.quantile("0.99", perMember, prefix+"_duration_seconds")
 	return graph(title, description+" Requires the digest collector.", q("{{cluster}} {{member}}", exportedDiskP99(prefix))).

@@ -6,10 +6,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
-// catalogue has an entry for each code of a finding.
+// catalogue is the URL of the page that documents every finding code.
 const catalogue = docs.URL + "checks.md"
 
-// The values of the queries are the order of the rows. Faults have their ranks, from 1 to 20.
+// The findings tables are sorted by query value. Faults use their rank, from 1 to 20, and these constants
+// place the other rows after them.
 const (
 	unrankedAt = 30
 	unknownAt  = 40
@@ -17,15 +18,17 @@ const (
 	nothingAt  = 100
 )
 
-// findingsID is outside of the sequence of IDs, by which people link to the other panels.
+// findingsID is the panel ID of the findings tables. It lies outside the sequential IDs, so that users' links
+// to the other panels stay valid.
 const findingsID = 1000
 
 const rank = "etcd_monitor_cluster_finding_rank"
 
-// fault matches causes and their symptoms.
+// fault matches findings that are root causes or symptoms, as opposed to remarks.
 const fault = `status!="remark"`
 
-// ofWitnesses leaves out an exporter that cannot reach a cluster which another one reaches: the fault is its own.
+// ofWitnesses returns a selector for metric that ignores an exporter if it cannot reach a cluster that
+// another exporter can. In that case, the problem lies with the exporter and not with the cluster.
 func ofWitnesses(metric string, matchers ...string) string {
 	return clusters.of(metric, matchers...) + exceptCutOff()
 }
@@ -35,7 +38,8 @@ func exceptCutOff() string {
 	return " unless on (cluster, job, instance) (" + up + " == 0 and on (cluster) " + up + " == 1)"
 }
 
-// ranked has the findings in the order of diagnose. If two exporters differ, the graver finding comes first.
+// ranked returns a query for the findings, whose values sort them in the same order as etcd-monitor diagnose.
+// If two exporters give different findings the same rank, the more severe finding comes first.
 func ranked() string {
 	places := clusters.of(rank, fault, `severity="critical"`) +
 		"\nor " + clusters.of(rank, fault, `severity="warning"`) + " + 0.1" +
@@ -45,18 +49,19 @@ func ranked() string {
 	return most("min", "cluster, code, member, severity, cause, reason", "("+places+")"+exceptCutOff())
 }
 
-// unranked has all findings, also those of etcd-monitor 1.1, without their order and their texts.
+// unranked returns a query for all findings, without ranks or reasons. It also covers etcd-monitor 1.1.
 func unranked() string {
 	return most("max", "cluster, code, member, severity", ofWitnesses("etcd_monitor_cluster_finding"))
 }
 
-// placed turns results of 1 into rows with a place and a text.
+// placed turns the results of query, whose values must be 1, into table rows with the given sort position and reason.
 func placed(at int, reason, query string) string {
 	return saying("reason", reason, strconv.Itoa(at)+" * ("+query+")")
 }
 
-// withoutFindings has a row for each cluster. A filter that drops the findings looks like their absence,
-// so "none reported" is not green, and other metrics must agree with it.
+// withoutFindings returns a query for the fallback row of each cluster that has no findings. A metric filter
+// that drops the findings looks the same as having none, so "none reported" is not green, and appears only if
+// other metrics also show a healthy cluster.
 func withoutFindings() string {
 	well := clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + " == 1" +
 		"\nand " + most("min", perCluster, ofWitnesses("etcd_monitor_member_confirmed")) + " == 1" +
@@ -80,7 +85,8 @@ func findings() *panel {
 		rows, column{title: "Caused by", label: "cause", link: catalogueEntry("cause"), width: 180}).size(24, 6)
 }
 
-// firstFindings has no rows for symptoms, so a member that is down must show that it has cost the quorum.
+// firstFindings returns the table of each cluster's top finding. The table omits symptoms, so an Effect
+// column shows whether the root cause, such as a member being down, has led to a loss of quorum.
 func firstFindings() *panel {
 	const lost = "quorum lost"
 	first := "bottomk by (cluster) (1, " + ranked() + ")"
@@ -101,7 +107,7 @@ func catalogueEntry(label string) *link {
 	return &link{Title: "Evidence and first step", Type: "link", URL: catalogue + "#${__data.fields." + label + "}", Tags: []string{}, TargetBlank: true}
 }
 
-// findingsTable lists findings. The column related has their causes or their effects.
+// findingsTable returns a table of findings. The related column shows either their causes or their effects.
 func findingsTable(title, description, query string, related column) *panel {
 	open := to("Show this cluster", "etcd-monitor-cluster", "cluster").row()
 
@@ -117,7 +123,7 @@ func findingsTable(title, description, query string, related column) *panel {
 		column{query: query},
 	).empty("this Prometheus has no metrics from the exporter")
 
-	// The table itself can only sort by a column that it shows.
+	// Sort with a transformation, because a table panel can sort only by a visible column.
 	order := transformation{"sortBy", map[string]any{"sort": []map[string]any{{"field": "Value"}}}}
 	p.ID, p.Transformations = findingsID, append([]transformation{order}, p.Transformations...)
 	return p

@@ -1,7 +1,6 @@
 package main
 
-// fleet is the dashboard to look at first: it shows which of many clusters have
-// a problem.
+// fleet returns the Fleet dashboard, which is the starting point for users: it shows which clusters have a problem.
 func fleet() *dashboard {
 	d := newDashboard("fleet", "etcd / Fleet", "All clusters that etcd-monitor monitors, and which of them have a problem. Click a cluster to open its dashboard.")
 	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
@@ -93,14 +92,15 @@ func ourFiring() *panel {
 
 const unreported = "unreported"
 
-// orNoneReported adds a row if there are no alerts, and a recorded series shows that the rules are loaded.
-// The row is not green: without a watchdog alert, filtered alerts look the same as no alerts.
+// orNoneReported extends an alerts query with a "none reported" row, which appears if no alerts are firing
+// and recordedSeries shows that the rules are loaded. The row is not green, because without a watchdog alert,
+// alerts that were filtered out look the same as no alerts.
 func orNoneReported(alerts, recordedSeries string) string {
 	return alerts + "\nor on ()\n" + saying("severity", unreported, "group("+recordedSeries+")")
 }
 
-// firing lists the firing alerts. It queries Prometheus, so it needs no
-// alerting in Grafana, and a click on a name opens its runbook.
+// firing returns a table of firing alerts, each linked to its runbook. It queries Prometheus directly, so it
+// does not need Grafana's alerting.
 func firing(description string, who column, query string) *panel {
 	open := link{Title: "Runbook", Type: "link", URL: base + "${__data.fields.alertname}.md", Tags: []string{}, TargetBlank: true}
 	return table("Firing alerts", description+" Click an alert to open its runbook.",
@@ -114,7 +114,7 @@ func firing(description string, who column, query string) *panel {
 	).empty("the rules may not be loaded in this Prometheus").sorted("Severity")
 }
 
-// certificates lists the certificates in the order of their expiry.
+// certificates returns a table of certificates, sorted by expiry.
 func certificates() *panel {
 	ends := most("min", "cluster, endpoint, file, kind, subject", clusters.of("etcd_monitor_certificate_not_after_timestamp_seconds"))
 	left := ends + " - time()"
@@ -131,7 +131,8 @@ func certificates() *panel {
 	).size(12, 8).sorted("Expires in").empty("only clusters with TLS have certificates").runbooks("EtcdCertificateExpiring")
 }
 
-// scrapeDuration shows whether the data on the dashboard are up to date.
+// scrapeDuration returns a graph of the exporter's scrape duration, which shows whether the dashboard's data
+// is up to date.
 func scrapeDuration() *panel {
 	return graph("Scrape duration", "How long etcd-monitor takes to check each cluster. A hung member delays the scrape until the timeout, up to five seconds.",
 		q("{{cluster}}", clusters.gauge(perCluster, "etcd_monitor_scrape_duration_seconds"))).

@@ -1,10 +1,9 @@
 package main
 
-// tag marks all our dashboards, so that they can link to each other.
+// tag is set on every bundled dashboard, so that the dashboards can link to each other.
 const tag = "etcd-monitor"
 
-// newDashboard returns a dashboard without panels, with everything that all
-// dashboards have in common.
+// newDashboard returns a dashboard with the settings that all dashboards share, and no panels.
 func newDashboard(name, title, description string) *dashboard {
 	return &dashboard{
 		UID: "etcd-monitor-" + name, Title: title, Description: description, Tags: []string{"etcd", tag},
@@ -20,8 +19,8 @@ func newDashboard(name, title, description string) *dashboard {
 	}
 }
 
-// choose adds a variable with the values of a label. Its "All" is a pattern, because Grafana would
-// otherwise write every value into each query.
+// choose adds a dashboard variable that offers the values of a label. Its "All" value is a regular
+// expression, because Grafana would otherwise insert every value into each query.
 func (d *dashboard) choose(name, label, query string) {
 	d.Templating.List = append(d.Templating.List, variable{
 		Name: name, Label: label, Type: "query", Datasource: &chosen, Definition: query,
@@ -31,18 +30,20 @@ func (d *dashboard) choose(name, label, query string) {
 	})
 }
 
-// clustersOf lists the clusters that have a metric. A site's kept labels are added beside the matcher.
+// clustersOf returns a variable query for the clusters that have metric. It includes a matcher because
+// dashboards.Render inserts the matchers for kept labels next to it.
 func clustersOf(metric string) string { return "label_values(" + metric + `{cluster!=""}, cluster)` }
 
-// chooseClusterOrJob adds the variable cluster. As in the alerts that link here, the job serves as the
-// cluster of series without one. selector lacks its last matcher and its brace.
+// chooseClusterOrJob adds the cluster variable. Series without a cluster label use their job as the cluster
+// name, as do the alerts that link to the dashboard. The selector must be left open, so that a final matcher
+// and the closing brace can be appended.
 func (d *dashboard) chooseClusterOrJob(selector string) {
 	seen := func(matcher string) string { return "last_over_time(" + selector + matcher + "}[$__range])" }
 	d.chooseFound("cluster", "Cluster", most("group", perCluster, seen(`cluster!=""`)+" or "+jobAsCluster(seen(`cluster=""`))))
 }
 
-// chooseFound adds a variable with the values that a query finds for the label
-// of the same name.
+// chooseFound adds a dashboard variable that offers the values of the label with the same name in the results
+// of query.
 func (d *dashboard) chooseFound(name, label, query string) {
 	d.choose(name, label, "query_result("+query+")")
 	v := &d.Templating.List[len(d.Templating.List)-1]
@@ -50,7 +51,7 @@ func (d *dashboard) chooseFound(name, label, query string) {
 	v.Regex = `/\b` + name + `="([^"]*)"/`
 }
 
-// marks adds annotations: events that explain changes in the graphs.
+// marks adds annotations, which mark events that explain changes in the graphs.
 func (d *dashboard) marks(all ...annotation) {
 	for _, a := range all {
 		a.Datasource, a.Enable, a.Step = chosen, true, "60s"
@@ -58,8 +59,8 @@ func (d *dashboard) marks(all ...annotation) {
 	}
 }
 
-// leaderChanged takes the time of the change from the metric's value, which is
-// more precise than the time of the scrape.
+// leaderChanged is the annotation for leader changes. It takes the time of a change from the metric's value,
+// which is more precise than the scrape time.
 var leaderChanged = annotation{
 	Name: "Leader changes", IconColor: "purple", TagKeys: "cluster", TitleFormat: "New leader", TextFormat: "{{cluster}}",
 	Expr: clusters.gauge(perCluster, "etcd_monitor_cluster_leader_since_timestamp_seconds") + " * 1000", UseValueForTime: true,

@@ -6,7 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
-// base is the URL of the runbooks. The server and `render` can replace it.
+// base is the base URL of the runbooks. The server and the render command can replace it.
 const base = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
 
 func (p *panel) size(width, height int) *panel {
@@ -39,19 +39,20 @@ func (p *panel) option(key string, value any) *panel {
 	return p
 }
 
-// logarithmic is for latency: on a linear scale, a limit of 100 ms would
-// flatten a line at 1 ms.
+// logarithmic switches the Y axis to a logarithmic scale. Latency graphs need it, because on a linear scale a
+// 100 ms threshold would flatten a line at 1 ms.
 func (p *panel) logarithmic() *panel {
 	delete(p.FieldConfig.Defaults.Custom, "axisSoftMin")
 	return p.custom("fillOpacity", 0).custom("scaleDistribution", map[string]any{"type": "log", "log": 10})
 }
 
-// valued shows the last and the largest value in the legend.
+// valued adds the last and the maximum value of each series to the legend.
 func (p *panel) valued() *panel {
 	return p.option("legend", legendOf("table", "lastNotNull", "max"))
 }
 
-// names shows the name of a series even if it is the only one. With names alone, an empty tile would be blank.
+// names shows the series name next to the value, even if there is only one series. Showing only the name
+// would leave a tile without data blank.
 func (p *panel) names() *panel {
 	return p.option("textMode", "value_and_name").option("wideLayout", false)
 }
@@ -61,19 +62,20 @@ func (p *panel) override(id string, what any, properties ...property) *panel {
 	return p
 }
 
-// How the line of a limit is drawn.
+// These properties style a threshold line.
 var (
 	dashed   = property{"custom.lineStyle", map[string]any{"fill": "dash", "dash": []int{8, 6}}}
 	unfilled = property{"custom.fillOpacity", 0}
 )
 
-// limits draws thresholds as dashed lines, at most two: one for warnings and one for critical alerts.
-// If several clusters are selected, it draws the strictest threshold.
+// limits draws up to two threshold queries as dashed lines: the warning threshold, then the critical one. If
+// several clusters are selected, it draws the strictest threshold.
 func (p *panel) limits(thresholds ...string) *panel {
 	return p.limitsWhile(p.Targets[0].Expr, thresholds...)
 }
 
-// limitsWhile draws the lines only while a query has results. A line alone would hide the text "No data".
+// limitsWhile is like thresholdLines, but draws the lines only while query has results. In an otherwise empty
+// graph, a threshold line would hide the "No data" message.
 func (p *panel) limitsWhile(query string, thresholds ...string) *panel {
 	for i, threshold := range thresholds {
 		t := q([]string{"warning threshold", "critical threshold"}[i], "min("+threshold+")\nand on ()\n("+query+")")
@@ -86,7 +88,7 @@ func (p *panel) limitsWhile(query string, thresholds ...string) *panel {
 	return p
 }
 
-// fixedLimits draws thresholds that are constants in the rules.
+// fixedLimits draws dashed lines for thresholds that are constants in the alerting rules.
 func (p *panel) fixedLimits(values ...float64) *panel {
 	p.FieldConfig.Defaults.Thresholds = steps("transparent", values[0], "orange")
 	if len(values) > 1 {
@@ -95,7 +97,8 @@ func (p *panel) fixedLimits(values ...float64) *panel {
 	return p.custom("thresholdsStyle", map[string]any{"mode": "dashed"})
 }
 
-// colors sets the colour from each value on: colors("green", 1, "red").
+// colors sets the base colour, followed by pairs of a threshold and the colour that applies from that value
+// upwards: colors("green", 1, "red").
 func (p *panel) colors(first string, from ...any) *panel {
 	p.FieldConfig.Defaults.Thresholds = steps(first, from...)
 	return p
@@ -114,7 +117,7 @@ func (p *panel) words(m []mapping) *panel {
 	return p
 }
 
-// runbooks links to the runbooks of the alerts on the same metric.
+// runbooks adds links to the runbooks of the given alerts, which are based on the same metric as the panel.
 func (p *panel) runbooks(alerts ...string) *panel {
 	for _, name := range alerts {
 		p.Links = append(p.Links, link{
@@ -124,8 +127,8 @@ func (p *panel) runbooks(alerts ...string) *panel {
 	return p
 }
 
-// to links a value to one of our dashboards, and sets its variables from the
-// labels of the row or series.
+// to returns a data link to the bundled dashboard with the given UID. The link sets that dashboard's
+// variables from the labels of the clicked series.
 func to(title, uid string, labels ...string) link {
 	query := []string{"${datasource:queryparam}", "${__url_time_range}"}
 	for _, l := range labels {
@@ -134,7 +137,7 @@ func to(title, uid string, labels ...string) link {
 	return link{Title: title, Type: "link", URL: "/d/" + uid + "?" + strings.Join(query, "&"), Tags: []string{}}
 }
 
-// row turns the link into one for table cells.
+// row adapts the link for table cells, where labels are fields of the row.
 func (l link) row() link {
 	l.URL = strings.ReplaceAll(l.URL, "__field.labels.", "__data.fields.")
 	return l

@@ -1,9 +1,8 @@
-// Command dashboards writes the Grafana dashboards as JSON. They are defined by
-// the Go values below, which keeps the common parts of all of them the same. `make
-// generate` runs it. A test fails if the files in dashboards/ are out of date.
+// Command dashboards generates the Grafana dashboards as JSON. Defining them in Go keeps their shared parts
+// consistent. `make generate` runs the command, and a test fails if the files in dashboards/ are out of date.
 //
-// Grafana's own SDK is 16 MB of generated code, and lacks some options. A test, not the
-// compiler, finds misspelt ones.
+// It does not use Grafana's own SDK, which is 16 MB of generated code and lacks some options. Misspelt
+// options are therefore caught by a test instead of the compiler.
 package main
 
 import (
@@ -25,7 +24,7 @@ func main() {
 	}
 }
 
-// all returns the dashboards by file name.
+// all returns the dashboards, keyed by file name without the extension.
 func all() map[string]*dashboard {
 	return map[string]*dashboard{
 		"fleet": fleet(), "cluster": cluster(), "member": member(), "benchmark": benchmark(), "native": native(), "apiserver": apiServer(),
@@ -51,8 +50,9 @@ var (
 	lineStart = regexp.MustCompile(`\{"id": \d|\{"(name|refId|matcher)":|"(fieldConfig|transformations)":`)
 )
 
-// encode returns the file. It has enough lines for readable diffs, but no indentation, because it has
-// to fit into an annotation of Kubernetes. < and > are not escaped, for readable queries.
+// encode returns the JSON for a dashboard. It adds enough line breaks for readable diffs but no indentation,
+// because the JSON must fit into a Kubernetes annotation. It leaves < and > unescaped to keep queries
+// readable.
 func encode(d *dashboard) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)

@@ -1,7 +1,7 @@
 package main
 
-// member is the dashboard for a member with a problem: its resources
-// (utilization, saturation, errors) and its requests (rate, errors, duration).
+// member returns the Member dashboard, for investigating a member that has a problem. It shows the member's
+// resources (utilisation, saturation, errors) and requests (rate, errors, duration).
 func member() *dashboard {
 	d := newDashboard("member", "etcd / Member", "One or more members: resource usage, requests, watchers, leases and keys.")
 	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
@@ -59,8 +59,8 @@ func resources() []*panel {
 	}
 }
 
-// thresholdUsage shows how close a member is to its limits. Plotted in their own
-// units, most lines would be flat and far below the limit.
+// thresholdUsage returns a bar gauge of each member's resource usage as a percentage of the warning
+// thresholds. Plotted in their own units, most values would be flat lines far below the threshold.
 func thresholdUsage() *panel {
 	m := members
 	gauge := func(metric string) string { return m.gauge(perMember, metric) }

@@ -1,7 +1,7 @@
 package main
 
-// The parts of Grafana's dashboard model (schema version 42) that we use.
-// Fields that Grafana requires are always written.
+// This file defines the subset of Grafana's dashboard model (schema version 42) that the dashboards use.
+// Fields that Grafana requires are never omitted from the JSON.
 
 const schemaVersion = 42
 
@@ -13,7 +13,7 @@ type dashboard struct {
 	SchemaVersion int              `json:"schemaVersion"`
 	Version       int              `json:"version"`
 	Editable      bool             `json:"editable"`
-	GraphTooltip  int              `json:"graphTooltip"` // 1: the crosshair is shared
+	GraphTooltip  int              `json:"graphTooltip"` // 1 shares the crosshair between panels
 	Refresh       string           `json:"refresh"`
 	Time          timeRange        `json:"time"`
 	Timezone      string           `json:"timezone"`
@@ -55,8 +55,8 @@ type list[T any] struct {
 	List []T `json:"list"`
 }
 
-// annotation is a query whose results are events. The fields below Expr belong
-// to the Prometheus data source.
+// annotation is a query whose results Grafana marks as events on graphs. Expr and the fields after it are
+// specific to the Prometheus data source.
 type annotation struct {
 	Name            string `json:"name"`
 	Datasource      source `json:"datasource"`
@@ -99,7 +99,7 @@ type panel struct {
 	Options         map[string]any   `json:"options,omitempty"`
 	Transformations []transformation `json:"transformations,omitempty"`
 	Links           []link           `json:"links,omitempty"`
-	Collapsed       *bool            `json:"collapsed,omitempty"` // rows only, as is Panels
+	Collapsed       *bool            `json:"collapsed,omitempty"` // Collapsed and Panels apply only to rows
 	Panels          []*panel         `json:"panels,omitzero"`
 
 	isDetail bool
@@ -162,7 +162,7 @@ type thresholds struct {
 }
 
 type step struct {
-	Value any    `json:"value"` // a number; null for the first
+	Value any    `json:"value"` // a number, or nil for the first step
 	Color string `json:"color"`
 }
 

@@ -1,12 +1,11 @@
 package main
 
-// native uses only etcd's own metrics, and works without etcd-monitor. Members
-// are named by instance, and clusters by the label cluster if there is one,
-// and otherwise by job.
+// native returns the Native dashboard, which uses only etcd's own metrics and works without etcd-monitor. It
+// names members by their instance label, and clusters by their cluster label or, failing that, their job.
 func native() *dashboard {
 	d := newDashboard("native", "etcd / Native", "Uses only etcd's own metrics, scraped from the members or through etcd-monitor's /proxy. It shows what each member reports about itself. For a view from the outside, see the other dashboards.")
-	// Programs that link etcd's server, such as Loki, export etcd_server_has_leader as 0. Only a
-	// member that runs has an ID.
+	// Programs that link etcd's server code, such as Loki, export etcd_server_has_leader as 0. Only a running
+	// member exports etcd_server_id.
 	d.choose("job", "Job", "label_values(etcd_server_id, job)")
 	d.chooseClusterOrJob(`etcd_server_id{job=~"$job",`)
 	d.chooseFound("instance", "Instance", nativeInstances())
@@ -27,20 +26,22 @@ func native() *dashboard {
 	return d
 }
 
-// nativeQuotaShare leaves out members without a quota, which report -1.
+// nativeQuotaShare returns a query for the database size as a fraction of the quota. It omits members without
+// a quota, which report a quota of -1.
 func nativeQuotaShare() string {
 	return instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_bytes") + "\n/\n(" + lookup.gauge(perInstance, "etcd_server_quota_backend_bytes") + " > 0)"
 }
 
-// unapplied is clamped to 0: it would be negative if a scrape falls between the
-// two counters.
+// unapplied returns a query for the number of proposals that are committed but not yet applied. It is clamped
+// at 0, because the difference can be negative if the metrics change during a scrape.
 func unapplied() string {
 	return "clamp_min(\n" + instances.gauge(perInstance, "etcd_server_proposals_committed_total") + "\n-\n" +
 		lookup.gauge(perInstance, "etcd_server_proposals_applied_total") + "\n, 0)"
 }
 
-// nativeState adds up 1 for a member that sees a leader, 2 for one that leads,
-// and 4 for a learner. It is -1 for a member that cannot be scraped, and -2 if a metric is missing.
+// nativeState returns a query that encodes each member's state as a sum: 1 if it sees a leader, 2 if it is
+// the leader and 4 if it is a learner. The value is -1 if the member cannot be scraped, and -2 if a metric is
+// missing.
 func nativeState() string {
 	has := lookup.gauge(perInstance, "etcd_server_has_leader")
 	scraped := has + "\n+ 2 * " + lookup.gauge(perInstance, "etcd_server_is_leader") +
@@ -52,8 +53,9 @@ func nativeState() string {
 var nativeWords = says(-2, "unknown", grey, -1, "not scraped", "red", 0, "no leader", "orange", 1, "follower", "green", 2, "leader, unconfirmed", "orange",
 	3, "leader", "blue", 4, "learner, no leader", "orange", 5, "learner", "purple")
 
-// nativeElections counts the leader changes of the last hour. A member also counts when it finds the same
-// leader again, so a count must be reached by two members, and by one that has led, as in the rules.
+// nativeElections returns a query for the number of leader changes in the last hour. A member also increments
+// its counter when it rediscovers the same leader. As in the rules, the result is therefore the highest count
+// that both two members and a current or former leader have reached.
 func nativeElections() string {
 	seen := instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total")
 	byLeaders := seen + " and" + sameTarget + "max_over_time(" + lookup.of("etcd_server_is_leader") + "[1h]) == 1"
@@ -108,7 +110,7 @@ func nativeTable() *panel {
 
 func nativeRequests() []*panel {
 	const (
-		// Other programs may have far more series of gRPC than etcd, and Prometheus need not load them.
+		// Other programs may have far more gRPC series than etcd, so this matcher keeps Prometheus from loading them.
 		ofEtcd = `grpc_service=~"(etcdserver|v3lock|v3election)pb[.].+"`
 		only   = ofEtcd + `,grpc_type="unary"`
 		// The alerts do not count requests for locks and elections.

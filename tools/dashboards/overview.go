@@ -1,6 +1,6 @@
 package main
 
-// overviewTiles is the first line of the Cluster dashboard.
+// overviewTiles returns the stat panels at the top of the Cluster dashboard.
 func overviewTiles() []*panel {
 	c := clusters
 	leaderless := c.gauge(perCluster, "etcd_monitor_cluster_has_leader") + " == 0"
@@ -27,7 +27,8 @@ func overviewTiles() []*panel {
 	return tiles
 }
 
-// readLatencyTile has one query for each colour, because the threshold differs between clusters.
+// readLatencyTile returns the stat panel for p99 read latency. It uses one query per colour, because each
+// cluster can have a different threshold.
 func readLatencyTile() *panel {
 	p99 := slowestRead(alertWindow)
 	tooSlow := p99 + " > " + threshold("max_latency_seconds")
@@ -37,7 +38,8 @@ func readLatencyTile() *panel {
 		unit("s").colors("blue").override("byFrameRefID", "B", property{"thresholds", steps("orange")}).runbooks("EtcdProbeLatencyHigh")
 }
 
-// overviewGraphs are open by default, so each must have data with the exporter's default settings.
+// overviewGraphs returns the graphs of the Overview row. The row is expanded by default, so every graph must
+// have data with the exporter's default settings.
 func overviewGraphs() []*panel {
 	m := members
 	return []*panel{

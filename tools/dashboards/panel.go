@@ -2,21 +2,20 @@ package main
 
 import "cmp"
 
-// q is a query over the time range. legend names its series, with {{label}} as
-// a placeholder.
+// q returns a range query. The legend argument names its series and may contain {{label}} placeholders.
 func q(legend, expr string) target {
 	return target{Datasource: chosen, Expr: expr, LegendFormat: legend, Format: "time_series", Range: true}
 }
 
-// now is a query for the latest value only, which keeps tables and stats cheap.
+// now returns an instant query, which fetches only the latest value and so keeps tables and stat panels cheap.
 func now(legend, expr string) target {
 	t := q(legend, expr)
 	t.Range, t.Instant = false, true
 	return t
 }
 
-// panelOf returns a panel with the parts that all panels have: title,
-// description and queries.
+// panelOf returns a panel of the given kind with the settings that all panels share: title, description, size
+// and queries.
 func panelOf(kind, title, description string, width, height int, targets []target) *panel {
 	for i := range targets {
 		targets[i].RefID = cmp.Or(targets[i].RefID, string(rune('A'+i)))
@@ -28,7 +27,7 @@ func panelOf(kind, title, description string, width, height int, targets []targe
 	}
 }
 
-// graph draws lines over time.
+// graph returns a time series panel.
 func graph(title, description string, targets ...target) *panel {
 	p := panelOf("timeseries", title, description, 8, 8, targets)
 	p.FieldConfig.Defaults.Color = &color{Mode: "palette-classic"}
@@ -46,7 +45,7 @@ func legendOf(mode string, calcs ...string) map[string]any {
 	return map[string]any{"displayMode": mode, "placement": "bottom", "showLegend": true, "calcs": append([]string{}, calcs...)}
 }
 
-// stat shows single values in large type, coloured by thresholds.
+// stat returns a stat panel, which shows single values in large type, coloured by thresholds.
 func stat(title, description string, targets ...target) *panel {
 	p := panelOf("stat", title, description, 3, 4, targets).colors("green")
 	p.Options = map[string]any{
@@ -58,19 +57,21 @@ func stat(title, description string, targets ...target) *panel {
 
 const noLeader = "no leader"
 
-// leaderTile names the leader, from the first query that has a result for a cluster.
+// leaderTile returns a stat panel that shows the name of each cluster's leader. The name comes from the first
+// query that has a result for that cluster.
 func leaderTile(description, label string, queries ...string) *panel {
 	return labelTile("Leader", description, label, firstOf(queries...)).words(leaderWords)
 }
 
-// labelTile shows a label in large type. Grafana shows a label as the value only if it is a column of a
-// table, and names each tile after the other labels.
+// labelTile returns a stat panel that shows the value of a label. The query uses the table format, because
+// Grafana can display a label as the value only if it is a table column. Grafana names each tile after the
+// remaining labels.
 func labelTile(title, description, label, query string) *panel {
 	t := now("", query)
 	t.Format = "table"
 	p := stat(title, description, t).colors("blue").
 		option("reduceOptions", map[string]any{"calcs": []string{"lastNotNull"}, "fields": "/^" + label + "$/", "values": true}).
-		override("byRegexp", "/^(?!"+label+"$)/", property{"noValue", ""}) // A label that a site lacks must not read "unknown".
+		override("byRegexp", "/^(?!"+label+"$)/", property{"noValue", ""}) // Show any other missing label as blank, not as "unknown".
 
 	// If the table had a numeric column, Grafana would append the label's name to the name of each tile.
 	p.Transformations = []transformation{{"organize", map[string]any{"excludeByName": map[string]bool{"Time": true, "Value": true}}}}
@@ -81,10 +82,11 @@ func lastValue() map[string]any {
 	return map[string]any{"calcs": []string{"lastNotNull"}, "fields": "", "values": false}
 }
 
-// timeline shows states as coloured bars over time.
+// timeline returns a state timeline panel, which shows states as coloured bars over time.
 func timeline(title, description string, targets ...target) *panel {
 	p := panelOf("state-timeline", title, description, 24, 6, targets)
-	// Coloured by thresholds, a timeline ignores the words for its values: grafana/grafana#71804.
+	// Use a fixed colour, because a timeline that is coloured by thresholds ignores value mappings
+	// (grafana/grafana#71804).
 	p.FieldConfig.Defaults.Color = &color{Mode: "fixed", FixedColor: grey}
 	p.FieldConfig.Defaults.Custom = map[string]any{"lineWidth": 0, "fillOpacity": 80}
 	p.Options = map[string]any{
@@ -95,7 +97,7 @@ func timeline(title, description string, targets ...target) *panel {
 	return p
 }
 
-// bars shows the latest values as bars.
+// bars returns a bar gauge panel of the latest values.
 func bars(title, description string, targets ...target) *panel {
 	p := panelOf("bargauge", title, description, 8, 8, targets).colors("green")
 	p.FieldConfig.Defaults.Min = new(0.0) // Otherwise the smallest value has no bar.
@@ -108,7 +110,7 @@ func bars(title, description string, targets ...target) *panel {
 	return p
 }
 
-// heatmap draws the buckets of a histogram over time.
+// heatmap returns a panel that shows the buckets of a histogram over time.
 func heatmap(title, description string, targets ...target) *panel {
 	for i := range targets {
 		targets[i].Format = "heatmap"

@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// scope is the selection made in a dashboard's variables. Its methods build
-// queries on etcd-monitor's own metrics and take the labels to keep. Scrape
-// labels such as instance, job and pod are aggregated away, so two exporters that
-// monitor one cluster draw one line. rate() comes before the aggregation,
-// otherwise a counter reset would look like an increase.
+// scope is a list of label matchers that applies a dashboard's variables to a query. Its methods build
+// queries on etcd-monitor's own metrics, and their by argument lists the labels to keep. Scrape labels such
+// as instance, job and pod are aggregated away, so two exporters that monitor one cluster produce a single
+// line. rate() is applied before the aggregation, because a counter reset would otherwise look like an
+// increase.
 type scope string
 
 const (
@@ -17,55 +17,54 @@ const (
 	members  scope = `cluster=~"$cluster",member=~"$member"`
 )
 
-// The labels that queries usually keep.
+// These are the label lists that most queries aggregate by.
 const (
 	perCluster = "cluster"
 	perMember  = "cluster, member"
 )
 
-// of selects the series of a metric.
+// of returns a selector for metric, with the scope's matchers and any additional ones.
 func (s scope) of(metric string, matchers ...string) string {
 	return metric + "{" + strings.Join(append([]string{string(s)}, matchers...), ",") + "}"
 }
 
-// gauge is the largest value that any exporter reports.
+// gauge returns a query for the highest value of metric that any exporter reports.
 func (s scope) gauge(by, metric string, matchers ...string) string {
 	return most("max", by, s.of(metric, matchers...))
 }
 
-// rate is the rate per second.
+// rate returns a query for the highest per-second rate of metric that any exporter reports.
 func (s scope) rate(by, metric string, matchers ...string) string {
 	return most("max", by, s.perSecond(metric, matchers...))
 }
 
-// perSecond is the rate of each series, for a caller that aggregates them.
+// perSecond returns a query for the per-second rate of each series, leaving aggregation to the caller.
 func (s scope) perSecond(metric string, matchers ...string) string {
 	return "rate(" + s.of(metric, matchers...) + "[$__rate_interval])"
 }
 
-// lastHour is the increase of a counter within an hour, to compare with limits
-// per hour.
+// lastHour returns a query for a counter's increase over the last hour, for comparison with hourly thresholds.
 func (s scope) lastHour(by, metric string, matchers ...string) string {
 	return most("max", by, "increase("+s.of(metric, matchers...)+"[1h])")
 }
 
-// most aggregates a query with max, min, sum or count.
+// most wraps query in the aggregation operator how, such as max or sum, grouped by the labels in by.
 func most(how, by, query string) string { return fmt.Sprintf("%s by (%s) (%s)", how, by, query) }
 
-// quantile is a quantile of a histogram, from the classic buckets, or from the
-// native histogram if Prometheus stores only that.
+// quantile returns a query for quantile q of a histogram. It uses the classic buckets, and falls back to the
+// native histogram if Prometheus stores only that form.
 func (s scope) quantile(q, by, metric string, matchers ...string) string {
 	classic := most("sum", by+", le", "rate("+s.of(metric+"_bucket", matchers...)+"[$__rate_interval])")
 	native := most("sum", by, "rate("+s.of(metric, matchers...)+"[$__rate_interval])")
 	return fmt.Sprintf("histogram_quantile(%s, %s)\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
-// Graphs calculate rates over rateInterval. A single figure uses alertWindow, so that it does not
-// depend on the time range.
+// Graphs calculate rates over rateInterval. Single values use alertWindow, so that they do not depend on the
+// dashboard's time range.
 const rateInterval, alertWindow = "[$__rate_interval]", "[5m]"
 
-// probeQuantile is a quantile of each member's latency for one kind of probe, including timeouts. It is
-// built like the recorded series etcd_monitor:probe_latency_seconds:p99.
+// probeQuantile returns a query for quantile q of each member's latency for the probe op, including timeouts.
+// It mirrors the recording rule etcd_monitor:probe_latency_seconds:p99.
 func (s scope) probeQuantile(q, op, window string) string {
 	rate := func(suffix string, matchers ...string) string {
 		return "rate(" + s.of("etcd_monitor_probe_"+suffix, append(matchers, fmt.Sprintf("op=%q", op))...) + window + ")"
@@ -81,26 +80,26 @@ func jobAsCluster(query string) string {
 	return "label_replace(" + query + `, "cluster", "$1", "job", "(.*)")`
 }
 
-// positive leaves out the results that are 0 or NaN.
+// positive filters query to results greater than 0, which also drops NaN.
 func positive(query string) string { return "(" + query + ") > 0" }
 
-// orZero returns query, or 0 where only base has a value.
+// orZero extends query with a 0 for each series of base for which query has no result.
 func orZero(query, base string) string { return fmt.Sprintf("(%s or %s * 0)", query, base) }
 
-// quorum is 1 or 0, or -1 if unknown.
+// quorum returns a query that is 1 if a cluster has a quorum, 0 if it does not, and -1 if that is unknown.
 func quorum() string {
 	return clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + "\nor\n-" + knownClusters()
 }
 
-// leader is 1 for the member that leads, confirmed by a read.
+// leader returns a query that is 1 for the leader, provided that it serves linearizable reads.
 func leader() string {
 	return most("max", perMember, clusters.of("etcd_monitor_member_is_leader")+" == 1 and on (cluster, member) "+
 		clusters.of("etcd_monitor_member_confirmed")+" == 1")
 }
 
-// state encodes the state of a member: the sum of 1 if it responds, 2 if it
-// serves linearizable reads, 4 if it leads, and 8 if it is a learner. It is 2 if it is only known
-// to respond, and -1 if nothing is known. stateWords has the texts for it.
+// state returns a query that encodes each member's state as a sum: 1 if it responds, 2 if it serves
+// linearizable reads, 4 if it is the leader and 8 if it is a learner. As special cases, the value is 2 if the
+// member responds but nothing else is known, and -1 if nothing is known. stateWords maps the values to text.
 func state() string {
 	of := func(metric string) string { return members.gauge(perMember, metric) }
 	up := of("etcd_monitor_member_up")
@@ -110,31 +109,32 @@ func state() string {
 		"\nor -" + knownMembers()
 }
 
-// alarms is the number of active alarms.
+// alarms returns a query for the number of active alarms.
 func (s scope) alarms(by string) string {
 	return most("sum", by, s.gauge("cluster, member, alarm", "etcd_monitor_member_alarm_active"))
 }
 
-// quotaShare is the fraction of its quota that a member's database file has used.
+// quotaShare returns a query for the size of each member's database file as a fraction of its quota.
 func (s scope) quotaShare() string {
 	return s.gauge(perMember, "etcd_monitor_member_db_size_bytes") + "\n/\n" + s.gauge(perMember, "etcd_monitor_member_db_quota_bytes")
 }
 
-// Status codes that are the server's fault, and streaming methods, whose
-// streams end whenever the client closes them, which is not an error of etcd's.
+// serverFault matches the gRPC status codes that indicate a server error. unaryMethods excludes the streaming
+// methods, because a stream ends whenever the client closes it, which is not an etcd error.
 const (
 	serverFault = `code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
 	unary       = `method!~"Watch|LeaseKeepAlive|Snapshot"`
 )
 
-// requests is the rate per second by the given labels. It counts each series of
-// a member once.
+// requests returns a query for gRPC requests per second, summed by the given labels. It counts each member's
+// series once, even if several exporters report it.
 func (s scope) requests(by string, matchers ...string) string {
 	return most("sum", by, s.rate("cluster, member, service, method, code", "etcd_monitor_member_grpc_requests_total", matchers...))
 }
 
-// unaryRequests is like requests, for the methods that the alerts count. Without honor_labels,
-// Prometheus renames the service label if the target has one too.
+// unaryRequests is like requests, but covers only the methods that the alerts count. It also accepts
+// exported_service, because without honor_labels Prometheus renames the service label if the target has one
+// too.
 func (s scope) unaryRequests(by string, matchers ...string) string {
 	rate := func(label string) string {
 		return s.perSecond("etcd_monitor_member_grpc_requests_total", append([]string{label + `=~"etcdserverpb[.].+"`, unary}, matchers...)...)
@@ -144,24 +144,24 @@ func (s scope) unaryRequests(by string, matchers ...string) string {
 	return most("sum", by, most("max", "cluster, member, service, method, code", rate("service")+" or "+renamed))
 }
 
-// errorRatio is the fraction of requests that failed through the server's fault.
-// It has no value without requests.
+// errorRatio returns a query for the fraction of unary requests that failed with a server error. The query
+// has no result if there are no requests.
 func (s scope) errorRatio(by string) string {
 	all := s.unaryRequests(by)
 	return orZero(s.unaryRequests(by, serverFault), all) + "\n/\n(" + all + " > 0)"
 }
 
-// alerts selects firing alerts, with the labels that tell them apart. Alerts on
-// etcd's own metrics are left out, since they duplicate these; the native
-// dashboard shows them.
+// alerts returns a query for the firing alerts, keeping the labels that distinguish them. It omits alerts on
+// etcd's own metrics, which duplicate the exporter's alerts and appear on the Native dashboard.
 func (s scope) alerts(severities string) string {
 	return most("max", "severity, alertname, cluster, member", s.of("ALERTS", `alertname=~"Etcd.*"`, `origin!="native"`, `alertstate="firing"`, severities))
 }
 
-// Alerts of the severity info are listed, but they are not counted as problems.
+// listedSeverities matches the alerts that appear in tables, and problemSeverities matches those that count
+// as problems. Alerts with severity info are listed but not counted.
 const listed, problems = `severity!="none"`, `severity!~"none|info"`
 
-// noCluster selects the alerts that name no cluster, such as the exporter's own.
+// noCluster selects alerts without a cluster label, such as those about the exporter itself.
 const noCluster scope = `cluster=""`
 
 func allAlerts(severities string) string {

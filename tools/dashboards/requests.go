@@ -3,8 +3,9 @@ package main
 const aboutClientLatency = "Latency of all clients' requests on the slowest member, as etcd measures it, including etcd-monitor's probes. " +
 	"Requires the digest collector. etcd measures reads since 3.6 and writes since 3.7, and both in any release with --metrics=extensive."
 
-// clientQuantile is a quantile for each kind of request, on the slowest member. Sources have different
-// buckets, so they must stay apart while a member is upgraded.
+// clientQuantile returns a query for a latency quantile of each request type on the slowest member. Each
+// source histogram has different buckets, so the query does not merge the sources, which overlap when a
+// member is upgraded.
 func clientQuantile(quantile string, matchers ...string) string {
 	ofMembers := members.quantile(quantile, "cluster, member, op, source", "etcd_monitor_member_request_duration_seconds", matchers...)
 	return most("max", "cluster, op", positive(ofMembers))
@@ -15,7 +16,8 @@ func clientLatencyP99() *panel {
 		unit("s").logarithmic().runbooks("EtcdWritesSlow").empty("requires the digest collector, and etcd 3.6 or --metrics=extensive")
 }
 
-// clientLatency draws three percentiles of some requests, which etcd measures by default since the given release.
+// clientLatency returns a graph of the p50, p95 and p99 latency of the requests that matcher selects. The
+// release argument is the first etcd release that measures them by default.
 func clientLatency(title, matcher, release string) *panel {
 	percentile := func(name, quantile string) target {
 		return q("{{cluster}} {{op}} "+name, clientQuantile(quantile, matcher))

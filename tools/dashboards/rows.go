@@ -1,16 +1,16 @@
 package main
 
-// detailIDs is added to the ID of a row for that of its details. People link to panels by their IDs, so
-// moving a panel to the details must not renumber any.
+// detailIDs is added to a row's ID to get the ID of its collapsed details row. Users link to panels by ID, so
+// moving a panel into a details row must not renumber any panel.
 const detailIDs = 2000
 
-// detail moves a panel from its row to a collapsed one below it.
+// detail moves the panel into a collapsed details row below its own row.
 func (p *panel) detail() *panel {
 	p.isDetail = true
 	return p
 }
 
-// id sets the ID, so that links to a panel survive when it moves.
+// id gives the panel a fixed ID, so that links to it keep working when it moves.
 func (p *panel) id(id int) *panel {
 	p.ID = id
 	return p
@@ -24,7 +24,7 @@ func numberedFrom(first int, panels ...*panel) []*panel {
 	return panels
 }
 
-// row adds a heading, with panels below it from left to right.
+// row adds an expanded row and lays out its panels from left to right.
 func (d *dashboard) row(title string, panels ...*panel) {
 	id := d.number(panels)
 
@@ -54,7 +54,7 @@ func (d *dashboard) collapse(id int, title string, panels []*panel) {
 	heading.Collapsed, heading.Panels = new(true), panels
 }
 
-// number gives IDs to the panels of a row, and returns that of its heading.
+// number assigns an ID to each panel that lacks one, and returns the ID for the row's heading.
 func (d *dashboard) number(panels []*panel) int {
 	d.lastID++
 	heading := d.lastID
@@ -68,7 +68,7 @@ func (d *dashboard) number(panels []*panel) int {
 	return heading
 }
 
-// arrange adds and returns a heading, and positions the panels below it.
+// arrange adds a row heading, positions the panels below it and returns the heading.
 func (d *dashboard) arrange(id int, title string, panels []*panel) *panel {
 	y := 0
 	for _, p := range d.Panels {

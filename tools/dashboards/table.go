@@ -2,23 +2,23 @@ package main
 
 import "fmt"
 
-// column is a query that fills one column of a table. The columns that identify
-// a row come from labels.
+// column describes one column of a table. A key column shows a label that identifies the row, and every other
+// column is filled by its own query.
 type column struct {
 	title string
 	query string
-	label string // shows this label of the query instead of its value
+	label string // if set, the column shows this label instead of the query's value
 	width int
 	unit  string
-	whole bool // no decimals
-	long  bool // wraps its text
+	whole bool // show no decimals
+	long  bool // wrap long text
 	words []mapping
-	steps *thresholds // colours the cell
+	steps *thresholds // thresholds that colour the cell
 	link  *link
 }
 
-// table has one row for each combination of the key labels. The key columns
-// come first; each further column is a query.
+// table returns a table panel with one row for each combination of the key labels. The key columns come
+// first, followed by the query columns.
 func table(title, description string, keys []column, columns ...column) *panel {
 	p := panelOf("table", title, description, 24, 8, nil).colors("text")
 	p.FieldConfig.Defaults.Custom = map[string]any{"align": "auto", "inspect": false, "filterable": true, "cellOptions": map[string]any{"type": "auto"}}
@@ -40,7 +40,7 @@ func table(title, description string, keys []column, columns ...column) *panel {
 		p.Targets = append(p.Targets, t)
 		value := "Value #" + ref
 		if len(columns) == 1 {
-			value = "Value" // Grafana adds the query only if there are several
+			value = "Value" // Grafana appends the query's refId only if there are several queries.
 		}
 		switch {
 		case c.title == "":
@@ -73,7 +73,7 @@ func (c column) properties() []property {
 	if c.long {
 		add("custom.inspect", true)
 		add("custom.wrapText", true)
-		add("custom.cellOptions", map[string]any{"type": "auto", "wrapText": true}) // Grafana 11 has the option here.
+		add("custom.cellOptions", map[string]any{"type": "auto", "wrapText": true}) // Grafana 11 expects wrapText in cellOptions.
 	}
 	if c.whole {
 		add("decimals", 0)
@@ -93,12 +93,12 @@ func (c column) properties() []property {
 	return out
 }
 
-// sorted sorts by a column, in ascending order.
+// sorted sorts the table by the column with the given title, in ascending order.
 func (p *panel) sorted(title string) *panel {
 	return p.option("sortBy", []map[string]any{{"displayName": title, "desc": false}})
 }
 
-// says maps values to words and colours: says(0, "lost", "red", 1, "yes", "green").
+// says builds Grafana value mappings from triples of value, text and colour: (0, "lost", "red", 1, "yes", "green").
 func says(all ...any) []mapping {
 	options := map[string]result{}
 	for i := 0; i+2 < len(all); i += 3 {

@@ -2,28 +2,31 @@ package main
 
 import "github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 
-// No single selector finds the targets that are chosen in Native: "All" also matches other programs, and
-// the job stands for the cluster of a target without one. So each query joins its series with the IDs of
-// the chosen members.
+// No single selector matches exactly the targets that are selected on the Native dashboard: "All" also
+// matches other programs, and a target without a cluster label uses its job as the cluster name. Each query
+// therefore joins its series with the IDs of the selected members.
 
 const (
 	perInstance = "cluster, job, instance"
 	sameTarget  = " on (" + perInstance + ") "
 
-	// named and unnamed are the chosen targets with and without the label cluster.
+	// withClusterLabel and withoutClusterLabel match the selected targets that do and do not have a cluster label.
 	named   scope = `job=~"$job",cluster=~"$cluster",instance=~"$instance"`
 	unnamed scope = `job=~"$job",job=~"$cluster",cluster="",instance=~"$instance"`
-	// instances has both, and the targets without a cluster in other jobs.
+	// instances matches all selected targets, and also targets without a cluster label whose job is not
+	// selected as a cluster.
 	instances scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
-	// namedJoin and unnamedJoin are for joins with series of instances, which have already selected the kept
-	// labels of a site. The package dashboards recognizes them by their order, and does not repeat those labels.
+	// namedJoin and unnamedJoin are variants for joins with series from the instances scope, which are
+	// already filtered by the kept labels. Package dashboards recognises these variants by the order of their
+	// matchers, and does not add the matchers for kept labels again.
 	namedJoin   scope = `job=~"$job",instance=~"$instance",cluster=~"$cluster"`
 	unnamedJoin scope = `job=~"$job",job=~"$cluster",instance=~"$instance",cluster=""`
-	// lookup is for series that only add a fact about a chosen target. It keeps queries short.
+	// lookup matches only the job, which keeps queries short. It is for series that are joined to an already
+	// selected target.
 	lookup scope = `job=~"$job"`
 )
 
-// nativeInstances lists the targets of the chosen clusters, for the variable instance.
+// nativeInstances returns the query for the instance variable, which lists the targets of the selected clusters.
 func nativeInstances() string {
 	seen := func(s scope) string { return "last_over_time(" + ids(s) + "[$__range])" }
 	of := func(s scope) string { return seen(s) + " or " + presumed(s, seen(lookup)) }
@@ -31,34 +34,36 @@ func nativeInstances() string {
 	return most("group", "instance", of(`job=~"$job",cluster=~"$cluster"`)+" or "+of(`job=~"$job",job=~"$cluster",cluster=""`))
 }
 
-// presumed selects targets that are down, and of which only the job shows that they are etcd: it is named
-// after etcd, and has one of the known members.
+// presumed returns a query for targets that are down and are assumed to be etcd members because of their job:
+// the job is named after etcd and contains at least one of the known members.
 func presumed(s scope, known string) string {
 	return s.gauge(perInstance, "up", promql.DefaultJobMatcher) + " == 0 and on (job) " + known
 }
 
-// ids has the ID of each target that is up.
+// ids returns a selector for the member ID of each target that is up.
 func ids(s scope) string { return s.of("etcd_server_id") }
 
 func recentIDs(s scope) string { return s.lately("etcd_server_id") }
 
-// lastIDs has the last ID of each target, whether it is chosen or not.
+// lastIDs returns a query for the last known member ID of each target, whether or not the target is selected.
 func lastIDs() string {
 	return "(" + recentIDs(lookup) + " or" + sameTarget + lookup.of("etcd_server:target") + ")"
 }
 
-// failingIDs has the last ID of each target that is down. The address stands in for an unknown one.
+// failingIDs returns a query for the last known member ID of each target that is down. If the ID is unknown,
+// the instance label is used instead.
 func failingIDs(s scope) string {
 	return lastIDs() + " and" + sameTarget + s.gauge(perInstance, "up") + " == 0" +
 		"\nor on (cluster, instance) label_join(" + presumed(s, recentIDs(lookup)) + `, "server_id", "", "instance")`
 }
 
-// chosenIDs has the ID of each chosen target that is up, for a join with series of instances.
+// chosenIDs returns a query for the member ID of each selected target that is up. It must be joined with
+// series from the instances scope.
 func chosenIDs() string {
 	return "(" + ids(namedJoin) + " or " + ids(unnamedJoin) + exceptCopies(process) + ")"
 }
 
-// chosenClusters is 1 for each chosen cluster, even if all its targets are down.
+// chosenClusters returns a query that is 1 for each selected cluster, even if all its targets are down.
 func chosenClusters() string {
 	targets := named.of("up") + " or " + unnamed.of("up") + exceptCopies(lastProcess)
 	return most("group", perCluster, orJob("("+targets+") and"+sameTarget+lastIDs()))

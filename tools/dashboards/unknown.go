@@ -6,42 +6,47 @@ import (
 	"strings"
 )
 
-// Missing data must not look like good news or bad news. So good news is always a value that a query
-// returns, and an empty panel or cell is grey.
+// Missing data must not look like either a healthy or a failed state. A healthy state is therefore always a
+// value that a query returns, and an empty panel or cell is grey.
 
 const grey = "gray"
 
-// empty adds a likely reason to the text of a panel without data.
+// empty sets the panel's "No data" message, followed by the likely reason.
 func (p *panel) empty(reason string) *panel {
 	p.FieldConfig.Defaults.NoValue = "No data: " + reason
 	return p
 }
 
-// orMissing adds the words for a missing value. Grafana would give it the colour of the lowest threshold.
+// orMissing adds a value mapping that shows null and NaN as grey text. Grafana would otherwise use the colour
+// of the lowest threshold.
 func orMissing(words []mapping, text string) []mapping {
 	missing := mapping{"special", map[string]any{"match": "null+nan", "result": result{Text: text, Color: grey}}}
 	return append(slices.Clone(words), missing)
 }
 
-// showMissing sets how a finished panel shows what is missing.
+// showMissing configures how the panel displays missing data. It must be called after the panel's other
+// settings are complete.
 func (p *panel) showMissing() {
 	switch f := &p.FieldConfig.Defaults; {
 	case p.Type == "stat" || p.Type == "bargauge":
 		f.NoValue = cmp.Or(f.NoValue, "unknown")
 		f.Mappings = orMissing(f.Mappings, f.NoValue)
 	case f.NoValue != "":
-		// Grafana would repeat the text in each empty cell of a table, a legend or a tooltip.
+		// Without this override, Grafana would repeat the "No data" message in every empty cell of a table,
+		// legend or tooltip.
 		p.override("byRegexp", "/.*/", property{"noValue", ""})
 	}
 }
 
-// knownClusters is 1 for each cluster, also while its exporter is gone: for the hour in which
-// EtcdClusterNoLongerObserved may fire, and for as long as the rules miss that exporter.
+// knownClusters returns a query that is 1 for each cluster, even after its exporter has disappeared. Such a
+// cluster stays for the hour in which EtcdClusterNoLongerObserved may fire, and for as long as the rules
+// record it as unobserved.
 func knownClusters() string {
 	return most("group", perCluster, clusters.lately("etcd_monitor_cluster_up")+" or "+clusters.of("etcd_monitor:unobserved"))
 }
 
-// knownMembers is 1 for each member, and for the last members of a cluster whose exporter is gone.
+// knownMembers returns a query that is 1 for each member, including the last known members of a cluster whose
+// exporter has disappeared.
 func knownMembers() string {
 	const metric = "etcd_monitor_member_configured"
 	return most("group", perMember, members.of(metric)+" or "+members.lately(metric)+" unless on (cluster) "+clusters.of(metric))
@@ -49,42 +54,44 @@ func knownMembers() string {
 
 func (s scope) lately(metric string) string { return "last_over_time(" + s.of(metric) + "[1h])" }
 
-// unchecked selects the members of which it is unknown whether they respond.
+// unchecked returns a query for the configured members whose up or down state is unknown.
 func unchecked() string {
 	return clusters.gauge(perMember, "etcd_monitor_member_configured") + " unless " + clusters.gauge(perMember, "etcd_monitor_member_up")
 }
 
-// firstOf returns for each cluster the results of the first query that has any.
+// firstOf combines queries so that each cluster gets the results of the first query that has any for it.
 func firstOf(queries ...string) string { return strings.Join(queries, "\nor on (cluster)\n") }
 
-// eachCluster is like firstOf, with NaN for the other clusters. Without their tiles, a healthy cluster
-// would seem to stand for all.
+// eachCluster is like firstOf, but adds NaN for known clusters without a result. Otherwise their tiles would
+// vanish, and one healthy cluster could appear to represent them all.
 func eachCluster(queries ...string) string {
 	return firstOf(append(queries, knownClusters()+" * NaN")...)
 }
 
-// eachMember is eachCluster for members.
+// eachMember extends query with NaN for each known member that has no result.
 func eachMember(query string) string { return query + "\nor\n" + knownMembers() + " * NaN" }
 
-// count returns how many values meet a condition. It is 0 only if there are values.
+// count returns a query for the number of values that meet condition. If there are no values at all, the
+// query has no result instead of 0.
 func count(values, condition string) string {
 	return "count(" + values + " " + condition + ")\nor\n0 * count(" + values + ")"
 }
 
-// countInFleet is like count, but is 0 only if each cluster has values.
+// countInFleet is like countMatching, but returns 0 only if every known cluster has values.
 func countInFleet(values, condition string) string {
 	return count(values, condition) + "\nunless on () (" + knownClusters() + " unless on (cluster) " + values + ")"
 }
 
-// watchdog is 1 if Prometheus has the alerts of our rules, because this one always fires. It has a
-// cluster only if that is an external label.
+// watchdog returns a query that is 1 if Prometheus has the alerts of the bundled rules. It relies on
+// EtcdMonitorWatchdog, which always fires, and which has a cluster label only if cluster is an external
+// label.
 func watchdog() string {
 	const name = `alertname="EtcdMonitorWatchdog"`
 	return "group(" + noCluster.of("ALERTS", name) + " or " + clusters.of("ALERTS", name) + ")"
 }
 
-// saying gives the results of a query a fixed label, for a column of text. The text must not contain
-// an apostrophe. Single quotes keep the JSON short.
+// saying adds a label with a fixed text to the results of query, for display in a text column. The text must
+// not contain an apostrophe, because it is put in single quotes to keep the JSON short.
 func saying(label, text, query string) string {
 	return "label_replace(" + query + ", '" + label + "', '" + text + "', '', '')"
 }
