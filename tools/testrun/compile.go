@@ -22,9 +22,9 @@ type testBinaries struct {
 // add puts a package into a batch and returns the path that its test binary will have.
 func (b *testBinaries) add(importPath string) string {
 	name := path.Base(importPath)
-	isNamesake := func(other string) bool { return path.Base(other) == name }
+	hasSameBase := func(other string) bool { return path.Base(other) == name }
 
-	i := slices.IndexFunc(b.batches, func(batch []string) bool { return !slices.ContainsFunc(batch, isNamesake) })
+	i := slices.IndexFunc(b.batches, func(batch []string) bool { return !slices.ContainsFunc(batch, hasSameBase) })
 	if i < 0 {
 		i = len(b.batches)
 		b.batches = append(b.batches, nil)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOnlyNamesakesAreCompiledApart(t *testing.T) {
+func TestBinariesAreBatchedUnlessNamesCollide(t *testing.T) {
 	binaries := &testBinaries{dir: "out"}
 	paths := map[string]bool{}
 	for _, importPath := range []string{"a/h2", "b/h2", "a/app", "c/h2", "b/app"} {

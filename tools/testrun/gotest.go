@@ -66,8 +66,8 @@ func (g goTest) run(ctx context.Context, packages []*testPackage) error {
 		cmd.Env = append(cmd.Environ(), fmt.Sprintf("GORACE=%s log_path='%s'", os.Getenv("GORACE"), races))
 	}
 
-	err = each(ctx, commands, g.processes, g.follow)
-	g.report.flush() // A test that panicked, timed out or was killed sends no final event.
+	err = forEachCommand(ctx, commands, g.processes, g.runAndReport)
+	g.report.printUnfinished() // A test that panicked, timed out or was killed sends no final event.
 	return errors.Join(err, g.report.readRaces(races))
 }
 
@@ -80,9 +80,9 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 
 	binaries := &testBinaries{dir: dir}
 	var runs []*exec.Cmd
-	place := map[*exec.Cmd]float64{} // position within the package, from 0 to 1; -1 to run first
+	position := map[*exec.Cmd]float64{} // position within the package, from 0 to 1; -1 to run first
 	for _, p := range packages {
-		tests, err := g.selected(p)
+		tests, err := g.selectTests(p)
 		if err != nil {
 			return nil, err
 		}
@@ -92,14 +92,14 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 		binary := binaries.add(p.ImportPath)
 
 		perProcess := len(tests)
-		if g.apart {
+		if g.processPerTest {
 			perProcess = 1
 		}
 		for names := range slices.Chunk(tests, perProcess) {
 			cmd := g.testCommand(ctx, p, binary, names)
-			place[cmd] = float64(slices.Index(tests, names[0])) / float64(len(tests))
+			position[cmd] = float64(slices.Index(tests, names[0])) / float64(len(tests))
 			if g.first.MatchString(names[0]) {
-				place[cmd] = -1
+				position[cmd] = -1
 			}
 			runs = append(runs, cmd)
 		}
@@ -111,16 +111,16 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 	}
 
 	// The tests of a package tend to be either all CPU-heavy or all mostly idle, so interleave the packages.
-	slices.SortStableFunc(runs, func(a, b *exec.Cmd) int { return cmp.Compare(place[a], place[b]) })
+	slices.SortStableFunc(runs, func(a, b *exec.Cmd) int { return cmp.Compare(position[a], position[b]) })
 	return runs, nil
 }
 
-// selected returns the names of the package's tests that the options ask for.
-func (g goTest) selected(p *testPackage) ([]string, error) {
+// selectTests returns the names of the package's tests that the options ask for.
+func (g goTest) selectTests(p *testPackage) ([]string, error) {
 	tier := cmp.Or(g.tier, raceTier)
 	candidates := p.tiers[tier]
 	if g.update {
-		candidates = p.writers
+		candidates = p.updateTests
 	}
 
 	var names []string
@@ -168,8 +168,8 @@ func (g goTest) command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// each calls f for each command in order, with at most limit calls running concurrently.
-func each(ctx context.Context, commands []*exec.Cmd, limit int, f func(*exec.Cmd) error) error {
+// forEachCommand calls f for each command in order, with at most limit calls running concurrently.
+func forEachCommand(ctx context.Context, commands []*exec.Cmd, limit int, f func(*exec.Cmd) error) error {
 	errs := make([]error, len(commands))
 	slots := make(chan struct{}, limit)
 	var running sync.WaitGroup
@@ -188,8 +188,8 @@ func each(ctx context.Context, commands []*exec.Cmd, limit int, f func(*exec.Cmd
 	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// follow runs cmd to completion and adds its events to the report.
-func (g goTest) follow(cmd *exec.Cmd) error {
+// runAndReport runs cmd to completion and adds its events to the report.
+func (g goTest) runAndReport(cmd *exec.Cmd) error {
 	events, err := cmd.StdoutPipe()
 	if err != nil {
 		return err

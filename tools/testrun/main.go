@@ -35,15 +35,15 @@ func main() {
 }
 
 type options struct {
-	tier, part          string
-	partition           partition // nil unless -part is set
-	update              bool
-	only, first         regexp.Regexp
-	processes           int
-	apart, verbose      bool
-	timeout             time.Duration
-	skips, results      string // file paths
-	packages, testFlags []string
+	tier, part              string
+	partition               partition // nil unless -part is set
+	update                  bool
+	only, first             regexp.Regexp
+	processes               int
+	processPerTest, verbose bool
+	timeout                 time.Duration
+	skipsFile, resultsFile  string // file paths
+	packages, testFlags     []string
 }
 
 // selectsTests reports whether tests are selected by name. Otherwise, go test runs whole packages.
@@ -65,10 +65,10 @@ func parse(args []string) (*options, error) {
 	flags.TextVar(&o.only, "run", regexp.MustCompile(""), "with -tier, -part or -update, only the tests whose names match this `expression`")
 	flags.TextVar(&o.first, "first", regexp.MustCompile("^$"), "with -apart, begin with the tests whose names match this `expression`")
 	flags.IntVar(&o.processes, "p", 1, "with -tier, -part or -update, how many processes run at a time")
-	flags.BoolVar(&o.apart, "apart", false, "with -tier, one process for each test instead of each package")
+	flags.BoolVar(&o.processPerTest, "apart", false, "with -tier, one process for each test instead of each package")
 	flags.DurationVar(&o.timeout, "timeout", 20*time.Minute, "the timeout of one process")
-	flags.StringVar(&o.skips, "skips", "", "fail for a skip that this `file` does not list")
-	flags.StringVar(&o.results, "results", "", "write the outcome and the seconds of each test to this `file`")
+	flags.StringVar(&o.skipsFile, "skips", "", "fail for a skip that this `file` does not list")
+	flags.StringVar(&o.resultsFile, "results", "", "write the outcome and the seconds of each test to this `file`")
 	flags.BoolVar(&o.verbose, "v", false, "also print the output of tests that pass")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	allowed, err := readSkips(o.skips)
+	allowed, err := readSkips(o.skipsFile)
 	if err != nil {
 		return err
 	}
@@ -109,8 +109,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 
 	errs := []error{g.run(ctx, packages)}
 	g.report.summarize()
-	if o.results != "" {
-		errs = append(errs, g.report.save(o.results))
+	if o.resultsFile != "" {
+		errs = append(errs, g.report.save(o.resultsFile))
 	}
-	return errors.Join(slices.Concat(errs, g.report.failures(), wrongSkips(g.report, packages, allowed))...)
+	return errors.Join(slices.Concat(errs, g.report.failures(), checkSkips(g.report, packages, allowed))...)
 }

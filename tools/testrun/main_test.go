@@ -59,7 +59,7 @@ func needsRaceDetector(t *testing.T) {
 
 const planted = "./testdata/planted"
 
-func TestVerdicts(t *testing.T) {
+func TestRunFailsOnlyForFaultsInItsTier(t *testing.T) {
 	suite.Rules(t)
 
 	for _, c := range []struct{ tier, fault, verdict string }{
@@ -93,7 +93,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeTestedFails(t *testing.T) {
+func TestRunFailsOnBadPackageBuildOrTier(t *testing.T) {
 	suite.Rules(t)
 
 	l := newLab(t)
@@ -115,7 +115,7 @@ func TestUpdateRunsOnlyTheTestsThatWriteFiles(t *testing.T) {
 	}
 }
 
-func TestPrintedCommandRepeatsTheSeed(t *testing.T) {
+func TestPrintedCommandReproducesSeededFailure(t *testing.T) {
 	suite.Rules(t)
 
 	l := newLab(t)
@@ -131,7 +131,7 @@ func TestPrintedCommandRepeatsTheSeed(t *testing.T) {
 }
 
 // A test that is renamed or deleted must leave the list, too.
-func TestSkipsNameTestsThatExist(t *testing.T) {
+func TestSkipsFileListsOnlyExistingTests(t *testing.T) {
 	listed, err := readSkips("../../.ci/skips.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestSkipsNameTestsThatExist(t *testing.T) {
 	}
 }
 
-func TestSkipsNeedAReason(t *testing.T) {
+func TestReadSkipsRejectsMalformedLines(t *testing.T) {
 	l := lab{t, t.TempDir()}
 	for line, want := range map[string]string{
 		"internal/run/app TestA":             "skips:2: want a directory, a test and the reason",

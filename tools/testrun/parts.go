@@ -13,7 +13,7 @@ import (
 // into parts.
 const raceTier = "race"
 
-var tiersOfParts = append([]string{raceTier}, suite.Tiers...)
+var validPartTiers = append([]string{raceTier}, suite.Tiers...)
 
 // assignment is a line of .ci/parts.txt. It assigns the matching tests of the given tiers to a part.
 type assignment struct {
@@ -29,8 +29,8 @@ func parseAssignment(words []string) (assignment, error) {
 
 	a := assignment{part: words[0], tiers: strings.Split(words[1], ",")}
 	for _, tier := range a.tiers {
-		if !slices.Contains(tiersOfParts, tier) {
-			return assignment{}, fmt.Errorf("tier %s: want one of %s", tier, strings.Join(tiersOfParts, ", "))
+		if !slices.Contains(validPartTiers, tier) {
+			return assignment{}, fmt.Errorf("tier %s: want one of %s", tier, strings.Join(validPartTiers, ", "))
 		}
 	}
 

@@ -38,7 +38,7 @@ func TestPartRunsOnlyItsOwnTests(t *testing.T) {
 	}
 }
 
-func TestPartOfTheRaceRunChecksTiersToo(t *testing.T) {
+func TestPartOfRaceRunDetectsTestsThatNeverRun(t *testing.T) {
 	suite.Rules(t)
 
 	for _, c := range []struct{ part, fault, verdict string }{
@@ -53,7 +53,7 @@ func TestPartOfTheRaceRunChecksTiersToo(t *testing.T) {
 	}
 }
 
-func TestMistakesInThePartsAreNamed(t *testing.T) {
+func TestReadPartitionReportsInvalidLines(t *testing.T) {
 	l := lab{t, t.TempDir()}
 	for line, want := range map[string]string{
 		"gate rules TestA":           "parts:2: want a part, its tiers, a directory and tests",
@@ -109,7 +109,7 @@ func ourTests(t *testing.T) map[string][]test {
 }
 
 // A test that is renamed, or moved to another tier, would otherwise drop out of the gate unnoticed.
-func TestEveryPatternOfThePartsSelectsATest(t *testing.T) {
+func TestEveryPatternInPartsFileMatchesATest(t *testing.T) {
 	suite.Rules(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("some of the tests exist only on Linux")
@@ -130,7 +130,7 @@ func TestEveryPatternOfThePartsSelectsATest(t *testing.T) {
 	}
 }
 
-func TestWorkflowsAndContributingNameEveryPart(t *testing.T) {
+func TestWorkflowsAndContributingListEveryPart(t *testing.T) {
 	want := ourPartition(t).names()
 	matrix := regexp.MustCompile(`part: \[(.*)\]`)
 

@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// shown is the number of tests in the summary's list of the slowest tests.
-	shown = 20
+	// maxSlowestTests is the number of tests in the summary's list of the slowest tests.
+	maxSlowestTests = 20
 
-	// loud marks a skip reason that is printed even without -v.
-	loud = "***"
+	// printSkipMarker marks a skip reason that is printed even without -v.
+	printSkipMarker = "***"
 )
 
 // event is one line of `go test -json`, as `go doc test2json` describes it.
@@ -38,8 +38,8 @@ type test struct{ pkg, name string }
 
 func (t test) String() string { return strings.TrimSpace(t.pkg + " " + t.name) }
 
-// top returns the top-level test that t belongs to, which is t itself unless t is a subtest.
-func (t test) top() test {
+// topLevel returns the top-level test that t belongs to, which is t itself unless t is a subtest.
+func (t test) topLevel() test {
 	t.name, _, _ = strings.Cut(t.name, "/")
 	return t
 }
@@ -60,10 +60,10 @@ const (
 )
 
 type result struct {
-	outcome outcome
-	began   time.Time
-	took    time.Duration
-	output  strings.Builder // output that has not been printed yet
+	outcome   outcome
+	startedAt time.Time
+	duration  time.Duration
+	output    strings.Builder // output that has not been printed yet
 
 	reason string // the output of a skipped test
 	inTier bool   // the test has declared the tier that is being run
@@ -82,7 +82,7 @@ func newReport(out io.Writer, verbose bool) *report {
 	return &report{out: out, verbose: verbose, results: map[test]*result{}}
 }
 
-func (r *report) of(t test) *result {
+func (r *report) resultOf(t test) *result {
 	if r.results[t] == nil {
 		r.results[t] = &result{}
 	}
@@ -103,15 +103,15 @@ func (r *report) add(line string) bool {
 	t := test{e.Package, e.Test}
 	switch e.Action {
 	case "attr":
-		r.of(t).inTier = r.of(t).inTier || e.Key == suite.TierVariable
+		r.resultOf(t).inTier = r.resultOf(t).inTier || e.Key == suite.TierVariable
 	case "start", "run", "cont":
-		r.of(t).began = e.Time
+		r.resultOf(t).startedAt = e.Time
 	case "build-output":
 		fmt.Fprint(r.out, e.Output)
 	case "output":
 		r.addOutput(t, e.Output)
 	case "pass", "fail", "skip":
-		r.end(t, e)
+		r.recordOutcome(t, e)
 	}
 	return e.Action == "fail"
 }
@@ -119,7 +119,7 @@ func (r *report) add(line string) bool {
 // expect registers tests that must run, so that they count as unfinished if they never report an outcome.
 func (r *report) expect(pkg string, tests []string) {
 	for _, name := range tests {
-		r.of(test{pkg, name})
+		r.resultOf(test{pkg, name})
 	}
 }
 
@@ -129,12 +129,12 @@ func (r *report) addOutput(t test, text string) {
 	case t.name == "":
 		fmt.Fprint(r.out, text)
 	default:
-		r.of(t).output.WriteString(text)
+		r.resultOf(t).output.WriteString(text)
 	}
 }
 
-func (r *report) end(t test, e event) {
-	res := r.of(t)
+func (r *report) recordOutcome(t test, e event) {
+	res := r.resultOf(t)
 	text := res.output.String()
 	res.output.Reset()
 
@@ -143,32 +143,32 @@ func (r *report) end(t test, e event) {
 	}
 	if res.outcome == skipped {
 		res.reason = text
-		if otherTier.MatchString(text) {
+		if otherTierPattern.MatchString(text) {
 			res.outcome = inOtherTier
 		}
 	}
 
-	res.took = time.Duration(e.Elapsed * float64(time.Second))
-	if !res.began.IsZero() {
-		res.took = max(res.took, e.Time.Sub(res.began))
+	res.duration = time.Duration(e.Elapsed * float64(time.Second))
+	if !res.startedAt.IsZero() {
+		res.duration = max(res.duration, e.Time.Sub(res.startedAt))
 	}
 
-	if r.verbose || res.outcome == failed || (res.outcome == skipped && strings.Contains(text, loud)) {
+	if r.verbose || res.outcome == failed || (res.outcome == skipped && strings.Contains(text, printSkipMarker)) {
 		fmt.Fprint(r.out, text)
-	} else if res.inTier && t == t.top() && res.outcome == passed { // A tier takes minutes, so print the progress.
-		fmt.Fprintf(r.out, "ok  \t%s\t%.1fs\n", t, res.took.Seconds())
+	} else if res.inTier && t == t.topLevel() && res.outcome == passed { // A tier takes minutes, so print the progress.
+		fmt.Fprintf(r.out, "ok  \t%s\t%.1fs\n", t, res.duration.Seconds())
 	}
 }
 
-// flush prints the output of the unfinished tests.
-func (r *report) flush() {
-	for _, t := range r.with(unfinished) {
-		fmt.Fprint(r.out, r.of(t).output.String())
+// printUnfinished prints the output of the unfinished tests.
+func (r *report) printUnfinished() {
+	for _, t := range r.withOutcome(unfinished) {
+		fmt.Fprint(r.out, r.resultOf(t).output.String())
 	}
 }
 
-// with returns the packages, tests and subtests whose outcome is o, in sorted order.
-func (r *report) with(o outcome) []test {
+// withOutcome returns the packages, tests and subtests whose outcome is o, in sorted order.
+func (r *report) withOutcome(o outcome) []test {
 	all := slices.SortedFunc(maps.Keys(r.results), compareTests)
 	return slices.DeleteFunc(all, func(t test) bool { return r.results[t].outcome != o })
 }
@@ -198,7 +198,7 @@ func (r *report) summarize() {
 	for t, res := range r.results {
 		switch {
 		case t.name == "":
-		case t == t.top():
+		case t == t.topLevel():
 			ofTests[res.outcome]++
 			tests = append(tests, t)
 		default:
@@ -206,10 +206,12 @@ func (r *report) summarize() {
 		}
 	}
 
-	slices.SortFunc(tests, func(a, b test) int { return cmp.Or(cmp.Compare(r.of(b).took, r.of(a).took), compareTests(a, b)) })
+	slices.SortFunc(tests, func(a, b test) int {
+		return cmp.Or(cmp.Compare(r.resultOf(b).duration, r.resultOf(a).duration), compareTests(a, b))
+	})
 	fmt.Fprintln(r.out, "\nThe slowest tests:")
-	for _, t := range tests[:min(len(tests), shown)] {
-		fmt.Fprintf(r.out, "%8.1fs  %s\n", r.of(t).took.Seconds(), t)
+	for _, t := range tests[:min(len(tests), maxSlowestTests)] {
+		fmt.Fprintf(r.out, "%8.1fs  %s\n", r.resultOf(t).duration.Seconds(), t)
 	}
 
 	const counts = "%s: %d passed, %d failed, %d skipped, %d in other tiers\n"
@@ -220,9 +222,9 @@ func (r *report) summarize() {
 // save writes a line for each test and subtest that has run, so that two runs can be compared.
 func (r *report) save(file string) error {
 	var text strings.Builder
-	for _, t := range slices.Concat(r.with(failed), r.with(skipped), r.with(passed)) {
+	for _, t := range slices.Concat(r.withOutcome(failed), r.withOutcome(skipped), r.withOutcome(passed)) {
 		if t.name != "" {
-			fmt.Fprintf(&text, "%s %s %.1f\n", r.of(t).outcome, t, r.of(t).took.Seconds())
+			fmt.Fprintf(&text, "%s %s %.1f\n", r.resultOf(t).outcome, t, r.resultOf(t).duration.Seconds())
 		}
 	}
 	return os.WriteFile(file, []byte(text.String()), 0o644)
@@ -233,14 +235,14 @@ func (r *report) failures() (errs []error) {
 	if r.races > 0 {
 		errs = append(errs, fmt.Errorf("data races: %d, see above", r.races))
 	}
-	for _, t := range r.with(unfinished) {
-		if t == t.top() {
+	for _, t := range r.withOutcome(unfinished) {
+		if t == t.topLevel() {
 			errs = append(errs, fmt.Errorf("%s did not finish", t))
 		}
 	}
 
-	for _, t := range r.with(failed) {
-		if t == t.top() { // A failed subtest also fails its parent.
+	for _, t := range r.withOutcome(failed) {
+		if t == t.topLevel() { // A failed subtest also fails its parent.
 			errs = append(errs, fmt.Errorf("%s failed", t))
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestReport(t *testing.T) {
+func TestReportPrintsFailuresAndSummary(t *testing.T) {
 	events := `{"Action":"start","Package":"a"}
 {"Action":"run","Package":"a","Test":"TestGood"}
 {"Action":"output","Package":"a","Test":"TestGood","Output":"=== RUN   TestGood\n"}
@@ -58,7 +58,7 @@ Subtests: 0 passed, 1 failed, 0 skipped, 1 in other tiers
 	for line := range strings.Lines(events) {
 		r.add(line)
 	}
-	r.flush()
+	r.printUnfinished()
 	r.summarize()
 
 	if out.String() != want {

@@ -38,22 +38,22 @@ func (a allowedSkip) covers(t test, reason string) bool {
 	return a.matches(t) && strings.Contains(reason, a.reason)
 }
 
-var otherTier = regexp.MustCompile(suite.OtherTier + `(\w+)`)
+var otherTierPattern = regexp.MustCompile(suite.OtherTier + `(\w+)`)
 
-// wrongSkips returns an error for each skip that is not allowed, and for each test that was skipped because
+// checkSkips returns an error for each skip that is not allowed, and for each test that was skipped because
 // it belongs to another tier but would not run in that tier either.
-func wrongSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs []error) {
-	for _, t := range r.with(skipped) {
-		reason := r.of(t).reason
+func checkSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs []error) {
+	for _, t := range r.withOutcome(skipped) {
+		reason := r.resultOf(t).reason
 		if t.name != "" && !slices.ContainsFunc(allowed, func(a allowedSkip) bool { return a.covers(t, reason) }) {
 			errs = append(errs, fmt.Errorf("%s was skipped, and is not listed with this reason:\n%s", t, reason))
 		}
 	}
 
-	for _, t := range r.with(inOtherTier) {
-		tier := otherTier.FindStringSubmatch(r.of(t).reason)[1]
+	for _, t := range r.withOutcome(inOtherTier) {
+		tier := otherTierPattern.FindStringSubmatch(r.resultOf(t).reason)[1]
 		runsIt := func(p *testPackage) bool {
-			return p.ImportPath == t.pkg && slices.Contains(p.tiers[tier], t.top().name)
+			return p.ImportPath == t.pkg && slices.Contains(p.tiers[tier], t.topLevel().name)
 		}
 		switch {
 		case !slices.ContainsFunc(packages, runsIt):

@@ -48,7 +48,7 @@ func newSelector(directory, tests string) (selector, error) {
 
 // matches reports whether the selector matches t. A subtest matches if its top-level test does.
 func (s selector) matches(t test) bool {
-	named, _ := path.Match(s.tests, t.top().name) // newSelector has checked the pattern.
+	named, _ := path.Match(s.tests, t.topLevel().name) // newSelector has checked the pattern.
 	return named && s.includes(t.pkg)
 }
 

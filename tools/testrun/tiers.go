@@ -17,15 +17,15 @@ type testPackage struct {
 	ImportPath, Dir           string
 	TestGoFiles, XTestGoFiles []string
 
-	tiers   map[string][]string // the names of the tests in each tier
-	writers []string            // the names of the tests that write files with -update
+	tiers       map[string][]string // the names of the tests in each tier
+	updateTests []string            // the names of the tests that write files with -update
 }
 
-// updateFlag is the expression with which a test reads the -update flag, which makes it rewrite its generated files.
-const updateFlag = "*update"
+// updateFlagExpr is the expression with which a test reads the -update flag, which makes it rewrite its generated files.
+const updateFlagExpr = "*update"
 
 // classifyTests parses the test files to find the tests that declare a tier or write generated files, because
-// go test can select tests only by name. If it misses the tier of a test, [wrongSkips] reports that test.
+// go test can select tests only by name. If it misses the tier of a test, [checkSkips] reports that test.
 func (p *testPackage) classifyTests() error {
 	var tests []string
 	calls := map[string][]string{}
@@ -40,9 +40,9 @@ func (p *testPackage) classifyTests() error {
 			if !ok || f.Recv != nil {
 				continue
 			}
-			calls[f.Name.Name] = append(calls[f.Name.Name], callsOf(f)...)
+			calls[f.Name.Name] = append(calls[f.Name.Name], calledFunctions(f)...)
 			if readsUpdateFlag(f) {
-				calls[f.Name.Name] = append(calls[f.Name.Name], updateFlag)
+				calls[f.Name.Name] = append(calls[f.Name.Name], updateFlagExpr)
 			}
 			if isTest(f.Name.Name) {
 				tests = append(tests, f.Name.Name)
@@ -54,8 +54,8 @@ func (p *testPackage) classifyTests() error {
 	p.tiers = map[string][]string{raceTier: tests}
 	for _, name := range tests {
 		reached := reachable(name, calls)
-		if reached[updateFlag] {
-			p.writers = append(p.writers, name)
+		if reached[updateFlagExpr] {
+			p.updateTests = append(p.updateTests, name)
 		}
 		for _, tier := range suite.Tiers {
 			if reached["suite."+tier] {
@@ -70,9 +70,9 @@ func isTest(name string) bool {
 	return (strings.HasPrefix(name, "Test") && name != "TestMain") || strings.HasPrefix(name, "Fuzz")
 }
 
-// callsOf returns the names of the functions that f calls in its own package and in package suite. Names from
+// calledFunctions returns the names of the functions that f calls in its own package and in package suite. Names from
 // package suite are qualified and in lower case, such as "suite.rules".
-func callsOf(f *ast.FuncDecl) (names []string) {
+func calledFunctions(f *ast.FuncDecl) (names []string) {
 	for node := range ast.Preorder(f) {
 		call, ok := node.(*ast.CallExpr)
 		if !ok {
@@ -93,7 +93,7 @@ func callsOf(f *ast.FuncDecl) (names []string) {
 
 func readsUpdateFlag(f *ast.FuncDecl) bool {
 	for node := range ast.Preorder(f) {
-		if star, ok := node.(*ast.StarExpr); ok && types.ExprString(star) == updateFlag {
+		if star, ok := node.(*ast.StarExpr); ok && types.ExprString(star) == updateFlagExpr {
 			return true
 		}
 	}
