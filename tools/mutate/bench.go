@@ -12,8 +12,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// bench holds everything that is needed to test the mutants of one rule file.
-type bench struct {
+// harness holds everything that is needed to test the mutants of one rule file.
+type harness struct {
 	options
 	source *source
 	tests  []*testFile
@@ -30,9 +30,9 @@ type testFile struct {
 // testGroup is one entry of a test file's tests list, with its name and YAML text.
 type testGroup struct{ name, text string }
 
-// newBench reads the test files for s and works out which tests cover each rule.
-func newBench(o options, s *source) (*bench, error) {
-	b := &bench{options: o, source: s, inputs: fstest.MapFS{}, plans: map[*rule]*plan{}}
+// newHarness reads the test files for s and works out which tests cover each rule.
+func newHarness(o options, s *source) (*harness, error) {
+	b := &harness{options: o, source: s, inputs: fstest.MapFS{}, plans: map[*rule]*plan{}}
 	dir := filepath.Join(filepath.Dir(s.path), "tests")
 	files, err := filepath.Glob(filepath.Join(dir, "*.yml"))
 	if err != nil {
@@ -54,13 +54,13 @@ func newBench(o options, s *source) (*bench, error) {
 	return b, nil
 }
 
-// subjects matches, in a test's rule_files, a list of the per-topic files from which one bundled rule file is
+// topicFilesPattern matches, in a test's rule_files, a list of the per-topic files from which one bundled rule file is
 // generated.
-var subjects = regexp.MustCompile(`(\.\./exporter/\w+\.yml, )*\.\./exporter/\w+\.yml|(\.\./native/\w+\.yml, )*\.\./native/\w+\.yml`)
+var topicFilesPattern = regexp.MustCompile(`(\.\./exporter/\w+\.yml, )*\.\./exporter/\w+\.yml|(\.\./native/\w+\.yml, )*\.\./native/\w+\.yml`)
 
-// wholeFile returns the path of the bundled rule file that is generated from the listed per-topic files.
+// bundledFile returns the path of the bundled rule file that is generated from the listed per-topic files.
 // Mutations are applied to the bundled file.
-func wholeFile(list []byte) []byte {
+func bundledFile(list []byte) []byte {
 	if bytes.HasPrefix(list, []byte("../native/")) {
 		return []byte("../etcd-native.rules.yml")
 	}
@@ -68,12 +68,12 @@ func wholeFile(list []byte) []byte {
 }
 
 // load adds a test file to b, unless the file does not load the rule file being mutated.
-func (b *bench) load(file string) error {
+func (b *harness) load(file string) error {
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	raw = subjects.ReplaceAllFunc(raw, wholeFile)
+	raw = topicFilesPattern.ReplaceAllFunc(raw, bundledFile)
 
 	var content struct {
 		RuleFiles []string    `yaml:"rule_files"`

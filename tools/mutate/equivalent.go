@@ -52,8 +52,8 @@ func readEquivalents(path, base string) (*equivalents, error) {
 	return e, nil
 }
 
-// survived records that no test killed m, and reports whether m is listed as equivalent.
-func (e *equivalents) survived(m *mutant) bool {
+// markSurvived records that no test killed m, and reports whether m is listed as equivalent.
+func (e *equivalents) markSurvived(m *mutant) bool {
 	_, ok := e.seen[m.key()]
 	if ok {
 		e.seen[m.key()] = true

@@ -26,13 +26,13 @@ func (s score) String() string {
 		s[killed], s[killed]+s[survived], s.percent(), s[equivalent], s[invalid])
 }
 
-// judge tests the mutants of every file. It reports whether enough mutants were killed and the list of
+// testAllMutants tests the mutants of every file. It reports whether enough mutants were killed and the list of
 // equivalent mutants is up to date.
-func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, error) {
+func testAllMutants(ctx context.Context, o options, stdout, stderr io.Writer) (bool, error) {
 	total := score{}
 	ok := true
 	for _, path := range o.files {
-		s, err := read(path)
+		s, err := readSource(path)
 		if err != nil {
 			return false, err
 		}
@@ -40,16 +40,16 @@ func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, erro
 		if err != nil {
 			return false, err
 		}
-		b, err := newBench(o, s)
+		b, err := newHarness(o, s)
 		if err != nil {
 			return false, err
 		}
-		t := &trial{bench: b, listed: listed, stdout: stdout, stderr: stderr, sum: score{}}
+		t := &mutationRun{harness: b, equivalents: listed, stdout: stdout, stderr: stderr, score: score{}}
 		if err := t.run(ctx); err != nil {
 			return false, err
 		}
-		fmt.Fprintf(stdout, "%s: %v\n", path, t.sum)
-		for v, n := range t.sum {
+		fmt.Fprintf(stdout, "%s: %v\n", path, t.score)
+		for v, n := range t.score {
 			total[v] += n
 		}
 		if o.only.String() != "" {
@@ -63,33 +63,33 @@ func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, erro
 	if len(o.files) > 1 {
 		fmt.Fprintf(stdout, "total: %v\n", total)
 	}
-	return ok && total.percent() >= o.want, nil
+	return ok && total.percent() >= o.minKilledPercent, nil
 }
 
-// trial holds the state of testing all mutants of one rule file.
-type trial struct {
-	bench          *bench
-	listed         *equivalents
+// mutationRun holds the state of testing all mutants of one rule file.
+type mutationRun struct {
+	harness        *harness
+	equivalents    *equivalents
 	stdout, stderr io.Writer
 
-	mu    sync.Mutex // guards the fields below
-	sum   score
-	tried int
+	mu     sync.Mutex // guards the fields below
+	score  score
+	tested int
 }
 
 // run tests the mutants with several workers, each in a separate directory. It returns the first error that
 // prevented a mutant from being tested.
-func (t *trial) run(ctx context.Context) error {
+func (t *mutationRun) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	all := slices.DeleteFunc(mutants(t.bench.source), func(m *mutant) bool { return !t.bench.only.MatchString(m.rule.name) })
+	all := slices.DeleteFunc(mutants(t.harness.source), func(m *mutant) bool { return !t.harness.only.MatchString(m.rule.name) })
 	queue := make(chan *mutant, len(all))
 	for _, m := range all {
 		queue <- m
 	}
 	close(queue)
 	var wg sync.WaitGroup
-	for range t.bench.workers {
+	for range t.harness.workers {
 		wg.Go(func() {
 			if err := t.work(ctx, queue, len(all)); err != nil {
 				fail(err)
@@ -100,37 +100,37 @@ func (t *trial) run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-func (t *trial) work(ctx context.Context, queue <-chan *mutant, total int) error {
+func (t *mutationRun) work(ctx context.Context, queue <-chan *mutant, total int) error {
 	dir, err := os.MkdirTemp("", "mutate")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	if err := os.CopyFS(dir, t.bench.inputs); err != nil {
+	if err := os.CopyFS(dir, t.harness.inputs); err != nil {
 		return err
 	}
-	w := &worker{t.bench, dir}
+	w := &worker{t.harness, dir}
 	for m := range queue {
-		v, err := w.try(ctx, m)
+		v, err := w.testMutant(ctx, m)
 		if err != nil {
 			return fmt.Errorf("%v: %w", m, err)
 		}
-		t.take(m, v, total)
+		t.record(m, v, total)
 	}
 	return nil
 }
 
-// take records the verdict for a mutant and prints the mutant if it survived.
-func (t *trial) take(m *mutant, v verdict, total int) {
+// record records the verdict for a mutant and prints the mutant if it survived.
+func (t *mutationRun) record(m *mutant, v verdict, total int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.tried++; t.tried%50 == 0 {
-		fmt.Fprintf(t.stderr, "mutate: %s: %d of %d\n", t.bench.source.base(), t.tried, total)
+	if t.tested++; t.tested%50 == 0 {
+		fmt.Fprintf(t.stderr, "mutate: %s: %d of %d\n", t.harness.source.base(), t.tested, total)
 	}
-	if v == survived && t.listed.survived(m) {
+	if v == survived && t.equivalents.markSurvived(m) {
 		v = equivalent
 	}
-	t.sum[v]++
+	t.score[v]++
 	if v == survived {
 		fmt.Fprintf(t.stdout, "survived: %v\n", m)
 	}

@@ -17,9 +17,9 @@ const (
 	symbol // an operator or a bracket
 )
 
-// words has one capture group per token kind, in the order of the constants above. It allows colons in
+// tokenPattern has one capture group per token kind, in the order of the constants above. It allows colons in
 // identifiers, for recording rule names, and recognises durations by their units.
-var words = regexp.MustCompile(`(#.*)|([a-zA-Z_:][\w:]*)|(\d[\d.]*[smhdwy][\dsmhdwy]*)|(\d[\d.]*(?:[eE][-+]?\d+)?)|` +
+var tokenPattern = regexp.MustCompile(`(#.*)|([a-zA-Z_:][\w:]*)|(\d[\d.]*[smhdwy][\dsmhdwy]*)|(\d[\d.]*(?:[eE][-+]?\d+)?)|` +
 	`("(?:\\.|[^\\"])*"|'(?:\\.|[^\\'])*'|` + "`[^`]*`" + `)|([=!<>]=|[=!]~|[-+*/%^=<>:@,(){}[\]])`)
 
 // token is a PromQL token. Whitespace is not kept, because mutations need only offsets.
@@ -32,21 +32,21 @@ type token struct {
 
 // bracket describes the innermost bracket that encloses a token.
 type bracket struct {
-	in    byte   // the opening bracket, or 0 at the top level
-	group string // the grouping keyword before the bracket, if any
+	opener byte   // the opening bracket, or 0 at the top level
+	group  string // the grouping keyword before the bracket, if any
 }
 
-// is reports whether the token is the symbol s.
-func (t token) is(s string) bool { return t.kind == symbol && t.text == s }
+// isSymbol reports whether the token is the symbol s.
+func (t token) isSymbol(s string) bool { return t.kind == symbol && t.text == s }
 
-// grouping lists the PromQL keywords that precede a list of labels.
-var grouping = []string{"by", "without", "on", "ignoring", "group_left", "group_right"}
+// groupingKeywords lists the PromQL keywords that precede a list of labels.
+var groupingKeywords = []string{"by", "without", "on", "ignoring", "group_left", "group_right"}
 
 // lex splits the part of src that expr covers into tokens and drops comments.
 func lex(src string, expr span) []token {
 	var all []token
 	open := []bracket{{}}
-	for _, m := range words.FindAllStringSubmatchIndex(expr.of(src), -1) {
+	for _, m := range tokenPattern.FindAllStringSubmatchIndex(expr.of(src), -1) {
 		group := slices.IndexFunc(m[2:], func(at int) bool { return at >= 0 }) / 2
 		at := span{expr.from + m[0], expr.from + m[1]}
 		t := token{kind: kind(group), text: at.of(src), span: at}
@@ -58,8 +58,8 @@ func lex(src string, expr span) []token {
 		}
 		t.bracket = open[len(open)-1]
 		if t.kind == symbol && strings.Contains("({[", t.text) {
-			inner := bracket{in: t.text[0]}
-			if n := len(all); n > 0 && slices.Contains(grouping, all[n-1].text) {
+			inner := bracket{opener: t.text[0]}
+			if n := len(all); n > 0 && slices.Contains(groupingKeywords, all[n-1].text) {
 				inner.group = all[n-1].text
 			}
 			open = append(open, inner)

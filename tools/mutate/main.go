@@ -26,12 +26,12 @@ import (
 )
 
 type options struct {
-	promtool string
-	want     float64 // minimum percentage of mutants killed
-	workers  int
-	only     *regexp.Regexp // mutate only rules whose names match
-	quick    bool           // skip tests that query alerts without naming them
-	files    []string
+	promtool         string
+	minKilledPercent float64 // minimum percentage of mutants killed
+	workers          int
+	only             *regexp.Regexp // mutate only rules whose names match
+	quick            bool           // skip tests that query alerts without naming them
+	files            []string
 }
 
 func main() {
@@ -52,12 +52,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return 2
 	}
 	if o.promtool == "" {
-		if o.promtool, err = pinned(ctx, stderr); err != nil {
+		if o.promtool, err = pinnedPromtool(ctx, stderr); err != nil {
 			fmt.Fprintln(stderr, "mutate:", err)
 			return 1
 		}
 	}
-	ok, err := judge(ctx, o, stdout, stderr)
+	ok, err := testAllMutants(ctx, o, stdout, stderr)
 	if err != nil {
 		fmt.Fprintln(stderr, "mutate:", err)
 		return 1
@@ -73,7 +73,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	flags := flag.NewFlagSet("mutate", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.StringVar(&o.promtool, "promtool", "", "path of promtool; default: the pinned version")
-	flags.Float64Var(&o.want, "want", 95, "minimum percentage of mutants that the tests must kill")
+	flags.Float64Var(&o.minKilledPercent, "want", 95, "minimum percentage of mutants that the tests must kill")
 	flags.IntVar(&o.workers, "j", 2, "number of mutants to test concurrently")
 	only := flags.String("only", "", "mutate only rules whose names match this regular expression")
 	flags.BoolVar(&o.quick, "quick", false, "skip tests that query alerts without naming them: they are slow and kill few mutants; the score is then a lower bound")
@@ -93,9 +93,9 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, nil
 }
 
-// pinned returns the path of the promtool version that this repository pins. The first call builds promtool,
+// pinnedPromtool returns the path of the promtool version that this repository pins. The first call builds promtool,
 // which takes minutes.
-func pinned(ctx context.Context, stderr io.Writer) (string, error) {
+func pinnedPromtool(ctx context.Context, stderr io.Writer) (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err

@@ -12,31 +12,31 @@ import (
 
 // mutant is a rule file with one change.
 type mutant struct {
-	of   *source
-	rule *rule
-	at   span   // position of the text to replace
-	by   string // the replacement text
+	source      *source
+	rule        *rule
+	at          span   // position of the text to replace
+	replacement string // the replacement text
 }
 
 // text returns the mutated file.
 func (m *mutant) text() string {
-	return m.of.text[:m.at.from] + m.by + m.of.text[m.at.to:]
+	return m.source.text[:m.at.from] + m.replacement + m.source.text[m.at.to:]
 }
 
 // key identifies the mutant in equivalent.txt by the rule name and the text of the line before and after the
 // change. It avoids line numbers, which would shift with every edit.
 func (m *mutant) key() string {
-	left := m.of.text[:m.at.from]
+	left := m.source.text[:m.at.from]
 	left = left[strings.LastIndexByte(left, '\n')+1:]
-	right, _, _ := strings.Cut(m.of.text[m.at.to:], "\n")
-	return fmt.Sprintf("%s: %s => %s", m.rule.name, squeeze(left+m.at.of(m.of.text)+right), squeeze(left+m.by+right))
+	right, _, _ := strings.Cut(m.source.text[m.at.to:], "\n")
+	return fmt.Sprintf("%s: %s => %s", m.rule.name, collapseSpaces(left+m.at.of(m.source.text)+right), collapseSpaces(left+m.replacement+right))
 }
 
-func squeeze(s string) string { return strings.Join(strings.Fields(s), " ") }
+func collapseSpaces(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 // String describes the change and its location.
 func (m *mutant) String() string {
-	return fmt.Sprintf("%s:%d: %s", m.of.path, m.of.line(m.at.from), m.key())
+	return fmt.Sprintf("%s:%d: %s", m.source.path, m.source.line(m.at.from), m.key())
 }
 
 // mutants returns all mutants of a file.
@@ -46,7 +46,7 @@ func mutants(s *source) []*mutant {
 		add := func(at span, replacements ...string) {
 			for _, by := range replacements {
 				if at.of(s.text) != by {
-					all = append(all, &mutant{of: s, rule: r, at: at, by: by})
+					all = append(all, &mutant{source: s, rule: r, at: at, replacement: by})
 				}
 			}
 		}
@@ -54,23 +54,23 @@ func mutants(s *source) []*mutant {
 		for k := range tokens {
 			mutate(tokens, k, add)
 		}
-		for _, d := range []span{r.wait, r.keep} {
+		for _, d := range []span{r.forDuration, r.keepFiringFor} {
 			if d.to > 0 {
 				add(d, "0s")
-				add(d, durations(d.of(s.text))...)
+				add(d, mutateDuration(d.of(s.text))...)
 			}
 		}
 		if r.severity.to > 0 {
-			add(r.severity, severities[r.severity.of(s.text)])
+			add(r.severity, severitySwaps[r.severity.of(s.text)])
 		}
 	}
 	return all
 }
 
-var severities = map[string]string{"critical": "warning", "warning": "info", "info": "warning", "none": "info"}
+var severitySwaps = map[string]string{"critical": "warning", "warning": "info", "info": "warning", "none": "info"}
 
-// swaps maps PromQL keywords and function names to their replacements.
-var swaps = map[string][]string{
+// keywordSwaps maps PromQL keywords and function names to their replacements.
+var keywordSwaps = map[string][]string{
 	"and": {"or", "unless"}, "or": {"and"}, "unless": {"and"},
 	"max": {"min"}, "min": {"max"}, "sum": {"max"}, "avg": {"max"}, "count": {"sum"},
 	"by": {"without"}, "without": {"by"},
@@ -78,32 +78,32 @@ var swaps = map[string][]string{
 	"clamp_min": {"clamp_max"}, "clamp_max": {"clamp_min"},
 }
 
-// operators maps each binary operator outside a label matcher to its replacements.
-var operators = map[string][]string{
+// operatorSwaps maps each binary operator outside a label matcher to its replacements.
+var operatorSwaps = map[string][]string{
 	">": {">=", "<"}, ">=": {">", "<"}, "<": {"<=", ">"}, "<=": {"<", ">"}, "==": {"!="}, "!=": {"=="},
 	"+": {"-"}, "-": {"+"}, "*": {"/"}, "/": {"*"},
 }
 
-var matchers = map[string]string{"=": "!=", "!=": "=", "=~": "!~", "!~": "=~"}
+var matcherSwaps = map[string]string{"=": "!=", "!=": "=", "=~": "!~", "!~": "=~"}
 
 // mutate calls add for every mutation of tokens[k].
 func mutate(tokens []token, k int, add func(span, ...string)) {
 	switch t := tokens[k]; {
-	case t.in == '{':
-		if by, ok := matchers[t.text]; ok && t.kind == symbol {
+	case t.opener == '{':
+		if by, ok := matcherSwaps[t.text]; ok && t.kind == symbol {
 			add(t.span, by)
 			dropMatcher(tokens, k, add)
 		}
 	case t.group != "" && t.kind == ident:
 		dropLabel(tokens, k, add)
 	case t.kind == ident:
-		add(t.span, swaps[t.text]...)
+		add(t.span, keywordSwaps[t.text]...)
 	case t.kind == symbol:
-		add(t.span, operators[t.text]...)
+		add(t.span, operatorSwaps[t.text]...)
 	case t.kind == number:
-		add(t.span, numbers(t.text)...)
+		add(t.span, mutateNumber(t.text)...)
 	case t.kind == duration:
-		add(t.span, durations(t.text)...)
+		add(t.span, mutateDuration(t.text)...)
 	}
 }
 
@@ -116,9 +116,9 @@ func dropMatcher(tokens []token, k int, add func(span, ...string)) {
 	name, value := tokens[k-1], tokens[k+1]
 	at := span{name.from, value.to}
 	switch before, after := tokens[k-2], tokens[k+2]; {
-	case after.is(","):
+	case after.isSymbol(","):
 		at.to = after.to
-	case before.is(","):
+	case before.isSymbol(","):
 		at.from = before.from
 	}
 	add(at, "")
@@ -136,17 +136,17 @@ func dropMatcher(tokens []token, k int, add func(span, ...string)) {
 func dropLabel(tokens []token, k int, add func(span, ...string)) {
 	at := tokens[k].span
 	switch before, after := tokens[k-1], tokens[k+1]; {
-	case after.is(","):
+	case after.isSymbol(","):
 		at.to = tokens[k+2].from
-	case before.is(","):
+	case before.isSymbol(","):
 		at.from = before.from
 	}
 	add(at, "")
 }
 
-// numbers returns the replacements for a number: the value plus and minus one for an integer up to 10, and
+// mutateNumber returns the replacements for a number: the value plus and minus one for an integer up to 10, and
 // plus and minus 10% otherwise.
-func numbers(s string) []string {
+func mutateNumber(s string) []string {
 	v, err := strconv.ParseFloat(s, 64)
 	if err != nil {
 		return nil
@@ -158,8 +158,8 @@ func numbers(s string) []string {
 	return []string{format(v * 0.9), format(v * 1.1)}
 }
 
-// durations returns the replacements for a duration: half and twice its value, in seconds.
-func durations(s string) []string {
+// mutateDuration returns the replacements for a duration: half and twice its value, in seconds.
+func mutateDuration(s string) []string {
 	d, err := model.ParseDuration(s)
 	if err != nil || d == 0 {
 		return nil

@@ -11,7 +11,7 @@ import (
 
 // Exactly those mutants survive that the tiny tests do not cover: `max`, the
 // matcher for data, and the value of exactly 0.8.
-func TestSurvivorsAreFound(t *testing.T) {
+func TestRunReportsSurvivingMutants(t *testing.T) {
 	suite.Rules(t)
 	var out, errs bytes.Buffer
 	code := run(t.Context(), []string{"-want", "95", "testdata/tiny.rules.yml"}, &out, &errs)
@@ -36,7 +36,7 @@ func TestSurvivorsAreFound(t *testing.T) {
 }
 
 // Rules that record the same name with different labels have separate tests.
-func TestWhatReadsARule(t *testing.T) {
+func TestReferencesRuleChecksNameAndLabels(t *testing.T) {
 	r := &rule{name: "a:limit", labels: map[string]string{"name": "size"}}
 	for text, want := range map[string]bool{
 		`b > a:limit`:                                 true,
@@ -49,7 +49,7 @@ func TestWhatReadsARule(t *testing.T) {
 		`aa:limit`:                                    false,
 		`sum(a:limit) > on () b{name="age"}`:          true,
 	} {
-		if got := reads(text, r); got != want {
+		if got := referencesRule(text, r); got != want {
 			t.Errorf("reads(%q): %v, want %v", text, got, want)
 		}
 	}

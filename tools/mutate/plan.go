@@ -22,41 +22,41 @@ type step struct {
 	file    string
 	pattern string // regular expression for the test names
 
-	mu     sync.Mutex // guards the fields below
-	proven bool       // the tests are known to pass without a mutation
-	whole  bool       // the tests need all rules, not just plan.needed
+	mu               sync.Mutex // guards the fields below
+	baselineVerified bool       // the tests are known to pass without a mutation
+	needsAllRules    bool       // the tests need all rules, not just plan.needed
 }
 
-// anyAlert matches any selector on the ALERTS metric.
-var anyAlert = regexp.MustCompile(`ALERTS\{[^}]*\}`)
+// alertsSelector matches any selector on the ALERTS metric.
+var alertsSelector = regexp.MustCompile(`ALERTS\{[^}]*\}`)
 
 // These constants classify tests by how they refer to the mutated rule. Earlier kinds are faster and more
 // likely to kill a mutant.
 const (
-	byRule  = iota // the test names the rule
-	byUser         // the test names a rule that depends on it
-	byAlert        // the test queries alerts without naming them
-	tiers
+	byRule      = iota // the test names the rule
+	byDependent        // the test names a rule that depends on it
+	byAlert            // the test queries alerts without naming them
+	numTiers
 )
 
 // plan returns the plan for r, which lists the tests that might kill one of its mutants.
-func (b *bench) plan(r *rule) *plan {
-	users := b.source.users(r)
+func (b *harness) plan(r *rule) *plan {
+	users := b.source.dependents(r)
 	p := &plan{needed: map[*rule]bool{}}
 	for _, u := range users {
-		b.source.need(u, p.needed)
+		b.source.addWithDependencies(u, p.needed)
 	}
 	// A mutant may drop or change a matcher, so include every rule that the query names, whatever its labels.
 	for _, other := range b.source.rules {
-		if reads(r.query, &rule{name: other.name}) {
-			b.source.need(other, p.needed)
+		if referencesRule(r.query, &rule{name: other.name}) {
+			b.source.addWithDependencies(other, p.needed)
 		}
 	}
-	var steps [tiers][]*step
+	var steps [numTiers][]*step
 	for _, t := range b.tests {
-		var names [tiers][]string
+		var names [numTiers][]string
 		for _, g := range t.groups {
-			if tier := g.tier(r, users); tier < tiers {
+			if tier := g.tier(r, users); tier < numTiers {
 				names[tier] = append(names[tier], regexp.QuoteMeta(g.name))
 			}
 		}
@@ -75,26 +75,26 @@ func (b *bench) plan(r *rule) *plan {
 
 func (g testGroup) tier(r *rule, users []*rule) int {
 	switch {
-	case reads(g.text, r):
+	case referencesRule(g.text, r):
 		return byRule
-	case slices.ContainsFunc(users, func(u *rule) bool { return reads(g.text, u) }):
-		return byUser
-	case slices.ContainsFunc(anyAlert.FindAllString(g.text, -1), func(s string) bool { return !strings.Contains(s, "alertname=\"") }):
+	case slices.ContainsFunc(users, func(u *rule) bool { return referencesRule(g.text, u) }):
+		return byDependent
+	case slices.ContainsFunc(alertsSelector.FindAllString(g.text, -1), func(s string) bool { return !strings.Contains(s, "alertname=\"") }):
 		return byAlert
 	}
-	return tiers
+	return numTiers
 }
 
-// order returns a copy of the steps, with those that most recently killed a mutant first.
-func (p *plan) order() []*step {
+// orderedSteps returns a copy of the steps, with those that most recently killed a mutant first.
+func (p *plan) orderedSteps() []*step {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.steps)
 }
 
-// killer moves a step that has just killed a mutant to the front, because the rule's next mutant is likely to
+// moveToFront moves a step that has just killed a mutant to the front, because the rule's next mutant is likely to
 // be similar.
-func (p *plan) killer(s *step) {
+func (p *plan) moveToFront(s *step) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	i := slices.Index(p.steps, s)
@@ -102,16 +102,16 @@ func (p *plan) killer(s *step) {
 	p.steps[0] = s
 }
 
-// reads reports whether text refers to r: it contains the rule's name as a whole word, without matchers that
+// referencesRule reports whether text refers to r: it contains the rule's name as a whole word, without matchers that
 // exclude the labels that the rule records.
-func reads(text string, r *rule) bool {
+func referencesRule(text string, r *rule) bool {
 	for {
 		i := strings.Index(text, r.name)
 		if i < 0 {
 			return false
 		}
 		after := text[i+len(r.name):]
-		if !inName(text, i-1) && !inName(after, 0) && !r.excluded(after) {
+		if !isNameByteAt(text, i-1) && !isNameByteAt(after, 0) && !r.isExcludedBy(after) {
 			return true
 		}
 		text = after
@@ -120,20 +120,20 @@ func reads(text string, r *rule) bool {
 
 var nameByte = regexp.MustCompile(`[\w:]`)
 
-// inName reports whether s[i] exists and is a valid character in a metric name.
-func inName(s string, i int) bool {
+// isNameByteAt reports whether s[i] exists and is a valid character in a metric name.
+func isNameByteAt(s string, i int) bool {
 	return i >= 0 && i < len(s) && nameByte.MatchString(s[i:i+1])
 }
 
-var equals = regexp.MustCompile(`(\w+)="([^"]*)"`)
+var equalityMatcher = regexp.MustCompile(`(\w+)="([^"]*)"`)
 
-// excluded reports whether text starts with label matchers that exclude the series recorded by r.
-func (r *rule) excluded(text string) bool {
+// isExcludedBy reports whether text starts with label matchers that exclude the series recorded by r.
+func (r *rule) isExcludedBy(text string) bool {
 	inner, _, ok := strings.Cut(text, "}")
 	if !ok || !strings.HasPrefix(inner, "{") {
 		return false
 	}
-	for _, m := range equals.FindAllStringSubmatch(inner, -1) {
+	for _, m := range equalityMatcher.FindAllStringSubmatch(inner, -1) {
 		if v, ok := r.labels[m[1]]; ok && v != m[2] {
 			return true
 		}
@@ -141,12 +141,12 @@ func (r *rule) excluded(text string) bool {
 	return false
 }
 
-// users returns the given rule and all rules that depend on it, directly or indirectly.
-func (s *source) users(of *rule) []*rule {
+// dependents returns the given rule and all rules that depend on it, directly or indirectly.
+func (s *source) dependents(of *rule) []*rule {
 	all := []*rule{of}
 	for i := 0; i < len(all); i++ { // the slice grows during the loop
 		for _, r := range s.rules {
-			if !slices.Contains(all, r) && reads(r.query, all[i]) {
+			if !slices.Contains(all, r) && referencesRule(r.query, all[i]) {
 				all = append(all, r)
 			}
 		}
@@ -154,16 +154,16 @@ func (s *source) users(of *rule) []*rule {
 	return all
 }
 
-// need adds a rule and all its dependencies to needed. Alerts with the same name are added together, because
+// addWithDependencies adds a rule and all its dependencies to needed. Alerts with the same name are added together, because
 // tests refer to alerts by name.
-func (s *source) need(of *rule, needed map[*rule]bool) {
+func (s *source) addWithDependencies(of *rule, needed map[*rule]bool) {
 	if needed[of] {
 		return
 	}
 	needed[of] = true
 	for _, r := range s.rules {
-		if reads(of.query, r) || r.labels == nil && r.name == of.name {
-			s.need(r, needed)
+		if referencesRule(of.query, r) || r.labels == nil && r.name == of.name {
+			s.addWithDependencies(r, needed)
 		}
 	}
 }

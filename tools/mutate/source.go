@@ -19,12 +19,12 @@ type source struct {
 
 // rule is an alerting or recording rule, with the positions of the parts that can be mutated.
 type rule struct {
-	name, query string
-	labels      map[string]string // distinguish recording rules with the same name; nil for alerts
-	expr        span              // position of the query
-	wait, keep  span              // positions of the for and keep_firing_for values; empty if absent
-	severity    span
-	first, end  int // 1-based line numbers; end is exclusive
+	name, query                string
+	labels                     map[string]string // distinguish recording rules with the same name; nil for alerts
+	expr                       span              // position of the query
+	forDuration, keepFiringFor span              // positions of the for and keep_firing_for values; empty if absent
+	severity                   span
+	firstLine, endLine         int // 1-based line numbers; end is exclusive
 }
 
 // span is a half-open range of byte offsets.
@@ -32,9 +32,9 @@ type span struct{ from, to int }
 
 func (s span) of(text string) string { return text[s.from:s.to] }
 
-// read parses a rule file and locates its rules. It keeps the original text and the positions from the YAML
+// readSource parses a rule file and locates its rules. It keeps the original text and the positions from the YAML
 // parser, because a mutant must differ from the original in only one token.
-func read(path string) (*source, error) {
+func readSource(path string) (*source, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func read(path string) (*source, error) {
 	lines := lineStarts(s.text)
 	for _, group := range doc.Groups {
 		for _, r := range group.Rules {
-			found, err := locate(s.text, lines, &r)
+			found, err := locateRule(s.text, lines, &r)
 			if err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", path, r.Line, err)
 			}
@@ -62,13 +62,13 @@ func read(path string) (*source, error) {
 	return s, nil
 }
 
-// only returns text, which is the original file or a mutant, with every rule that is not in needed blanked
+// keepOnly returns text, which is the original file or a mutant, with every rule that is not in needed blanked
 // out. Line numbers are preserved.
-func (s *source) only(text string, needed map[*rule]bool) string {
+func (s *source) keepOnly(text string, needed map[*rule]bool) string {
 	lines := strings.Split(text, "\n")
 	for _, r := range s.rules {
 		if !needed[r] {
-			clear(lines[r.first-1 : r.end-1])
+			clear(lines[r.firstLine-1 : r.endLine-1])
 		}
 	}
 	return strings.Join(lines, "\n")
@@ -89,8 +89,8 @@ func lineStarts(text string) []int {
 	return starts
 }
 
-// locate returns the rule in the YAML node r, with the positions of its parts in text.
-func locate(text string, lines []int, r *yaml.Node) (*rule, error) {
+// locateRule returns the rule in the YAML node r, with the positions of its parts in text.
+func locateRule(text string, lines []int, r *yaml.Node) (*rule, error) {
 	var parts struct {
 		Alert, Record, Expr yaml.Node
 		For                 yaml.Node
@@ -100,7 +100,7 @@ func locate(text string, lines []int, r *yaml.Node) (*rule, error) {
 	if err := r.Decode(&parts); err != nil {
 		return nil, err
 	}
-	out := &rule{name: parts.Alert.Value + parts.Record.Value, first: r.Line, end: 1 + outdented(text, lines, r.Line, r.Column-1)}
+	out := &rule{name: parts.Alert.Value + parts.Record.Value, firstLine: r.Line, endLine: 1 + nextOutdentedLine(text, lines, r.Line, r.Column-1)}
 	if out.name == "" || parts.Expr.IsZero() {
 		return nil, errors.New("a rule needs a name and an expr")
 	}
@@ -110,15 +110,15 @@ func locate(text string, lines []int, r *yaml.Node) (*rule, error) {
 			out.labels[name] = value.Value
 		}
 	}
-	out.expr = block(text, lines, &parts.Expr, r.Column)
+	out.expr = blockSpan(text, lines, &parts.Expr, r.Column)
 	out.query = out.expr.of(text)
-	out.wait, out.keep = scalar(lines, parts.For), scalar(lines, parts.KeepFiringFor)
-	out.severity = scalar(lines, parts.Labels["severity"])
+	out.forDuration, out.keepFiringFor = scalarSpan(lines, parts.For), scalarSpan(lines, parts.KeepFiringFor)
+	out.severity = scalarSpan(lines, parts.Labels["severity"])
 	return out, nil
 }
 
-// scalar returns the position of a single-word YAML value, or an empty span if the value is absent.
-func scalar(lines []int, n yaml.Node) span {
+// scalarSpan returns the position of a single-word YAML value, or an empty span if the value is absent.
+func scalarSpan(lines []int, n yaml.Node) span {
 	if n.IsZero() {
 		return span{}
 	}
@@ -129,16 +129,16 @@ func scalar(lines []int, n yaml.Node) span {
 	return span{from, from + len(n.Value)}
 }
 
-// block returns the position of a YAML scalar of any style. The scalar starts on the line of its key, or on
+// blockSpan returns the position of a YAML scalar of any style. The scalar starts on the line of its key, or on
 // the next line if it is a block scalar, and includes all following lines that are indented more than the
 // key.
-func block(text string, lines []int, n *yaml.Node, column int) span {
+func blockSpan(text string, lines []int, n *yaml.Node, column int) span {
 	from := lines[n.Line-1] + n.Column - 1
 	if n.Style == yaml.FoldedStyle || n.Style == yaml.LiteralStyle {
 		from = lines[n.Line]
 	}
 	to := len(text)
-	if i := outdented(text, lines, n.Line, column); i < len(lines) {
+	if i := nextOutdentedLine(text, lines, n.Line, column); i < len(lines) {
 		to = lines[i]
 	}
 	out := span{from, from + len(strings.TrimRight(text[from:to], " \n"))}
@@ -148,9 +148,9 @@ func block(text string, lines []int, n *yaml.Node, column int) span {
 	return out
 }
 
-// outdented returns the index of the first non-blank line, starting at index i, that is indented by fewer
+// nextOutdentedLine returns the index of the first non-blank line, starting at index i, that is indented by fewer
 // than the given number of spaces.
-func outdented(text string, lines []int, i, spaces int) int {
+func nextOutdentedLine(text string, lines []int, i, spaces int) int {
 	for ; i < len(lines); i++ {
 		rest := text[lines[i]:]
 		words := strings.TrimLeft(rest, " ")
