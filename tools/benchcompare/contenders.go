@@ -17,7 +17,7 @@ import (
 // readKey is the only key that etcd's benchmark reads.
 const readKey = "benchcompare/key"
 
-func prepare(ctx context.Context, c *etcdtest.Cluster) error {
+func writeReadKey(ctx context.Context, c *etcdtest.Cluster) error {
 	cl, err := c.Dial(ctx)
 	if err != nil {
 		return err
@@ -33,18 +33,18 @@ const (
 	clients     = 100
 )
 
-// certificates returns the TLS flags for the cluster, or nil if it does not use TLS. etcd's tools and
+// tlsFlags returns the TLS flags for the cluster, or nil if it does not use TLS. etcd's tools and
 // etcd-monitor accept the same flags.
-func certificates(c *etcdtest.Cluster) []string {
+func tlsFlags(c *etcdtest.Cluster) []string {
 	if c.CA() == nil {
 		return nil
 	}
 	return []string{"--cacert=" + c.CA().File, "--cert=" + c.ClientCert().CertFile, "--key=" + c.ClientCert().KeyFile}
 }
 
-// etcdBenchmark runs etcd's benchmark tool. The measured CPU time includes the tool's brief startup.
-func etcdBenchmark(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error) {
-	args := append(certificates(c), "--endpoints="+hosts(c.Endpoints()), fmt.Sprint("--conns=", connections), fmt.Sprint("--clients=", clients))
+// runEtcdBenchmark runs etcd's benchmark tool. The measured CPU time includes the tool's brief startup.
+func runEtcdBenchmark(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measurement, error) {
+	args := append(tlsFlags(c), "--endpoints="+joinHosts(c.Endpoints()), fmt.Sprint("--conns=", connections), fmt.Sprint("--clients=", clients))
 	total := "--total=" + strconv.Itoa(o.ops)
 	switch load {
 	case "put":
@@ -54,29 +54,29 @@ func etcdBenchmark(ctx context.Context, o options, load string, c *etcdtest.Clus
 	default:
 		args = append(args, "range", readKey, total, "--consistency=s")
 	}
-	cmd := exec.CommandContext(ctx, o.theirs, args...)
+	cmd := exec.CommandContext(ctx, o.etcdBenchmarkPath, args...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		return measured{}, fmt.Errorf("%w: %s", err, out)
+		return measurement{}, fmt.Errorf("%w: %s", err, out)
 	}
 	text := string(out)
 	if strings.Contains(text, "Error distribution") {
-		return measured{}, errors.New(text)
+		return measurement{}, errors.New(text)
 	}
 	_, rest, found := strings.Cut(text, "Requests/sec:")
 	if !found {
-		return measured{}, fmt.Errorf("no rate in %s", text)
+		return measurement{}, fmt.Errorf("no rate in %s", text)
 	}
 	rate, err := strconv.ParseFloat(strings.TrimSpace(strings.SplitN(rest, "\n", 2)[0]), 64)
 	if err != nil {
-		return measured{}, fmt.Errorf("rate: %w", err)
+		return measurement{}, fmt.Errorf("rate: %w", err)
 	}
 	cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	return measured{client: perOp(cpu, o.ops), rate: rate}, nil
+	return measurement{clientCPU: microsPerOp(cpu, o.ops), rate: rate}, nil
 }
 
-// etcdMonitor runs etcd-monitor benchmark. The CPU time covers only the measurement phase.
-func etcdMonitor(ctx context.Context, o options, engine, load string, c *etcdtest.Cluster) (measured, error) {
+// runEtcdMonitor runs etcd-monitor benchmark. The CPU time covers only the measurement phase.
+func runEtcdMonitor(ctx context.Context, o options, engine, load string, c *etcdtest.Cluster) (measurement, error) {
 	args := []string{"benchmark", "write"}
 	switch load {
 	case "linearizable read":
@@ -84,23 +84,23 @@ func etcdMonitor(ctx context.Context, o options, engine, load string, c *etcdtes
 	case "serializable read":
 		args = []string{"benchmark", "read", "--key-space=1", "--serializable"}
 	}
-	args = append(append(args, certificates(c)...), "--endpoints="+strings.Join(c.Endpoints(), ","), "--engine="+engine, "--ops="+strconv.Itoa(o.ops), "--format=json",
+	args = append(append(args, tlsFlags(c)...), "--endpoints="+strings.Join(c.Endpoints(), ","), "--engine="+engine, "--ops="+strconv.Itoa(o.ops), "--format=json",
 		"--fuse-quota-share=0")
-	cmd := exec.CommandContext(ctx, o.ours, args...)
+	cmd := exec.CommandContext(ctx, o.monitorPath, args...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {
-		return measured{}, fmt.Errorf("%w: %s", err, errs.String())
+		return measurement{}, fmt.Errorf("%w: %s", err, errs.String())
 	}
 	r, err := benchmark.ReadReport(&out)
 	if err != nil {
-		return measured{}, err
+		return measurement{}, err
 	}
 	if r.Operations.Succeeded != int64(o.ops) || r.Server.Client.CPUSeconds == nil {
-		return measured{}, fmt.Errorf("%+v, CPU %v", r.Operations, r.Server.Client.CPUSeconds)
+		return measurement{}, fmt.Errorf("%+v, CPU %v", r.Operations, r.Server.Client.CPUSeconds)
 	}
 	cpu := time.Duration(*r.Server.Client.CPUSeconds * float64(time.Second))
-	return measured{client: perOp(cpu, o.ops), rate: r.Throughput}, nil
+	return measurement{clientCPU: microsPerOp(cpu, o.ops), rate: r.Throughput}, nil
 }
 
 // serverCPU returns the total CPU time that the members have used since they started.
@@ -115,11 +115,11 @@ func serverCPU(c *etcdtest.Cluster) (sum time.Duration, err error) {
 	return sum, nil
 }
 
-func perOp(cpu time.Duration, ops int) float64 {
+func microsPerOp(cpu time.Duration, ops int) float64 {
 	return float64(cpu.Nanoseconds()) / 1e3 / float64(ops)
 }
 
-// hosts joins the endpoints with commas and strips their URL schemes, as etcd's benchmark tool expects.
-func hosts(endpoints []string) string {
+// joinHosts joins the endpoints with commas and strips their URL schemes, as etcd's benchmark tool expects.
+func joinHosts(endpoints []string) string {
 	return strings.NewReplacer("http://", "", "https://", "").Replace(strings.Join(endpoints, ","))
 }

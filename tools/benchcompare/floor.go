@@ -31,44 +31,44 @@ import (
 // floorCommand is the first command-line argument that makes this program run as the floor client.
 const floorCommand = "floor"
 
-// order describes the load to generate. The floor process receives it as JSON in its second argument.
-type order struct {
+// floorConfig describes the load to generate. The floor process receives it as JSON in its second argument.
+type floorConfig struct {
 	Load, Endpoint string
 	Ops            int
 	Cert, Key      string // client certificate and key files; empty without TLS
 }
 
-// floor runs the floor client in a separate process, because CPU time can be measured only for a whole process.
-func floor(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error) {
-	text, err := json.Marshal(order{load, c.Endpoints()[0], o.ops, c.ClientCert().CertFile, c.ClientCert().KeyFile})
+// measureFloor runs the floor client in a separate process, because CPU time can be measured only for a whole process.
+func measureFloor(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measurement, error) {
+	text, err := json.Marshal(floorConfig{load, c.Endpoints()[0], o.ops, c.ClientCert().CertFile, c.ClientCert().KeyFile})
 	if err != nil {
-		return measured{}, err
+		return measurement{}, err
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return measured{}, err
+		return measurement{}, err
 	}
 	cmd := exec.CommandContext(ctx, self, floorCommand, string(text))
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return measured{}, err
+		return measurement{}, err
 	}
-	var m measured
-	_, err = fmt.Sscan(string(out), &m.client, &m.rate)
+	var m measurement
+	_, err = fmt.Sscan(string(out), &m.clientCPU, &m.rate)
 	return m, err
 }
 
 // runFloor is the entry point of the floor process. It generates the load that the JSON in text describes,
 // then prints the CPU time per operation and the throughput.
 func runFloor(text string) error {
-	var o order
+	var o floorConfig
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
 		return err
 	}
 	var left atomic.Int64
 	left.Store(int64(o.Ops))
-	all := make([]*stream, connections)
+	all := make([]*floorConn, connections)
 	for i := range all {
 		var err error
 		if all[i], err = dial(o, i, &left); err != nil {
@@ -91,23 +91,23 @@ func runFloor(text string) error {
 	}
 	took := time.Since(began)
 	after, err := etcdtest.UsageOf(os.Getpid())
-	fmt.Println(perOp(after.CPU-before.CPU, o.Ops), float64(o.Ops)/took.Seconds())
+	fmt.Println(microsPerOp(after.CPU-before.CPU, o.Ops), float64(o.Ops)/took.Seconds())
 	return err
 }
 
-// stream is an HTTP/2 connection of the floor client, with the state of its requests.
-type stream struct {
-	left         *atomic.Int64 // operations that remain to be started, shared by all connections
-	conn         net.Conn
-	in, out      []byte
-	next         uint32 // ID of the next HTTP/2 stream
-	first, block []byte // HPACK-encoded headers of the first request and of later requests
-	message      []byte
-	number       []byte // the slice of message that makes each put's key unique
-	flying       int
+// floorConn is an HTTP/2 connection of the floor client, with the state of its requests.
+type floorConn struct {
+	remainingOps               *atomic.Int64 // operations that remain to be started, shared by all connections
+	conn                       net.Conn
+	in, out                    []byte
+	nextStreamID               uint32 // ID of the next HTTP/2 stream
+	firstHeaders, laterHeaders []byte // HPACK-encoded headers of the first request and of later requests
+	message                    []byte
+	keySuffix                  []byte // the slice of message that makes each put's key unique
+	inFlight                   int
 }
 
-func dial(o order, index int, left *atomic.Int64) (*stream, error) {
+func dial(o floorConfig, index int, left *atomic.Int64) (*floorConn, error) {
 	scheme, host, _ := strings.Cut(o.Endpoint, "://")
 	conn, err := (&net.Dialer{}).DialContext(context.Background(), "tcp", host)
 	if err != nil {
@@ -120,7 +120,7 @@ func dial(o order, index int, left *atomic.Int64) (*stream, error) {
 		}
 		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}, NextProtos: []string{http2.NextProtoTLS}}) // No verification is needed: this program started the member.
 	}
-	s := &stream{left: left, conn: conn, in: make([]byte, 0, 64<<10), next: 1}
+	s := &floorConn{remainingOps: left, conn: conn, in: make([]byte, 0, 64<<10), nextStreamID: 1}
 	var request proto.Message = &pb.RangeRequest{Key: []byte(readKey), Serializable: o.Load == "serializable read"}
 	method := "Range"
 	key := fmt.Appendf(nil, "floor/%02d/%023d", index, 0)
@@ -133,11 +133,11 @@ func dial(o order, index int, left *atomic.Int64) (*stream, error) {
 	}
 	s.message = append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(raw))), raw...)
 	if at := bytes.Index(s.message, key); at >= 0 {
-		s.number = s.message[at+len(key)-8 : at+len(key)]
+		s.keySuffix = s.message[at+len(key)-8 : at+len(key)]
 	}
 	var b bytes.Buffer
 	headers := hpack.NewEncoder(&b)
-	for _, block := range []*[]byte{&s.first, &s.block} {
+	for _, block := range []*[]byte{&s.firstHeaders, &s.laterHeaders} {
 		b.Reset()
 		for _, h := range [][2]string{
 			{":method", "POST"},
@@ -154,43 +154,43 @@ func dial(o order, index int, left *atomic.Int64) (*stream, error) {
 		*block = bytes.Clone(b.Bytes())
 	}
 	s.out = append(s.out, http2.ClientPreface...)
-	s.frame(http2.FrameSettings, 0, 0, nil)
-	s.frame(http2.FrameWindowUpdate, 0, 0, []byte{0x7f, 0, 0, 0}) // a flow-control window large enough for all responses
+	s.appendFrame(http2.FrameSettings, 0, 0, nil)
+	s.appendFrame(http2.FrameWindowUpdate, 0, 0, []byte{0x7f, 0, 0, 0}) // a flow-control window large enough for all responses
 	_, err = conn.Write(s.out)
 	s.out = s.out[:0]
 	return s, err
 }
 
-func (s *stream) frame(t http2.FrameType, flags http2.Flags, id uint32, payload []byte) {
+func (s *floorConn) appendFrame(t http2.FrameType, flags http2.Flags, id uint32, payload []byte) {
 	n := len(payload)
 	s.out = append(s.out, byte(n>>16), byte(n>>8), byte(n), byte(t), byte(flags))
 	s.out = append(binary.BigEndian.AppendUint32(s.out, id), payload...)
 }
 
-// start queues the next request, if any operations remain.
-func (s *stream) start() {
-	n := s.left.Add(-1)
+// queueRequest queues the next request, if any operations remain.
+func (s *floorConn) queueRequest() {
+	n := s.remainingOps.Add(-1)
 	if n < 0 {
 		return
 	}
-	if s.number != nil {
-		copy(s.number, strconv.FormatInt(1e7+n, 10))
+	if s.keySuffix != nil {
+		copy(s.keySuffix, strconv.FormatInt(1e7+n, 10))
 	}
-	headers := s.block
-	if s.next == 1 {
-		headers = s.first
+	headers := s.laterHeaders
+	if s.nextStreamID == 1 {
+		headers = s.firstHeaders
 	}
-	s.frame(http2.FrameHeaders, http2.FlagHeadersEndHeaders, s.next, headers)
-	s.frame(http2.FrameData, http2.FlagDataEndStream, s.next, s.message)
-	s.next += 2
-	s.flying++
+	s.appendFrame(http2.FrameHeaders, http2.FlagHeadersEndHeaders, s.nextStreamID, headers)
+	s.appendFrame(http2.FrameData, http2.FlagDataEndStream, s.nextStreamID, s.message)
+	s.nextStreamID += 2
+	s.inFlight++
 }
 
-func (s *stream) run() error {
+func (s *floorConn) run() error {
 	for range clients / connections {
-		s.start()
+		s.queueRequest()
 	}
-	for s.flying > 0 {
+	for s.inFlight > 0 {
 		if len(s.out) > 0 {
 			if _, err := s.conn.Write(s.out); err != nil {
 				return err
@@ -202,15 +202,15 @@ func (s *stream) run() error {
 			return err
 		}
 		s.in = s.in[:len(s.in)+n]
-		if err := s.consume(); err != nil {
+		if err := s.processFrames(); err != nil {
 			return err
 		}
 	}
 	return s.conn.Close()
 }
 
-// consume processes all complete frames in the read buffer.
-func (s *stream) consume() error {
+// processFrames processes all complete frames in the read buffer.
+func (s *floorConn) processFrames() error {
 	const head = 9
 	p := s.in
 	for len(p) >= head {
@@ -221,12 +221,12 @@ func (s *stream) consume() error {
 		flags := http2.Flags(p[4])
 		switch t := http2.FrameType(p[3]); {
 		case t == http2.FrameHeaders && flags.Has(http2.FlagHeadersEndStream):
-			s.flying--
-			s.start()
+			s.inFlight--
+			s.queueRequest()
 		case t == http2.FrameSettings && !flags.Has(http2.FlagSettingsAck):
-			s.frame(t, http2.FlagSettingsAck, 0, nil)
+			s.appendFrame(t, http2.FlagSettingsAck, 0, nil)
 		case t == http2.FramePing && !flags.Has(http2.FlagPingAck):
-			s.frame(t, http2.FlagPingAck, 0, p[head:end])
+			s.appendFrame(t, http2.FlagPingAck, 0, p[head:end])
 		case t == http2.FrameRSTStream, t == http2.FrameGoAway:
 			return errors.New("the member ended a request")
 		}

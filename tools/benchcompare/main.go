@@ -20,11 +20,11 @@ import (
 )
 
 type options struct {
-	ours, theirs string // paths of etcd-monitor and etcd's benchmark tool
-	members      int
-	tls          bool // use TLS with client certificates
-	rounds, ops  int
-	dir          string
+	monitorPath, etcdBenchmarkPath string // paths of etcd-monitor and etcd's benchmark tool
+	members                        int
+	tls                            bool // use TLS with client certificates
+	rounds, ops                    int
+	dir                            string
 }
 
 func main() {
@@ -39,8 +39,8 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	var o options
-	flag.StringVar(&o.ours, "etcd-monitor", "bin/etcd-monitor", "path of etcd-monitor")
-	flag.StringVar(&o.theirs, "etcd-benchmark", "", "path of etcd's benchmark")
+	flag.StringVar(&o.monitorPath, "etcd-monitor", "bin/etcd-monitor", "path of etcd-monitor")
+	flag.StringVar(&o.etcdBenchmarkPath, "etcd-benchmark", "", "path of etcd's benchmark")
 	flag.IntVar(&o.members, "members", 1, "members of the cluster")
 	flag.BoolVar(&o.tls, "tls", false, "use TLS with client certificates")
 	flag.IntVar(&o.rounds, "rounds", 5, "rounds")
@@ -54,23 +54,23 @@ func main() {
 	}
 }
 
-// measured is the result of one run of one load generator.
-type measured struct {
-	client, server float64 // CPU time of the client and of all members, in microseconds per operation
-	rate           float64 // operations per second
+// measurement is the result of one run of one load generator.
+type measurement struct {
+	clientCPU, serverCPU float64 // CPU time of the client and of all members, in microseconds per operation
+	rate                 float64 // operations per second
 }
 
-// contender is one of the load generators being compared.
-type contender struct {
+// loadGenerator is one of the load generators being compared.
+type loadGenerator struct {
 	name string
-	run  func(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error)
+	run  func(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measurement, error)
 }
 
-// loads lists the workloads that every load generator supports.
-var loads = []string{"put", "linearizable read", "serializable read"}
+// workloads lists the workloads that every load generator supports.
+var workloads = []string{"put", "linearizable read", "serializable read"}
 
 func run(ctx context.Context, o options, out io.Writer) error {
-	if o.theirs == "" {
+	if o.etcdBenchmarkPath == "" {
 		return errors.New("--etcd-benchmark is required: tools/build.sh etcd-benchmark prints the path")
 	}
 	c, err := etcdtest.Start(ctx, etcdtest.Options{Members: o.members, Dir: o.dir, LogLevel: "error", TLS: etcdtest.TLS{Client: o.tls, ClientAuth: o.tls, Peer: o.tls}})
@@ -78,18 +78,18 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	if err := prepare(ctx, c); err != nil {
+	if err := writeReadKey(ctx, c); err != nil {
 		return err
 	}
-	contenders := []contender{
-		{"etcd benchmark", etcdBenchmark},
-		{"etcd-monitor h2", func(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error) {
-			return etcdMonitor(ctx, o, "h2", load, c)
+	contenders := []loadGenerator{
+		{"etcd benchmark", runEtcdBenchmark},
+		{"etcd-monitor h2", func(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measurement, error) {
+			return runEtcdMonitor(ctx, o, "h2", load, c)
 		}},
-		{"etcd-monitor grpc", func(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measured, error) {
-			return etcdMonitor(ctx, o, "grpc", load, c)
+		{"etcd-monitor grpc", func(ctx context.Context, o options, load string, c *etcdtest.Cluster) (measurement, error) {
+			return runEtcdMonitor(ctx, o, "grpc", load, c)
 		}},
-		{"floor", floor},
+		{"floor", measureFloor},
 	}
 	fmt.Fprintf(out, "%d members, TLS: %t, %d connections, %d calls at a time, keys of 32 and values of 256 bytes, %d operations, %d rounds\n",
 		o.members, o.tls, connections, clients, o.ops, o.rounds)
@@ -99,15 +99,15 @@ func run(ctx context.Context, o options, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "load average after: %s\n\n", loadAverage())
-	return write(out, contenders, results)
+	return printResults(out, contenders, results)
 }
 
 // compare runs every load generator with every workload, and returns one result per round under the key
 // "workload/name".
-func compare(ctx context.Context, o options, c *etcdtest.Cluster, contenders []contender) (map[string][]measured, error) {
-	results := map[string][]measured{}
+func compare(ctx context.Context, o options, c *etcdtest.Cluster, contenders []loadGenerator) (map[string][]measurement, error) {
+	results := map[string][]measurement{}
 	for round := range o.rounds {
-		for _, load := range loads {
+		for _, load := range workloads {
 			for i := range contenders { // each round starts with a different load generator
 				program := contenders[(i+round)%len(contenders)]
 				before, err := serverCPU(c)
@@ -122,7 +122,7 @@ func compare(ctx context.Context, o options, c *etcdtest.Cluster, contenders []c
 				if err != nil {
 					return nil, err
 				}
-				m.server = perOp(after-before, o.ops)
+				m.serverCPU = microsPerOp(after-before, o.ops)
 				key := load + "/" + program.name
 				results[key] = append(results[key], m)
 			}
@@ -131,13 +131,13 @@ func compare(ctx context.Context, o options, c *etcdtest.Cluster, contenders []c
 	return results, nil
 }
 
-func write(out io.Writer, contenders []contender, results map[string][]measured) error {
+func printResults(out io.Writer, contenders []loadGenerator, results map[string][]measurement) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "load\tclient\tCPU us/op\tratio\tserver us/op\tcapacity\tops/s\tratio\t(medians; ratios are medians of those of each round)")
-	for _, load := range loads {
+	for _, load := range workloads {
 		base := results[load+"/"+contenders[0].name]
 		for _, program := range contenders {
-			median := func(of func(m, base measured) float64) float64 {
+			median := func(of func(m, base measurement) float64) float64 {
 				var values []float64
 				for round, m := range results[load+"/"+program.name] {
 					values = append(values, of(m, base[round]))
@@ -146,12 +146,14 @@ func write(out io.Writer, contenders []contender, results map[string][]measured)
 				return values[len(values)/2]
 			}
 			fmt.Fprintf(w, "%s\t%s\t%.1f\t%.2f\t%.1f\t%.2f\t%.0f\t%.2f\n", load, program.name,
-				median(func(m, _ measured) float64 { return m.client }),
-				median(func(m, base measured) float64 { return m.client / base.client }),
-				median(func(m, _ measured) float64 { return m.server }),
-				median(func(m, base measured) float64 { return (base.client + base.server) / (m.client + m.server) }),
-				median(func(m, _ measured) float64 { return m.rate }),
-				median(func(m, base measured) float64 { return m.rate / base.rate }))
+				median(func(m, _ measurement) float64 { return m.clientCPU }),
+				median(func(m, base measurement) float64 { return m.clientCPU / base.clientCPU }),
+				median(func(m, _ measurement) float64 { return m.serverCPU }),
+				median(func(m, base measurement) float64 {
+					return (base.clientCPU + base.serverCPU) / (m.clientCPU + m.serverCPU)
+				}),
+				median(func(m, _ measurement) float64 { return m.rate }),
+				median(func(m, base measurement) float64 { return m.rate / base.rate }))
 		}
 	}
 	return w.Flush()

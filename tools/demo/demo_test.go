@@ -18,14 +18,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestFaster(t *testing.T) {
-	got := faster("  for: 1m\n  keep_firing_for: 1h\n  description: for: ever\n")
+func TestShortenAlertDurations(t *testing.T) {
+	got := shortenAlertDurations("  for: 1m\n  keep_firing_for: 1h\n  description: for: ever\n")
 	if want := "  for: 10s\n  keep_firing_for: 5m\n  description: for: ever\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
 
-func TestParse(t *testing.T) {
+func TestRunRejectsInvalidFlags(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"--prometheus-address=x", `--prometheus-address: "x" is not [host]:port`},
 		{"--nothing", "not defined"},
@@ -38,7 +38,7 @@ func TestParse(t *testing.T) {
 }
 
 // The whole system starts, executes commands and cleans up.
-func TestDemo(t *testing.T) {
+func TestDemoRunsMenuCommandsAndCleansUp(t *testing.T) {
 	suite.Integration(t)
 	tmp := t.TempDir()
 	exporter := buildtest.Program(t, buildtest.Exporter)

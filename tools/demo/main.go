@@ -94,10 +94,10 @@ func demo(ctx context.Context, o options, stdin io.Reader, stdout io.Writer) (er
 	if _, err := cluster.WaitLeader(ctx); err != nil {
 		return err
 	}
-	s := &system{o: o, dir: dir, cluster: cluster, stdout: stdout}
+	s := &system{opts: o, dir: dir, cluster: cluster, stdout: stdout}
 	defer s.stop()
 	if err := s.start(ctx); err != nil {
 		return err
 	}
-	return s.menu(ctx, stdin)
+	return s.runMenu(ctx, stdin)
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
-// menu executes commands from stdin until the input ends, the user quits, ctx is cancelled or one of the
+// runMenu executes commands from stdin until the input ends, the user quits, ctx is cancelled or one of the
 // programs exits.
-func (s *system) menu(ctx context.Context, stdin io.Reader) error {
-	s.guide()
+func (s *system) runMenu(ctx context.Context, stdin io.Reader) error {
+	s.printGuide()
 	lines := make(chan string)
 	go func() {
 		defer close(lines)
@@ -44,7 +44,7 @@ func (s *system) menu(ctx context.Context, stdin io.Reader) error {
 				fmt.Fprintln(s.stdout, "stopping ...")
 				return nil
 			}
-			if err := s.do(ctx, strings.Fields(line)); err != nil {
+			if err := s.execute(ctx, strings.Fields(line)); err != nil {
 				fmt.Fprintln(s.stdout, "  "+err.Error())
 			}
 		case p := <-ended:
@@ -56,7 +56,7 @@ func (s *system) menu(ctx context.Context, stdin io.Reader) error {
 	}
 }
 
-func (s *system) guide() {
+func (s *system) printGuide() {
 	fmt.Fprintf(s.stdout, `
   status page   %[1]s/
   Prometheus    %[2]s/api/v1/alerts
@@ -66,8 +66,8 @@ func (s *system) guide() {
 
 Alerts appear below in the exporter's log once Alertmanager has sent them.
 
-`, local.URL(s.o.exporterAddr), local.URL(s.o.prometheusAddr), local.URL(s.o.alertAddr), local.URL(s.o.pushAddr))
-	s.members(context.Background())
+`, local.URL(s.opts.exporterAddr), local.URL(s.opts.prometheusAddr), local.URL(s.opts.alertAddr), local.URL(s.opts.pushAddr))
+	s.printMembers(context.Background())
 	fmt.Fprintln(s.stdout, `
   tour               a ten-minute guided tour: a fault, an alert, a safe
                      defragmentation, a verified backup and a benchmark
@@ -82,11 +82,11 @@ Alerts appear below in the exporter's log once Alertmanager has sent them.
   quit               stop everything and delete all data (same as Ctrl-C)`)
 }
 
-// do executes one menu command. An empty line continues the tour, if it is in progress.
-func (s *system) do(ctx context.Context, words []string) error {
+// execute executes one menu command. An empty line continues the tour, if it is in progress.
+func (s *system) execute(ctx context.Context, words []string) error {
 	if len(words) == 0 {
-		if s.at > 0 && s.at < len(tour) {
-			return s.next(ctx)
+		if s.tourIndex > 0 && s.tourIndex < len(tour) {
+			return s.runNextTourStep(ctx)
 		}
 		return nil
 	}
@@ -99,16 +99,16 @@ func (s *system) do(ctx context.Context, words []string) error {
 	}
 	switch words[0] {
 	case "tour":
-		s.at = 0
-		return s.next(ctx)
+		s.tourIndex = 0
+		return s.runNextTourStep(ctx)
 	case "defrag":
 		return s.ctl(ctx, "defrag", "--yes", "--pause=1s")
 	case "backup":
 		return s.ctl(ctx, "snapshot", "save", s.path("backup.db"))
 	case "benchmark":
-		return s.measure(ctx)
+		return s.runBenchmark(ctx)
 	case "members":
-		s.members(ctx)
+		s.printMembers(ctx)
 		return nil
 	case "heal":
 		s.cluster.Heal()
@@ -137,8 +137,8 @@ func (s *system) do(ctx context.Context, words []string) error {
 	return fault(s.cluster.Member(n))
 }
 
-// members prints all members and their state.
-func (s *system) members(ctx context.Context) {
+// printMembers prints all members and their state.
+func (s *system) printMembers(ctx context.Context) {
 	leader, _ := s.cluster.Leader(ctx) // -1 if there is no leader
 	for i, m := range s.cluster.Members() {
 		state := "stopped"

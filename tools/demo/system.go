@@ -17,16 +17,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
-const startLimit = 3 * time.Minute
+const startTimeout = 3 * time.Minute
 
 // system holds the cluster and the other programs of the demo.
 type system struct {
-	o       options
-	dir     string
-	cluster *etcdtest.Cluster
-	stdout  io.Writer
-	running []*local.Process
-	at      int // index of the next tour step
+	opts      options
+	dir       string
+	cluster   *etcdtest.Cluster
+	stdout    io.Writer
+	running   []*local.Process
+	tourIndex int // index of the next tour step
 }
 
 // stop stops the programs in reverse order.
@@ -38,11 +38,11 @@ func (s *system) stop() {
 
 // start starts all programs and runs a benchmark.
 func (s *system) start(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for name, addr := range map[string]*string{
-		"the exporter": &s.o.exporterAddr, "Prometheus": &s.o.prometheusAddr,
-		"Alertmanager": &s.o.alertAddr, "Pushgateway": &s.o.pushAddr,
+		"the exporter": &s.opts.exporterAddr, "Prometheus": &s.opts.prometheusAddr,
+		"Alertmanager": &s.opts.alertAddr, "Pushgateway": &s.opts.pushAddr,
 	} {
 		var err error
 		if *addr, err = local.Addr(name, *addr, local.Free, s.stdout); err != nil {
@@ -56,15 +56,15 @@ func (s *system) start(ctx context.Context) error {
 		name, binary, addr string
 		args               []string
 	}{
-		{"the exporter", s.o.exporter, s.o.exporterAddr, []string{
+		{"the exporter", s.opts.exporter, s.opts.exporterAddr, []string{
 			"serve", "--config.file=" + s.path("etcd-monitor.yaml"), "--cluster.name=demo", "--endpoints=" + s.endpoints(),
 		}},
-		{"Pushgateway", s.o.pushgateway, s.o.pushAddr, []string{"--log.level=error"}},
-		{"Alertmanager", s.o.alertmanager, s.o.alertAddr, []string{
+		{"Pushgateway", s.opts.pushgateway, s.opts.pushAddr, []string{"--log.level=error"}},
+		{"Alertmanager", s.opts.alertmanager, s.opts.alertAddr, []string{
 			"--config.file=" + s.path("alertmanager.yml"), "--storage.path=" + s.path("alertmanager"),
 			"--cluster.listen-address=", "--log.level=error",
 		}},
-		{"Prometheus", s.o.prometheus, s.o.prometheusAddr, []string{
+		{"Prometheus", s.opts.prometheus, s.opts.prometheusAddr, []string{
 			"--config.file=" + s.path("prometheus.yml"), "--storage.tsdb.path=" + s.path("prometheus"), "--log.level=error",
 		}},
 	} {
@@ -78,15 +78,15 @@ func (s *system) start(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.benchmark(ctx)
+	return s.pushInitialBenchmark(ctx)
 }
 
-// benchmark runs a benchmark, so that the Pushgateway has results to show.
-func (s *system) benchmark(ctx context.Context) error {
+// pushInitialBenchmark runs a benchmark, so that the Pushgateway has results to show.
+func (s *system) pushInitialBenchmark(ctx context.Context) error {
 	fmt.Fprintln(s.stdout, "running a benchmark of 2000 mixed operations ...")
-	process, err := local.Start("the benchmark", s.o.exporter, []string{
+	process, err := local.Start("the benchmark", s.opts.exporter, []string{
 		"benchmark", "mixed", "--cluster.name=demo", "--endpoints=" + s.endpoints(), "--ops=2000", "--connections=2", "--clients=4",
-		"--pushgateway.url=" + local.URL(s.o.pushAddr),
+		"--pushgateway.url=" + local.URL(s.opts.pushAddr),
 	}, s.stdout)
 	if err != nil {
 		return err
@@ -109,19 +109,19 @@ func (s *system) configure() error {
 	for _, file := range []string{
 		"deploy/compose/prometheus.yml", "deploy/compose/alertmanager.yml", "rules/etcd-monitor.rules.yml", "rules/etcd-native.rules.yml",
 	} {
-		original, err := os.ReadFile(filepath.Join(s.o.root, file))
+		original, err := os.ReadFile(filepath.Join(s.opts.root, file))
 		if err != nil {
 			return err
 		}
 		text := strings.NewReplacer(
-			"http://127.0.0.1:8080", local.URL(s.o.exporterAddr),
-			"etcd-monitor:8080", s.o.exporterAddr, "etcd-monitor:9093", s.o.alertAddr, "pushgateway:9091", s.o.pushAddr,
+			"http://127.0.0.1:8080", local.URL(s.opts.exporterAddr),
+			"etcd-monitor:8080", s.opts.exporterAddr, "etcd-monitor:9093", s.opts.alertAddr, "pushgateway:9091", s.opts.pushAddr,
 			"/etc/prometheus/rules/", "./",
 			"interval: 15s", "interval: 5s", "scrape_timeout: 10s", "scrape_timeout: 5s", "refresh_interval: 30s", "refresh_interval: 5s",
 			"group_interval: 1m", "group_interval: 10s", "group_wait: 10s", "group_wait: 1s",
 		).Replace(string(original))
-		if s.o.fast && strings.HasSuffix(file, ".rules.yml") {
-			text = faster(text)
+		if s.opts.fast && strings.HasSuffix(file, ".rules.yml") {
+			text = shortenAlertDurations(text)
 		}
 		if err := os.WriteFile(s.path(filepath.Base(file)), []byte(text), 0o600); err != nil {
 			return err
@@ -130,12 +130,12 @@ func (s *system) configure() error {
 	return os.WriteFile(s.path("etcd-monitor.yaml"), []byte("alerts:\n  console:\n    enabled: true\n"), 0o600)
 }
 
-var waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for): )([0-9a-z]+)$`)
+var alertDurationPattern = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for): )([0-9a-z]+)$`)
 
-// faster divides the for and keep_firing_for durations of alerting rules by 12, with a minimum of 10 seconds.
-func faster(rules string) string {
-	return waiting.ReplaceAllStringFunc(rules, func(line string) string {
-		m := waiting.FindStringSubmatch(line)
+// shortenAlertDurations divides the for and keep_firing_for durations of alerting rules by 12, with a minimum of 10 seconds.
+func shortenAlertDurations(rules string) string {
+	return alertDurationPattern.ReplaceAllStringFunc(rules, func(line string) string {
+		m := alertDurationPattern.FindStringSubmatch(line)
 		d, err := model.ParseDuration(m[2])
 		if err != nil {
 			return line

@@ -9,15 +9,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
-// stop is one step of the guided tour: an action and its explanation.
-type stop struct {
-	do  func(context.Context, *system) error // nil if the step has no action
-	say string
+// tourStep is one step of the guided tour: an action and its explanation.
+type tourStep struct {
+	action      func(context.Context, *system) error // nil if the step has no action
+	explanation string
 }
 
 // tour lists the steps of a guided tour of etcd-monitor, which takes about ten minutes. In the explanations,
 // %s is replaced with the exporter's URL.
-var tour = []stop{
+var tour = []tourStep{
 	{nil, `1 of 7: a healthy cluster. Open %s/ and click on "demo".`},
 	{
 		func(_ context.Context, s *system) error { return s.cluster.Member(1).Freeze() },
@@ -48,23 +48,23 @@ the plan, how much space was freed, and how long clients had to wait.`,
 		`6 of 7: a backup was saved and passed a test restore, so it is known to work.`,
 	},
 	{
-		func(ctx context.Context, s *system) error { return s.measure(ctx) },
+		func(ctx context.Context, s *system) error { return s.runBenchmark(ctx) },
 		`7 of 7: the benchmark shows how much load the cluster can handle and what limits it.
 That concludes the tour. Try the other commands: for example, "split" cuts all members off from each other.`,
 	},
 }
 
-// next runs the next step of the tour.
-func (s *system) next(ctx context.Context) error {
-	t := tour[s.at]
-	if t.do != nil {
-		if err := t.do(ctx, s); err != nil {
+// runNextTourStep runs the next step of the tour.
+func (s *system) runNextTourStep(ctx context.Context) error {
+	t := tour[s.tourIndex]
+	if t.action != nil {
+		if err := t.action(ctx, s); err != nil {
 			return fmt.Errorf("%w (press Enter to try again)", err)
 		}
 	}
-	s.at++
-	fmt.Fprintln(s.stdout, "\n"+strings.ReplaceAll(t.say, "%s", local.URL(s.o.exporterAddr)))
-	if s.at < len(tour) {
+	s.tourIndex++
+	fmt.Fprintln(s.stdout, "\n"+strings.ReplaceAll(t.explanation, "%s", local.URL(s.opts.exporterAddr)))
+	if s.tourIndex < len(tour) {
 		fmt.Fprintln(s.stdout, "\nPress Enter to continue.")
 	}
 	return nil
@@ -72,17 +72,17 @@ func (s *system) next(ctx context.Context) error {
 
 // ctl runs an etcd-monitor ctl subcommand against the demo cluster.
 func (s *system) ctl(ctx context.Context, args ...string) error {
-	return s.command(ctx, append([]string{"ctl", "--endpoints=" + s.endpoints()}, args...)...)
+	return s.runEtcdMonitor(ctx, append([]string{"ctl", "--endpoints=" + s.endpoints()}, args...)...)
 }
 
-func (s *system) measure(ctx context.Context) error {
-	return s.command(ctx, "benchmark", "mixed", "--duration=10s", "--endpoints="+s.endpoints())
+func (s *system) runBenchmark(ctx context.Context) error {
+	return s.runEtcdMonitor(ctx, "benchmark", "mixed", "--duration=10s", "--endpoints="+s.endpoints())
 }
 
-// command runs etcd-monitor with args and prints the command line and its output.
-func (s *system) command(ctx context.Context, args ...string) error {
+// runEtcdMonitor runs etcd-monitor with args and prints the command line and its output.
+func (s *system) runEtcdMonitor(ctx context.Context, args ...string) error {
 	fmt.Fprintf(s.stdout, "\n$ etcd-monitor %s\n", strings.Join(args, " "))
-	cmd := exec.CommandContext(ctx, s.o.exporter, args...)
+	cmd := exec.CommandContext(ctx, s.opts.exporter, args...)
 	cmd.Stdout, cmd.Stderr = s.stdout, s.stdout
 	return cmd.Run()
 }

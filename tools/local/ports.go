@@ -72,14 +72,14 @@ func Free(addr string) error {
 
 	// Some systems let two programs listen on the same port with different addresses. The second program
 	// would then not receive connections to localhost.
-	if conn, err := net.DialTimeout("tcp", reachable(addr), time.Second); err == nil {
+	if conn, err := net.DialTimeout("tcp", dialAddr(addr), time.Second); err == nil {
 		return errors.Join(errors.New("the address is in use"), conn.Close())
 	}
 	return nil
 }
 
-// reachable returns the address to dial for a listener on addr. It replaces an empty or wildcard host with localhost.
-func reachable(addr string) string {
+// dialAddr returns the address to dial for a listener on addr. It replaces an empty or wildcard host with localhost.
+func dialAddr(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
 		return net.JoinHostPort("localhost", port)
@@ -88,7 +88,7 @@ func reachable(addr string) string {
 }
 
 // URL returns the URL at which a browser on this machine can reach the given listen address.
-func URL(listen string) string { return "http://" + reachable(listen) }
+func URL(listen string) string { return "http://" + dialAddr(listen) }
 
 // ParsePort parses a decimal port number between 0 and 65535.
 func ParsePort(s string) (int, error) {

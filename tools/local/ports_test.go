@@ -24,7 +24,7 @@ func taken(addrs ...string) func(string) error {
 	}
 }
 
-func TestMemberPort(t *testing.T) {
+func TestMemberPortFallsBackIfPortIsBusy(t *testing.T) {
 	for _, test := range []struct {
 		want, got int
 		said      string
@@ -37,7 +37,7 @@ func TestMemberPort(t *testing.T) {
 	}
 }
 
-func TestAddr(t *testing.T) {
+func TestAddrFallsBackToFreePort(t *testing.T) {
 	for _, test := range []struct {
 		want, got string // got is a pattern
 		said      string
@@ -59,7 +59,7 @@ func TestAddr(t *testing.T) {
 	}
 }
 
-func TestFree(t *testing.T) {
+func TestFreeDetectsPortInUse(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	etcdtest.OK(t, err)
 	port := ln.Addr().(*net.TCPAddr).Port
@@ -72,7 +72,7 @@ func TestFree(t *testing.T) {
 	etcdtest.OK(t, Free(ln.Addr().String()))
 }
 
-func TestURL(t *testing.T) {
+func TestURLUsesLocalhostForWildcardHosts(t *testing.T) {
 	for listen, want := range map[string]string{
 		":8080":          "http://localhost:8080",
 		"0.0.0.0:8080":   "http://localhost:8080",
@@ -87,7 +87,7 @@ func TestURL(t *testing.T) {
 	}
 }
 
-func TestEnviron(t *testing.T) {
+func TestEnvironRemovesClusterVariables(t *testing.T) {
 	got := Environ([]string{"HOME=/h", "ETCDCTL_ENDPOINTS=a", "ETCD_MONITOR_ENDPOINTS=b", "ETCD=c"})
 	if !slices.Equal(got, []string{"HOME=/h", "ETCD=c"}) {
 		t.Errorf("environment is %q", got)

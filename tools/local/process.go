@@ -18,7 +18,7 @@ import (
 
 const (
 	pollInterval = 100 * time.Millisecond
-	stopLimit    = 10 * time.Second
+	stopTimeout  = 10 * time.Second
 )
 
 // Process is a child process that is terminated when the current process exits.
@@ -35,7 +35,7 @@ func Start(name, binary string, args []string, output io.Writer) (*Process, erro
 	ctx, stop := context.WithCancel(context.Background())
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = stopLimit
+	cmd.WaitDelay = stopTimeout
 	cmd.Env = Environ(os.Environ())
 	cmd.Stdout, cmd.Stderr = output, output
 	if err := etcdtest.StartCommand(cmd); err != nil {
@@ -67,7 +67,7 @@ func Environ(all []string) []string {
 func (p *Process) AwaitReady(ctx context.Context, url string) error {
 	tick := time.Tick(pollInterval)
 	for {
-		err := ready(ctx, url)
+		err := checkReady(ctx, url)
 		if err == nil {
 			return nil
 		}
@@ -81,8 +81,8 @@ func (p *Process) AwaitReady(ctx context.Context, url string) error {
 	}
 }
 
-func ready(ctx context.Context, url string) error {
-	ctx, cancel := context.WithTimeout(ctx, stopLimit)
+func checkReady(ctx context.Context, url string) error {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// subjectsOf maps each generated file in rules/ to the directory that contains its source files.
-var subjectsOf = map[string]string{
+// sourceDirs maps each generated file in rules/ to the directory that contains its source files.
+var sourceDirs = map[string]string{
 	"etcd-monitor.rules.yml": "exporter",
 	"etcd-native.rules.yml":  "native",
 }
@@ -26,7 +26,7 @@ func main() {
 }
 
 func generate(root string) error {
-	for file, dir := range subjectsOf {
+	for file, dir := range sourceDirs {
 		text, err := assemble(filepath.Join(root, dir))
 		if err != nil {
 			return err

@@ -8,8 +8,8 @@ import (
 	"testing/fstest"
 )
 
-func TestWholeFilesEqualTheirSubjects(t *testing.T) {
-	for file, dir := range subjectsOf {
+func TestBundledRuleFilesAreUpToDate(t *testing.T) {
+	for file, dir := range sourceDirs {
 		want, err := assemble(filepath.Join("../../rules", dir))
 		if err != nil {
 			t.Fatal(err)
@@ -25,7 +25,7 @@ func TestWholeFilesEqualTheirSubjects(t *testing.T) {
 	}
 }
 
-func TestNoSubjectIsLeftOut(t *testing.T) {
+func TestAssembleRejectsUnlistedOrInvalidSources(t *testing.T) {
 	for want, c := range map[string]struct{ listed, subject string }{
 		"does not list quorum.yml":     {listed: "", subject: groupsKey},
 		"space.yml":                    {listed: "quorum.yml space.yml", subject: groupsKey},

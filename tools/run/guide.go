@@ -12,11 +12,11 @@ import (
 type member struct {
 	name, url string
 	pid       int
-	leads     bool
+	isLeader  bool
 }
 
-// guide prints the exporter's URLs, the cluster members and some faults to try.
-func guide(w io.Writer, base string, members []member) {
+// printGuide prints the exporter's URLs, the cluster members and some faults to try.
+func printGuide(w io.Writer, base string, members []member) {
 	fmt.Fprintf(w, `
 etcd-monitor is monitoring a local etcd cluster.
 
@@ -30,7 +30,7 @@ etcd-monitor is monitoring a local etcd cluster.
 	fmt.Fprintln(tab, "  MEMBER\tCLIENT URL\tPID\tLEADER\tFOUND THROUGH")
 	for i, m := range members {
 		leads, from := "", "member list"
-		if m.leads {
+		if m.isLeader {
 			leads = "yes"
 		}
 		if i == 0 {
@@ -43,23 +43,23 @@ etcd-monitor is monitoring a local etcd cluster.
 	fmt.Fprintln(w, "\nBreak something and watch the status page:")
 	fmt.Fprintln(w)
 	tab = tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, b := range breakages(members) {
-		fmt.Fprintf(tab, "  kill %s\t%s\n", b.kill, b.what)
+	for _, b := range killCommands(members) {
+		fmt.Fprintf(tab, "  kill %s\t%s\n", b.args, b.effect)
 	}
 	_ = tab.Flush()
 	fmt.Fprintln(w, "\nCtrl-C stops everything and deletes all data.")
 }
 
-// breakage holds the arguments of a kill command and a description of its effect.
-type breakage struct{ kill, what string }
+// killCommand holds the arguments of a kill command and a description of its effect.
+type killCommand struct{ args, effect string }
 
-// breakages returns kill commands in the order in which the user should try them. Only the final kill -KILL
+// killCommands returns kill commands in the order in which the user should try them. Only the final kill -KILL
 // cannot be undone.
-func breakages(members []member) []breakage {
+func killCommands(members []member) []killCommand {
 	var follower member
 	var pids []string // the leader's PID comes first
 	for _, m := range members {
-		if m.leads {
+		if m.isLeader {
 			pids = append([]string{strconv.Itoa(m.pid)}, pids...)
 			continue
 		}
@@ -68,10 +68,10 @@ func breakages(members []member) []breakage {
 	all := strings.Join(pids, " ")
 	lost := strings.Join(pids[:(len(pids)+1)/2], " ") // the smallest number of members that breaks the quorum
 	if len(members) < 3 {
-		return []breakage{{"-STOP " + lost, "the quorum is lost"}, {"-CONT " + all, "all members resume"}}
+		return []killCommand{{"-STOP " + lost, "the quorum is lost"}, {"-CONT " + all, "all members resume"}}
 	}
 	pid := strconv.Itoa(follower.pid)
-	return []breakage{
+	return []killCommand{
 		{"-STOP " + pid, follower.name + " hangs"},
 		{"-CONT " + pid, follower.name + " resumes"},
 		{"-STOP " + pids[0], "the leader hangs, and a new one is elected"},

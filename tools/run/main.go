@@ -62,14 +62,14 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, nil
 }
 
-// startLimit is the timeout for starting the members and the exporter. They usually need
+// startTimeout is the timeout for starting the members and the exporter. They usually need
 // two seconds.
-const startLimit = time.Minute
+const startTimeout = time.Minute
 
 func main() {
 	etcdtest.Main()
 	ctx, stop := signal.NotifyContext(context.Background(), stopSignals()...)
-	go withParent(stop)
+	go stopWhenParentExits(stop)
 	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
@@ -85,9 +85,9 @@ func stopSignals() []os.Signal {
 	return signals
 }
 
-// withParent calls stop when the parent process exits, but only if the parent is go run, which exits on
+// stopWhenParentExits calls stop when the parent process exits, but only if the parent is go run, which exits on
 // SIGTERM without forwarding the signal. With any other parent, the program keeps running in the background.
-func withParent(stop func()) {
+func stopWhenParentExits(stop func()) {
 	self, err := os.Executable()
 	if err != nil || !strings.Contains(self, "go-build") {
 		return
@@ -135,19 +135,19 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 
 	fmt.Fprintf(stdout, "starting %d etcd members and %s ...\n", len(ports), o.exporter)
-	starting, cancel := context.WithTimeout(ctx, startLimit)
+	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	cluster, err := etcdtest.Start(starting, etcdtest.Options{Members: len(ports), ClientPorts: ports, Fsync: true})
 	if err != nil {
-		return interrupted(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
 	leader, err := cluster.WaitLeader(starting)
 	if err != nil {
-		return interrupted(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 
-	members := shown(cluster, leader)
+	members := memberRows(cluster, leader)
 	if o.config != "" {
 		if err := writeConfig(o.config, members); err != nil {
 			return err
@@ -165,10 +165,10 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 	defer e.Stop()
 	if err := e.AwaitReady(starting, local.URL(listen)+"/-/ready"); err != nil {
-		return interrupted(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 
-	guide(stdout, local.URL(listen), members)
+	printGuide(stdout, local.URL(listen), members)
 	select {
 	case <-ctx.Done():
 		fmt.Fprintln(stdout, "stopping ...")
@@ -178,18 +178,18 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 }
 
-// interrupted returns err, or nil if ctx has been cancelled.
-func interrupted(ctx context.Context, err error) error {
+// unlessInterrupted returns err, or nil if ctx has been cancelled.
+func unlessInterrupted(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil
 	}
 	return err
 }
 
-func shown(c *etcdtest.Cluster, leader int) []member {
+func memberRows(c *etcdtest.Cluster, leader int) []member {
 	var all []member
 	for i, m := range c.Members() {
-		all = append(all, member{name: m.Name(), url: m.ClientURL(), pid: m.PID(), leads: i == leader})
+		all = append(all, member{name: m.Name(), url: m.ClientURL(), pid: m.PID(), isLeader: i == leader})
 	}
 	return all
 }

@@ -31,9 +31,9 @@ func main() {
 }
 `
 
-// TestMakeRunEndsQuietly: make reports no error on Ctrl-C, which all processes of
+// TestMakeRunReportsNoErrorOnCtrlC: make reports no error on Ctrl-C, which all processes of
 // a terminal receive.
-func TestMakeRunEndsQuietly(t *testing.T) {
+func TestMakeRunReportsNoErrorOnCtrlC(t *testing.T) {
 	suite.Integration(t)
 	if _, err := exec.LookPath("make"); err != nil {
 		t.Fatal(err)

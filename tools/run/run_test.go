@@ -49,7 +49,7 @@ func fakeExporter(args []string) int {
 	return 1
 }
 
-func TestParse(t *testing.T) {
+func TestParseValidatesFlags(t *testing.T) {
 	for _, test := range []struct {
 		args, want string // want: the options, or part of the error
 	}{
@@ -78,9 +78,9 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestGuide(t *testing.T) {
+func TestGuideListsURLsMembersAndKillCommands(t *testing.T) {
 	var out bytes.Buffer
-	guide(&out, "http://localhost:8080", []member{
+	printGuide(&out, "http://localhost:8080", []member{
 		{"m0", "http://127.0.0.1:2379", 100, false}, {"m1", "http://127.0.0.1:22379", 101, true}, {"m2", "http://127.0.0.1:32379", 102, false},
 	})
 	for _, want := range []string{
@@ -111,7 +111,7 @@ func (s *screen) String() string {
 	return s.buf.String()
 }
 
-func TestRun(t *testing.T) {
+func TestRunAvoidsBusyPortsAndCleansUp(t *testing.T) {
 	tmp := t.TempDir()
 	t.Setenv("TMPDIR", tmp)
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
@@ -166,7 +166,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-func TestRunFails(t *testing.T) {
+func TestRunReportsStartupErrorsAndCleansUp(t *testing.T) {
 	tmp := t.TempDir()
 	t.Setenv("TMPDIR", tmp)
 	for _, test := range []struct {
