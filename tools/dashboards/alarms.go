@@ -11,43 +11,43 @@ const (
 // after a repair.
 func nativeAlarms() string {
 	const by, sameAlarm = "cluster, alarm", " on (cluster, job, instance, server_id, alarm_type) "
-	counts, puts := instances.of(alarmCount), instances.gauge(perInstance, putCount)
+	counts, puts := instances.selector(alarmCount), instances.gauge(perInstance, putCount)
 	exported := clusters.gauge(by, "etcd_monitor_member_alarm_active")
 
 	counted := counts + " > 0\nunless" + sameTarget + puts + " > (" + putsAtAlarm() + ")" +
-		"\nunless" + sameAlarm + lookup.of("etcd_server:alarm_disarmed") +
-		"\nunless" + sameAlarm + "(" + alarmFell() + ")"
-	raised := most("group", by, "label_join("+orJob(counted)+`, "alarm", "", "alarm_type")`) + " unless " + exported + " == 0" +
+		"\nunless" + sameAlarm + jobOnly.selector("etcd_server:alarm_disarmed") +
+		"\nunless" + sameAlarm + "(" + alarmCountDropped() + ")"
+	raised := aggregate("group", by, "label_join("+defaultClusterToJob(counted)+`, "alarm", "", "alarm_type")`) + " unless " + exported + " == 0" +
 		"\nor " + exported + " == 1"
 
 	// While a NOSPACE or CORRUPT alarm is active, etcd rejects every put.
-	writable := instances.of(putCount) + " > " + instances.of(putCount) + " offset 2m"
-	none := most("group", perCluster, orJob(counts+" or "+writable)+" or "+exported)
-	unknown := most("group", perCluster, orJob(lastIDs())) + " * NaN"
+	writable := instances.selector(putCount) + " > " + instances.selector(putCount) + " offset 2m"
+	none := aggregate("group", perCluster, defaultClusterToJob(counts+" or "+writable)+" or "+exported)
+	unknown := aggregate("group", perCluster, defaultClusterToJob(lastIDs())) + " * NaN"
 
 	// Without the aggregation, VictoriaMetrics would fill each alarm that was filtered out with a 0.
-	return "(" + firstOf(most("group", by, raised), "0 * "+none, unknown) + ")\nand on (cluster) " + chosenClusters()
+	return "(" + firstOf(aggregate("group", by, raised), "0 * "+none, unknown) + ")\nand on (cluster) " + selectedClusters()
 }
 
 // putsAtAlarm returns a query for the value of the put counter when an alarm was last raised. If the
 // recording rules are not loaded, the query searches the last day.
 func putsAtAlarm() string {
-	counts := instances.of(alarmCount)
-	atRise := most("max", perInstance, instances.of(putCount)+" and"+sameTarget+"("+counts+" unless "+counts+" <= "+counts+" offset 1m)")
+	counts := instances.selector(alarmCount)
+	atRise := aggregate("max", perInstance, instances.selector(putCount)+" and"+sameTarget+"("+counts+" unless "+counts+" <= "+counts+" offset 1m)")
 
-	return lookup.gauge(perInstance, "etcd_server:puts_at_alarm") +
+	return jobOnly.gauge(perInstance, "etcd_server:puts_at_alarm") +
 		"\nor " + atRise +
 		"\nor last_over_time(" + atRise + "[1d:1m])" +
-		"\nor " + most("max", perInstance, instances.of(putCount)+" offset 1d")
+		"\nor " + aggregate("max", perInstance, instances.selector(putCount)+" offset 1d")
 }
 
-// alarmFell returns a query for alarms whose count has dropped within the last day, as a fallback for the
+// alarmCountDropped returns a query for alarms whose count has dropped within the last day, as a fallback for the
 // recording rule etcd_server:alarm_disarmed. It excludes members that restarted, because a restart also
 // lowers the count.
-func alarmFell() string {
-	counts := instances.of(alarmCount)
-	restarted := func(metric string) string { return "resets(" + instances.of(metric) + "[1d]) > 0" }
+func alarmCountDropped() string {
+	counts := instances.selector(alarmCount)
+	restarted := func(metric string) string { return "resets(" + instances.selector(metric) + "[1d]) > 0" }
 
 	return counts + " < max_over_time(" + counts + "[1d])\nunless" + sameTarget +
-		"(" + lookup.of("etcd_server:alarms") + " or " + restarted(putCount) + " or " + restarted("process_cpu_seconds_total") + ")"
+		"(" + jobOnly.selector("etcd_server:alarms") + " or " + restarted(putCount) + " or " + restarted("process_cpu_seconds_total") + ")"
 }

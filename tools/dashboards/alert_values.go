@@ -42,7 +42,7 @@ func nativeDiskP99(histogram string) string {
 	classic, native := "histogram_quantile(0.99, "+rate("_bucket")+")", "histogram_quantile(0.99, "+rate("")+")"
 	mean := rate("_sum") + " / " + rate("_count") + " <= " + classic
 
-	return bucketFloor(classic+" or "+native, firstDiskBucket) + "\nor " + saying("source", "mean", mean)
+	return bucketFloor(classic+" or "+native, firstDiskBucket) + "\nor " + withLabel("source", "mean", mean)
 }
 
 // exportedDiskP99 returns a query for the highest of three lower bounds of a disk latency p99: the lower edge
@@ -50,40 +50,40 @@ func nativeDiskP99(histogram string) string {
 // above that bucket.
 func exportedDiskP99(prefix string) string {
 	histogram := prefix + "_duration_seconds"
-	rate := func(suffix string) string { return most("sum", perMember, members.perSecond(histogram+suffix)) }
+	rate := func(suffix string) string { return aggregate("sum", perMember, members.perSecond(histogram+suffix)) }
 	p99 := members.quantile("0.99", perMember, histogram)
 
 	floor := bucketFloor(p99, firstDiskBucket)
-	mean := saying("source", "mean", rate("_sum")+" / "+rate("_count")+" <= ("+p99+")")
-	exported := saying("source", "exporter", members.gauge(perMember, prefix+"_p99_floor_seconds")+" <= 2 * "+floor)
-	return most("max", perMember, floor+"\nor "+mean+"\nor "+exported)
+	mean := withLabel("source", "mean", rate("_sum")+" / "+rate("_count")+" <= ("+p99+")")
+	exported := withLabel("source", "exporter", members.gauge(perMember, prefix+"_p99_floor_seconds")+" <= 2 * "+floor)
+	return aggregate("max", perMember, floor+"\nor "+mean+"\nor "+exported)
 }
 
 // slowestRead returns a query for the p99 latency of linearizable reads on the slowest member of each cluster.
 func slowestRead(window string) string {
-	return most("max", perCluster, clusters.probeQuantile("0.99", "read_linearizable", window))
+	return aggregate("max", perCluster, clusters.probeQuantile("0.99", "read_linearizable", window))
 }
 
 // leaderChanges returns a query for the number of leader changes in the last hour. It avoids increase(),
 // whose extrapolation would turn three changes into more than three.
 func leaderChanges() string {
-	hour := clusters.of("etcd_monitor_cluster_leader_changes_total") + "[1h]"
+	hour := clusters.selector("etcd_monitor_cluster_leader_changes_total") + "[1h]"
 	rise := "last_over_time(" + hour + ") - min_over_time(" + hour + ")"
-	acrossRestarts := saying("across", "restarts", "changes("+hour+") - resets("+hour+")")
+	acrossRestarts := withLabel("across", "restarts", "changes("+hour+") - resets("+hour+")")
 
-	return most("max", perCluster, rise+"\nor "+acrossRestarts)
+	return aggregate("max", perCluster, rise+"\nor "+acrossRestarts)
 }
 
 // leaderChangesThreshold returns a query for the hourly threshold for leader changes, which rises by one for
 // each voting member beyond three.
 func leaderChangesThreshold() string {
-	voters := most("max", perCluster, "max_over_time("+clusters.of("etcd_monitor_cluster_voters")+"[1h])")
+	voters := aggregate("max", perCluster, "max_over_time("+clusters.selector("etcd_monitor_cluster_voters")+"[1h])")
 	return threshold("max_leader_changes_per_hour") + " + clamp_min(" + voters + " - 3, 0)"
 }
 
 // quotaWarningThreshold returns a query for the stricter of the warning thresholds for used space and for
 // free space, as a fraction of the quota.
 func quotaWarningThreshold() string {
-	used := clusters.of("etcd_monitor_threshold", `name="db_quota_ratio_warning"`)
-	return most("min", perCluster, used+" or 1 - "+threshold("min_free_quota_ratio"))
+	used := clusters.selector("etcd_monitor_threshold", `name="db_quota_ratio_warning"`)
+	return aggregate("min", perCluster, used+" or 1 - "+threshold("min_free_quota_ratio"))
 }

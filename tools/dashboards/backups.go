@@ -1,7 +1,7 @@
 package main
 
-// backups returns a table of each cluster's backup state, using the same criteria as the three backup alerts.
-func backups() *panel {
+// backupsTable returns a table of each cluster's backup state, using the same criteria as the three backup alerts.
+func backupsTable() *panel {
 	of := func(metric string) string { return clusters.gauge(perCluster, metric) }
 	number, tested := of("etcd_monitor_snapshots"), of("etcd_monitor_snapshots_proven")
 	newest, newestTested := of("etcd_monitor_snapshot_last_success_timestamp_seconds"), of("etcd_monitor_snapshot_last_proven_timestamp_seconds")
@@ -12,17 +12,17 @@ func backups() *panel {
 		query: firstOf(
 			"("+of("etcd_monitor_snapshots_readable")+" == 0) + 3",
 			"("+number+" == 0) + 2",
-			is("time() - "+newest, ">", maxAge),
+			compareToLimit("time() - "+newest, ">", maxAge),
 			"-"+knownClusters()),
-		words: says(-1, "unknown", grey, 0, "recent", "green", 1, "TOO OLD", "orange", 2, "NONE", "orange", 3, "UNREADABLE", "orange"),
+		mappings: mapValues(-1, "unknown", grey, 0, "recent", "green", 1, "TOO OLD", "orange", 2, "NONE", "orange", 3, "UNREADABLE", "orange"),
 	}
 	test := column{
 		title: "Restore test",
 		query: firstOf(
 			"("+tested+" == 0) + 3 and "+number+" > 0",
 			"0 * ("+newestTested+" >= "+newest+")",
-			"1 + "+is("time() - "+newestTested, ">", "7 * "+maxAge)+" and "+newest),
-		words: says(0, "latest backup", "green", 1, "earlier backup", "blue", 2, "TOO LONG AGO", "orange", 3, "NONE", "orange"),
+			"1 + "+compareToLimit("time() - "+newestTested, ">", "7 * "+maxAge)+" and "+newest),
+		mappings: mapValues(0, "latest backup", "green", 1, "earlier backup", "blue", 2, "TOO LONG AGO", "orange", 3, "NONE", "orange"),
 	}
 
 	return table("Backups", "The newest backup of each cluster, and which one has passed a test restore. Unknown unless the backup location is configured.",
@@ -32,6 +32,6 @@ func backups() *panel {
 		column{title: "Size", query: of("etcd_monitor_snapshot_last_size_bytes"), unit: "bytes"},
 		test,
 		column{title: "Tested backup age", query: "time() - " + newestTested, unit: "dtdurations"},
-		column{title: "Count", query: number, whole: true},
-	).sorted("Cluster").runbooks("EtcdSnapshotTooOld", "EtcdSnapshotNeverTaken", "EtcdSnapshotUnproven")
+		column{title: "Count", query: number, noDecimals: true},
+	).sortBy("Cluster").runbooks("EtcdSnapshotTooOld", "EtcdSnapshotNeverTaken", "EtcdSnapshotUnproven")
 }

@@ -6,11 +6,11 @@ func benchmark() *dashboard {
 	d := newDashboard("benchmark", "etcd / Benchmark", "The latest result of each benchmark: whether it met its objectives, how it compares with earlier results, and whether the benchmark still runs.")
 	d.Time = timeRange{"now-7d", "now"}
 	d.Refresh = "1m"
-	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_benchmark_last_run_timestamp_seconds"))
-	d.choose("type", "Type", `label_values(etcd_monitor_benchmark_last_run_timestamp_seconds{cluster=~"$cluster"}, type)`)
-	d.marks(annotation{
+	d.addVariable("cluster", "Cluster", clustersOf("etcd_monitor_benchmark_last_run_timestamp_seconds"))
+	d.addVariable("type", "Type", `label_values(etcd_monitor_benchmark_last_run_timestamp_seconds{cluster=~"$cluster"}, type)`)
+	d.addAnnotations(annotation{
 		Name: "Runs", IconColor: "green", TagKeys: "cluster,type,job", TitleFormat: "Benchmark ended", TextFormat: "{{cluster}} {{type}} ({{job}})",
-		Expr: pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", UseValueForTime: true,
+		Expr: pushedValue(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", UseValueForTime: true,
 	}, leaderChanged)
 	d.row("Latest results", runCounts()...)
 	d.row("Trends", runTrends()...)
@@ -25,76 +25,76 @@ const (
 // withPushedJob returns a query for metric with the job label under which it was pushed. Without
 // honor_labels, Prometheus renames that label to exported_job.
 func withPushedJob(metric string, matchers ...string) string {
-	return "label_replace(" + runs.of(metric, matchers...) + `, "job", "$1", "exported_job", "(.+)")`
+	return "label_replace(" + runs.selector(metric, matchers...) + `, "job", "$1", "exported_job", "(.+)")`
 }
 
-// pushed returns a query for the value of a pushed metric, deduplicated in case several jobs scrape the Pushgateway.
-func pushed(by, metric string, matchers ...string) string {
-	return most("max", by, withPushedJob(metric, matchers...))
+// pushedValue returns a query for the value of a pushed metric, deduplicated in case several jobs scrape the Pushgateway.
+func pushedValue(by, metric string, matchers ...string) string {
+	return aggregate("max", by, withPushedJob(metric, matchers...))
 }
 
-// age returns a query for the seconds since each benchmark last ran.
-func age() string {
-	return "time()\n-\n" + pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds")
+// lastRunAge returns a query for the seconds since each benchmark last ran.
+func lastRunAge() string {
+	return "time()\n-\n" + pushedValue(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds")
 }
 
-// intervals returns a query for the time since the last run as a multiple of the expected interval. It omits
+// intervalsSinceLastRun returns a query for the time since the last run as a multiple of the expected interval. It omits
 // benchmarks without an expected interval.
-func intervals() string {
-	return "(" + age() + ")\n/\n(" + pushed(perRun, "etcd_monitor_benchmark_expected_interval_seconds") + " > 0)"
+func intervalsSinceLastRun() string {
+	return "(" + lastRunAge() + ")\n/\n(" + pushedValue(perRun, "etcd_monitor_benchmark_expected_interval_seconds") + " > 0)"
 }
 
 // unlessOutcome returns an unless clause that drops benchmarks whose last outcome matches the regular
 // expression outcomes.
 func unlessOutcome(outcomes string) string {
-	return "\nunless on (" + perRun + ")\n" + pushed(perRun, "etcd_monitor_benchmark_last_run_outcome", `result=~"`+outcomes+`"`)
+	return "\nunless on (" + perRun + ")\n" + pushedValue(perRun, "etcd_monitor_benchmark_last_run_outcome", `result=~"`+outcomes+`"`)
 }
 
 // lastRun returns a query for a metric of the last run. It omits failed and interrupted runs, because the
 // Pushgateway then still holds the values of an earlier run.
 func lastRun(by, metric string, matchers ...string) string {
-	return pushed(by, metric, matchers...) + unlessOutcome("failed|interrupted")
+	return pushedValue(by, metric, matchers...) + unlessOutcome("failed|interrupted")
 }
 
-// objectives returns a query that is 0 while any objective is missed, and 1 only if the last run met all objectives.
-func objectives() string {
-	met := most("min", perRun, withPushedJob("etcd_monitor_benchmark_slo_met"))
-	successful := pushed(perRun, "etcd_monitor_benchmark_last_run_success") + " == 1"
+// objectivesMet returns a query that is 0 while any objective is missed, and 1 only if the last run met all objectives.
+func objectivesMet() string {
+	met := aggregate("min", perRun, withPushedJob("etcd_monitor_benchmark_slo_met"))
+	successful := pushedValue(perRun, "etcd_monitor_benchmark_last_run_success") + " == 1"
 	return "(" + met + " == 0\nor\n(" + met + "\nand\n" + successful + unlessOutcome("inconclusive") + "))"
 }
 
 func runCounts() []*panel {
-	met := objectives()
-	total := "count(" + pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
+	met := objectivesMet()
+	total := "count(" + pushedValue(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
 	orUnreported := "\nor\n-group(" + total + ")" // Objectives and the interval are optional.
 
 	return []*panel{
-		stat("Benchmarks", "Combinations of cluster, workload type and job with a result.", now("benchmarks", total)).
+		stat("Benchmarks", "Combinations of cluster, workload type and job with a result.", instantQuery("benchmarks", total)).
 			colors("blue").size(6, 4),
 		stat("Objectives missed", "Benchmarks that missed an objective when it was last measured.",
-			now("missed", count(met, "== 0")+orUnreported)).words(says(-1, "not measured", grey)).
+			instantQuery("missed", countMatching(met, "== 0")+orUnreported)).valueMappings(mapValues(-1, "not measured", grey)).
 			colors("green", 1, "red").runbooks("EtcdBenchmarkSLOViolated").size(6, 4),
 		stat("Failed", "Benchmarks whose last run did not start, ended early or had too many errors.",
-			now("failed", count(pushed(perRun, "etcd_monitor_benchmark_last_run_success"), "== 0"))).
+			instantQuery("failed", countMatching(pushedValue(perRun, "etcd_monitor_benchmark_last_run_success"), "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdBenchmarkFailing").size(6, 4),
 		stat("Overdue", "Benchmarks that have not run for more than twice their --pushgateway.expected-interval. Their results are out of date.",
-			now("overdue", count(intervals(), "> 2")+orUnreported)).words(says(-1, "no interval reported", grey)).
+			instantQuery("overdue", countMatching(intervalsSinceLastRun(), "> 2")+orUnreported)).valueMappings(mapValues(-1, "no interval reported", grey)).
 			colors("green", 1, "orange").runbooks("EtcdBenchmarkStale").size(6, 4),
 		runTable(),
-		bars("Latency distribution (last run)", "Number of operations in the last run, by latency.", buckets()...).
-			unit("short").colors("blue").size(24, 9).empty(noRuns),
-		bars("Errors by code (last run)", "Number of errors by gRPC status code.",
-			now("{{code}}: {{cluster}} {{type}} ({{job}})", lastRun(perRun+", code", "etcd_monitor_benchmark_errors"))).
-			unit("short").colors("green", 1, "red").size(24, 6).empty("only a run with errors has this metric").detail(),
+		barGauge("Latency distribution (last run)", "Number of operations in the last run, by latency.", latencyBucketQueries()...).
+			unit("short").colors("blue").size(24, 9).noDataHint(noRuns),
+		barGauge("Errors by code (last run)", "Number of errors by gRPC status code.",
+			instantQuery("{{code}}: {{cluster}} {{type}} ({{job}})", lastRun(perRun+", code", "etcd_monitor_benchmark_errors"))).
+			unit("short").colors("green", 1, "red").size(24, 6).noDataHint("only a run with errors has this metric").inDetailsRow(),
 	}
 }
 
-// buckets returns one query per latency bucket. With a single query, the buckets would be sorted by name
+// latencyBucketQueries returns one query per latency bucket. With a single query, the buckets would be sorted by name
 // instead of by latency.
-func buckets() []target {
+func latencyBucketQueries() []target {
 	var all []target
 	for _, b := range []string{"<1ms", "1-5ms", "5-10ms", "10-50ms", "50-100ms", "100-500ms", ">500ms"} {
-		all = append(all, now(b+": {{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
+		all = append(all, instantQuery(b+": {{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
 	}
 	return all
 }
@@ -106,45 +106,47 @@ func runTable() *panel {
 	latency := func(title, metric string) column {
 		return column{title: title, query: lastRun(perRun, metric), unit: "s", width: 100}
 	}
-	failures := most("sum", perRun, lastRun(perRun+", result", "etcd_monitor_benchmark_operations", `result=~"failure|never_sent"`))
+	failures := aggregate("sum", perRun, lastRun(perRun+", result", "etcd_monitor_benchmark_operations", `result=~"failure|never_sent"`))
 	return table("Last results", "One row per cluster, workload type and job. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
 		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}, {title: "Job", label: "job"}},
-		column{title: "Successful", query: pushed(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
-		column{title: "Objectives", query: objectives(), words: says(1, "met", "green", 0, "MISSED", "red"), width: 100},
+		column{title: "Successful", query: pushedValue(perRun, "etcd_monitor_benchmark_last_run_success"), mappings: upMappings, width: 100},
+		column{title: "Objectives", query: objectivesMet(), mappings: mapValues(1, "met", "green", 0, "MISSED", "red"), width: 100},
 		column{title: "Throughput", query: lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second"), unit: "ops", width: 120},
 		latency("p50", "etcd_monitor_benchmark_latency_p50_seconds"),
 		latency("p95", "etcd_monitor_benchmark_latency_p95_seconds"),
 		latency("p99", "etcd_monitor_benchmark_latency_p99_seconds"),
 		latency("Max", "etcd_monitor_benchmark_latency_max_seconds"),
 		column{title: "Successful ops", query: lastRun(perRun, "etcd_monitor_benchmark_operations", `result="success"`), unit: "short", width: 110},
-		column{title: "Failed ops", query: failures, whole: true, steps: steps("green", 1, "red"), width: 80},
-		column{title: "Ended", query: pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
-	).size(24, 6).sorted("Cluster").empty(noRuns)
+		column{title: "Failed ops", query: failures, noDecimals: true, steps: steps("green", 1, "red"), width: 80},
+		column{title: "Ended", query: pushedValue(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
+	).size(24, 6).sortBy("Cluster").noDataHint(noRuns)
 }
 
 func runTrends() []*panel {
 	limitOf := func(name, query string) target {
-		t := q("{{cluster}} {{type}} ({{job}}) "+name, query)
+		t := rangeQuery("{{cluster}} {{type}} ({{job}}) "+name, query)
 		t.RefID = "Objective"
 		return t
 	}
 	// Each workload type has its own objectives.
 	objective := func(matchers ...string) target {
-		return limitOf("objective", pushed(perRun, "etcd_monitor_benchmark_slo_target", matchers...))
+		return limitOf("objective", pushedValue(perRun, "etcd_monitor_benchmark_slo_target", matchers...))
 	}
-	line := func(p *panel) *panel { return p.custom("lineInterpolation", "stepAfter").empty(noRuns).size(12, 8) }
+	line := func(p *panel) *panel {
+		return p.custom("lineInterpolation", "stepAfter").noDataHint(noRuns).size(12, 8)
+	}
 	return []*panel{
 		line(graph("Throughput", "Operations per second of each run. Dashed line: the objective. A mixed workload has no such line, because its objectives apply to reads and writes separately.",
-			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective(`slo=~"read_throughput|write_throughput"`, `type!="mixed"`))).
+			rangeQuery("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective(`slo=~"read_throughput|write_throughput"`, `type!="mixed"`))).
 			unit("ops").override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency p99", "Measured from the time an operation was scheduled. Dashed line: the objective.",
-			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective(`slo="p99_latency"`))).
+			rangeQuery("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective(`slo="p99_latency"`))).
 			unit("s").logarithmic().override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency p50 and p95", "Measured from the time an operation was scheduled.",
-			q("{{cluster}} {{type}} ({{job}}) p50", lastRun(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
-			q("{{cluster}} {{type}} ({{job}}) p95", lastRun(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
+			rangeQuery("{{cluster}} {{type}} ({{job}}) p50", lastRun(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
+			rangeQuery("{{cluster}} {{type}} ({{job}}) p95", lastRun(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
 		line(graph("Time since last run", "Time since the last run ended. Dashed line: twice the interval between runs. Above it, the figures are out of date.",
-			q("{{cluster}} {{type}} ({{job}})", age()), limitOf("threshold", "2 * "+pushed(perRun, "etcd_monitor_benchmark_expected_interval_seconds")+" > 0"))).
+			rangeQuery("{{cluster}} {{type}} ({{job}})", lastRunAge()), limitOf("threshold", "2 * "+pushedValue(perRun, "etcd_monitor_benchmark_expected_interval_seconds")+" > 0"))).
 			unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
 			runbooks("EtcdBenchmarkStale"),
 	}

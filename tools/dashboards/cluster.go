@@ -7,22 +7,22 @@ import "slices"
 // disk, the network or the load.
 func cluster() *dashboard {
 	d := newDashboard("cluster", "etcd / Cluster", "Quorum, split brain, latency and database growth of one or more clusters, with the current findings.")
-	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
-	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`)
-	d.marks(leaderChanged, membershipChanged, defragmented)
+	d.addVariable("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
+	d.addVariable("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`)
+	d.addAnnotations(leaderChanged, membershipChanged, defragmented)
 
 	// The panels have explicit IDs, so that links survive a move to another row. Row headings are numbered from 101.
 	d.lastID = 100
 	d.row("Overview", slices.Concat(overviewTiles(), []*panel{findings()}, overviewGraphs())...)
-	d.collapsedRow("Members", append(membershipTiles(), memberTable().id(11), unreachable().id(12))...)
-	d.collapsedRow("Latency", latencies()...)
-	d.collapsedRow("Raft", numberedFrom(22, raft()...)...)
+	d.collapsedRow("Members", append(membershipTiles(), memberTable().id(11), unreachableTable().id(12))...)
+	d.collapsedRow("Latency", latencyPanels()...)
+	d.collapsedRow("Raft", numberedFrom(22, raftPanels()...)...)
 	d.collapsedRow("Disk and network", numberedFrom(41, backendCommit().size(12, 8), peerRoundTrips().size(12, 8))...)
-	d.collapsedRow("Compaction and defragmentation", numberedFrom(33, maintenance()...)...)
-	d.collapsedRow("Database contents", numberedFrom(36, census()...)...)
-	d.collapsedRow("Errors and watchers", numberedFrom(45, clients()...)...)
-	d.collapsedRow("Backups", backups().size(24, 5).id(48))
-	d.collapsedRow("Certificates and monitoring", numberedFrom(50, certificates(), scrapeDuration())...)
+	d.collapsedRow("Compaction and defragmentation", numberedFrom(33, maintenancePanels()...)...)
+	d.collapsedRow("Database contents", numberedFrom(36, censusPanels()...)...)
+	d.collapsedRow("Errors and watchers", numberedFrom(45, clientPanels()...)...)
+	d.collapsedRow("Backups", backupsTable().size(24, 5).id(48))
+	d.collapsedRow("Certificates and monitoring", numberedFrom(50, certificatesTable(), scrapeDuration())...)
 	return d
 }
 
@@ -34,74 +34,74 @@ func membershipTiles() []*panel {
 		c.gauge(perCluster, "etcd_monitor_cluster_leader_changes_total")+" == 0 and "+hasLeader)
 
 	const conclusive = "conclusive"
-	quorumCheck := firstOf(saying("reason", conclusive, c.gauge(perCluster, "etcd_monitor_cluster_has_quorum")),
-		c.gauge("cluster, reason", "etcd_monitor_cluster_quorum_unknown"), saying("reason", "unknown", knownClusters()))
+	quorumCheck := firstOf(withLabel("reason", conclusive, c.gauge(perCluster, "etcd_monitor_cluster_has_quorum")),
+		c.gauge("cluster, reason", "etcd_monitor_cluster_quorum_unknown"), withLabel("reason", "unknown", knownClusters()))
 
 	return []*panel{
-		stat("Last leader change", "When etcd-monitor first saw the current leader.", now("{{cluster}}", since)).
-			unit("dateTimeFromNow").colors("blue").words(says(0, "none seen", "blue", -1, noLeader, "red")).size(6, 4).id(4),
+		stat("Last leader change", "When etcd-monitor first saw the current leader.", instantQuery("{{cluster}}", since)).
+			unit("dateTimeFromNow").colors("blue").valueMappings(mapValues(0, "none seen", "blue", -1, noLeader, "red")).size(6, 4).id(4),
 		stat("Voting members", "A voting member is healthy if it serves linearizable reads. Learners are not counted.",
-			now("healthy", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters_confirmed")+")"),
-			now("total", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters")+")")).names().colors("blue").size(6, 4).id(6),
-		stat("etcd alarms", "Active NOSPACE and CORRUPT alarms. Either one makes etcd reject writes.", now("{{cluster}}", eachCluster(c.alarms(perCluster)))).
+			instantQuery("healthy", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters_confirmed")+")"),
+			instantQuery("total", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters")+")")).showSeriesNames().colors("blue").size(6, 4).id(6),
+		stat("etcd alarms", "Active NOSPACE and CORRUPT alarms. Either one makes etcd reject writes.", instantQuery("{{cluster}}", eachCluster(c.alarms(perCluster)))).
 			colors("green", 1, "red").runbooks("EtcdAlarmActive").size(6, 4).id(7),
 		labelTile("Quorum check", "If the quorum state is unknown, this tile shows the reason. docs/metrics.md explains each reason.", "reason", quorumCheck).
-			colors("orange").words(says(conclusive, conclusive, "blue", "unknown", "unknown", grey)).size(6, 4).id(9),
+			colors("orange").valueMappings(mapValues(conclusive, conclusive, "blue", "unknown", "unknown", grey)).size(6, 4).id(9),
 	}
 }
 
 func memberStates() *panel {
-	open := to("Show this member", "etcd-monitor-member", "cluster", "member")
-	return timeline("Member state", "The state of each member, confirmed by reads. Click to open the member's dashboard.", q("{{cluster}} {{member}}", state())).
-		words(stateWords).linked(open).runbooks("EtcdMemberDown", "EtcdNetworkPartition").size(24, 7)
+	open := dashboardLink("Show this member", "etcd-monitor-member", "cluster", "member")
+	return timeline("Member state", "The state of each member, confirmed by reads. Click to open the member's dashboard.", rangeQuery("{{cluster}} {{member}}", memberStateQuery())).
+		valueMappings(stateMappings).dataLink(open).runbooks("EtcdMemberDown", "EtcdNetworkPartition").size(24, 7)
 }
 
 func memberTable() *panel {
 	m := members
-	open := to("Show this member", "etcd-monitor-member", "cluster", "member").row()
+	open := dashboardLink("Show this member", "etcd-monitor-member", "cluster", "member").forTableCell()
 	reason := "topk by (cluster, member) (1, " + m.gauge("cluster, member, reason", "etcd_monitor_member_unreachable") + ")"
 	return table("Member details", "What each member reports, and why a member is not responding. Click a name to open the member's dashboard.",
 		[]column{{title: "Cluster", label: "cluster", width: 150}, {title: "Member", label: "member", link: &open}},
-		column{title: "State", query: state(), words: stateWords, width: 160},
+		column{title: "State", query: memberStateQuery(), mappings: stateMappings, width: 160},
 		column{title: "Reason", query: reason, label: "reason", width: 160},
-		column{title: "Partition", query: m.gauge(perMember, "etcd_monitor_member_partition_suspected"), words: says(0, "no", "text", 1, "suspected", "red"), width: 90},
+		column{title: "Partition", query: m.gauge(perMember, "etcd_monitor_member_partition_suspected"), mappings: mapValues(0, "no", "text", 1, "suspected", "red"), width: 90},
 		column{title: "Version", query: m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`), label: "version", width: 90},
 		column{title: "Response time", query: m.gauge(perMember, "etcd_monitor_member_rtt_seconds"), unit: "s", width: 100},
 		column{title: "DB size", query: m.gauge(perMember, "etcd_monitor_member_db_size_bytes"), unit: "bytes", width: 100},
-		column{title: "Quota used", query: m.quotaShare(), unit: "percentunit", width: 100},
-		column{title: "Space", query: m.space(), words: spaceWords, width: 90},
-		column{title: "Raft lag", query: m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"), whole: true, width: 110},
+		column{title: "Quota used", query: m.quotaUsedRatio(), unit: "percentunit", width: 100},
+		column{title: "Space", query: m.quotaSeverity(), mappings: spaceMappings, width: 90},
+		column{title: "Raft lag", query: m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"), noDecimals: true, width: 110},
 		column{title: "Alarms", query: m.alarms(perMember), steps: steps("green", 1, "red"), width: 75},
 		column{title: "Started", query: m.gauge(perMember, "etcd_monitor_member_start_time_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
-	).size(24, 7).sorted("Member")
+	).size(24, 7).sortBy("Member")
 }
 
-func unreachable() *panel {
+func unreachableTable() *panel {
 	const fine = "all members are up"
 	rows := firstOf(clusters.gauge("cluster, member, endpoint, reason", "etcd_monitor_member_unreachable"),
-		saying("reason", fine, most("min", perCluster, clusters.of("etcd_monitor_member_up"))+" == 1 unless on (cluster) ("+unchecked()+")"),
-		saying("reason", "unknown", knownClusters()))
+		withLabel("reason", fine, aggregate("min", perCluster, clusters.selector("etcd_monitor_member_up"))+" == 1 unless on (cluster) ("+membersInUnknownState()+")"),
+		withLabel("reason", "unknown", knownClusters()))
 
 	return table("Unreachable endpoints", "Endpoints that did not respond in the last scrape, and why. docs/metrics.md explains the reasons.",
 		[]column{
 			{title: "Cluster", label: "cluster", width: 150},
 			{title: "Member", label: "member", width: 150},
 			{title: "Endpoint", label: "endpoint"},
-			{title: "Reason", label: "reason", words: says(fine, fine, "green", "unknown", "unknown", grey), width: 180},
+			{title: "Reason", label: "reason", mappings: mapValues(fine, fine, "green", "unknown", "unknown", grey), width: 180},
 		},
 		column{query: rows},
-	).size(24, 6).sorted("Member")
+	).size(24, 6).sortBy("Member")
 }
 
 // probeLatency returns a graph of latency percentiles for the probe op, showing the slowest member of each
 // group. The legend argument must refer to the labels in by.
 func probeLatency(title, description, legend, by, op string) *panel {
 	percentile := func(name, quantile string) target {
-		return q(legend+" "+name, most("max", by, members.probeQuantile(quantile, op, rateInterval)))
+		return rangeQuery(legend+" "+name, aggregate("max", by, members.probeQuantile(quantile, op, rateInterval)))
 	}
 	return graph(title, description+" Dashed line: the alert threshold for p99.",
 		percentile("p50", "0.5"), percentile("p95", "0.95"), percentile("p99", "0.99")).
-		unit("s").logarithmic().limits(threshold("max_latency_seconds")).runbooks("EtcdProbeLatencyHigh")
+		unit("s").logarithmic().thresholdLines(threshold("max_latency_seconds")).runbooks("EtcdProbeLatencyHigh")
 }
 
 const (
@@ -109,92 +109,92 @@ const (
 	aboutSerializable = "Latency of serializable read probes, which a member serves without contacting its peers."
 )
 
-func latencies() []*panel {
+func latencyPanels() []*panel {
 	m := members
 	probed := func(by, metric string) string {
-		return most("avg", by, "increase("+m.of(metric, `op="read_linearizable"`)+"[$__rate_interval])")
+		return aggregate("avg", by, "increase("+m.selector(metric, `op="read_linearizable"`)+"[$__rate_interval])")
 	}
-	heat := most("sum", "le", probed(perMember+", le", "etcd_monitor_probe_duration_seconds_bucket"))
+	heat := aggregate("sum", "le", probed(perMember+", le", "etcd_monitor_probe_duration_seconds_bucket"))
 	// Use the native histogram only if there are no classic buckets. Otherwise each probe would be drawn twice.
 	native := "sum(" + probed(perMember, "etcd_monitor_probe_duration_seconds") + ")\nunless on ()\n" + heat
-	failed := most("sum", "cluster, op, reason", m.rate("cluster, member, op, reason", "etcd_monitor_probe_errors_total"))
+	failed := aggregate("sum", "cluster, op, reason", m.rate("cluster, member, op, reason", "etcd_monitor_probe_errors_total"))
 	return []*panel{
 		probeLatency("Linearizable read latency (slowest member)", aboutLinearizable, "{{cluster}}", perCluster, "read_linearizable").id(15),
 		probeLatency("Serializable read latency (slowest member)", aboutSerializable, "{{cluster}}", perCluster, "read_serializable").id(16),
 		probeLatency("Write latency (slowest member)", "Latency of probes that write one small key, including two disk syncs and a round trip.",
-			"{{cluster}}", perCluster, "write").empty("requires --probe.write").id(17),
+			"{{cluster}}", perCluster, "write").noDataHint("requires --probe.write").id(17),
 		heatmap("Read latency distribution", "Number of answered linearizable probes by latency. Two bands indicate two groups, such as nearby members and a distant one.",
-			q("{{le}}", heat), q("", native)).id(18),
-		graph("Failed probes", "Failed probes per second, by reason. Timeouts are also included in the percentiles.", q("{{cluster}} {{op}}: {{reason}}", failed)).
-			unit("reqps").empty("the metric appears with the first failed probe").size(12, 8).id(20),
+			rangeQuery("{{le}}", heat), rangeQuery("", native)).id(18),
+		graph("Failed probes", "Failed probes per second, by reason. Timeouts are also included in the percentiles.", rangeQuery("{{cluster}} {{op}}: {{reason}}", failed)).
+			unit("reqps").noDataHint("the metric appears with the first failed probe").size(12, 8).id(20),
 		clientLatency("Client read latency", `op="read"`, "3.6").id(55),
 		clientLatency("Client write latency", `op!="read"`, "3.7").runbooks("EtcdWritesSlow").id(56),
 	}
 }
 
-func raft() []*panel {
+func raftPanels() []*panel {
 	m := members
 	return []*panel{
 		graph("Leader changes (1h)", "Changes of the leader or its term in the preceding hour. Dashed line: the alert threshold, which is higher for more than three voting members.",
-			q("{{cluster}}", leaderChanges())).
-			unit("short").decimals(0).limits(leaderChangesThreshold()).runbooks("EtcdLeaderFlapping"),
+			rangeQuery("{{cluster}}", leaderChanges())).
+			unit("short").decimals(0).thresholdLines(leaderChangesThreshold()).runbooks("EtcdLeaderFlapping"),
 		graph("Raft commit rate", "Raft entries committed per second, as seen by each member. Almost all of them are writes. A member that is catching up shows a peak.",
-			q("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_raft_index"))).unit("cps"),
+			rangeQuery("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_raft_index"))).unit("cps"),
 		graph("Raft lag", "Entries that each member has yet to apply, measured against the highest index in the cluster. At 5000, a member rejects proposals.",
-			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"))).unit("short").runbooks("EtcdApplyLag", "EtcdRevisionLag"),
+			rangeQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"))).unit("short").runbooks("EtcdApplyLag", "EtcdRevisionLag"),
 		graph("Pending proposals", "Client writes waiting to be committed, per member. Requires the digest collector. Dashed line: the alert threshold.",
-			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_proposals_pending"))).
-			unit("short").limits(threshold("max_pending_proposals")).runbooks("EtcdProposalsPending").empty(noDigest),
+			rangeQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_proposals_pending"))).
+			unit("short").thresholdLines(threshold("max_pending_proposals")).runbooks("EtcdProposalsPending").noDataHint(noDigest),
 		graph("Failed proposals", "Failed proposals per second. Without a leader, all proposals fail. Requires the digest collector.",
-			q("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_proposals_failed_total"))).
-			unit("cps").runbooks("EtcdProposalsFailing").empty(noDigest),
+			rangeQuery("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_proposals_failed_total"))).
+			unit("cps").runbooks("EtcdProposalsFailing").noDataHint(noDigest),
 		graph("Slow applies, reads and heartbeats", "Per second, summed over the members: applies that took over 100 ms, linearizable reads that waited for the leader, and heartbeats that a busy leader sent too late. Requires the digest collector.",
-			q("{{cluster}} applies", most("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_applies_total"))),
-			q("{{cluster}} reads", most("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_reads_total"))),
-			q("{{cluster}} heartbeats", most("sum", perCluster, m.rate(perMember, "etcd_monitor_member_heartbeat_send_failures_total")))).
-			unit("cps").runbooks("EtcdSlowApplies").empty(noDigest),
+			rangeQuery("{{cluster}} applies", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_applies_total"))),
+			rangeQuery("{{cluster}} reads", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_reads_total"))),
+			rangeQuery("{{cluster}} heartbeats", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_heartbeat_send_failures_total")))).
+			unit("cps").runbooks("EtcdSlowApplies").noDataHint(noDigest),
 	}
 }
 
 // noDigest is the "No data" hint for panels that need the members' own metrics.
 const noDigest = "requires the digest collector. If Prometheus scrapes the members, see the Native dashboard"
 
-func maintenance() []*panel {
+func maintenancePanels() []*panel {
 	c, m := clusters, members
 	free := m.gauge(perMember, "etcd_monitor_member_db_size_bytes") + "\n-\n" + m.gauge(perMember, "etcd_monitor_member_db_in_use_bytes")
-	kept := most("max", perCluster, c.of("etcd_monitor_member_revision")) + "\n-\n" + most("min", perCluster, c.of("etcd_monitor_member_compact_revision"))
+	kept := aggregate("max", perCluster, c.selector("etcd_monitor_member_revision")) + "\n-\n" + aggregate("min", perCluster, c.selector("etcd_monitor_member_compact_revision"))
 	return []*panel{
-		graph("Reclaimable space", aboutReclaimable, q("{{cluster}} {{member}}", free)).
+		graph("Reclaimable space", aboutReclaimable, rangeQuery("{{cluster}} {{member}}", free)).
 			unit("bytes").runbooks("EtcdDatabaseFragmented").size(12, 8),
 		graph("Revisions since compaction", "Revisions since the last compaction. If the line never drops, compaction has stopped. Requires the digest collector.",
-			q("{{cluster}}", kept)).unit("short").runbooks("EtcdCompactionStalled").empty(noDigest).size(12, 8),
+			rangeQuery("{{cluster}}", kept)).unit("short").runbooks("EtcdCompactionStalled").noDataHint(noDigest).size(12, 8),
 	}
 }
 
 const aboutReclaimable = "Space that defragmentation would free in each member's database file."
 
-// census returns the panels that show the census of the latest backup. The data changes at most once a day.
-func census() []*panel {
+// censusPanels returns the panels that show the census of the latest backup. The data changes at most once a day.
+func censusPanels() []*panel {
 	c := clusters
 	const none = "requires a Pushgateway and etcd-monitor ctl snapshot save --census"
 	size := c.gauge("cluster, resource", "etcd_monitor_census_resource_bytes")
 	return []*panel{
-		bars("Top resources by size", "Size of each Kubernetes resource or key prefix, including old revisions, in the latest census of a backup.",
-			now("{{cluster}} {{resource}}", "topk(10, "+size+")")).
-			unit("bytes").colors("blue").runbooks("EtcdDatabaseResourceLarge").empty(none),
-		graph("Size by resource", "Size of the largest resources in each census.", q("{{cluster}} {{resource}}", size)).
-			unit("bytes").custom("lineInterpolation", "stepAfter").runbooks("EtcdDatabaseResourceLarge").empty(none),
+		barGauge("Top resources by size", "Size of each Kubernetes resource or key prefix, including old revisions, in the latest census of a backup.",
+			instantQuery("{{cluster}} {{resource}}", "topk(10, "+size+")")).
+			unit("bytes").colors("blue").runbooks("EtcdDatabaseResourceLarge").noDataHint(none),
+		graph("Size by resource", "Size of the largest resources in each census.", rangeQuery("{{cluster}} {{resource}}", size)).
+			unit("bytes").custom("lineInterpolation", "stepAfter").runbooks("EtcdDatabaseResourceLarge").noDataHint(none),
 		graph("Database file breakdown", "Compaction removes old revisions, and defragmentation removes free pages.",
-			q("{{cluster}} {{use}}", c.gauge("cluster, use", "etcd_monitor_census_database_bytes"))).
-			unit("bytes").custom("lineInterpolation", "stepAfter").runbooks("EtcdDatabaseFragmented").empty(none),
+			rangeQuery("{{cluster}} {{use}}", c.gauge("cluster, use", "etcd_monitor_census_database_bytes"))).
+			unit("bytes").custom("lineInterpolation", "stepAfter").runbooks("EtcdDatabaseFragmented").noDataHint(none),
 	}
 }
 
 // diskLatency returns a graph of the p99 latency of the disk operation whose metric names start with prefix.
 func diskLatency(title, description, prefix string, thresholds ...string) *panel {
 	reported := members.quantile("0.99", perMember, prefix+"_duration_seconds")
-	return graph(title, description+" Requires the digest collector.", q("{{cluster}} {{member}}", exportedDiskP99(prefix))).
-		unit("s").logarithmic().limitsWhile(reported, thresholds...).empty(noDigest)
+	return graph(title, description+" Requires the digest collector.", rangeQuery("{{cluster}} {{member}}", exportedDiskP99(prefix))).
+		unit("s").logarithmic().thresholdLinesWhile(reported, thresholds...).noDataHint(noDigest)
 }
 
 func walFsync() *panel {
@@ -209,19 +209,19 @@ func backendCommit() *panel {
 
 func peerRoundTrips() *panel {
 	return graph(peerRoundTripTitle, aboutPeerRoundTrip+" Requires the digest collector.",
-		q("{{cluster}} {{member}} to {{peer}}", members.peerRoundTrip("cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
-		unit("s").logarithmic().fixedLimits(0.15).runbooks("EtcdPeerRoundTripSlow").empty("requires more than one member, and the digest collector")
+		rangeQuery("{{cluster}} {{member}} to {{peer}}", members.peerRoundTrip("cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
+		unit("s").logarithmic().fixedThresholdLines(0.15).runbooks("EtcdPeerRoundTripSlow").noDataHint("requires more than one member, and the digest collector")
 }
 
-func clients() []*panel {
+func clientPanels() []*panel {
 	m := members
 	return []*panel{
 		graph("Error rate", "Percentage of the whole cluster's unary requests that failed with a server error. Requires the digest collector. Dashed line: the warning threshold. A lower rate also causes an alert if it lasts long enough to burn the error budget.",
-			q("{{cluster}}", clusters.errorRatio(perCluster))).unit("percentunit").
-			limits(threshold("max_error_ratio")).runbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").empty(noDigest).size(12, 8),
+			rangeQuery("{{cluster}}", clusters.errorRatio(perCluster))).unit("percentunit").
+			thresholdLines(threshold("max_error_ratio")).runbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").noDataHint(noDigest).size(12, 8),
 		graph("Slow watchers and pending events", "Watchers that are behind, and events that still have to be sent, summed over the members. Requires the digest collector.",
-			q("{{cluster}} watchers", most("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_slow_watchers"))),
-			q("{{cluster}} events", most("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_pending_events")))).
-			unit("short").runbooks("EtcdSlowWatchers").empty(noDigest).size(12, 8),
+			rangeQuery("{{cluster}} watchers", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_slow_watchers"))),
+			rangeQuery("{{cluster}} events", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_pending_events")))).
+			unit("short").runbooks("EtcdSlowWatchers").noDataHint(noDigest).size(12, 8),
 	}
 }

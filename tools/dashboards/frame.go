@@ -11,7 +11,7 @@ func newDashboard(name, title, description string) *dashboard {
 		Time: timeRange{"now-1h", "now"}, Annotations: list[annotation]{List: []annotation{}},
 		Links: []link{
 			{Title: "etcd", Type: "dashboards", Icon: "external link", Tags: []string{tag}, IncludeVars: true, KeepTime: true},
-			{Title: "Runbooks", Type: "link", Icon: "doc", Tooltip: "What to do about each alert", URL: base, Tags: []string{}, TargetBlank: true},
+			{Title: "Runbooks", Type: "link", Icon: "doc", Tooltip: "What to do about each alert", URL: runbookBaseURL, Tags: []string{}, TargetBlank: true},
 		},
 		Templating: list[variable]{List: []variable{{
 			Name: "datasource", Label: "Data source", Type: "datasource", Query: "prometheus", Refresh: 1,
@@ -19,11 +19,11 @@ func newDashboard(name, title, description string) *dashboard {
 	}
 }
 
-// choose adds a dashboard variable that offers the values of a label. Its "All" value is a regular
+// addVariable adds a dashboard variable that offers the values of a label. Its "All" value is a regular
 // expression, because Grafana would otherwise insert every value into each query.
-func (d *dashboard) choose(name, label, query string) {
+func (d *dashboard) addVariable(name, label, query string) {
 	d.Templating.List = append(d.Templating.List, variable{
-		Name: name, Label: label, Type: "query", Datasource: &chosen, Definition: query,
+		Name: name, Label: label, Type: "query", Datasource: &selectedDatasource, Definition: query,
 		Query:   map[string]any{"query": query, "refId": "PrometheusVariableQueryEditor-VariableQuery", "qryType": 1},
 		Refresh: 2, Sort: 1, Multi: true, IncludeAll: true, AllValue: ".+",
 		Current: map[string]any{"selected": true, "text": []string{"All"}, "value": []string{"$__all"}},
@@ -34,27 +34,27 @@ func (d *dashboard) choose(name, label, query string) {
 // dashboards.Render inserts the matchers for kept labels next to it.
 func clustersOf(metric string) string { return "label_values(" + metric + `{cluster!=""}, cluster)` }
 
-// chooseClusterOrJob adds the cluster variable. Series without a cluster label use their job as the cluster
+// addClusterOrJobVariable adds the cluster variable. Series without a cluster label use their job as the cluster
 // name, as do the alerts that link to the dashboard. The selector must be left open, so that a final matcher
 // and the closing brace can be appended.
-func (d *dashboard) chooseClusterOrJob(selector string) {
+func (d *dashboard) addClusterOrJobVariable(selector string) {
 	seen := func(matcher string) string { return "last_over_time(" + selector + matcher + "}[$__range])" }
-	d.chooseFound("cluster", "Cluster", most("group", perCluster, seen(`cluster!=""`)+" or "+jobAsCluster(seen(`cluster=""`))))
+	d.addQueryResultVariable("cluster", "Cluster", aggregate("group", perCluster, seen(`cluster!=""`)+" or "+jobAsCluster(seen(`cluster=""`))))
 }
 
-// chooseFound adds a dashboard variable that offers the values of the label with the same name in the results
+// addQueryResultVariable adds a dashboard variable that offers the values of the label with the same name in the results
 // of query.
-func (d *dashboard) chooseFound(name, label, query string) {
-	d.choose(name, label, "query_result("+query+")")
+func (d *dashboard) addQueryResultVariable(name, label, query string) {
+	d.addVariable(name, label, "query_result("+query+")")
 	v := &d.Templating.List[len(d.Templating.List)-1]
 	v.Query = map[string]any{"query": v.Definition, "refId": "PrometheusVariableQueryEditor-VariableQuery", "qryType": 3}
 	v.Regex = `/\b` + name + `="([^"]*)"/`
 }
 
-// marks adds annotations, which mark events that explain changes in the graphs.
-func (d *dashboard) marks(all ...annotation) {
+// addAnnotations adds annotations, which mark events that explain changes in the graphs.
+func (d *dashboard) addAnnotations(all ...annotation) {
 	for _, a := range all {
-		a.Datasource, a.Enable, a.Step = chosen, true, "60s"
+		a.Datasource, a.Enable, a.Step = selectedDatasource, true, "60s"
 		d.Annotations.List = append(d.Annotations.List, a)
 	}
 }
@@ -68,7 +68,7 @@ var leaderChanged = annotation{
 
 var membershipChanged = annotation{
 	Name: "Membership changes", IconColor: "blue", TagKeys: "cluster", TitleFormat: "Members added, removed or promoted", TextFormat: "{{cluster}}",
-	Expr: most("max", perCluster, "increase("+clusters.of("etcd_monitor_cluster_membership_changes_total")+"[$__rate_interval])") + " > 0",
+	Expr: aggregate("max", perCluster, "increase("+clusters.selector("etcd_monitor_cluster_membership_changes_total")+"[$__rate_interval])") + " > 0",
 }
 
 var defragmented = annotation{

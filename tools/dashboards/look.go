@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
-// base is the base URL of the runbooks. The server and the render command can replace it.
-const base = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
+// runbookBaseURL is the base URL of the runbooks. The server and the render command can replace it.
+const runbookBaseURL = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
 
 func (p *panel) size(width, height int) *panel {
 	p.GridPos.W, p.GridPos.H = width, height
@@ -24,7 +24,7 @@ func (p *panel) decimals(n int) *panel {
 	return p
 }
 
-func (p *panel) between(low, high float64) *panel {
+func (p *panel) axisRange(low, high float64) *panel {
 	p.FieldConfig.Defaults.Min, p.FieldConfig.Defaults.Max = &low, &high
 	return p
 }
@@ -46,14 +46,14 @@ func (p *panel) logarithmic() *panel {
 	return p.custom("fillOpacity", 0).custom("scaleDistribution", map[string]any{"type": "log", "log": 10})
 }
 
-// valued adds the last and the maximum value of each series to the legend.
-func (p *panel) valued() *panel {
+// legendValues adds the last and the maximum value of each series to the legend.
+func (p *panel) legendValues() *panel {
 	return p.option("legend", legendOf("table", "lastNotNull", "max"))
 }
 
-// names shows the series name next to the value, even if there is only one series. Showing only the name
+// showSeriesNames shows the series name next to the value, even if there is only one series. Showing only the name
 // would leave a tile without data blank.
-func (p *panel) names() *panel {
+func (p *panel) showSeriesNames() *panel {
 	return p.option("textMode", "value_and_name").option("wideLayout", false)
 }
 
@@ -68,17 +68,17 @@ var (
 	unfilled = property{"custom.fillOpacity", 0}
 )
 
-// limits draws up to two threshold queries as dashed lines: the warning threshold, then the critical one. If
+// thresholdLines draws up to two threshold queries as dashed lines: the warning threshold, then the critical one. If
 // several clusters are selected, it draws the strictest threshold.
-func (p *panel) limits(thresholds ...string) *panel {
-	return p.limitsWhile(p.Targets[0].Expr, thresholds...)
+func (p *panel) thresholdLines(thresholds ...string) *panel {
+	return p.thresholdLinesWhile(p.Targets[0].Expr, thresholds...)
 }
 
-// limitsWhile is like thresholdLines, but draws the lines only while query has results. In an otherwise empty
+// thresholdLinesWhile is like thresholdLines, but draws the lines only while query has results. In an otherwise empty
 // graph, a threshold line would hide the "No data" message.
-func (p *panel) limitsWhile(query string, thresholds ...string) *panel {
+func (p *panel) thresholdLinesWhile(query string, thresholds ...string) *panel {
 	for i, threshold := range thresholds {
-		t := q([]string{"warning threshold", "critical threshold"}[i], "min("+threshold+")\nand on ()\n("+query+")")
+		t := rangeQuery([]string{"warning threshold", "critical threshold"}[i], "min("+threshold+")\nand on ()\n("+query+")")
 		t.RefID = []string{"Limit", "Critical"}[i]
 		p.Targets = append(p.Targets, t)
 		fixed := property{"color", color{"fixed", []string{"orange", "red"}[i]}}
@@ -88,8 +88,8 @@ func (p *panel) limitsWhile(query string, thresholds ...string) *panel {
 	return p
 }
 
-// fixedLimits draws dashed lines for thresholds that are constants in the alerting rules.
-func (p *panel) fixedLimits(values ...float64) *panel {
+// fixedThresholdLines draws dashed lines for thresholds that are constants in the alerting rules.
+func (p *panel) fixedThresholdLines(values ...float64) *panel {
 	p.FieldConfig.Defaults.Thresholds = steps("transparent", values[0], "orange")
 	if len(values) > 1 {
 		p.FieldConfig.Defaults.Thresholds = steps("transparent", values[0], "orange", values[1], "red")
@@ -112,7 +112,7 @@ func steps(first string, from ...any) *thresholds {
 	return t
 }
 
-func (p *panel) words(m []mapping) *panel {
+func (p *panel) valueMappings(m []mapping) *panel {
 	p.FieldConfig.Defaults.Mappings = m
 	return p
 }
@@ -121,15 +121,15 @@ func (p *panel) words(m []mapping) *panel {
 func (p *panel) runbooks(alerts ...string) *panel {
 	for _, name := range alerts {
 		p.Links = append(p.Links, link{
-			Title: "Runbook: " + name, Type: "link", Icon: "doc", URL: base + docs.RunbookName(name) + ".md", Tags: []string{}, TargetBlank: true,
+			Title: "Runbook: " + name, Type: "link", Icon: "doc", URL: runbookBaseURL + docs.RunbookName(name) + ".md", Tags: []string{}, TargetBlank: true,
 		})
 	}
 	return p
 }
 
-// to returns a data link to the bundled dashboard with the given UID. The link sets that dashboard's
+// dashboardLink returns a data link to the bundled dashboard with the given UID. The link sets that dashboard's
 // variables from the labels of the clicked series.
-func to(title, uid string, labels ...string) link {
+func dashboardLink(title, uid string, labels ...string) link {
 	query := []string{"${datasource:queryparam}", "${__url_time_range}"}
 	for _, l := range labels {
 		query = append(query, "var-"+l+"=${__field.labels."+l+":percentencode}")
@@ -137,13 +137,13 @@ func to(title, uid string, labels ...string) link {
 	return link{Title: title, Type: "link", URL: "/d/" + uid + "?" + strings.Join(query, "&"), Tags: []string{}}
 }
 
-// row adapts the link for table cells, where labels are fields of the row.
-func (l link) row() link {
+// forTableCell adapts the link for table cells, where labels are fields of the row.
+func (l link) forTableCell() link {
 	l.URL = strings.ReplaceAll(l.URL, "__field.labels.", "__data.fields.")
 	return l
 }
 
-func (p *panel) linked(l link) *panel {
+func (p *panel) dataLink(l link) *panel {
 	p.FieldConfig.Defaults.Links = append(p.FieldConfig.Defaults.Links, l)
 	return p
 }

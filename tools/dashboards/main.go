@@ -24,15 +24,15 @@ func main() {
 	}
 }
 
-// all returns the dashboards, keyed by file name without the extension.
-func all() map[string]*dashboard {
+// allDashboards returns the dashboards, keyed by file name without the extension.
+func allDashboards() map[string]*dashboard {
 	return map[string]*dashboard{
 		"fleet": fleet(), "cluster": cluster(), "member": member(), "benchmark": benchmark(), "native": native(), "apiserver": apiServer(),
 	}
 }
 
 func write(dir string) error {
-	for name, d := range all() {
+	for name, d := range allDashboards() {
 		text, err := encode(d)
 		if err != nil {
 			return fmt.Errorf("encode %s: %w", name, err)

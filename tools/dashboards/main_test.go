@@ -24,7 +24,7 @@ func TestDashboardsAreUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	generated := all()
+	generated := allDashboards()
 	if len(files) != len(generated) {
 		t.Errorf("%d files in %s for %d dashboards", len(files), bundled, len(generated))
 	}

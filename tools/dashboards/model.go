@@ -30,13 +30,13 @@ type timeRange struct {
 	To   string `json:"to"`
 }
 
-type source struct {
+type datasourceRef struct {
 	Type string `json:"type"`
 	UID  string `json:"uid"`
 }
 
-// chosen is the data source selected in the dashboard's first variable.
-var chosen = source{"prometheus", "${datasource}"}
+// selectedDatasource is the data source selected in the dashboard's first variable.
+var selectedDatasource = datasourceRef{"prometheus", "${datasource}"}
 
 type link struct {
 	Title       string   `json:"title"`
@@ -58,23 +58,23 @@ type list[T any] struct {
 // annotation is a query whose results Grafana marks as events on graphs. Expr and the fields after it are
 // specific to the Prometheus data source.
 type annotation struct {
-	Name            string `json:"name"`
-	Datasource      source `json:"datasource"`
-	Enable          bool   `json:"enable"`
-	IconColor       string `json:"iconColor"`
-	Expr            string `json:"expr"`
-	Step            string `json:"step"`
-	TagKeys         string `json:"tagKeys"`
-	TitleFormat     string `json:"titleFormat"`
-	TextFormat      string `json:"textFormat"`
-	UseValueForTime bool   `json:"useValueForTime"` // the value is the event's time in ms
+	Name            string        `json:"name"`
+	Datasource      datasourceRef `json:"datasource"`
+	Enable          bool          `json:"enable"`
+	IconColor       string        `json:"iconColor"`
+	Expr            string        `json:"expr"`
+	Step            string        `json:"step"`
+	TagKeys         string        `json:"tagKeys"`
+	TitleFormat     string        `json:"titleFormat"`
+	TextFormat      string        `json:"textFormat"`
+	UseValueForTime bool          `json:"useValueForTime"` // the value is the event's time in ms
 }
 
 type variable struct {
 	Name       string         `json:"name"`
 	Label      string         `json:"label"`
 	Type       string         `json:"type"` // datasource or query
-	Datasource *source        `json:"datasource,omitempty"`
+	Datasource *datasourceRef `json:"datasource,omitempty"`
 	Query      any            `json:"query"`
 	Definition string         `json:"definition,omitempty"`
 	Regex      string         `json:"regex"`
@@ -93,7 +93,7 @@ type panel struct {
 	Title           string           `json:"title"`
 	Description     string           `json:"description,omitempty"`
 	GridPos         gridPos          `json:"gridPos"`
-	Datasource      *source          `json:"datasource,omitempty"`
+	Datasource      *datasourceRef   `json:"datasource,omitempty"`
 	Targets         []target         `json:"targets,omitempty"`
 	FieldConfig     *fieldConfig     `json:"fieldConfig,omitempty"`
 	Options         map[string]any   `json:"options,omitempty"`
@@ -113,13 +113,13 @@ type gridPos struct {
 }
 
 type target struct {
-	RefID        string `json:"refId"`
-	Datasource   source `json:"datasource"`
-	Expr         string `json:"expr"`
-	LegendFormat string `json:"legendFormat,omitempty"`
-	Format       string `json:"format"` // time_series, table or heatmap
-	Instant      bool   `json:"instant,omitempty"`
-	Range        bool   `json:"range"`
+	RefID        string        `json:"refId"`
+	Datasource   datasourceRef `json:"datasource"`
+	Expr         string        `json:"expr"`
+	LegendFormat string        `json:"legendFormat,omitempty"`
+	Format       string        `json:"format"` // time_series, table or heatmap
+	Instant      bool          `json:"instant,omitempty"`
+	Range        bool          `json:"range"`
 }
 
 type fieldConfig struct {
@@ -150,7 +150,7 @@ type mapping struct {
 	Options any    `json:"options"`
 }
 
-type result struct {
+type mappingResult struct {
 	Text  string `json:"text,omitempty"`
 	Color string `json:"color"`
 	Index int    `json:"index"`

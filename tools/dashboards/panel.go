@@ -2,34 +2,34 @@ package main
 
 import "cmp"
 
-// q returns a range query. The legend argument names its series and may contain {{label}} placeholders.
-func q(legend, expr string) target {
-	return target{Datasource: chosen, Expr: expr, LegendFormat: legend, Format: "time_series", Range: true}
+// rangeQuery returns a range query. The legend argument names its series and may contain {{label}} placeholders.
+func rangeQuery(legend, expr string) target {
+	return target{Datasource: selectedDatasource, Expr: expr, LegendFormat: legend, Format: "time_series", Range: true}
 }
 
-// now returns an instant query, which fetches only the latest value and so keeps tables and stat panels cheap.
-func now(legend, expr string) target {
-	t := q(legend, expr)
+// instantQuery returns an instant query, which fetches only the latest value and so keeps tables and stat panels cheap.
+func instantQuery(legend, expr string) target {
+	t := rangeQuery(legend, expr)
 	t.Range, t.Instant = false, true
 	return t
 }
 
-// panelOf returns a panel of the given kind with the settings that all panels share: title, description, size
+// newPanel returns a panel of the given kind with the settings that all panels share: title, description, size
 // and queries.
-func panelOf(kind, title, description string, width, height int, targets []target) *panel {
+func newPanel(kind, title, description string, width, height int, targets []target) *panel {
 	for i := range targets {
 		targets[i].RefID = cmp.Or(targets[i].RefID, string(rune('A'+i)))
 	}
 	return &panel{
 		Type: kind, Title: title, Description: description, GridPos: gridPos{H: height, W: width},
-		Datasource: &chosen, Targets: targets,
+		Datasource: &selectedDatasource, Targets: targets,
 		FieldConfig: &fieldConfig{Defaults: field{Color: &color{Mode: "thresholds"}}, Overrides: []override{}},
 	}
 }
 
 // graph returns a time series panel.
 func graph(title, description string, targets ...target) *panel {
-	p := panelOf("timeseries", title, description, 8, 8, targets)
+	p := newPanel("timeseries", title, description, 8, 8, targets)
 	p.FieldConfig.Defaults.Color = &color{Mode: "palette-classic"}
 	p.FieldConfig.Defaults.Custom = map[string]any{
 		"drawStyle": "line", "lineWidth": 1, "fillOpacity": 8, "showPoints": "never", "axisSoftMin": 0,
@@ -47,7 +47,7 @@ func legendOf(mode string, calcs ...string) map[string]any {
 
 // stat returns a stat panel, which shows single values in large type, coloured by thresholds.
 func stat(title, description string, targets ...target) *panel {
-	p := panelOf("stat", title, description, 3, 4, targets).colors("green")
+	p := newPanel("stat", title, description, 3, 4, targets).colors("green")
 	p.Options = map[string]any{
 		"graphMode": "none", "colorMode": "background", "justifyMode": "auto", "textMode": "auto", "wideLayout": true,
 		"orientation": "auto", "showPercentChange": false, "percentChangeColorMode": "standard", "reduceOptions": lastValue(),
@@ -60,14 +60,14 @@ const noLeader = "no leader"
 // leaderTile returns a stat panel that shows the name of each cluster's leader. The name comes from the first
 // query that has a result for that cluster.
 func leaderTile(description, label string, queries ...string) *panel {
-	return labelTile("Leader", description, label, firstOf(queries...)).words(leaderWords)
+	return labelTile("Leader", description, label, firstOf(queries...)).valueMappings(leaderMappings)
 }
 
 // labelTile returns a stat panel that shows the value of a label. The query uses the table format, because
 // Grafana can display a label as the value only if it is a table column. Grafana names each tile after the
 // remaining labels.
 func labelTile(title, description, label, query string) *panel {
-	t := now("", query)
+	t := instantQuery("", query)
 	t.Format = "table"
 	p := stat(title, description, t).colors("blue").
 		option("reduceOptions", map[string]any{"calcs": []string{"lastNotNull"}, "fields": "/^" + label + "$/", "values": true}).
@@ -84,7 +84,7 @@ func lastValue() map[string]any {
 
 // timeline returns a state timeline panel, which shows states as coloured bars over time.
 func timeline(title, description string, targets ...target) *panel {
-	p := panelOf("state-timeline", title, description, 24, 6, targets)
+	p := newPanel("state-timeline", title, description, 24, 6, targets)
 	// Use a fixed colour, because a timeline that is coloured by thresholds ignores value mappings
 	// (grafana/grafana#71804).
 	p.FieldConfig.Defaults.Color = &color{Mode: "fixed", FixedColor: grey}
@@ -97,9 +97,9 @@ func timeline(title, description string, targets ...target) *panel {
 	return p
 }
 
-// bars returns a bar gauge panel of the latest values.
-func bars(title, description string, targets ...target) *panel {
-	p := panelOf("bargauge", title, description, 8, 8, targets).colors("green")
+// barGauge returns a bar gauge panel of the latest values.
+func barGauge(title, description string, targets ...target) *panel {
+	p := newPanel("bargauge", title, description, 8, 8, targets).colors("green")
 	p.FieldConfig.Defaults.Min = new(0.0) // Otherwise the smallest value has no bar.
 	p.Options = map[string]any{
 		"displayMode": "basic", "orientation": "horizontal", "valueMode": "color", "namePlacement": "auto", "showUnfilled": true,
@@ -115,7 +115,7 @@ func heatmap(title, description string, targets ...target) *panel {
 	for i := range targets {
 		targets[i].Format = "heatmap"
 	}
-	p := panelOf("heatmap", title, description, 12, 8, targets)
+	p := newPanel("heatmap", title, description, 12, 8, targets)
 	p.FieldConfig.Defaults = field{Custom: map[string]any{"scaleDistribution": map[string]any{"type": "linear"}}}
 	p.Options = map[string]any{
 		"calculate": false, "cellGap": 1, "showValue": "never",

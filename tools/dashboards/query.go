@@ -23,39 +23,39 @@ const (
 	perMember  = "cluster, member"
 )
 
-// of returns a selector for metric, with the scope's matchers and any additional ones.
-func (s scope) of(metric string, matchers ...string) string {
+// selector returns a selector for metric, with the scope's matchers and any additional ones.
+func (s scope) selector(metric string, matchers ...string) string {
 	return metric + "{" + strings.Join(append([]string{string(s)}, matchers...), ",") + "}"
 }
 
 // gauge returns a query for the highest value of metric that any exporter reports.
 func (s scope) gauge(by, metric string, matchers ...string) string {
-	return most("max", by, s.of(metric, matchers...))
+	return aggregate("max", by, s.selector(metric, matchers...))
 }
 
 // rate returns a query for the highest per-second rate of metric that any exporter reports.
 func (s scope) rate(by, metric string, matchers ...string) string {
-	return most("max", by, s.perSecond(metric, matchers...))
+	return aggregate("max", by, s.perSecond(metric, matchers...))
 }
 
 // perSecond returns a query for the per-second rate of each series, leaving aggregation to the caller.
 func (s scope) perSecond(metric string, matchers ...string) string {
-	return "rate(" + s.of(metric, matchers...) + "[$__rate_interval])"
+	return "rate(" + s.selector(metric, matchers...) + "[$__rate_interval])"
 }
 
-// lastHour returns a query for a counter's increase over the last hour, for comparison with hourly thresholds.
-func (s scope) lastHour(by, metric string, matchers ...string) string {
-	return most("max", by, "increase("+s.of(metric, matchers...)+"[1h])")
+// hourlyIncrease returns a query for a counter's increase over the last hour, for comparison with hourly thresholds.
+func (s scope) hourlyIncrease(by, metric string, matchers ...string) string {
+	return aggregate("max", by, "increase("+s.selector(metric, matchers...)+"[1h])")
 }
 
-// most wraps query in the aggregation operator how, such as max or sum, grouped by the labels in by.
-func most(how, by, query string) string { return fmt.Sprintf("%s by (%s) (%s)", how, by, query) }
+// aggregate wraps query in the aggregation operator how, such as max or sum, grouped by the labels in by.
+func aggregate(how, by, query string) string { return fmt.Sprintf("%s by (%s) (%s)", how, by, query) }
 
 // quantile returns a query for quantile q of a histogram. It uses the classic buckets, and falls back to the
 // native histogram if Prometheus stores only that form.
 func (s scope) quantile(q, by, metric string, matchers ...string) string {
-	classic := most("sum", by+", le", "rate("+s.of(metric+"_bucket", matchers...)+"[$__rate_interval])")
-	native := most("sum", by, "rate("+s.of(metric, matchers...)+"[$__rate_interval])")
+	classic := aggregate("sum", by+", le", "rate("+s.selector(metric+"_bucket", matchers...)+"[$__rate_interval])")
+	native := aggregate("sum", by, "rate("+s.selector(metric, matchers...)+"[$__rate_interval])")
 	return fmt.Sprintf("histogram_quantile(%s, %s)\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
@@ -67,12 +67,12 @@ const rateInterval, alertWindow = "[$__rate_interval]", "[5m]"
 // It mirrors the recording rule etcd_monitor:probe_latency_seconds:p99.
 func (s scope) probeQuantile(q, op, window string) string {
 	rate := func(suffix string, matchers ...string) string {
-		return "rate(" + s.of("etcd_monitor_probe_"+suffix, append(matchers, fmt.Sprintf("op=%q", op))...) + window + ")"
+		return "rate(" + s.selector("etcd_monitor_probe_"+suffix, append(matchers, fmt.Sprintf("op=%q", op))...) + window + ")"
 	}
 
 	timeouts := "label_replace(" + rate("errors_total", `reason="timeout"`) + `, "le", "+Inf", "", "")`
-	classic := most("sum", perMember+", le", rate("duration_seconds_bucket")+" or "+timeouts)
-	native := most("sum", perMember, rate("wait_seconds")+" or "+rate("duration_seconds"))
+	classic := aggregate("sum", perMember+", le", rate("duration_seconds_bucket")+" or "+timeouts)
+	native := aggregate("sum", perMember, rate("wait_seconds")+" or "+rate("duration_seconds"))
 	return fmt.Sprintf("histogram_quantile(%s, %s) >= 0\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
@@ -86,21 +86,21 @@ func positive(query string) string { return "(" + query + ") > 0" }
 // orZero extends query with a 0 for each series of base for which query has no result.
 func orZero(query, base string) string { return fmt.Sprintf("(%s or %s * 0)", query, base) }
 
-// quorum returns a query that is 1 if a cluster has a quorum, 0 if it does not, and -1 if that is unknown.
-func quorum() string {
+// quorumQuery returns a query that is 1 if a cluster has a quorum, 0 if it does not, and -1 if that is unknown.
+func quorumQuery() string {
 	return clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + "\nor\n-" + knownClusters()
 }
 
-// leader returns a query that is 1 for the leader, provided that it serves linearizable reads.
-func leader() string {
-	return most("max", perMember, clusters.of("etcd_monitor_member_is_leader")+" == 1 and on (cluster, member) "+
-		clusters.of("etcd_monitor_member_confirmed")+" == 1")
+// leaderQuery returns a query that is 1 for the leader, provided that it serves linearizable reads.
+func leaderQuery() string {
+	return aggregate("max", perMember, clusters.selector("etcd_monitor_member_is_leader")+" == 1 and on (cluster, member) "+
+		clusters.selector("etcd_monitor_member_confirmed")+" == 1")
 }
 
-// state returns a query that encodes each member's state as a sum: 1 if it responds, 2 if it serves
+// memberStateQuery returns a query that encodes each member's state as a sum: 1 if it responds, 2 if it serves
 // linearizable reads, 4 if it is the leader and 8 if it is a learner. As special cases, the value is 2 if the
-// member responds but nothing else is known, and -1 if nothing is known. stateWords maps the values to text.
-func state() string {
+// member responds but nothing else is known, and -1 if nothing is known. stateMappings maps the values to text.
+func memberStateQuery() string {
 	of := func(metric string) string { return members.gauge(perMember, metric) }
 	up := of("etcd_monitor_member_up")
 	return up + " + 8 * (" + of("etcd_monitor_member_is_learner") + " == 1)" +
@@ -111,25 +111,25 @@ func state() string {
 
 // alarms returns a query for the number of active alarms.
 func (s scope) alarms(by string) string {
-	return most("sum", by, s.gauge("cluster, member, alarm", "etcd_monitor_member_alarm_active"))
+	return aggregate("sum", by, s.gauge("cluster, member, alarm", "etcd_monitor_member_alarm_active"))
 }
 
-// quotaShare returns a query for the size of each member's database file as a fraction of its quota.
-func (s scope) quotaShare() string {
+// quotaUsedRatio returns a query for the size of each member's database file as a fraction of its quota.
+func (s scope) quotaUsedRatio() string {
 	return s.gauge(perMember, "etcd_monitor_member_db_size_bytes") + "\n/\n" + s.gauge(perMember, "etcd_monitor_member_db_quota_bytes")
 }
 
-// serverFault matches the gRPC status codes that indicate a server error. unaryMethods excludes the streaming
+// serverErrorCodes matches the gRPC status codes that indicate a server error. unaryMethods excludes the streaming
 // methods, because a stream ends whenever the client closes it, which is not an etcd error.
 const (
-	serverFault = `code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
-	unary       = `method!~"Watch|LeaseKeepAlive|Snapshot"`
+	serverErrorCodes = `code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
+	unaryMethods     = `method!~"Watch|LeaseKeepAlive|Snapshot"`
 )
 
 // requests returns a query for gRPC requests per second, summed by the given labels. It counts each member's
 // series once, even if several exporters report it.
 func (s scope) requests(by string, matchers ...string) string {
-	return most("sum", by, s.rate("cluster, member, service, method, code", "etcd_monitor_member_grpc_requests_total", matchers...))
+	return aggregate("sum", by, s.rate("cluster, member, service, method, code", "etcd_monitor_member_grpc_requests_total", matchers...))
 }
 
 // unaryRequests is like requests, but covers only the methods that the alerts count. It also accepts
@@ -137,29 +137,29 @@ func (s scope) requests(by string, matchers ...string) string {
 // too.
 func (s scope) unaryRequests(by string, matchers ...string) string {
 	rate := func(label string) string {
-		return s.perSecond("etcd_monitor_member_grpc_requests_total", append([]string{label + `=~"etcdserverpb[.].+"`, unary}, matchers...)...)
+		return s.perSecond("etcd_monitor_member_grpc_requests_total", append([]string{label + `=~"etcdserverpb[.].+"`, unaryMethods}, matchers...)...)
 	}
 	renamed := "label_replace(" + rate("exported_service") + `, "service", "$1", "exported_service", "(.+)")`
 
-	return most("sum", by, most("max", "cluster, member, service, method, code", rate("service")+" or "+renamed))
+	return aggregate("sum", by, aggregate("max", "cluster, member, service, method, code", rate("service")+" or "+renamed))
 }
 
 // errorRatio returns a query for the fraction of unary requests that failed with a server error. The query
 // has no result if there are no requests.
 func (s scope) errorRatio(by string) string {
 	all := s.unaryRequests(by)
-	return orZero(s.unaryRequests(by, serverFault), all) + "\n/\n(" + all + " > 0)"
+	return orZero(s.unaryRequests(by, serverErrorCodes), all) + "\n/\n(" + all + " > 0)"
 }
 
 // alerts returns a query for the firing alerts, keeping the labels that distinguish them. It omits alerts on
 // etcd's own metrics, which duplicate the exporter's alerts and appear on the Native dashboard.
 func (s scope) alerts(severities string) string {
-	return most("max", "severity, alertname, cluster, member", s.of("ALERTS", `alertname=~"Etcd.*"`, `origin!="native"`, `alertstate="firing"`, severities))
+	return aggregate("max", "severity, alertname, cluster, member", s.selector("ALERTS", `alertname=~"Etcd.*"`, `origin!="native"`, `alertstate="firing"`, severities))
 }
 
 // listedSeverities matches the alerts that appear in tables, and problemSeverities matches those that count
 // as problems. Alerts with severity info are listed but not counted.
-const listed, problems = `severity!="none"`, `severity!~"none|info"`
+const listedSeverities, problemSeverities = `severity!="none"`, `severity!~"none|info"`
 
 // noCluster selects alerts without a cluster label, such as those about the exporter itself.
 const noCluster scope = `cluster=""`

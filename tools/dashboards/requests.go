@@ -8,20 +8,20 @@ const aboutClientLatency = "Latency of all clients' requests on the slowest memb
 // member is upgraded.
 func clientQuantile(quantile string, matchers ...string) string {
 	ofMembers := members.quantile(quantile, "cluster, member, op, source", "etcd_monitor_member_request_duration_seconds", matchers...)
-	return most("max", "cluster, op", positive(ofMembers))
+	return aggregate("max", "cluster, op", positive(ofMembers))
 }
 
 func clientLatencyP99() *panel {
-	return graph("Client read and write latency p99", aboutClientLatency, q("{{cluster}} {{op}}", clientQuantile("0.99"))).
-		unit("s").logarithmic().runbooks("EtcdWritesSlow").empty("requires the digest collector, and etcd 3.6 or --metrics=extensive")
+	return graph("Client read and write latency p99", aboutClientLatency, rangeQuery("{{cluster}} {{op}}", clientQuantile("0.99"))).
+		unit("s").logarithmic().runbooks("EtcdWritesSlow").noDataHint("requires the digest collector, and etcd 3.6 or --metrics=extensive")
 }
 
 // clientLatency returns a graph of the p50, p95 and p99 latency of the requests that matcher selects. The
 // release argument is the first etcd release that measures them by default.
 func clientLatency(title, matcher, release string) *panel {
 	percentile := func(name, quantile string) target {
-		return q("{{cluster}} {{op}} "+name, clientQuantile(quantile, matcher))
+		return rangeQuery("{{cluster}} {{op}} "+name, clientQuantile(quantile, matcher))
 	}
 	return graph(title, aboutClientLatency, percentile("p50", "0.5"), percentile("p95", "0.95"), percentile("p99", "0.99")).
-		unit("s").logarithmic().empty("requires such requests, the digest collector, and etcd "+release+" or --metrics=extensive").size(12, 8)
+		unit("s").logarithmic().noDataHint("requires such requests, the digest collector, and etcd "+release+" or --metrics=extensive").size(12, 8)
 }

@@ -1,11 +1,11 @@
 package main
 
-// detailIDs is added to a row's ID to get the ID of its collapsed details row. Users link to panels by ID, so
+// detailsRowIDOffset is added to a row's ID to get the ID of its collapsed details row. Users link to panels by ID, so
 // moving a panel into a details row must not renumber any panel.
-const detailIDs = 2000
+const detailsRowIDOffset = 2000
 
-// detail moves the panel into a collapsed details row below its own row.
-func (p *panel) detail() *panel {
+// inDetailsRow moves the panel into a collapsed details row below its own row.
+func (p *panel) inDetailsRow() *panel {
 	p.isDetail = true
 	return p
 }
@@ -26,7 +26,7 @@ func numberedFrom(first int, panels ...*panel) []*panel {
 
 // row adds an expanded row and lays out its panels from left to right.
 func (d *dashboard) row(title string, panels ...*panel) {
-	id := d.number(panels)
+	id := d.assignIDs(panels)
 
 	var open, details []*panel
 	for _, p := range panels {
@@ -40,13 +40,13 @@ func (d *dashboard) row(title string, panels ...*panel) {
 	d.arrange(id, title, open)
 	d.Panels = append(d.Panels, open...)
 	if len(details) > 0 {
-		d.collapse(detailIDs+id, title+": details", details)
+		d.collapse(detailsRowIDOffset+id, title+": details", details)
 	}
 }
 
 // collapsedRow adds a row whose queries Grafana sends only when it is expanded.
 func (d *dashboard) collapsedRow(title string, panels ...*panel) {
-	d.collapse(d.number(panels), title, panels)
+	d.collapse(d.assignIDs(panels), title, panels)
 }
 
 func (d *dashboard) collapse(id int, title string, panels []*panel) {
@@ -54,8 +54,8 @@ func (d *dashboard) collapse(id int, title string, panels []*panel) {
 	heading.Collapsed, heading.Panels = new(true), panels
 }
 
-// number assigns an ID to each panel that lacks one, and returns the ID for the row's heading.
-func (d *dashboard) number(panels []*panel) int {
+// assignIDs assigns an ID to each panel that lacks one, and returns the ID for the row's heading.
+func (d *dashboard) assignIDs(panels []*panel) int {
 	d.lastID++
 	heading := d.lastID
 

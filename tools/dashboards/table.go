@@ -5,22 +5,22 @@ import "fmt"
 // column describes one column of a table. A key column shows a label that identifies the row, and every other
 // column is filled by its own query.
 type column struct {
-	title string
-	query string
-	label string // if set, the column shows this label instead of the query's value
-	width int
-	unit  string
-	whole bool // show no decimals
-	long  bool // wrap long text
-	words []mapping
-	steps *thresholds // thresholds that colour the cell
-	link  *link
+	title      string
+	query      string
+	label      string // if set, the column shows this label instead of the query's value
+	width      int
+	unit       string
+	noDecimals bool // show no decimals
+	wrapText   bool // wrap long text
+	mappings   []mapping
+	steps      *thresholds // thresholds that colour the cell
+	link       *link
 }
 
 // table returns a table panel with one row for each combination of the key labels. The key columns come
 // first, followed by the query columns.
 func table(title, description string, keys []column, columns ...column) *panel {
-	p := panelOf("table", title, description, 24, 8, nil).colors("text")
+	p := newPanel("table", title, description, 24, 8, nil).colors("text")
 	p.FieldConfig.Defaults.Custom = map[string]any{"align": "auto", "inspect": false, "filterable": true, "cellOptions": map[string]any{"type": "auto"}}
 	p.Options = map[string]any{"showHeader": true, "frameIndex": 0, "cellHeight": "sm"}
 
@@ -35,7 +35,7 @@ func table(title, description string, keys []column, columns ...column) *panel {
 	}
 	for i, c := range columns {
 		ref := string(rune('A' + i))
-		t := now("", c.query)
+		t := instantQuery("", c.query)
 		t.RefID, t.Format = ref, "table"
 		p.Targets = append(p.Targets, t)
 		value := "Value #" + ref
@@ -46,7 +46,7 @@ func table(title, description string, keys []column, columns ...column) *panel {
 		case c.title == "":
 			hidden[value] = true
 		case c.label == "":
-			c.words = orMissing(c.words, "–")
+			c.mappings = orMissing(c.mappings, "–")
 			place(value, c)
 		default:
 			hidden[value] = true
@@ -70,21 +70,21 @@ func (c column) properties() []property {
 	if c.unit != "" {
 		add("unit", c.unit)
 	}
-	if c.long {
+	if c.wrapText {
 		add("custom.inspect", true)
 		add("custom.wrapText", true)
 		add("custom.cellOptions", map[string]any{"type": "auto", "wrapText": true}) // Grafana 11 expects wrapText in cellOptions.
 	}
-	if c.whole {
+	if c.noDecimals {
 		add("decimals", 0)
 	}
-	if c.words != nil {
-		add("mappings", c.words)
+	if c.mappings != nil {
+		add("mappings", c.mappings)
 	}
 	if c.steps != nil {
 		add("thresholds", c.steps)
 	}
-	if c.words != nil || c.steps != nil {
+	if c.mappings != nil || c.steps != nil {
 		add("custom.cellOptions", map[string]any{"type": "color-text"})
 	}
 	if c.link != nil {
@@ -93,26 +93,26 @@ func (c column) properties() []property {
 	return out
 }
 
-// sorted sorts the table by the column with the given title, in ascending order.
-func (p *panel) sorted(title string) *panel {
+// sortBy sorts the table by the column with the given title, in ascending order.
+func (p *panel) sortBy(title string) *panel {
 	return p.option("sortBy", []map[string]any{{"displayName": title, "desc": false}})
 }
 
-// says builds Grafana value mappings from triples of value, text and colour: (0, "lost", "red", 1, "yes", "green").
-func says(all ...any) []mapping {
-	options := map[string]result{}
+// mapValues builds Grafana value mappings from triples of value, text and colour: (0, "lost", "red", 1, "yes", "green").
+func mapValues(all ...any) []mapping {
+	options := map[string]mappingResult{}
 	for i := 0; i+2 < len(all); i += 3 {
-		options[fmt.Sprint(all[i])] = result{Text: all[i+1].(string), Color: all[i+2].(string), Index: i / 3}
+		options[fmt.Sprint(all[i])] = mappingResult{Text: all[i+1].(string), Color: all[i+2].(string), Index: i / 3}
 	}
 	return []mapping{{"value", options}}
 }
 
 var (
-	quorumWords = says(1, "yes", "green", 0, "LOST", "red", -1, "unknown", grey)
-	leaderWords = says(noLeader, noLeader, "red", "unknown", "unknown", grey)
-	upWords     = says(1, "yes", "green", 0, "NO", "red", -1, "unknown", grey)
-	stateWords  = says(-1, "unknown", grey, 0, "down", "red", 1, "up, unconfirmed", "orange", 2, "up", "text", 3, "follower", "green",
+	quorumMappings = mapValues(1, "yes", "green", 0, "LOST", "red", -1, "unknown", grey)
+	leaderMappings = mapValues(noLeader, noLeader, "red", "unknown", "unknown", grey)
+	upMappings     = mapValues(1, "yes", "green", 0, "NO", "red", -1, "unknown", grey)
+	stateMappings  = mapValues(-1, "unknown", grey, 0, "down", "red", 1, "up, unconfirmed", "orange", 2, "up", "text", 3, "follower", "green",
 		5, "leader, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
-	severityWords = says("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue", "none", "none firing", "green",
+	severityMappings = mapValues("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue", "none", "none firing", "green",
 		unreported, "none reported", "text")
 )

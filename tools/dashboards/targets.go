@@ -11,60 +11,60 @@ const (
 	sameTarget  = " on (" + perInstance + ") "
 
 	// withClusterLabel and withoutClusterLabel match the selected targets that do and do not have a cluster label.
-	named   scope = `job=~"$job",cluster=~"$cluster",instance=~"$instance"`
-	unnamed scope = `job=~"$job",job=~"$cluster",cluster="",instance=~"$instance"`
+	withClusterLabel    scope = `job=~"$job",cluster=~"$cluster",instance=~"$instance"`
+	withoutClusterLabel scope = `job=~"$job",job=~"$cluster",cluster="",instance=~"$instance"`
 	// instances matches all selected targets, and also targets without a cluster label whose job is not
 	// selected as a cluster.
 	instances scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
-	// namedJoin and unnamedJoin are variants for joins with series from the instances scope, which are
+	// withClusterJoin and withoutClusterJoin are variants for joins with series from the instances scope, which are
 	// already filtered by the kept labels. Package dashboards recognises these variants by the order of their
 	// matchers, and does not add the matchers for kept labels again.
-	namedJoin   scope = `job=~"$job",instance=~"$instance",cluster=~"$cluster"`
-	unnamedJoin scope = `job=~"$job",job=~"$cluster",instance=~"$instance",cluster=""`
-	// lookup matches only the job, which keeps queries short. It is for series that are joined to an already
+	withClusterJoin    scope = `job=~"$job",instance=~"$instance",cluster=~"$cluster"`
+	withoutClusterJoin scope = `job=~"$job",job=~"$cluster",instance=~"$instance",cluster=""`
+	// jobOnly matches only the job, which keeps queries short. It is for series that are joined to an already
 	// selected target.
-	lookup scope = `job=~"$job"`
+	jobOnly scope = `job=~"$job"`
 )
 
 // nativeInstances returns the query for the instance variable, which lists the targets of the selected clusters.
 func nativeInstances() string {
-	seen := func(s scope) string { return "last_over_time(" + ids(s) + "[$__range])" }
-	of := func(s scope) string { return seen(s) + " or " + presumed(s, seen(lookup)) }
+	seen := func(s scope) string { return "last_over_time(" + memberIDs(s) + "[$__range])" }
+	of := func(s scope) string { return seen(s) + " or " + presumedEtcdTargets(s, seen(jobOnly)) }
 
-	return most("group", "instance", of(`job=~"$job",cluster=~"$cluster"`)+" or "+of(`job=~"$job",job=~"$cluster",cluster=""`))
+	return aggregate("group", "instance", of(`job=~"$job",cluster=~"$cluster"`)+" or "+of(`job=~"$job",job=~"$cluster",cluster=""`))
 }
 
-// presumed returns a query for targets that are down and are assumed to be etcd members because of their job:
+// presumedEtcdTargets returns a query for targets that are down and are assumed to be etcd members because of their job:
 // the job is named after etcd and contains at least one of the known members.
-func presumed(s scope, known string) string {
+func presumedEtcdTargets(s scope, known string) string {
 	return s.gauge(perInstance, "up", promql.DefaultJobMatcher) + " == 0 and on (job) " + known
 }
 
-// ids returns a selector for the member ID of each target that is up.
-func ids(s scope) string { return s.of("etcd_server_id") }
+// memberIDs returns a selector for the member ID of each target that is up.
+func memberIDs(s scope) string { return s.selector("etcd_server_id") }
 
-func recentIDs(s scope) string { return s.lately("etcd_server_id") }
+func recentIDs(s scope) string { return s.lastSeen("etcd_server_id") }
 
 // lastIDs returns a query for the last known member ID of each target, whether or not the target is selected.
 func lastIDs() string {
-	return "(" + recentIDs(lookup) + " or" + sameTarget + lookup.of("etcd_server:target") + ")"
+	return "(" + recentIDs(jobOnly) + " or" + sameTarget + jobOnly.selector("etcd_server:target") + ")"
 }
 
-// failingIDs returns a query for the last known member ID of each target that is down. If the ID is unknown,
+// downTargetIDs returns a query for the last known member ID of each target that is down. If the ID is unknown,
 // the instance label is used instead.
-func failingIDs(s scope) string {
+func downTargetIDs(s scope) string {
 	return lastIDs() + " and" + sameTarget + s.gauge(perInstance, "up") + " == 0" +
-		"\nor on (cluster, instance) label_join(" + presumed(s, recentIDs(lookup)) + `, "server_id", "", "instance")`
+		"\nor on (cluster, instance) label_join(" + presumedEtcdTargets(s, recentIDs(jobOnly)) + `, "server_id", "", "instance")`
 }
 
-// chosenIDs returns a query for the member ID of each selected target that is up. It must be joined with
+// selectedIDs returns a query for the member ID of each selected target that is up. It must be joined with
 // series from the instances scope.
-func chosenIDs() string {
-	return "(" + ids(namedJoin) + " or " + ids(unnamedJoin) + exceptCopies(process) + ")"
+func selectedIDs() string {
+	return "(" + memberIDs(withClusterJoin) + " or " + memberIDs(withoutClusterJoin) + unlessDuplicateTarget(processStartTimes) + ")"
 }
 
-// chosenClusters returns a query that is 1 for each selected cluster, even if all its targets are down.
-func chosenClusters() string {
-	targets := named.of("up") + " or " + unnamed.of("up") + exceptCopies(lastProcess)
-	return most("group", perCluster, orJob("("+targets+") and"+sameTarget+lastIDs()))
+// selectedClusters returns a query that is 1 for each selected cluster, even if all its targets are down.
+func selectedClusters() string {
+	targets := withClusterLabel.selector("up") + " or " + withoutClusterLabel.selector("up") + unlessDuplicateTarget(lastProcessStartTimes)
+	return aggregate("group", perCluster, defaultClusterToJob("("+targets+") and"+sameTarget+lastIDs()))
 }

@@ -11,8 +11,8 @@ import (
 
 const grey = "gray"
 
-// empty sets the panel's "No data" message, followed by the likely reason.
-func (p *panel) empty(reason string) *panel {
+// noDataHint sets the panel's "No data" message, followed by the likely reason.
+func (p *panel) noDataHint(reason string) *panel {
 	p.FieldConfig.Defaults.NoValue = "No data: " + reason
 	return p
 }
@@ -20,7 +20,7 @@ func (p *panel) empty(reason string) *panel {
 // orMissing adds a value mapping that shows null and NaN as grey text. Grafana would otherwise use the colour
 // of the lowest threshold.
 func orMissing(words []mapping, text string) []mapping {
-	missing := mapping{"special", map[string]any{"match": "null+nan", "result": result{Text: text, Color: grey}}}
+	missing := mapping{"special", map[string]any{"match": "null+nan", "result": mappingResult{Text: text, Color: grey}}}
 	return append(slices.Clone(words), missing)
 }
 
@@ -42,20 +42,22 @@ func (p *panel) showMissing() {
 // cluster stays for the hour in which EtcdClusterNoLongerObserved may fire, and for as long as the rules
 // record it as unobserved.
 func knownClusters() string {
-	return most("group", perCluster, clusters.lately("etcd_monitor_cluster_up")+" or "+clusters.of("etcd_monitor:unobserved"))
+	return aggregate("group", perCluster, clusters.lastSeen("etcd_monitor_cluster_up")+" or "+clusters.selector("etcd_monitor:unobserved"))
 }
 
 // knownMembers returns a query that is 1 for each member, including the last known members of a cluster whose
 // exporter has disappeared.
 func knownMembers() string {
 	const metric = "etcd_monitor_member_configured"
-	return most("group", perMember, members.of(metric)+" or "+members.lately(metric)+" unless on (cluster) "+clusters.of(metric))
+	return aggregate("group", perMember, members.selector(metric)+" or "+members.lastSeen(metric)+" unless on (cluster) "+clusters.selector(metric))
 }
 
-func (s scope) lately(metric string) string { return "last_over_time(" + s.of(metric) + "[1h])" }
+func (s scope) lastSeen(metric string) string {
+	return "last_over_time(" + s.selector(metric) + "[1h])"
+}
 
-// unchecked returns a query for the configured members whose up or down state is unknown.
-func unchecked() string {
+// membersInUnknownState returns a query for the configured members whose up or down state is unknown.
+func membersInUnknownState() string {
 	return clusters.gauge(perMember, "etcd_monitor_member_configured") + " unless " + clusters.gauge(perMember, "etcd_monitor_member_up")
 }
 
@@ -71,15 +73,15 @@ func eachCluster(queries ...string) string {
 // eachMember extends query with NaN for each known member that has no result.
 func eachMember(query string) string { return query + "\nor\n" + knownMembers() + " * NaN" }
 
-// count returns a query for the number of values that meet condition. If there are no values at all, the
+// countMatching returns a query for the number of values that meet condition. If there are no values at all, the
 // query has no result instead of 0.
-func count(values, condition string) string {
+func countMatching(values, condition string) string {
 	return "count(" + values + " " + condition + ")\nor\n0 * count(" + values + ")"
 }
 
 // countInFleet is like countMatching, but returns 0 only if every known cluster has values.
 func countInFleet(values, condition string) string {
-	return count(values, condition) + "\nunless on () (" + knownClusters() + " unless on (cluster) " + values + ")"
+	return countMatching(values, condition) + "\nunless on () (" + knownClusters() + " unless on (cluster) " + values + ")"
 }
 
 // watchdog returns a query that is 1 if Prometheus has the alerts of the bundled rules. It relies on
@@ -87,11 +89,11 @@ func countInFleet(values, condition string) string {
 // label.
 func watchdog() string {
 	const name = `alertname="EtcdMonitorWatchdog"`
-	return "group(" + noCluster.of("ALERTS", name) + " or " + clusters.of("ALERTS", name) + ")"
+	return "group(" + noCluster.selector("ALERTS", name) + " or " + clusters.selector("ALERTS", name) + ")"
 }
 
-// saying adds a label with a fixed text to the results of query, for display in a text column. The text must
+// withLabel adds a label with a fixed text to the results of query, for display in a text column. The text must
 // not contain an apostrophe, because it is put in single quotes to keep the JSON short.
-func saying(label, text, query string) string {
+func withLabel(label, text, query string) string {
 	return "label_replace(" + query + ", '" + label + "', '" + text + "', '', '')"
 }

@@ -10,8 +10,8 @@ func threshold(name string) string {
 	return clusters.gauge(perCluster, "etcd_monitor_threshold", fmt.Sprintf("name=%q", name))
 }
 
-// is returns a query that compares values with their cluster's limit, and is 1 if the comparison holds and 0 if not.
-func is(values, operator, limit string) string {
+// compareToLimit returns a query that compares values with their cluster's limit, and is 1 if the comparison holds and 0 if not.
+func compareToLimit(values, operator, limit string) string {
 	return fmt.Sprintf("(%s %s bool on (cluster) group_left () %s)", values, operator, limit)
 }
 
@@ -20,51 +20,51 @@ func severity(warning, critical string) string {
 	return "2 * " + critical + " > 0\nor\nclamp_max(" + warning + ", 1)"
 }
 
-// space returns a query for the severity that EtcdDatabaseNearQuota would have for each member: 0 for none, 1
+// quotaSeverity returns a query for the severity that EtcdDatabaseNearQuota would have for each member: 0 for none, 1
 // for warning or 2 for critical.
-func (s scope) space() string {
-	used, size := s.quotaShare(), s.gauge(perMember, "etcd_monitor_member_db_size_bytes")
-	warning := is(used, ">", threshold("db_quota_ratio_warning")) +
-		"\n+ " + is("1 - "+used, "<", threshold("min_free_quota_ratio")) +
-		"\n+ " + is(size, ">", threshold("max_db_size_bytes"))
-	return severity(warning, is(used, ">", threshold("db_quota_ratio_critical")))
+func (s scope) quotaSeverity() string {
+	used, size := s.quotaUsedRatio(), s.gauge(perMember, "etcd_monitor_member_db_size_bytes")
+	warning := compareToLimit(used, ">", threshold("db_quota_ratio_warning")) +
+		"\n+ " + compareToLimit("1 - "+used, "<", threshold("min_free_quota_ratio")) +
+		"\n+ " + compareToLimit(size, ">", threshold("max_db_size_bytes"))
+	return severity(warning, compareToLimit(used, ">", threshold("db_quota_ratio_critical")))
 }
 
-var spaceWords = says(0, "ok", "green", 1, "low", "orange", 2, "CRITICAL", "red")
+var spaceMappings = mapValues(0, "ok", "green", 1, "low", "orange", 2, "CRITICAL", "red")
 
-// expiry returns a query for the severity that EtcdCertificateExpiring would have, given a query for the
+// expirySeverity returns a query for the severity that EtcdCertificateExpiring would have, given a query for the
 // seconds until expiry.
-func expiry(left string) string {
-	return severity(is(left, "<", threshold("certificate_warning_seconds")), is(left, "<", threshold("certificate_critical_seconds")))
+func expirySeverity(left string) string {
+	return severity(compareToLimit(left, "<", threshold("certificate_warning_seconds")), compareToLimit(left, "<", threshold("certificate_critical_seconds")))
 }
 
-var expiryWords = says(0, "ok", "green", 1, "renew", "orange", 2, "RENEW NOW", "red")
+var expiryMappings = mapValues(0, "ok", "green", 1, "renew", "orange", 2, "RENEW NOW", "red")
 
-// tolerance returns a query for the number of voting members that can fail without losing the quorum. The
+// faultTolerance returns a query for the number of voting members that can fail without losing the quorum. The
 // value 0.5 marks a working cluster that is too small to tolerate any failure, for which EtcdNoFaultTolerance
 // does not fire either. The value -1 means that the quorum is lost. Lower values are clamped, because they
 // are not the number of members that must recover.
-func tolerance() string {
+func faultTolerance() string {
 	spare := clusters.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")
 	return firstOf("("+spare+" == 0) + 0.5 and "+clusters.gauge(perCluster, "etcd_monitor_cluster_voters")+" < 3", "clamp_min("+spare+", -1)")
 }
 
-var toleranceWords = says(-1, "no quorum", "red", 0.5, "0 by design", "blue")
+var toleranceMappings = mapValues(-1, "no quorum", "red", 0.5, "0 by design", "blue")
 
 // timeToQuota returns a query for the seconds until a cluster's first database reaches its quota, or -1 if no
 // database is growing. An active NOSPACE alarm takes precedence and gives 0, because a full database does not
 // grow either, and etcd may raise the alarm slightly below the quota. The estimates are then tried in the
 // same order as in EtcdDatabaseFillingUp.
 func timeToQuota() string {
-	left := most("min", perCluster, clusters.of("etcd_monitor_member_db_seconds_to_quota"))
+	left := aggregate("min", perCluster, clusters.selector("etcd_monitor_member_db_seconds_to_quota"))
 	full := clusters.gauge(perCluster, "etcd_monitor_member_alarm_active", `alarm="NOSPACE"`)
-	alerted := most("min", perCluster, clusters.of("etcd_monitor:db_filling_seconds"))
+	alerted := aggregate("min", perCluster, clusters.selector("etcd_monitor:db_filling_seconds"))
 	soon := fmt.Sprintf("%s < %d", left, fillingHorizon)
 
 	return firstOf("0 * ("+full+" == 1)", soon, alerted, left+" < +Inf", "-("+left+" == bool +Inf)")
 }
 
-var timeToQuotaWords = says(-1, "not growing", "blue", 0, "FULL", "red")
+var timeToQuotaMappings = mapValues(-1, "not growing", "blue", 0, "FULL", "red")
 
 // fillingHorizon is the longest time to quota that EtcdDatabaseFillingUp reports, in seconds.
 const fillingHorizon = 2 * 86400
