@@ -45,7 +45,7 @@ func TestPreparationIsPaced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 				var txns atomic.Int64
-				c.Server(0).Tell(fake.Script{Range: findsEveryKey, Before: func(_ context.Context, method string) error {
+				c.Server(0).SetScript(fake.Script{Range: findsEveryKey, Before: func(_ context.Context, method string) error {
 					if method == "KV/Txn" && test.refuses != nil && test.refuses(txns.Add(1)) {
 						return errors.New("refused")
 					}
@@ -69,7 +69,7 @@ func TestPreparationIsPaced(t *testing.T) {
 
 func TestPreparationFailsAtOnceIfNoWriteSucceeds(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(fake.Script{Before: func(_ context.Context, method string) error {
+		c.Server(0).SetScript(fake.Script{Before: func(_ context.Context, method string) error {
 			if method == "KV/Txn" || method == "KV/Put" {
 				return errors.New("too large")
 			}
@@ -120,7 +120,7 @@ func TestPacedDeletePreparesOnlyNeededKeys(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-				c.Server(0).Tell(fake.Script{Fault: confirmDeletions})
+				c.Server(0).SetScript(fake.Script{Fault: confirmDeletions})
 				cfg.Type, cfg.KeySpace = Delete, 0
 				test.change(&cfg)
 
@@ -162,7 +162,7 @@ func TestPreparationEstimatesRemainingTime(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 				script := withLatency(100 * time.Millisecond)
 				script.Range = findsEveryKey
-				c.Server(0).Tell(script)
+				c.Server(0).SetScript(script)
 
 				var estimates []float64
 				cfg.Progress = func(p Progress) {
@@ -207,7 +207,7 @@ func TestPreparationOfHugeKeySpaceNeedsLittleMemory(t *testing.T) {
 
 func TestPreparationWritesAllBatches(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(fake.Script{Range: findsEveryKey})
+		c.Server(0).SetScript(fake.Script{Range: findsEveryKey})
 		cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Read, 10, 0, 5000
 		cfg.ValueSize, cfg.KeySpace = 0, (batchesPerRound+2)*maxBatchKeys+1
 

@@ -13,7 +13,7 @@ import (
 // TestFindRateFindsHighestSustainableRate: ten clients whose calls take 20 ms achieve 500 operations per second.
 func TestFindRateFindsHighestSustainableRate(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(withLatency(20 * time.Millisecond))
+		c.Server(0).SetScript(withLatency(20 * time.Millisecond))
 		cfg.SLO.P99Seconds = 0.5
 		r, err := FindRate(t.Context(), cfg, Search{From: 100, Most: 2000, Step: time.Second})
 		etcdtest.OK(t, err)
@@ -43,7 +43,7 @@ func TestFindRateFindsHighestSustainableRate(t *testing.T) {
 // If the first rate is not achieved, there is no lower one to try, however good the latency is.
 func TestFindRateStopsIfFirstRateIsMissed(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(withLatency(100 * time.Millisecond))
+		c.Server(0).SetScript(withLatency(100 * time.Millisecond))
 		cfg.Clients, cfg.SLO.P99Seconds = 4, 60 // Eight clients manage 80 operations a second.
 
 		r, err := FindRate(t.Context(), cfg, Search{From: 100, Most: 2000, Step: time.Second})
@@ -66,7 +66,7 @@ func TestFindRateWritesOnlyMissingKeys(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-				c.Server(0).Tell(fake.Script{Range: findsEveryKey, Fault: confirmDeletions})
+				c.Server(0).SetScript(fake.Script{Range: findsEveryKey, Fault: confirmDeletions})
 				cfg.Type, cfg.KeySpace, cfg.SLO.P99Seconds = test.kind, test.keySpace, 1
 
 				r, err := FindRate(t.Context(), cfg, Search{From: 160, Most: 640, Step: time.Second})
@@ -82,7 +82,7 @@ func TestFindRateWritesOnlyMissingKeys(t *testing.T) {
 func TestFindRateCountsLeaderChangesPerStep(t *testing.T) {
 	onFakes(t, 3, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		for _, s := range c.Servers() {
-			s.Tell(fake.Script{Range: findsEveryKey})
+			s.SetScript(fake.Script{Range: findsEveryKey})
 		}
 		cfg.Type, cfg.SLO.P99Seconds = Read, 1
 		cfg.Ready = sync.OnceFunc(func() { c.Elect(1) })

@@ -64,7 +64,7 @@ func TestThroughputSLOAtOfferedRate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-				c.Server(0).Tell(withLatency(test.latency))
+				c.Server(0).SetScript(withLatency(test.latency))
 				cfg.Clients, cfg.SLO.WriteThroughput = test.clients, test.target
 				r := mustComplete(t, cfg, Operations{Succeeded: 300})
 
@@ -81,7 +81,7 @@ func TestServerBacklogFailsThroughputSLO(t *testing.T) {
 		cfg.Clients, cfg.SLO.WriteThroughput = 50, 100
 		cfg.Ready = func() {
 			began := time.Now()
-			c.Server(0).Tell(fake.Script{Before: func(context.Context, string) error {
+			c.Server(0).SetScript(fake.Script{Before: func(context.Context, string) error {
 				time.Sleep(time.Since(began) / 10)
 				return nil
 			}})
@@ -93,7 +93,7 @@ func TestServerBacklogFailsThroughputSLO(t *testing.T) {
 
 func TestMixedRunMeetsReadAndWriteSLOs(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(fake.Script{Delay: 25 * time.Millisecond, Range: findsEveryKey})
+		c.Server(0).SetScript(fake.Script{Delay: 25 * time.Millisecond, Range: findsEveryKey})
 		cfg.Type, cfg.SLO = Mixed, SLO{ReadThroughput: 70, WriteThroughput: 30}
 
 		assertPrints(t, mustComplete(t, cfg, Operations{Succeeded: 300}), "outcome: passed")

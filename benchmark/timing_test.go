@@ -39,7 +39,7 @@ func withLatency(d time.Duration) fake.Script { return fake.Script{Delay: d - si
 // stall makes a member hold back all responses for d from now on.
 func stall(s *fake.Server, d time.Duration) {
 	end := time.Now().Add(d)
-	s.Tell(fake.Script{Before: func(ctx context.Context, _ string) error {
+	s.SetScript(fake.Script{Before: func(ctx context.Context, _ string) error {
 		select {
 		case <-time.After(time.Until(end)):
 			return nil
@@ -104,7 +104,7 @@ func TestPacedRunStartsOperationsOnTime(t *testing.T) {
 // TestClosedLoopThroughputFollowsLatency: without a rate, the throughput is the number of clients divided by the latency.
 func TestClosedLoopThroughputFollowsLatency(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(withLatency(80 * time.Millisecond))
+		c.Server(0).SetScript(withLatency(80 * time.Millisecond))
 		cfg.Rate, cfg.Ramp = 0, time.Second
 		r := mustComplete(t, cfg, Operations{Succeeded: 380})
 
@@ -147,7 +147,7 @@ func TestStallFailsCallsOnlyBeyondTimeout(t *testing.T) {
 // TestReportCountsOperationsNeverSent: the report counts operations that were due but never sent, because etcd was too slow.
 func TestReportCountsOperationsNeverSent(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(withLatency(70 * time.Millisecond))
+		c.Server(0).SetScript(withLatency(70 * time.Millisecond))
 		cfg.Duration, cfg.Rate = time.Second, 1000
 
 		// In the duration and one timeout, each client starts 86 operations. The last is due at 0.859 s, and starts at 5.959 s.
@@ -167,7 +167,7 @@ func TestReportCountsOperationsNeverSent(t *testing.T) {
 // the old connections end there.
 func TestConnectionsMoveToNewLeader(t *testing.T) {
 	onFakes(t, 3, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(fake.Script{Before: func(_ context.Context, method string) error {
+		c.Server(0).SetScript(fake.Script{Before: func(_ context.Context, method string) error {
 			if method == "KV/Put" {
 				time.Sleep(50 * time.Millisecond)
 			}
@@ -193,7 +193,7 @@ func TestFuseStopsRunAtNextObservation(t *testing.T) {
 	full := fake.Script{Status: func(r *pb.StatusResponse) { r.DbSize = r.DbSizeQuota / 10 * 9 }}
 	for reason, change := range map[string]func(*fake.Cluster){
 		"the leader changed": func(c *fake.Cluster) { c.Elect(1) },
-		"of its quota":       func(c *fake.Cluster) { c.Server(2).Tell(full) },
+		"of its quota":       func(c *fake.Cluster) { c.Server(2).SetScript(full) },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			onFakes(t, 3, func(t *testing.T, c *fake.Cluster, cfg Config) {
@@ -213,8 +213,8 @@ func TestFuseStopsRunAtNextObservation(t *testing.T) {
 // TestRunReconnectsWithinDialTimeout: a run survives a member that is back within the dial timeout, and otherwise ends.
 func TestRunReconnectsWithinDialTimeout(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		wire := func(w fake.Wire) {
-			if err := c.Server(0).Wire(w); err != nil {
+		wire := func(w fake.ConnMode) {
+			if err := c.Server(0).SetConnMode(w); err != nil {
 				t.Error(err)
 			}
 		}
@@ -242,9 +242,9 @@ func TestRunReconnectsWithinDialTimeout(t *testing.T) {
 // TestRunLogsInAgainAfterInvalidToken: only the operation that meets the invalid token fails.
 func TestRunLogsInAgainAfterInvalidToken(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(fake.Script{Token: "first"})
+		c.Server(0).SetScript(fake.Script{Token: "first"})
 		cfg.Cluster.Auth = config.Auth{Username: "root", Password: "secret"}
-		cfg.Ready = after(1500*time.Millisecond, func() { c.Server(0).Tell(fake.Script{Token: "second"}) })
+		cfg.Ready = after(1500*time.Millisecond, func() { c.Server(0).SetScript(fake.Script{Token: "second"}) })
 		mustComplete(t, cfg, Operations{Succeeded: 299, Failed: 1})
 	})
 }
@@ -269,7 +269,7 @@ func TestCleanupTimesOutAndReportsLeftovers(t *testing.T) {
 		cfg.Progress = func(p Progress) {
 			if p.Phase == "clean up" {
 				began = time.Now()
-				c.Server(0).Tell(fake.Script{Before: fake.Silent})
+				c.Server(0).SetScript(fake.Script{Before: fake.Silent})
 			}
 		}
 

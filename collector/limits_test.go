@@ -89,7 +89,7 @@ func TestLongAddressLabelsFitAndStayDistinct(t *testing.T) {
 		Kind: "peer", Subject: "CN=" + domain, File: "/etc/" + domain, MissingName: domain, Names: domain, NotAfter: checktest.Now,
 	}
 
-	values := labelsOf(t, nil, checktest.Of(checktest.Leaderless, down, down).Presents(certificate).Judged())
+	values := labelsOf(t, nil, checktest.Of(checktest.Leaderless, down, down).WithCertificates(certificate).Judged())
 
 	checkLabelsFit(t, values)
 	if got := slices.Compact(values[memberUnreachable.name+" endpoint"]); len(got) != 2 {

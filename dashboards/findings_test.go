@@ -17,7 +17,7 @@ func findingsIn(t *testing.T, r replay) (cluster, fleet map[string]string) {
 		d.Panels = []grafanatest.Panel{*first(d, "table")}
 	}
 
-	read := func(p grafanatest.Sight) map[string]string {
+	read := func(p grafanatest.RenderedPanel) map[string]string {
 		shown := map[string]string{}
 		for _, row := range p.Rows {
 			name, finding := row[0].Text, strings.TrimSpace(row[1].Text+" "+row[2].Text)

@@ -15,7 +15,7 @@ import (
 func followLinks(t *testing.T, r replay, all map[string]*grafanatest.Dashboard) {
 	t.Helper()
 	followed := map[string]bool{}
-	r.see(t, only(all, "fleet", "cluster"), nil).eachCell(func(where string, _ grafanatest.Sight, c grafanatest.Cell) {
+	r.see(t, only(all, "fleet", "cluster"), nil).eachCell(func(where string, _ grafanatest.RenderedPanel, c grafanatest.Cell) {
 		target, ours := strings.CutPrefix(c.Link, "/d/etcd-monitor-")
 		if !ours {
 			return
@@ -31,7 +31,7 @@ func followLinks(t *testing.T, r replay, all map[string]*grafanatest.Dashboard) 
 
 		// The first of these panels has a series for each cluster, or for each member.
 		each := titled(all[name], "Quorum", "Member state").Panels[0].Targets[0]
-		series, err := r.open(t, all[name], grafanatest.Values(values)).Ask(t.Context(), each)
+		series, err := r.open(t, all[name], grafanatest.Values(values)).Query(t.Context(), each)
 		if err != nil || len(series) != 1 {
 			t.Errorf("%s: %s selects %v: %v", where, c.Link, series, err)
 		}
@@ -100,7 +100,7 @@ func TestTwoSites(t *testing.T) {
 
 	for name, d := range only(all, "fleet", "cluster", "member", "benchmark", "native") {
 		v := r.open(t, d, nil)
-		got := slices.Concat(v.Offers("label_cluster"), v.Offers("label_team"), v.Offers("cluster"))
+		got := slices.Concat(v.VariableOptions("label_cluster"), v.VariableOptions("label_team"), v.VariableOptions("cluster"))
 		if !slices.Equal(got, []string{"east.1+2 3", "a&b", "main.1+2 3"}) {
 			t.Errorf("%s: the variables offer %q", name, got)
 		}
@@ -109,14 +109,14 @@ func TestTwoSites(t *testing.T) {
 }
 
 // rowsOf returns those rows of panels that name the cluster or an instance, without blank cells.
-func rowsOf(panels ...grafanatest.Sight) []string {
+func rowsOf(panels ...grafanatest.RenderedPanel) []string {
 	var rows []string
 	for _, p := range panels {
 		for _, cells := range p.Rows {
 			cells = slices.DeleteFunc(slices.Clone(cells), func(c grafanatest.Cell) bool { return c.Text == "" })
 			// The order of the columns for kept labels depends on the labels of the first row.
 			slices.SortStableFunc(cells, func(a, b grafanatest.Cell) int { return strings.Compare(a.Name, b.Name) })
-			row := describe(grafanatest.Sight{Type: p.Type, Rows: [][]grafanatest.Cell{cells}})
+			row := describe(grafanatest.RenderedPanel{Type: p.Type, Rows: [][]grafanatest.Cell{cells}})
 			if strings.Contains(row, "main.1") || strings.Contains(row, ":2379") {
 				rows = append(rows, row)
 			}

@@ -21,7 +21,7 @@ func filledIn(t *testing.T, v *grafanatest.View) map[string]string {
 		queries[v.Title+": "+name] = filled
 	}
 
-	for _, p := range v.Drawn() {
+	for _, p := range v.ContentPanels() {
 		for _, q := range p.Targets {
 			add(p.Type+" "+p.Title+"/"+q.RefID, q.Expr)
 		}
@@ -44,15 +44,15 @@ func TestQueriesFit(t *testing.T) {
 			one[v.Name] = fleet[v.Name][:1]
 		}
 
-		small := filledIn(t, d.Offering(one, nil))
-		for where, query := range filledIn(t, d.Offering(fleet, nil)) {
+		small := filledIn(t, d.OfflineView(one, nil))
+		for where, query := range filledIn(t, d.OfflineView(fleet, nil)) {
 			limits.Query.Check(t, where+" with All", query)
 			if query != small[where] {
 				t.Errorf("%s grows with the fleet", where)
 			}
 		}
 
-		for where, query := range filledIn(t, d.Offering(fleet, one)) {
+		for where, query := range filledIn(t, d.OfflineView(fleet, one)) {
 			limits.Query.Check(t, where+" with a value for each variable", query)
 		}
 	}

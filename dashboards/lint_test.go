@@ -50,7 +50,7 @@ func TestLintFinds(t *testing.T) {
 func eachPanel(check func(known, grafanatest.Panel) string) func(known, *grafanatest.Dashboard) []string {
 	return func(k known, d *grafanatest.Dashboard) []string {
 		var out []string
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			if wrong := check(k, p); wrong != "" {
 				out = append(out, p.Title+": "+wrong)
 			}

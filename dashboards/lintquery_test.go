@@ -49,7 +49,7 @@ func eachSelector(check func(known, selector) string) func(known, *grafanatest.D
 				}
 			}
 		}
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			for _, t := range p.Targets {
 				look(p.Title+"/"+t.RefID, t.Expr)
 			}
@@ -88,7 +88,7 @@ var queryRules = []rule{
 	}), query(`etcd_monitor_no_such_thing{cluster=~"$cluster"}`)},
 	{"every metric in a query has matchers, or these rules would not find it", func(_ known, d *grafanatest.Dashboard) []string {
 		var out []string
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			for _, t := range p.Targets {
 				bare := selecting.ReplaceAllString(t.Expr, "")
 				if m := regexp.MustCompile(`\b(etcd|process|go|grpc_server)_\w+`).FindString(bare); m != "" || len(selectors(t.Expr)) == 0 {
@@ -141,7 +141,7 @@ var queryRules = []rule{
 	}), query(`max by (cluster) (rate(etcd_monitor_cluster_leader_changes_total{cluster=~"$cluster"}[5m]))`)},
 	{"rate() comes before aggregation, and scrape labels are aggregated away", func(_ known, d *grafanatest.Dashboard) []string {
 		var out []string
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			for _, t := range p.Targets {
 				if wrong := unaggregated(d.UID, t.Expr); wrong != "" {
 					out = append(out, p.Title+": "+wrong)
@@ -152,7 +152,7 @@ var queryRules = []rule{
 	}, query(`rate(sum(etcd_monitor_cluster_up{cluster=~"$cluster"})[5m:])`)},
 	{"a panel that reads classic buckets reads the native histogram too", func(k known, d *grafanatest.Dashboard) []string {
 		var out []string
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			var all []selector
 			for _, t := range p.Targets {
 				all = append(all, selectors(t.Expr)...)

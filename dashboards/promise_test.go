@@ -32,7 +32,7 @@ func TestPromise(t *testing.T) {
 		}
 	}
 	for _, d := range bundled(t) {
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			for _, target := range p.Targets {
 				add(target.Expr)
 			}

@@ -16,10 +16,10 @@ import (
 var update = flag.Bool("update", false, "rewrite the golden files")
 
 // scene is what some dashboards show, by their names.
-type scene map[string][]grafanatest.Sight
+type scene map[string][]grafanatest.RenderedPanel
 
 // panel returns the first panel with a title. A type after a second slash chooses among several.
-func (s scene) panel(t *testing.T, path string) grafanatest.Sight {
+func (s scene) panel(t *testing.T, path string) grafanatest.RenderedPanel {
 	t.Helper()
 	for name, panels := range s {
 		for _, p := range panels {
@@ -29,7 +29,7 @@ func (s scene) panel(t *testing.T, path string) grafanatest.Sight {
 		}
 	}
 	t.Fatalf("there is no panel %s", path)
-	return grafanatest.Sight{}
+	return grafanatest.RenderedPanel{}
 }
 
 // shows checks that a panel has each text, written as in the golden files.
@@ -43,7 +43,7 @@ func (s scene) shows(t *testing.T, path string, texts ...string) {
 	}
 }
 
-func (s scene) eachCell(visit func(where string, p grafanatest.Sight, c grafanatest.Cell)) {
+func (s scene) eachCell(visit func(where string, p grafanatest.RenderedPanel, c grafanatest.Cell)) {
 	for name, panels := range s {
 		for _, p := range panels {
 			for _, c := range p.Cells() {
@@ -65,13 +65,13 @@ func (r replay) see(t *testing.T, all map[string]*grafanatest.Dashboard, chosen 
 	names := slices.Sorted(maps.Keys(all))
 	var pages []grafanatest.Page
 	for _, name := range names {
-		page, err := r.open(t, all[name], chosen).Load(t.Context(), all[name].Drawn()...)
+		page, err := r.open(t, all[name], chosen).Load(t.Context(), all[name].ContentPanels()...)
 		must(t, err)
 		pages = append(pages, page)
 	}
 
 	s := scene{}
-	for i, panels := range grafanatest.See(t, pages...) {
+	for i, panels := range grafanatest.Render(t, pages...) {
 		s[names[i]] = panels
 	}
 	return s
@@ -152,7 +152,7 @@ func golden(t *testing.T, file string, s scene) {
 }
 
 // describe writes each row of a panel as a line, and each cell as "name: text [colour]".
-func describe(p grafanatest.Sight) string {
+func describe(p grafanatest.RenderedPanel) string {
 	var lines strings.Builder
 	for _, row := range p.Rows {
 		cells := make([]string, len(row))

@@ -71,7 +71,7 @@ func TestRenderSelectsInEveryQuery(t *testing.T) {
 			t.Errorf("%s: %s", name, wrong)
 		}
 
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			for _, q := range p.Targets {
 				_, err := promql.Metrics(q.Expr)
 				must(t, err)

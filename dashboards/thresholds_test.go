@@ -189,7 +189,7 @@ func highest(t *testing.T, v *grafanatest.View, op string, queries ...string) fl
 		if !strings.Contains(query, "_") {
 			query = "vector(" + query + ")" // It is a constant.
 		}
-		series, err := v.Ask(t.Context(), grafanatest.Target{Expr: strings.ReplaceAll(query, "$__rate_interval", "5m"), Instant: true})
+		series, err := v.Query(t.Context(), grafanatest.Target{Expr: strings.ReplaceAll(query, "$__rate_interval", "5m"), Instant: true})
 		must(t, err)
 		for _, s := range series {
 			if s.Last() > 0 && (op == "" || s.Labels["op"] == op) {
@@ -212,7 +212,7 @@ func TestThresholdLinesMatchAlerts(t *testing.T) {
 
 	for name, d := range bundled(t) {
 		v := r.open(t, d, nil)
-		for _, p := range d.Drawn() {
+		for _, p := range d.ContentPanels() {
 			c, ok := comparisons[name+"/"+p.Title]
 			if !ok && p.Type == "timeseries" {
 				c = comparisons[p.Title]

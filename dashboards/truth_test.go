@@ -19,7 +19,7 @@ var missing = regexp.MustCompile(`^(unknown$|–$|No data)`)
 // missingIsPlain holds in every scene.
 func missingIsPlain(t *testing.T, s scene) {
 	t.Helper()
-	s.eachCell(func(where string, p grafanatest.Sight, c grafanatest.Cell) {
+	s.eachCell(func(where string, p grafanatest.RenderedPanel, c grafanatest.Cell) {
 		switch {
 		case p.Empty && !missing.MatchString(c.Text):
 			t.Errorf("%s has no data, and shows %q", where, c.Text)
@@ -38,7 +38,7 @@ func ofNow(kind string) bool { return kind == "stat" || kind == "table" || kind 
 
 func nothingWarns(t *testing.T, s scene) {
 	t.Helper()
-	s.eachCell(func(where string, p grafanatest.Sight, c grafanatest.Cell) {
+	s.eachCell(func(where string, p grafanatest.RenderedPanel, c grafanatest.Cell) {
 		if warns(c) && ofNow(p.Type) {
 			t.Errorf("%s shows %s %q in %s", where, c.Name, c.Text, c.Color)
 		}
@@ -90,7 +90,7 @@ func databaseIsFull(t *testing.T, s scene) {
 
 func clusterIsUnknown(t *testing.T, s scene) {
 	t.Helper()
-	s.eachCell(func(where string, p grafanatest.Sight, c grafanatest.Cell) {
+	s.eachCell(func(where string, p grafanatest.RenderedPanel, c grafanatest.Cell) {
 		if c.Color == "green" && ofNow(p.Type) && !strings.HasPrefix(where, "native/") {
 			t.Errorf("%s shows %s %q in green", where, c.Name, c.Text)
 		}
@@ -123,7 +123,7 @@ func membersAreUnknown(t *testing.T, s scene) {
 
 func allIsEmpty(t *testing.T, s scene) {
 	t.Helper()
-	s.eachCell(func(where string, p grafanatest.Sight, c grafanatest.Cell) {
+	s.eachCell(func(where string, p grafanatest.RenderedPanel, c grafanatest.Cell) {
 		if !p.Empty {
 			t.Errorf("%s shows %q", where, c.Text)
 		}
@@ -144,7 +144,7 @@ func eachMetricMissing(t *testing.T, r replay) {
 	for _, cluster := range []string{healthy, quorumLost, noSpace} {
 		for _, d := range bundled(t) {
 			v := r.open(t, d, ofClusters(cluster))
-			for _, p := range slices.DeleteFunc(d.Drawn(), func(p grafanatest.Panel) bool { return !ofNow(p.Type) }) {
+			for _, p := range slices.DeleteFunc(d.ContentPanels(), func(p grafanatest.Panel) bool { return !ofNow(p.Type) }) {
 				whole := len(pages)
 				for _, metric := range append([]string{"nothing"}, metricsOf(t, p)...) {
 					page, err := v.Load(t.Context(), without(p, metric))
@@ -155,7 +155,7 @@ func eachMetricMissing(t *testing.T, r replay) {
 		}
 	}
 
-	sights := grafanatest.See(t, pages...)
+	sights := grafanatest.Render(t, pages...)
 	for i, trial := range trials {
 		before, after := sights[trial.whole][0], sights[i][0]
 		for _, c := range after.Cells() {
@@ -167,7 +167,7 @@ func eachMetricMissing(t *testing.T, r replay) {
 	}
 }
 
-func occurrences(p grafanatest.Sight, c grafanatest.Cell) int {
+func occurrences(p grafanatest.RenderedPanel, c grafanatest.Cell) int {
 	return len(slices.DeleteFunc(p.Cells(), func(other grafanatest.Cell) bool { return other != c }))
 }
 

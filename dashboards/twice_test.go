@@ -14,7 +14,7 @@ import (
 const twin = "00000"
 
 // lines returns the rows of a panel, whichever of its targets a member is named after.
-func lines(p grafanatest.Sight) []string {
+func lines(p grafanatest.RenderedPanel) []string {
 	return slices.Sorted(strings.Lines(strings.ReplaceAll(describe(p), twin, "")))
 }
 
@@ -144,7 +144,7 @@ func TestWhichTargetsAreOneMember(t *testing.T) {
 		pages = append(pages, page)
 	}
 
-	for i, panels := range grafanatest.See(t, pages...) {
+	for i, panels := range grafanatest.Render(t, pages...) {
 		tile, table := panels[0], panels[1]
 		if c := cases[i]; tile.Cells()[0].Text != c.failing || table.Empty || len(table.Rows) != c.rows {
 			t.Errorf("%s: want %s down and %d rows:\n%s%s", c.name, c.failing, c.rows, describe(tile), describe(table))
@@ -196,6 +196,6 @@ func TestNativeShowsOnlyTheChosen(t *testing.T) {
 // titled returns a dashboard with some of its panels.
 func titled(d *grafanatest.Dashboard, titles ...string) *grafanatest.Dashboard {
 	part := *d
-	part.Panels = slices.DeleteFunc(d.Drawn(), func(p grafanatest.Panel) bool { return !slices.Contains(titles, p.Title) })
+	part.Panels = slices.DeleteFunc(d.ContentPanels(), func(p grafanatest.Panel) bool { return !slices.Contains(titles, p.Title) })
 	return &part
 }

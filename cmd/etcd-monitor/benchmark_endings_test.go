@@ -187,7 +187,7 @@ func benchmarkQuery(t *testing.T, title, reads, cluster string) string {
 	d, err := grafanatest.Read(text)
 	etcdtest.OK(t, err)
 
-	for _, p := range d.Drawn() {
+	for _, p := range d.ContentPanels() {
 		for _, target := range p.Targets {
 			if p.Title == title && strings.Contains(target.Expr, reads) {
 				return "(" + strings.NewReplacer("$cluster", cluster, "$type", ".+").Replace(target.Expr) + ")"

@@ -32,7 +32,7 @@ func TestConnectionAndLoginErrorsStartWithReason(t *testing.T) {
 	program := buildtest.Program(t, buildtest.Exporter)
 
 	silent := fake.New(t, 1).Server(0)
-	etcdtest.OK(t, silent.Wire(fake.Hang))
+	etcdtest.OK(t, silent.SetConnMode(fake.Hang))
 	secure := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true}, LogLevel: "error"})
 	guarded := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: "root"}, LogLevel: "error"})
 	https, login := "--endpoints="+secure.Endpoints()[0], "--endpoints="+guarded.Endpoints()[0]

@@ -28,7 +28,7 @@ func TestDiagnoseReportsFastDatabaseGrowth(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
 				member, began := fake.New(t, 1).Server(0), time.Now()
-				member.Tell(fake.Script{Status: func(r *pb.StatusResponse) {
+				member.SetScript(fake.Script{Status: func(r *pb.StatusResponse) {
 					grown := test.rate * min(time.Since(began).Seconds(), test.seconds)
 					r.DbSize = int64((test.size + grown) * (1 << 20))
 					r.DbSizeInUse = r.GetDbSize()

@@ -106,7 +106,7 @@ func TestDiagnoseReportsSlownessOnlyForSlowMembers(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
 				c := fake.New(t, 3)
 				for _, s := range c.Servers() {
-					s.Tell(fake.Script{Delay: test.delay})
+					s.SetScript(fake.Script{Delay: test.delay})
 				}
 				go exposeDisk(t.Context(), c, test.fsync, test.commit)
 

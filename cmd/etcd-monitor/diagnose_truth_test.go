@@ -167,10 +167,10 @@ func (s *stage) login(takes time.Duration) {
 	}
 }
 
-func (s *stage) closePorts(how fake.Wire, members ...int) {
+func (s *stage) closePorts(how fake.ConnMode, members ...int) {
 	for _, i := range members {
-		etcdtest.OK(s.t, s.Server(i).Wire(how))
-		s.truth.Members[s.Server(i).Name] |= staging.ClosedToUs
+		etcdtest.OK(s.t, s.Server(i).SetConnMode(how))
+		s.truth.Members[s.Server(i).Name] |= staging.ClientPortClosed
 	}
 }
 
@@ -184,7 +184,7 @@ func (s *stage) closePeerPorts() {
 // inject brings the members into these conditions, and waits until they have noticed.
 func (s *stage) inject(conditions ...staging.Condition) {
 	for _, member := range s.Servers() {
-		member.Tell(s.script)
+		member.SetScript(s.script)
 	}
 	go exposeDisk(s.t.Context(), s.Cluster, s.fsync, time.Millisecond)
 

@@ -163,7 +163,7 @@ func (s debianServer) awaitSeries(query string) {
 // awaitTitle waits for a message on a channel whose title has all the words.
 func (s debianServer) awaitTitle(channel string, words ...string) {
 	s.t.Helper()
-	note := s.sinks.Await(s.t, debianPatience, fmt.Sprint(channel, words), func(n alerttest.Note) bool {
+	note := s.sinks.Await(s.t, debianPatience, fmt.Sprint(channel, words), func(n alerttest.Notification) bool {
 		for _, word := range words {
 			if !strings.Contains(n.Title, word) {
 				return false

@@ -80,7 +80,7 @@ func TestGuideOnOperator(t *testing.T) {
 		t.Errorf("the pages are %s, want %s", pages, want)
 	}
 	for _, team := range teams {
-		for _, note := range team.slack.Notes() {
+		for _, note := range team.slack.Notifications() {
 			t.Logf("to %s: %s", team.cluster, note.Title)
 			if !strings.Contains(note.Title, team.cluster) {
 				t.Errorf("the message is not about %s: %s", team.cluster, note.Text)
@@ -114,7 +114,7 @@ func (p *prometheus) hasOurRules(t *testing.T, alertmanager *alerttest.Alertmana
 // receives waits for a message that names the alert, and has the cluster in its title.
 func (m *team) receives(t *testing.T, alert string, words ...string) {
 	t.Helper()
-	m.slack.Await(t, 12*time.Minute, alert+" of "+m.cluster, func(n alerttest.Note) bool {
+	m.slack.Await(t, 12*time.Minute, alert+" of "+m.cluster, func(n alerttest.Notification) bool {
 		lacks := slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(n.Title+n.Text, w) })
 		return strings.Contains(n.Text, alert) && strings.Contains(n.Title, m.cluster) && !lacks
 	})
@@ -142,7 +142,7 @@ func sendTestAlert(t *testing.T, alertmanager *alerttest.Alertmanager, to *team)
 		t.Fatalf("%s: %v: %s", command, err, out)
 	}
 
-	note := to.slack.Await(t, 3*startLimit, "the test alert", func(n alerttest.Note) bool { return strings.Contains(n.Text, "EtcdTest") })
+	note := to.slack.Await(t, 3*startLimit, "the test alert", func(n alerttest.Notification) bool { return strings.Contains(n.Text, "EtcdTest") })
 	if n := strings.Count(note.Text, "!channel"); n == 0 || n != strings.Count(note.Text, "lt;!channel") {
 		t.Errorf("the markup is not escaped: %s", note.Text)
 	}

@@ -279,7 +279,7 @@ func (m *managed) replay(t *testing.T, healthy, filled string) {
 
 	d, err := grafanatest.Read(read(t, "../dashboards/apiserver.json"))
 	etcdtest.OK(t, err)
-	for _, p := range d.Drawn() {
+	for _, p := range d.ContentPanels() {
 		for _, q := range p.Targets {
 			if p.Title != "Top resources by size" || m.estimates() {
 				tests = append(tests, expect(m.now(), "group(last_over_time(("+strings.ReplaceAll(q.Expr, "$cluster", "apiserver")+")[28m:4m]))", ""))

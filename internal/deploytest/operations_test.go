@@ -25,7 +25,7 @@ func TestKubernetesWritesContinueDuringMaintenance(t *testing.T) {
 	suite.Kubernetes(t)
 	underLoad(t)
 	k := startControlPlane(t)
-	etcdtest.OK(t, k.etcd.Waste(t.Context(), 100))
+	etcdtest.OK(t, k.etcd.Fragment(t.Context(), 100))
 	for _, o := range []struct {
 		args string
 		want string

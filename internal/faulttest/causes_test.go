@@ -81,7 +81,7 @@ func TestCauseReachesAlertDescriptionInEdgeCases(t *testing.T) {
 	for _, name := range []string{hostile, "lost scrape", "ended"} {
 		scrapeExample(t, series, "a", name, down)
 	}
-	scrapeExample(t, series, "a", "two", checktest.Of(rejected, rejected, rejected).Presents(cluster.Certificate{Kind: "server", Foreign: true}))
+	scrapeExample(t, series, "a", "two", checktest.Of(rejected, rejected, rejected).WithCertificates(cluster.Certificate{Kind: "server", Foreign: true}))
 	scrapeExample(t, series, "b", "two", checktest.Of(well, well, checktest.Killed))
 	for name, runs := range series {
 		for example, scrapes := range map[string]int{`"lost scrape"`: 3, `"ended"`: 1} {

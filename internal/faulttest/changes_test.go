@@ -98,7 +98,7 @@ func changes() []*scenario {
 			inject: func(r *rig) {
 				for _, m := range r.Members() {
 					etcdtest.OK(r, m.Stop(r.ctx))
-					etcdtest.OK(r, m.Use(""))
+					etcdtest.OK(r, m.SetBinary(""))
 					etcdtest.OK(r, m.Restart(r.ctx))
 					r.leader()
 					r.wait(2 * interval)

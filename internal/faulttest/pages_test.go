@@ -41,8 +41,8 @@ type pageScene struct {
 // pageScenes returns the situations for the pages of a kind.
 func pageScenes(kind string) []pageScene {
 	one, all := []string{"m1"}, []string{"m1", "m2", "m3"}
-	alone, killed, full := checktest.Leaderless, checktest.Killed, checktest.Holds(0.96*checktest.GiB)
-	slowDisk := checktest.Three().SlowFor(0, cause.Disk, "m1", "")
+	alone, killed, full := checktest.Leaderless, checktest.Killed, checktest.WithDBSize(0.96*checktest.GiB)
+	slowDisk := checktest.Three().WithSlownessCause(0, cause.Disk, "m1", "")
 
 	switch kind {
 	case "quorum_lost":

@@ -86,7 +86,7 @@ func TestHistoryLoadWaitsForFirstRounds(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		distant, ready := fake.New(t, 1), make(chan bool, 1)
-		distant.Server(0).Tell(fake.Script{Delay: 300 * time.Millisecond})
+		distant.Server(0).SetScript(fake.Script{Delay: 300 * time.Millisecond})
 		var f *Fleet
 		f = New(Options{Archive: callbackArchive{asked: func() { ready <- f.Ready() }}})
 		defer f.Stop()

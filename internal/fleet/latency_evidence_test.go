@@ -23,7 +23,7 @@ func TestFailingProbesHideEarlierLatency(t *testing.T) {
 		"cut off":   {fault: func(c *fake.Cluster) { c.Server(1).Isolate() }, want: []string{"read_serializable"}},
 		"no space":  {fault: func(c *fake.Cluster) { c.SetNoSpace(true) }, want: []string{"read_linearizable", "read_serializable"}},
 		"frozen":    {fault: func(c *fake.Cluster) { c.Server(1).Freeze() }},
-		"new login": {fault: func(c *fake.Cluster) { c.Server(1).Tell(fake.Script{Token: "wanted"}) }},
+		"new login": {fault: func(c *fake.Cluster) { c.Server(1).SetScript(fake.Script{Token: "wanted"}) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {

@@ -36,7 +36,7 @@ func TestPeerLinksApplyOnlyToUnreachableMembers(t *testing.T) {
 				}
 				c.Expose(metrics)
 				for i := range test.unreachable {
-					etcdtest.OK(t, c.Server(2-i).Wire(fake.Hang))
+					etcdtest.OK(t, c.Server(2-i).SetConnMode(fake.Hang))
 				}
 
 				s := settings(t, map[string]*fake.Cluster{"red": c})

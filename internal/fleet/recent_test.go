@@ -64,9 +64,9 @@ func TestRecentNeverServesStaleHealthyView(t *testing.T) {
 		if v := f.Recent(t.Context(), 0)[0]; v.Health.State != cluster.Healthy {
 			t.Fatalf("it begins with %+v", v.Health)
 		}
-		c.Server(0).Tell(fake.Script{Before: fake.Silent})
-		c.Server(1).Tell(fake.Script{Before: fake.Silent})
-		c.Server(2).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+		c.Server(0).SetScript(fake.Script{Before: fake.Silent})
+		c.Server(1).SetScript(fake.Script{Before: fake.Silent})
+		c.Server(2).SetScript(fake.Script{Before: func(ctx context.Context, method string) error {
 			if strings.HasSuffix(method, "Range") { // it has no quorum for its reads
 				return fake.Silent(ctx, method)
 			}
@@ -137,9 +137,9 @@ func TestRecentWaitsForDistantMembersIfOneIsDead(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
-		etcdtest.OK(t, c.Server(2).Wire(fake.Refuse))
+		etcdtest.OK(t, c.Server(2).SetConnMode(fake.Refuse))
 		for i := range 2 {
-			c.Server(i).Tell(fake.Script{Delay: 150 * time.Millisecond})
+			c.Server(i).SetScript(fake.Script{Delay: 150 * time.Millisecond})
 		}
 		f := New(Options{})
 		defer f.Stop()

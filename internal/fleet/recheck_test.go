@@ -48,11 +48,11 @@ func newChangingCluster(t *testing.T) *changingCluster {
 	c := &changingCluster{t: t, ca: ca, clients: fake.New(t, 5), peers: fake.New(t, 5)}
 	c.facts = changingFacts{cluster: 1, members: [5]uint64{0xa000, 0xa001, 0xa002}, version: "3.5.30"}
 	for host := range 5 {
-		c.clients.Server(host).Secure(c.certificate("127.0.0.1", 400))
-		c.peers.Server(host).Secure(c.certificate("127.0.0.1", 400))
+		c.clients.Server(host).EnableTLS(c.certificate("127.0.0.1", 400))
+		c.peers.Server(host).EnableTLS(c.certificate("127.0.0.1", 400))
 	}
 	for host, s := range c.clients.Servers() {
-		s.Tell(c.script(host))
+		s.SetScript(c.script(host))
 	}
 	c.setQuota(1 << 30)
 
@@ -130,10 +130,10 @@ func (c *changingCluster) setQuota(bytes int) {
 	c.clients.Expose(fmt.Sprintf("etcd_debugging_mvcc_keys_total 1\netcd_server_quota_backend_bytes %d\n", bytes))
 }
 
-func (c *changingCluster) wire(w fake.Wire, hosts ...int) {
+func (c *changingCluster) wire(w fake.ConnMode, hosts ...int) {
 	for _, host := range hosts {
-		etcdtest.OK(c.t, c.clients.Server(host).Wire(w))
-		etcdtest.OK(c.t, c.peers.Server(host).Wire(w))
+		etcdtest.OK(c.t, c.clients.Server(host).SetConnMode(w))
+		etcdtest.OK(c.t, c.peers.Server(host).SetConnMode(w))
 	}
 }
 
@@ -153,10 +153,10 @@ func (c *changingCluster) loseQuorum() {
 	c.clients.Server(0).Isolate()
 }
 
-func (c *changingCluster) renewPeer() { c.peers.Server(2).Secure(c.certificate("127.0.0.1", 500)) }
+func (c *changingCluster) renewPeer() { c.peers.Server(2).EnableTLS(c.certificate("127.0.0.1", 500)) }
 
-func (c *changingCluster) misnamePeer() { c.peers.Server(2).Secure(c.certificate("127.0.0.9", 500)) }
-func (c *changingCluster) expirePeer()  { c.peers.Server(2).Secure(c.certificate("127.0.0.1", -1)) }
+func (c *changingCluster) misnamePeer() { c.peers.Server(2).EnableTLS(c.certificate("127.0.0.9", 500)) }
+func (c *changingCluster) expirePeer()  { c.peers.Server(2).EnableTLS(c.certificate("127.0.0.1", -1)) }
 
 func (c *changingCluster) exporter() *Fleet {
 	f := New(Options{})
@@ -212,7 +212,7 @@ var clusterChanges = []struct {
 	}},
 	{name: "a wrong certificate keeps a member from starting", inTrouble: true, change: func(c *changingCluster) {
 		c.misnamePeer()
-		etcdtest.OK(c.t, c.clients.Server(2).Wire(fake.Hang))
+		etcdtest.OK(c.t, c.clients.Server(2).SetConnMode(fake.Hang))
 	}},
 	{name: "a wrong certificate cuts a running member off", change: func(c *changingCluster) {
 		c.misnamePeer()

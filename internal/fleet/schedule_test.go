@@ -65,7 +65,7 @@ func (s *scheduleRig) hold(length time.Duration, onlyLinearizable bool) {
 	began, ended := make(chan struct{}), make(chan struct{})
 	begin := sync.OnceFunc(func() { close(began) })
 	last := s.members.Server(len(s.members.Servers()) - 1)
-	last.Tell(fake.Script{Range: func(r *pb.RangeRequest, _ *pb.RangeResponse) {
+	last.SetScript(fake.Script{Range: func(r *pb.RangeRequest, _ *pb.RangeResponse) {
 		if r.GetSerializable() != onlyLinearizable {
 			begin()
 		}
@@ -182,7 +182,7 @@ func TestSlowMemberIsNotDown(t *testing.T) {
 		const commit = 2600 * time.Millisecond
 		s := newScheduleRig(t, 1, true)
 		committed := time.Now().Add(commit)
-		s.members.Server(0).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+		s.members.Server(0).SetScript(fake.Script{Before: func(ctx context.Context, method string) error {
 			if method != "Cluster/MemberList" { // That comes from memory.
 				background.Sleep(ctx, time.Until(committed))
 			}

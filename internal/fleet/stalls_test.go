@@ -137,7 +137,7 @@ func TestDefragmentationIsNotReportedAsStall(t *testing.T) {
 		t.Run(fmt.Sprint("metrics ", digest), func(t *testing.T) {
 			t.Parallel()
 			r := newStallRig(t, 1, digest)
-			etcdtest.OK(t, r.c.Waste(t.Context(), 2))
+			etcdtest.OK(t, r.c.Fragment(t.Context(), 2))
 			_, err := r.f.View(t.Context(), "c")
 			etcdtest.OK(t, err)
 			before := len(r.of(store.MemberStalled))

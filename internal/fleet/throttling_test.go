@@ -53,7 +53,7 @@ func playThrottling(t *testing.T, phases []throttlingPhase) {
 	phase.Store(&phases[0])
 
 	slow := fake.New(t, 1)
-	slow.Server(0).Tell(fake.Script{Range: func(*pb.RangeRequest, *pb.RangeResponse) {
+	slow.Server(0).SetScript(fake.Script{Range: func(*pb.RangeRequest, *pb.RangeResponse) {
 		if every := phase.Load().slowEvery; every > 0 && reads.Add(1)%every == 0 {
 			time.Sleep(cmp.Or(phase.Load().slowRead, 300*time.Millisecond))
 		}

@@ -32,7 +32,7 @@ func everyDaemon(t *testing.T, factor int, do func(t *testing.T, am *alerttest.A
 		t.Run(d.name, func(t *testing.T) {
 			t.Parallel()
 			sinks := alerttest.NewSinks(t)
-			file := sinks.Local(t, ".", factor, "")
+			file := sinks.WriteConfig(t, ".", factor, "")
 			do(t, alerttest.Run(t, buildtest.Tool(t, d.tool), file, d.args...), sinks)
 		})
 	}
@@ -153,7 +153,7 @@ func TestReceiversGetFiringAndResolvedNotifications(t *testing.T) {
 			t.Helper()
 			for about, channels := range want {
 				for _, channel := range channels {
-					sinks.Await(t, time.Minute, fmt.Sprintf("%s by %s, resolved %v", about, channel, resolved), func(n alerttest.Note) bool {
+					sinks.Await(t, time.Minute, fmt.Sprintf("%s by %s, resolved %v", about, channel, resolved), func(n alerttest.Notification) bool {
 						return n.Alert+" "+n.Cluster == about && n.Channel == channel && n.Resolved == resolved
 					})
 				}
@@ -169,7 +169,7 @@ func TestReceiversGetFiringAndResolvedNotifications(t *testing.T) {
 		await(true, want)
 
 		keys := map[string]bool{}
-		for _, n := range sinks.Notes() {
+		for _, n := range sinks.Notifications() {
 			about := n.Alert + " " + n.Cluster
 			if !slices.Contains(want[about], n.Channel) && about != "EtcdMonitorWatchdog " {
 				t.Errorf("%s received %s", n.Channel, about)
@@ -181,7 +181,9 @@ func TestReceiversGetFiringAndResolvedNotifications(t *testing.T) {
 		if len(keys) != 1 {
 			t.Errorf("PagerDuty received several keys for one incident: %v", keys)
 		}
-		if n := sinks.Find(func(n alerttest.Note) bool { return n.Channel == "slack" && n.Alert == "EtcdMemberDown" && !n.Resolved }); len(n) != 1 {
+		if n := sinks.Find(func(n alerttest.Notification) bool {
+			return n.Channel == "slack" && n.Alert == "EtcdMemberDown" && !n.Resolved
+		}); len(n) != 1 {
 			t.Errorf("Slack received %d messages about two members that are down, want one", len(n))
 		}
 		if m := am.Metrics(); strings.Contains(m, "alertmanager_notifications_failed_total{") {

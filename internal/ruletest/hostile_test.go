@@ -74,9 +74,9 @@ func TestNotificationsEscapeHostileLabelValues(t *testing.T) {
 			am.Post(a)
 		}
 		for _, channel := range []string{"email", "slack", "pagerduty"} {
-			var got []alerttest.Note
+			var got []alerttest.Notification
 			for range 2400 { // two minutes
-				if got = sinks.Find(func(n alerttest.Note) bool { return n.Channel == channel }); len(got) >= len(hostile) {
+				if got = sinks.Find(func(n alerttest.Notification) bool { return n.Channel == channel }); len(got) >= len(hostile) {
 					break
 				}
 				time.Sleep(50 * time.Millisecond)
@@ -91,7 +91,7 @@ func TestNotificationsEscapeHostileLabelValues(t *testing.T) {
 	})
 }
 
-func checkHarmless(t *testing.T, n alerttest.Note) {
+func checkHarmless(t *testing.T, n alerttest.Notification) {
 	t.Helper()
 	if len(n.Text) > 64<<10 {
 		t.Errorf("%s: a message of %d bytes", n.Channel, len(n.Text))
@@ -114,7 +114,7 @@ func checkHarmless(t *testing.T, n alerttest.Note) {
 	}
 }
 
-func checkMail(t *testing.T, n alerttest.Note) {
+func checkMail(t *testing.T, n alerttest.Notification) {
 	t.Helper()
 	want := strings.Fields("Content-Type Date From Message-Id Mime-Version Subject To")
 	if got := slices.Sorted(maps.Keys(n.Header)); !slices.Equal(got, want) {

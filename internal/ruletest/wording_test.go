@@ -35,7 +35,7 @@ func TestNotificationWordingOnEveryChannel(t *testing.T) {
 		t.Run(tool, func(t *testing.T) {
 			t.Parallel()
 			sinks := alerttest.NewSinks(t)
-			am := alerttest.Run(t, buildtest.Tool(t, tool), groupedByTeam(t, sinks.Local(t, ".", 300, "")))
+			am := alerttest.Run(t, buildtest.Tool(t, tool), groupedByTeam(t, sinks.WriteConfig(t, ".", 300, "")))
 
 			long, wide := strings.Repeat("-long", 50), strings.Repeat("倉", 80)
 			alerts := []alerttest.Alert{
@@ -76,7 +76,7 @@ func TestNotificationWordingOnEveryChannel(t *testing.T) {
 				"Foreign": {"[RESOLVED] Foreign"},
 			}, "email")
 
-			for _, n := range sinks.Find(func(n alerttest.Note) bool { return n.Title != "" }) {
+			for _, n := range sinks.Find(func(n alerttest.Notification) bool { return n.Title != "" }) {
 				checkBody(t, n)
 			}
 		})
@@ -100,7 +100,7 @@ func expectMessages(t *testing.T, sinks *alerttest.Sinks, titles map[string][]st
 	t.Helper()
 	for name, parts := range titles {
 		for _, channel := range channels {
-			sinks.Await(t, time.Minute, channel+": "+strings.Join(parts, " ... "), func(n alerttest.Note) bool {
+			sinks.Await(t, time.Minute, channel+": "+strings.Join(parts, " ... "), func(n alerttest.Notification) bool {
 				for _, part := range parts {
 					if !strings.Contains(n.Title, part) {
 						return false
@@ -112,7 +112,7 @@ func expectMessages(t *testing.T, sinks *alerttest.Sinks, titles map[string][]st
 	}
 }
 
-func checkBody(t *testing.T, n alerttest.Note) {
+func checkBody(t *testing.T, n alerttest.Notification) {
 	t.Helper()
 	ours := n.Alert != "Foreign"
 	for text, want := range map[string]bool{

@@ -32,7 +32,7 @@ The page links to each alert's runbook.`,
 reports that the alerts are resolved.`,
 	},
 	{
-		func(ctx context.Context, s *system) error { return s.cluster.Waste(ctx, 100) },
+		func(ctx context.Context, s *system) error { return s.cluster.Fragment(ctx, 100) },
 		`4 of 7: 100 MiB of data has been overwritten and compacted. The database files keep their size:
 see "Database" on the page. Only defragmentation shrinks them.`,
 	},

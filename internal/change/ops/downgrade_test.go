@@ -89,7 +89,7 @@ func TestDowngradeLetsMembersRunOlderVersion(t *testing.T) {
 	done(t, ours, AllowDowngrade{"3.5"}, await("3.5", func(p Plan) bool { return p.Allowed() }))
 	for i, m := range c.Members() {
 		etcdtest.OK(t, m.Stop(t.Context()))
-		etcdtest.OK(t, m.Use(older))
+		etcdtest.OK(t, m.SetBinary(older))
 		etcdtest.OK(t, m.Restart(t.Context()))
 		if i == 0 {
 			await("3.5", func(p Plan) bool { return in(p) == "" })

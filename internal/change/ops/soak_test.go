@@ -81,7 +81,7 @@ func soak(t *testing.T, c *etcdtest.Cluster, wanted int) {
 	all.Wait()
 	troubles := disturbed()
 	writes(t)
-	if n := c.OneStandsStill(t, troubles); n < wanted {
+	if n := c.CheckSerialDefrags(t, troubles); n < wanted {
 		t.Errorf("the members' logs show %d defragmentations, want %d", n, wanted)
 	}
 	ours := open(t, c, "carol")
@@ -159,16 +159,16 @@ func write(t *testing.T, c *etcdtest.Cluster) func(*testing.T) {
 
 // disturb breaks one member after the other until the returned function is
 // called, which returns when each one was broken.
-func disturb(t *testing.T, c *etcdtest.Cluster) func() []etcdtest.Trouble {
+func disturb(t *testing.T, c *etcdtest.Cluster) func() []etcdtest.Outage {
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
-	var list []etcdtest.Trouble
+	var list []etcdtest.Outage
 	random := suite.Random(t)
 	all.Go(func() {
 		for background.Sleep(ctx, time.Duration(5+random.IntN(15))*time.Second) {
 			i := random.IntN(3)
 			m := c.Member(i)
-			s := etcdtest.Trouble{Member: m.Name(), From: time.Now()}
+			s := etcdtest.Outage{Member: m.Name(), From: time.Now()}
 			lasting := time.Duration(1+random.IntN(8)) * time.Second
 			var err error
 			switch random.IntN(3) {
@@ -192,7 +192,7 @@ func disturb(t *testing.T, c *etcdtest.Cluster) func() []etcdtest.Trouble {
 			list = append(list, s)
 		}
 	})
-	return func() []etcdtest.Trouble {
+	return func() []etcdtest.Outage {
 		cancel()
 		all.Wait()
 		return list

@@ -204,7 +204,7 @@ func TestActDefragmentsAndMovesSlowLeader(t *testing.T) {
 		t.Run("etcd "+release, func(t *testing.T) {
 			t.Parallel()
 			c := clusterOf(t, release, 128<<20)
-			etcdtest.OK(t, c.Waste(t.Context(), 60))
+			etcdtest.OK(t, c.Fragment(t.Context(), 60))
 			lost := count(t, c.Client(t))
 			e := newExporter(t, c)
 			done := e.await(store.RemedySucceeded)
@@ -253,7 +253,7 @@ func TestDryRunStopsRunningRemedy(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"})
-	etcdtest.OK(t, c.Waste(t.Context(), 30))
+	etcdtest.OK(t, c.Fragment(t.Context(), 30))
 	e := newExporter(t, c, func(s *Settings) { s.Defragment.Pause = time.Minute })
 	large := func() (n int) {
 		for _, m := range c.Members() {
@@ -280,7 +280,7 @@ func TestApproveModeActsOnlyAfterApproval(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"})
-	etcdtest.OK(t, c.Waste(t.Context(), 30))
+	etcdtest.OK(t, c.Fragment(t.Context(), 30))
 	e := newExporter(t, c)
 	follow := func(mode string) {
 		s := e.s
@@ -332,7 +332,7 @@ func TestBlockedRemedyChangesNothing(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 128 << 20, LogLevel: "error"})
-	etcdtest.OK(t, c.Waste(t.Context(), 60))
+	etcdtest.OK(t, c.Fragment(t.Context(), 60))
 	client := c.Client(t)
 	put := func(key string, value any) {
 		t.Helper()

@@ -36,7 +36,7 @@ func TestSoakRemedies(t *testing.T) {
 	first := newExporter(t, c)
 	first.hurry()
 	lost := count(t, client)
-	var killed []etcdtest.Trouble
+	var killed []etcdtest.Outage
 	for i := range number("ETCD_MONITOR_REMEDIES", 100) {
 		problem, disturbed, second := random.IntN(3), random.IntN(2) == 0, random.IntN(3) == 0
 		t.Logf("%d: problem %d, a member is killed: %t, a second exporter: %t", i, problem, disturbed, second)
@@ -48,7 +48,7 @@ func TestSoakRemedies(t *testing.T) {
 			if disturbed {
 				victim := c.Member(random.IntN(3))
 				time.Sleep(time.Duration(random.IntN(8000)) * time.Millisecond)
-				down := etcdtest.Trouble{Member: victim.Name(), From: time.Now()}
+				down := etcdtest.Outage{Member: victim.Name(), From: time.Now()}
 				etcdtest.OK(t, victim.Kill())
 				time.Sleep(time.Duration(random.IntN(5000)) * time.Millisecond)
 				etcdtest.Eventually(t, 5*time.Minute, "the member starts", func() bool { return victim.Restart(t.Context()) == nil })
@@ -62,7 +62,7 @@ func TestSoakRemedies(t *testing.T) {
 		}
 	}
 	lost()
-	if c.OneStandsStill(t, killed) == 0 {
+	if c.CheckSerialDefrags(t, killed) == 0 {
 		t.Error("no member was defragmented")
 	}
 }
@@ -85,7 +85,7 @@ func (e *exporter) cause(t *testing.T, c *etcdtest.Cluster, client *clientv3.Cli
 	case 0:
 		fullOfHistory(t, client)
 	case 1:
-		_ = c.Waste(t.Context(), 20) // it may be defragmented meanwhile
+		_ = c.Fragment(t.Context(), 20) // it may be defragmented meanwhile
 	default:
 		leader, err := c.WaitLeader(t.Context())
 		etcdtest.OK(t, err)

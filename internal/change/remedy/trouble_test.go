@@ -40,7 +40,7 @@ func TestNextRemedyCompletesRepairAfterLeaderCrash(t *testing.T) {
 	})
 	leader, err := c.Leader(t.Context())
 	etcdtest.OK(t, err)
-	down := etcdtest.Trouble{Member: c.Member(leader).Name(), From: time.Now()}
+	down := etcdtest.Outage{Member: c.Member(leader).Name(), From: time.Now()}
 	etcdtest.OK(t, c.Member(leader).Kill())
 	failed := e.await(store.RemedyFailed)
 	if command, _ := failed.Data["command"].(string); !strings.HasSuffix(command, "repair nospace") {
@@ -52,7 +52,7 @@ func TestNextRemedyCompletesRepairAfterLeaderCrash(t *testing.T) {
 	if _, err := client.Put(t.Context(), "works", "again"); err != nil {
 		t.Error(err)
 	}
-	if n := c.OneStandsStill(t, []etcdtest.Trouble{down}); n != 3 {
+	if n := c.CheckSerialDefrags(t, []etcdtest.Outage{down}); n != 3 {
 		t.Errorf("%d defragmentations", n)
 	}
 }

@@ -69,7 +69,7 @@ func TestCallsToFrozenMemberTimeOut(t *testing.T) {
 func TestFailedLoginIsRetriedAfterFiveSeconds(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		member := fake.New(t, 1).Server(0)
-		member.Tell(fake.Script{Before: func(context.Context, string) error { return rpctypes.ErrGRPCInvalidAuthToken }})
+		member.SetScript(fake.Script{Before: func(context.Context, string) error { return rpctypes.ErrGRPCInvalidAuthToken }})
 		c := connOf(t, dialerWith(t, withPassword), member.URL)
 
 		for second := range 11 {

@@ -14,7 +14,7 @@ import (
 func TestPromotedLearnerIssuesTokens(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		member := fake.New(t, 1).Server(0)
-		member.Tell(fake.Script{Token: "first"})
+		member.SetScript(fake.Script{Token: "first"})
 		d, err := NewDialer(Options{Cluster: config.Cluster{
 			DialTimeout: time.Second, Network: simulated.Network(t), Auth: config.Auth{Username: "root", Password: "secret"},
 		}})

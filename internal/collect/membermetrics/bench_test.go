@@ -18,12 +18,12 @@ func BenchmarkInterval(b *testing.B) {
 	c.observe(b)
 	status := e.StatusRound(b)
 	self := os.Getpid()
-	idle, floor, digests := e.Bill(self), e.Bill(self), e.Bill(self)
+	idle, floor, digests := e.NewCostMeter(self), e.NewCostMeter(self), e.NewCostMeter(self)
 	slots := make(chan struct{}, 8)
 	for b.Loop() {
-		idle.Pay(b, n, pause, func() {})
-		floor.Pay(b, n, pause, status)
-		digests.Pay(b, n, pause, func() { c.Refresh(b.Context(), 0, slots) })
+		idle.Measure(b, n, pause, func() {})
+		floor.Measure(b, n, pause, status)
+		digests.Measure(b, n, pause, func() { c.Refresh(b.Context(), 0, slots) })
 	}
 	got := c.Members()
 	if len(got) != 3 {
@@ -34,8 +34,8 @@ func BenchmarkInterval(b *testing.B) {
 			b.Errorf("%s: %+v", m.URL, m.Failure)
 		}
 	}
-	floor.Less(idle)
-	digests.Less(idle)
+	floor.Subtract(idle)
+	digests.Subtract(idle)
 	floor.Report(b, "status", floor)
 	digests.Report(b, "digests", floor)
 	b.ReportMetric(0, "ns/op") // meaningless, as it covers all kinds together

@@ -103,7 +103,7 @@ func TestDigestFollowsReplacedMember(t *testing.T) {
 		if d := refreshed(); d.Member != 0xa001 || d.Failure == nil || d.Failure.Reason != cluster.ReasonWrongMember {
 			t.Errorf("metrics of an unknown member: %+v", d)
 		}
-		f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) { r.Members[1].ID = 0xa00f }})
+		f.Server(0).SetScript(fake.Script{List: func(r *pb.MemberListResponse) { r.Members[1].ID = 0xa00f }})
 		if d := refreshed(); d.Member != 0xa00f || d.Failure != nil {
 			t.Errorf("the digest of the new member is %+v", d)
 		}
@@ -140,7 +140,7 @@ func TestMetricsURLsAreIdentifiedOnDemand(t *testing.T) {
 		f := fake.New(t, 3)
 		f.Expose(example + quotaMetric + " 1e+09\n")
 		for _, s := range f.Servers() {
-			s.Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Version = "3.5.30" }})
+			s.SetScript(fake.Script{Status: func(r *pb.StatusResponse) { r.Version = "3.5.30" }})
 		}
 		silent, err := simulated.Listen(t, "127.0.0.1:0") // accepts nothing
 		etcdtest.OK(t, err)

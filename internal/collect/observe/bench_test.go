@@ -25,14 +25,14 @@ func BenchmarkRound(b *testing.B) {
 	wantHealthy(b, c, 3)
 	status := e.StatusRound(b)
 	self := os.Getpid()
-	idle, floor, round := e.Bill(self), e.Bill(self), e.Bill(self)
+	idle, floor, round := e.NewCostMeter(self), e.NewCostMeter(self), e.NewCostMeter(self)
 	for b.Loop() {
-		idle.Pay(b, n, pause, func() {})
-		floor.Pay(b, n, pause, status)
-		round.Pay(b, n, pause, func() { judge(b, c) })
+		idle.Measure(b, n, pause, func() {})
+		floor.Measure(b, n, pause, status)
+		round.Measure(b, n, pause, func() { judge(b, c) })
 	}
-	floor.Less(idle)
-	round.Less(idle)
+	floor.Subtract(idle)
+	round.Subtract(idle)
 	floor.Report(b, "status", floor)
 	round.Report(b, "round", floor)
 	b.ReportMetric(0, "ns/op") // meaningless, as it covers all kinds together
@@ -60,7 +60,7 @@ func BenchmarkRoundTrips(b *testing.B) {
 	const rtt = 20 * ms
 	f := fake.New(b, 102)
 	for _, s := range f.Servers() {
-		s.Tell(fake.Script{Delay: rtt})
+		s.SetScript(fake.Script{Delay: rtt})
 	}
 	c := newObserver(b, f.Endpoints())
 	wantHealthy(b, c, 102)
@@ -82,9 +82,9 @@ func BenchmarkRoundTrips(b *testing.B) {
 				b.Error(summary(v))
 			}
 		}))
-		f.Server(7).Tell(fake.Script{Delay: 10 * rtt})
+		f.Server(7).SetScript(fake.Script{Delay: 10 * rtt})
 		slow = append(slow, timed(func() { judge(b, c) }))
-		f.Server(7).Tell(fake.Script{Delay: rtt})
+		f.Server(7).SetScript(fake.Script{Delay: rtt})
 	}
 	in := func(d []time.Duration, unit time.Duration) float64 { return float64(median(d)) / float64(unit) }
 	b.ReportMetric(in(bare, rtt), "status-rtt")
@@ -105,14 +105,14 @@ func BenchmarkProbes(b *testing.B) {
 	wantHealthy(b, c, 3)
 	status := e.StatusRound(b)
 	self := os.Getpid()
-	idle, floor, probes := e.Bill(self), e.Bill(self), e.Bill(self)
+	idle, floor, probes := e.NewCostMeter(self), e.NewCostMeter(self), e.NewCostMeter(self)
 	for b.Loop() {
-		idle.Pay(b, n, pause, func() {})
-		floor.Pay(b, n, pause, status)
-		probes.Pay(b, n, pause, func() { probeOnce(b, c) })
+		idle.Measure(b, n, pause, func() {})
+		floor.Measure(b, n, pause, status)
+		probes.Measure(b, n, pause, func() { probeOnce(b, c) })
 	}
-	for _, k := range []*etcdtest.Bill{floor, probes} {
-		k.Less(idle)
+	for _, k := range []*etcdtest.CostMeter{floor, probes} {
+		k.Subtract(idle)
 	}
 	floor.Report(b, "status", floor)
 	probes.Report(b, "probes", floor)

@@ -91,7 +91,7 @@ func TestEachCallInRoundHasItsOwnDeadline(t *testing.T) {
 			c := newObserver(t, f.Endpoints())
 			v := wantHealthy(t, c, 3)
 
-			f.Server(0).Tell(test.script)
+			f.Server(0).SetScript(test.script)
 			for _, want := range test.took {
 				wantTakes(t, want, func() { v = judge(t, c) })
 			}
@@ -113,12 +113,12 @@ func wantTakes(t *testing.T, want time.Duration, do func()) {
 func TestBalancerCheckDelaysOnlyFirstRound(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
-		f.Server(0).Tell(fake.Script{Before: answersOnly(map[string]int{callStatus: 1})})
+		f.Server(0).SetScript(fake.Script{Before: answersOnly(map[string]int{callStatus: 1})})
 		alias := strings.Replace(f.Server(0).URL, "127.0.0.1", "localhost", 1)
 		c := newObserverWith(t, f, alias)
 		wantTakes(t, time.Second+2*trip, func() { wantHealthy(t, c, 3) })
 
-		f.Server(0).Tell(fake.Script{})
+		f.Server(0).SetScript(fake.Script{})
 		wantTakes(t, trip, func() { wantHealthy(t, c, 3) })
 	})
 }
@@ -147,7 +147,7 @@ func TestRevisionCheckTimesOutOnSilentMembers(t *testing.T) {
 
 			scriptAll(f, fake.Script{})
 			for _, s := range f.Servers()[:test.silent] {
-				s.Tell(fake.Script{Before: answersOnly(map[string]int{callRange: 1})})
+				s.SetScript(fake.Script{Before: answersOnly(map[string]int{callRange: 1})})
 			}
 			wantTakes(t, test.took, func() { judge(t, c) })
 			if got := c.Mark().Findings; len(got) != test.findings {

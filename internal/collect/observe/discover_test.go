@@ -138,14 +138,14 @@ func TestEndpointRecoversAfterClusterIDMismatch(t *testing.T) {
 		wantHealthy(t, c, 3)
 		astray := func(h *pb.ResponseHeader) { h.ClusterId, h.MemberId = fake.ClusterID+1, 1 }
 		halfway := fake.Script{Status: func(r *pb.StatusResponse) { astray(r.Header) }}
-		f.Server(2).Tell(halfway)
+		f.Server(2).SetScript(halfway)
 		judge(t, c)
 		halfway.Range = func(_ *pb.RangeRequest, r *pb.RangeResponse) { astray(r.Header) }
-		f.Server(2).Tell(halfway)
+		f.Server(2).SetScript(halfway)
 		if v := judge(t, c); v.SplitBrain.ClusterID != cluster.Known(true) {
 			t.Fatalf("no other cluster is seen: %s", summary(v))
 		}
-		f.Server(2).Tell(fake.Script{})
+		f.Server(2).SetScript(fake.Script{})
 		judge(t, c)
 		v := wantHealthy(t, c, 3)
 		if back := memberOf(v, f.Server(2).ID); !back.Configured || len(c.memberEndpoints()) != 3 {
@@ -160,7 +160,7 @@ func TestMemberIsFoundAtAnyAdvertisedURL(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		dead, astray, urls := deadEndpoint(t), fakeMember(t), f.Endpoints()
-		f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+		f.Server(0).SetScript(fake.Script{List: func(r *pb.MemberListResponse) {
 			r.Members[1].ClientURLs = []string{dead, astray, urls[1]} // nothing, another cluster, the member itself
 		}})
 		c := newObserver(t, urls[:1])
@@ -178,7 +178,7 @@ func TestPasswordIsNotSentToPlaintextDiscoveredURL(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 2)
 		for _, s := range f.Servers() {
-			s.Tell(fake.Script{Token: "a.1"})
+			s.SetScript(fake.Script{Token: "a.1"})
 		}
 		c := newObserver(t, f.Endpoints()[:1], as("watcher", password))
 		judge(t, c)

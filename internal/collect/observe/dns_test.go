@@ -116,7 +116,7 @@ func TestUnreachableMemberIsDownNotPartitioned(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, test := range []struct {
 			name string
-			wire fake.Wire
+			wire fake.ConnMode
 			want cluster.Reason
 		}{
 			{name: "behind a black hole", wire: fake.Hang, want: cluster.ReasonTimeout},
@@ -124,7 +124,7 @@ func TestUnreachableMemberIsDownNotPartitioned(t *testing.T) {
 		} {
 			c := newObserver(t, f.Endpoints())
 			wantHealthy(t, c, 3)
-			etcdtest.OK(t, f.Server(1).Wire(test.wire))
+			etcdtest.OK(t, f.Server(1).SetConnMode(test.wire))
 			v := judge(t, c)
 			if got := reasons(v); len(got) != 1 || got[f.Endpoints()[1]] != test.want {
 				t.Errorf("%s: failures %v", test.name, got)
@@ -137,7 +137,7 @@ func TestUnreachableMemberIsDownNotPartitioned(t *testing.T) {
 					t.Errorf("%s: member %s up is %v, partition is %v", test.name, m.Label, m.Up, m.Partition)
 				}
 			}
-			etcdtest.OK(t, f.Server(1).Wire(fake.Serve))
+			etcdtest.OK(t, f.Server(1).SetConnMode(fake.Serve))
 			wantHealthy(t, c, 3)
 		}
 	})

@@ -46,7 +46,7 @@ func port(endpoint string) string { return endpoint[len(endpoint)-5:] }
 func TestDialPermissionErrorDoesNotProveQuorum(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 1)
-		f.Server(0).Tell(fake.Script{Before: func(context.Context, string) error {
+		f.Server(0).SetScript(fake.Script{Before: func(context.Context, string) error {
 			return status.Error(codes.Unavailable, "connection error: dial tcp 192.0.2.1:2379: connect: permission denied")
 		}})
 		c := newObserver(t, f.Endpoints())

@@ -71,7 +71,7 @@ func TestHashesQueriesSequentiallyLeaderLast(t *testing.T) {
 			v := wantHealthy(t, c, 3)
 			var h hashRecorder
 			for i, do := range test.do {
-				f.Server(i).Tell(h.at(i, do))
+				f.Server(i).SetScript(h.at(i, do))
 			}
 			got, err := c.Hashes(t.Context(), v)
 			h.mu.Lock() // a server may continue after its client has given up
@@ -136,8 +136,8 @@ func TestHashesReportsCompactionUnderLoad(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())
-		f.Server(0).Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Header.Revision += 3 }})
-		f.Server(1).Tell(new(hashRecorder).at(1, func(context.Context) error { return rpctypes.ErrGRPCCompacted }))
+		f.Server(0).SetScript(fake.Script{Status: func(r *pb.StatusResponse) { r.Header.Revision += 3 }})
+		f.Server(1).SetScript(new(hashRecorder).at(1, func(context.Context) error { return rpctypes.ErrGRPCCompacted }))
 
 		if _, err := c.Hashes(t.Context(), wantHealthy(t, c, 3)); !errors.Is(err, ErrCompacted) {
 			t.Errorf("got %v, want a compaction", err)

@@ -127,7 +127,7 @@ func TestBogusResponsesDoNotAffectOtherMembers(t *testing.T) {
 	} {
 		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
-			f.Server(0).Tell(test.lie)
+			f.Server(0).SetScript(test.lie)
 			c := newObserver(t, f.Endpoints())
 			wantBoundedHeap(t, func() {
 				for range 3 {
@@ -169,7 +169,7 @@ func TestBogusMemberListIsHandledSafely(t *testing.T) {
 	for name, entries := range strangers {
 		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
-			f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) { r.Members = append(r.Members, entries...) }})
+			f.Server(0).SetScript(fake.Script{List: func(r *pb.MemberListResponse) { r.Members = append(r.Members, entries...) }})
 			var d dialled
 			c := newObserver(t, f.Endpoints(), func(o *Options) { o.control, o.resolver = d.control, emptyResolver() })
 			wantBoundedHeap(t, func() {
@@ -233,7 +233,7 @@ func TestUndecodableMemberListIsFetchedElsewhere(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, s := range f.Servers()[:2] {
-			s.Tell(fake.Script{Bytes: func(method string, answer []byte) []byte {
+			s.SetScript(fake.Script{Bytes: func(method string, answer []byte) []byte {
 				if method != "Cluster/MemberList" {
 					return answer
 				}

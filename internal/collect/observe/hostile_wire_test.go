@@ -129,7 +129,7 @@ func TestGarbageResponseIsReportedAsInvalid(t *testing.T) {
 	} {
 		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
-			f.Server(0).Tell(fake.Script{Bytes: func(string, []byte) []byte { return []byte(answer) }})
+			f.Server(0).SetScript(fake.Script{Bytes: func(string, []byte) []byte { return []byte(answer) }})
 			v := judge(t, newObserver(t, f.Endpoints()))
 			wantOthersUnaffected(t, f, v)
 			if got := reasons(v)[f.Server(0).URL]; got != cluster.ReasonInvalid {
@@ -155,15 +155,15 @@ func TestStalledServerDelaysRoundByOneTimeout(t *testing.T) {
 	for name, serve := range map[string]func(*testing.T, *fake.Server) string{
 		"a message of a byte a second": func(t *testing.T, _ *fake.Server) string { return fake.Handler(t, drip) },
 		"a connection of a byte a second": func(t *testing.T, s *fake.Server) string {
-			etcdtest.OK(t, s.Wire(fake.Trickle))
+			etcdtest.OK(t, s.SetConnMode(fake.Trickle))
 			return s.URL
 		},
 		"accepts and hangs": func(t *testing.T, s *fake.Server) string {
-			etcdtest.OK(t, s.Wire(fake.Hang))
+			etcdtest.OK(t, s.SetConnMode(fake.Hang))
 			return s.URL
 		},
 		"sends settings and hangs": func(t *testing.T, s *fake.Server) string {
-			s.Tell(fake.Script{Before: fake.Silent})
+			s.SetScript(fake.Script{Before: fake.Silent})
 			return s.URL
 		},
 	} {

@@ -93,14 +93,14 @@ func (n *countedNetwork) wantInUse(t *testing.T, when string, before resources) 
 
 // misbehave has the different ways in which a member can fail.
 var misbehave = []func(*testing.T, *fake.Server){
-	func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.Wire(fake.Refuse)) },
-	func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.Wire(fake.Reset)) },
-	func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.Wire(fake.Hang)) },
+	func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.SetConnMode(fake.Refuse)) },
+	func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.SetConnMode(fake.Reset)) },
+	func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.SetConnMode(fake.Hang)) },
 	func(t *testing.T, s *fake.Server) {
-		etcdtest.OK(t, s.Wire(fake.Serve))
-		s.Tell(fake.Script{Before: fake.Silent})
+		etcdtest.OK(t, s.SetConnMode(fake.Serve))
+		s.SetScript(fake.Script{Before: fake.Silent})
 	},
-	func(_ *testing.T, s *fake.Server) { s.Tell(fake.Script{}) },
+	func(_ *testing.T, s *fake.Server) { s.SetScript(fake.Script{}) },
 }
 
 // Ten thousand rounds with members that refuse, reset, hang and return, each in
@@ -150,8 +150,8 @@ func noLeaks(t *testing.T, clients, rounds int) {
 	// the number of connections keeps changing.
 	settled := func() {
 		for _, s := range f.Servers() {
-			etcdtest.OK(t, s.Wire(fake.Serve))
-			s.Tell(fake.Script{})
+			etcdtest.OK(t, s.SetConnMode(fake.Serve))
+			s.SetScript(fake.Script{})
 		}
 		for _, c := range all {
 			wantHealthy(t, c, 5)
@@ -187,12 +187,12 @@ func TestCloseDuringRoundReleasesResources(t *testing.T) {
 		network := &countedNetwork{Network: simulated.Network(t)}
 		idle := network.inUse()
 		for range 10 {
-			f.Server(1).Tell(fake.Script{})
-			f.Server(2).Tell(fake.Script{})
+			f.Server(1).SetScript(fake.Script{})
+			f.Server(2).SetScript(fake.Script{})
 			c := network.observer(t, f)
 			wantHealthy(t, c, 3)
-			etcdtest.OK(t, f.Server(1).Wire(fake.Hang))
-			f.Server(2).Tell(fake.Script{Before: fake.Silent})
+			etcdtest.OK(t, f.Server(1).SetConnMode(fake.Hang))
+			f.Server(2).SetScript(fake.Script{Before: fake.Silent})
 			var wg sync.WaitGroup
 			wg.Go(func() { c.Observe(context.Background()) })
 			ctx, cancel := context.WithCancel(t.Context())
@@ -203,7 +203,7 @@ func TestCloseDuringRoundReleasesResources(t *testing.T) {
 				cancel()
 				wg.Wait()
 			})
-			etcdtest.OK(t, f.Server(1).Wire(fake.Serve))
+			etcdtest.OK(t, f.Server(1).SetConnMode(fake.Serve))
 		}
 		network.wantInUse(t, "after Close in the middle", idle)
 	})

@@ -38,7 +38,7 @@ func wantNewConnections(t *testing.T, c *Observer, want cluster.Reason) {
 func TestNewConnectionFailuresAreDetected(t *testing.T) {
 	for _, test := range []struct {
 		name  string
-		wire  fake.Wire
+		wire  fake.ConnMode
 		fault func(*fake.Server)
 		want  cluster.Reason
 	}{
@@ -68,14 +68,14 @@ func TestNewConnectionFailuresAreDetected(t *testing.T) {
 			c := newObserver(t, f.Endpoints())
 			judge(t, c)
 
-			etcdtest.OK(t, f.Server(0).WireNew(test.wire))
+			etcdtest.OK(t, f.Server(0).SetNewConnMode(test.wire))
 			if test.fault != nil {
 				test.fault(f.Server(0))
 			}
 			wantNewConnections(t, c, test.want)
 
 			f.Server(0).Thaw()
-			etcdtest.OK(t, f.Server(0).WireNew(fake.Serve))
+			etcdtest.OK(t, f.Server(0).SetNewConnMode(fake.Serve))
 			wantNewConnections(t, c, "accepted")
 		})
 	}
@@ -105,7 +105,7 @@ func TestBadRenewedServerCertificateIsDetected(t *testing.T) {
 			present := func(ca *etcdtest.CA, host string, notAfter time.Time) {
 				served, err := ca.Config(issue(t, ca, etcdtest.Cert{Name: "server", Hosts: []string{host}, NotAfter: notAfter}))
 				etcdtest.OK(t, err)
-				f.Server(0).Secure(served)
+				f.Server(0).EnableTLS(served)
 			}
 			ca := newCA(t, "ca")
 			present(ca, "127.0.0.1", time.Time{})
@@ -123,7 +123,7 @@ func TestBadRenewedServerCertificateIsDetected(t *testing.T) {
 			wantNewConnections(t, c, want)
 
 			// The fault outlasts the old connection.
-			etcdtest.OK(t, f.Server(0).Wire(fake.Serve))
+			etcdtest.OK(t, f.Server(0).SetConnMode(fake.Serve))
 			judge(t, c)
 			wantNewConnections(t, c, want)
 

@@ -56,7 +56,7 @@ func newFake(t *testing.T, n int) *fake.Cluster {
 // scriptAll gives all members the same script.
 func scriptAll(f *fake.Cluster, script fake.Script) {
 	for _, s := range f.Servers() {
-		s.Tell(script)
+		s.SetScript(script)
 	}
 }
 
@@ -214,7 +214,7 @@ func TestReadLatencyIncludesElectionRetry(t *testing.T) {
 		const election = 300 * time.Millisecond
 		f := fake.New(t, 1)
 		var reads atomic.Int32
-		f.Server(0).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+		f.Server(0).SetScript(fake.Script{Before: func(ctx context.Context, method string) error {
 			if method != "KV/Range" || reads.Add(1) > 1 {
 				return nil
 			}

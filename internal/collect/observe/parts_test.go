@@ -20,7 +20,7 @@ func TestSeparatelyRestoredMembersKeepTheirNames(t *testing.T) {
 			var endpoints []string
 			for i, name := range names {
 				s := fake.New(t, 1).Server(0)
-				s.Tell(fake.Script{
+				s.SetScript(fake.Script{
 					List: func(r *pb.MemberListResponse) {
 						r.Members = []*pb.Member{{ID: s.ID, Name: name, ClientURLs: []string{s.URL}}}
 					},
@@ -47,7 +47,7 @@ func TestUnlistedPeersGetNoCredentials(t *testing.T) {
 	for name, auth := range map[string]config.Auth{"password": {Username: "root", Password: "secret"}, "token": {Token: "secret"}} {
 		simulate(t, name, func(t *testing.T) {
 			s := fake.New(t, 1).Server(0)
-			s.Tell(fake.Script{Token: "secret"})
+			s.SetScript(fake.Script{Token: "secret"})
 			c := options(nil).Cluster
 			c.Network, c.Auth = simulated.Network(t), auth
 			c.DiscoverMembers = false // That is the default with a login.

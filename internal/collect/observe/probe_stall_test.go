@@ -23,7 +23,7 @@ func TestProbeRecordsEverySampleDueDuringStall(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f, c := readyToProbe(t, 1)
 		end := time.Now().Add(12 * time.Second)
-		f.Server(0).Tell(fake.Script{Before: func(ctx context.Context, _ string) error {
+		f.Server(0).SetScript(fake.Script{Before: func(ctx context.Context, _ string) error {
 			background.Sleep(ctx, time.Until(end))
 			return ctx.Err()
 		}})
@@ -48,7 +48,7 @@ func TestProbeDoesNotInflateConstantLatency(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const delay = 5 * slot / 2
 		f, c := readyToProbe(t, 1)
-		f.Server(0).Tell(fake.Script{Delay: delay})
+		f.Server(0).SetScript(fake.Script{Delay: delay})
 		s := probeFor(t, c, often, 11)
 
 		got := s.latencies[probed{cluster.ID(f.Server(0).ID), OpReadLinearizable}]
@@ -67,7 +67,7 @@ func TestWriteProbeReportsItsSlowerRequest(t *testing.T) {
 	} {
 		simulate(t, name, func(t *testing.T) {
 			f, c := readyToProbe(t, 1)
-			f.Server(0).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+			f.Server(0).SetScript(fake.Script{Before: func(ctx context.Context, method string) error {
 				background.Sleep(ctx, delays[method])
 				return ctx.Err()
 			}})
@@ -89,7 +89,7 @@ func TestProbeRetriesDuringElection(t *testing.T) {
 		f := fake.New(t, 1)
 		c := newObserver(t, f.Endpoints())
 		wantHealthy(t, c, 1)
-		f.Server(0).Tell(fake.Script{Before: func(_ context.Context, method string) error {
+		f.Server(0).SetScript(fake.Script{Before: func(_ context.Context, method string) error {
 			if method == "KV/Range" {
 				return status.Error(codes.Unavailable, "etcdserver: leader changed")
 			}
@@ -102,7 +102,7 @@ func TestProbeRetriesDuringElection(t *testing.T) {
 			t.Errorf("%d samples and %d failures while there is no leader", taken, failed)
 		}
 		elected := time.Now()
-		f.Server(0).Tell(fake.Script{})
+		f.Server(0).SetScript(fake.Script{})
 		one := probed{cluster.ID(f.Server(0).ID), OpReadSerializable}
 		etcdtest.Eventually(t, startsWithin, "a sample", func() bool { n, _ := s.total(one.op); return n > 0 })
 		stop()

@@ -170,17 +170,17 @@ func TestElectionRepeatsStatusOnlyIfInconsistent(t *testing.T) {
 		"all agree": {func(f *fake.Cluster) { f.Elect(1) }, []int{first, first}},
 		"one stays behind": {func(f *fake.Cluster) {
 			f.Elect(1)
-			f.Server(2).Tell(lags(f.Server(0).ID, 2))
+			f.Server(2).SetScript(lags(f.Server(0).ID, 2))
 		}, []int{again + 4}}, // because two leaders, if confirmed, would be a split brain
 		"a new leader, not its term": {func(f *fake.Cluster) {
 			f.Elect(1)
 			for _, s := range f.Servers() {
-				s.Tell(lags(f.Server(1).ID, 2))
+				s.SetScript(lags(f.Server(1).ID, 2))
 			}
 		}, []int{again}},
 		"a new leader in the previous term": {func(f *fake.Cluster) {
 			for _, s := range f.Servers() {
-				s.Tell(lags(f.Server(1).ID, 2))
+				s.SetScript(lags(f.Server(1).ID, 2))
 			}
 		}, []int{again, first}},
 	} {
@@ -207,7 +207,7 @@ func TestConcurrentScrapersShareRounds(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())
 		for _, s := range f.Servers() {
-			s.Tell(fake.Script{Delay: 20 * ms})
+			s.SetScript(fake.Script{Delay: 20 * ms})
 		}
 		wantHealthy(t, c, 3)
 		before, rounds := f.Calls(), c.Rounds()
@@ -265,7 +265,7 @@ func TestShortTimeoutReturnsPartialObservation(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())
 		wantHealthy(t, c, 3)
-		f.Server(2).Tell(fake.Script{Before: fake.Silent})
+		f.Server(2).SetScript(fake.Script{Before: fake.Silent})
 		ctx, cancel := context.WithTimeout(t.Context(), 300*ms)
 		defer cancel()
 		full := make(chan Round)

@@ -28,7 +28,7 @@ func fakeStage(t *testing.T, s scenario) stage {
 	t.Helper()
 	f := newFake(t, 3+s.learners)
 	for i, m := range f.Servers() {
-		m.Tell(fake.Script{Learner: i >= 3, Status: func(r *pb.StatusResponse) { r.DbSizeQuota = quota }})
+		m.SetScript(fake.Script{Learner: i >= 3, Status: func(r *pb.StatusResponse) { r.DbSizeQuota = quota }})
 	}
 
 	return stage{

@@ -67,7 +67,7 @@ func TestVerdictIsStableBehindLoadBalancer(t *testing.T) {
 			nowhere = append(nowhere, deadEndpoint(t))
 		}
 		for _, s := range f.Servers() {
-			s.Tell(fake.Script{
+			s.SetScript(fake.Script{
 				List: func(r *pb.MemberListResponse) {
 					for i, m := range r.Members {
 						m.ClientURLs = nowhere[i : i+1]

@@ -75,10 +75,10 @@ func TestAdvertisedHTTPURLsAreDialledWithTLS(t *testing.T) {
 		etcdtest.OK(t, err)
 		f := fake.New(t, 3)
 		for _, s := range f.Servers() {
-			s.Secure(served)
+			s.EnableTLS(served)
 		}
 		for _, s := range f.Servers() {
-			s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+			s.SetScript(fake.Script{List: func(r *pb.MemberListResponse) {
 				for _, m := range r.Members {
 					m.ClientURLs = []string{strings.Replace(m.ClientURLs[0], "https://", "http://", 1)}
 				}

@@ -123,7 +123,7 @@ func TestSharedAdvertisedURLLeavesOthersUnknown(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, s := range f.Servers() {
-			s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+			s.SetScript(fake.Script{List: func(r *pb.MemberListResponse) {
 				for _, m := range r.Members {
 					m.ClientURLs = []string{f.Endpoints()[0]}
 				}
@@ -148,7 +148,7 @@ func TestMembersAreQueriedAtTheirUniqueURLs(t *testing.T) {
 		f := fake.New(t, 3)
 		balancer := newBalancer(t, f.Endpoints()...).url
 		for _, s := range f.Servers() {
-			s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+			s.SetScript(fake.Script{List: func(r *pb.MemberListResponse) {
 				for _, m := range r.Members {
 					m.ClientURLs = append(m.ClientURLs, balancer)
 				}
@@ -173,7 +173,7 @@ func TestPerCallBalancerLeavesMembersUnknown(t *testing.T) {
 		f := fake.New(t, 3)
 		var calls atomic.Uint64
 		next := func(h *pb.ResponseHeader) { h.MemberId = f.Server(int(calls.Add(1) % 3)).ID }
-		f.Server(0).Tell(fake.Script{
+		f.Server(0).SetScript(fake.Script{
 			Status: func(r *pb.StatusResponse) { next(r.Header) },
 			Range:  func(_ *pb.RangeRequest, r *pb.RangeResponse) { next(r.Header) },
 		})

@@ -12,7 +12,7 @@ import (
 func TestUnreachedPeerStateDependsOnVantage(t *testing.T) {
 	kill := func(_ *testing.T, s *fake.Server) { s.Kill() }
 	freeze := func(_ *testing.T, s *fake.Server) { s.Freeze() }
-	drop := func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.Wire(fake.Hang)) }
+	drop := func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.SetConnMode(fake.Hang)) }
 
 	for name, test := range map[string]struct {
 		vantage cluster.Vantage

@@ -44,11 +44,11 @@ func TestDatabaseSizeAndCompactionFindings(t *testing.T) {
 	noQuota := func(v *View) { v.Quotas = map[cluster.ID]cluster.Quota{1: {Bytes: cluster.QuotaOfFlag(-1).V}} }
 
 	expect(t, check.Space, []found{
-		{"large, without a quota", Of(Holds(9 * GiB)).With(noQuota), "warning database_too_large m1"},
-		{"at its quota", Of(Holds(0.97 * GiB)).With(Grows(1, 1<<20)), "critical database_near_quota m1"},
-		{"filled for the first time", Of(Holds(0.1 * GiB)).With(Grows(1, GiB/7200.0)), "info database_growing m1"},
-		{"grows slowly", Of(Holds(0.5 * GiB)).With(Grows(1, 1)), ""},
-		{"Kubernetes has just started", Compacted(10 * time.Minute), ""},
+		{"large, without a quota", Of(WithDBSize(9 * GiB)).With(noQuota), "warning database_too_large m1"},
+		{"at its quota", Of(WithDBSize(0.97 * GiB)).With(Grows(1, 1<<20)), "critical database_near_quota m1"},
+		{"filled for the first time", Of(WithDBSize(0.1 * GiB)).With(Grows(1, GiB/7200.0)), "info database_growing m1"},
+		{"grows slowly", Of(WithDBSize(0.5 * GiB)).With(Grows(1, 1)), ""},
+		{"Kubernetes has just started", NotCompactedFor(10 * time.Minute), ""},
 		{"a short history", history(500, values{cluster.DigestCompactRevision: 0}), ""},
 		{"a compacted history", history(50000, values{cluster.DigestCompactRevision: 7}), ""},
 		{"an unknown compact revision", history(50000, nil), ""},
@@ -93,7 +93,7 @@ func TestStallAndLatencyFindings(t *testing.T) {
 		{"fsyncs that may be below the limit", fsyncs(syncs(0, 0.11, 0.11, 0.11, 0.11)), ""},
 		{"slow commits", few(cluster.Syncs{Commits: syncs(0, 0.4, 0.4, 0.4)}), "warning backend_commit_slow m1"},
 		{"an idle disk that was slow", idle, "info disk_was_slow m2"},
-		{"the same with a higher limit", idle.Limit(config.ThresholdWALFsyncWarning, 0.4), ""},
+		{"the same with a higher limit", idle.WithThreshold(config.ThresholdWALFsyncWarning, 0.4), ""},
 
 		{"slow reads everywhere", Three().With(ReadsTake(12, 0.37, "m1", "m2")), "warning reads_slow m1"},
 		{"three very slow reads", Three().With(ReadsTake(3, 1.5, "m1")), "warning reads_slow m1"},
@@ -104,9 +104,9 @@ func TestStallAndLatencyFindings(t *testing.T) {
 
 func TestClientAndPeerURLFindings(t *testing.T) {
 	apart := func(n int) Member {
-		return Listed(fmt.Sprintf("http://m%d:2379", n), fmt.Sprintf("http://10.9.0.%d:2380", n))
+		return WithListedURLs(fmt.Sprintf("http://m%d:2379", n), fmt.Sprintf("http://10.9.0.%d:2380", n))
 	}
-	local := Of(Listed("http://localhost:2379", "http://localhost:2380"))
+	local := Of(WithListedURLs("http://localhost:2379", "http://localhost:2380"))
 	both := func(a *cluster.Answer, l *cluster.ListedMember) {
 		l.ClientURLs = []string{"http://localhost:2379", a.Endpoint}
 	}
@@ -126,8 +126,8 @@ func TestIdleMemberAndStreamLimitFindings(t *testing.T) {
 	}
 
 	expect(t, check.Clients, []found{
-		{"few clients", Watched(20, 0, 0), ""},
-		{"evenly spread clients", Watched(400, 380, 150), ""},
+		{"few clients", WithWatchers(20, 0, 0), ""},
+		{"evenly spread clients", WithWatchers(400, 380, 150), ""},
 		{"streams near the limit of 3.4", streams("3.4.19", 240), "info streams_exhausted m1"},
 		{"few streams", streams("3.5.4", 100), ""},
 		{"streams without a limit", streams("3.5.5", 250), ""},
@@ -149,20 +149,20 @@ func TestCertificateExpiryAndMismatchFindings(t *testing.T) {
 	guessed := func(why cluster.Reason) Cluster {
 		o := Observed(Fails(why))
 		o.Remembered = nil
-		return From(o).Presents(certificate{Kind: "peer", MissingName: "alias", Names: "m1"})
+		return From(o).WithCertificates(certificate{Kind: "peer", MissingName: "alias", Names: "m1"})
 	}
 
 	expect(t, check.Certificates, []found{
-		{"for 300 days", Expires(300 * 24 * time.Hour), ""},
-		{"for 30 hours", Expires(30 * time.Hour), "critical certificate_expiring"},
-		{"for clients only", Three().Presents(certificate{Kind: "peer", NotForServers: true}), "warning certificate_wrong_usage"},
-		{"for servers only, and it works", Three().Presents(forServers(1), forServers(2)), "info certificate_wrong_usage, info certificate_wrong_usage"},
-		{"for servers only, and all are cut off", Of(Leaderless, Leaderless, Leaderless).Presents(forServers(1)), "warning certificate_wrong_usage"},
-		{"not from our CA, and all works", Three().Presents(ours, foreign), ""},
-		{"not from our CA, and it fails", Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(ours, foreign), "warning certificate_other_ca"},
-		{"a CA for peers", Three().Presents(ours, PeerCertificate("a", "02"), PeerCertificate("b", "02")), ""},
-		{"not yet valid", Three().Presents(certificate{Kind: "peer", Issuer: "CN=ca", IssuerKeyID: "01", Trusted: true}, PeerCertificate("b", "01")), ""},
-		{"automatic", Three().Presents(certificate{Kind: "peer", SelfSigned: true, MissingName: "a", NotForClients: true}), ""},
+		{"for 300 days", CertExpiresIn(300 * 24 * time.Hour), ""},
+		{"for 30 hours", CertExpiresIn(30 * time.Hour), "critical certificate_expiring"},
+		{"for clients only", Three().WithCertificates(certificate{Kind: "peer", NotForServers: true}), "warning certificate_wrong_usage"},
+		{"for servers only, and it works", Three().WithCertificates(forServers(1), forServers(2)), "info certificate_wrong_usage, info certificate_wrong_usage"},
+		{"for servers only, and all are cut off", Of(Leaderless, Leaderless, Leaderless).WithCertificates(forServers(1)), "warning certificate_wrong_usage"},
+		{"not from our CA, and all works", Three().WithCertificates(ours, foreign), ""},
+		{"not from our CA, and it fails", Of(Fails(cluster.ReasonTLSUnknownCA)).WithCertificates(ours, foreign), "warning certificate_other_ca"},
+		{"a CA for peers", Three().WithCertificates(ours, PeerCertificate("a", "02"), PeerCertificate("b", "02")), ""},
+		{"not yet valid", Three().WithCertificates(certificate{Kind: "peer", Issuer: "CN=ca", IssuerKeyID: "01", Trusted: true}, PeerCertificate("b", "01")), ""},
+		{"automatic", Three().WithCertificates(certificate{Kind: "peer", SelfSigned: true, MissingName: "a", NotForClients: true}), ""},
 
 		// Without a member list, the addresses of peers are guessed from our endpoints, which may be names for clients only.
 		{"members that do not answer", guessed(timeout), "warning certificate_wrong_name"},

@@ -15,7 +15,7 @@ import (
 
 func TestCautionForFlagsSlowOrRestartedMembers(t *testing.T) {
 	reads := func(count int, seconds float64) Cluster {
-		return Three().Limit(config.ThresholdMaxLatency, 0.1).With(ReadsTake(count, seconds, "m1", "m2", "m3"))
+		return Three().WithThreshold(config.ThresholdMaxLatency, 0.1).With(ReadsTake(count, seconds, "m1", "m2", "m3"))
 	}
 	fast := func() Cluster { return reads(10, 0.09) }
 	longSyncs := func(n uint64) Cluster {
@@ -40,7 +40,7 @@ func TestCautionForFlagsSlowOrRestartedMembers(t *testing.T) {
 		"above the limit":   {cluster: reads(10, 0.11), caution: true},
 		"a short stall":     {cluster: fast().With(Stalled(cluster.StallDisk, time.Second, 590)), caution: true},
 		"an old stall":      {cluster: fast().With(Stalled(cluster.StallDisk, time.Second, 610))},
-		"a cause has ended": {cluster: fast().SlowFor(2*time.Minute, cause.Disk, "m1", "It stalled."), caution: true},
+		"a cause has ended": {cluster: fast().WithSlownessCause(2*time.Minute, cause.Disk, "m1", "It stalled."), caution: true},
 		"three long syncs":  {cluster: longSyncs(3), caution: true},
 		"two long syncs":    {cluster: longSyncs(2)},
 		"between crashes":   {cluster: started(6, 20, 590), caution: true},
@@ -57,7 +57,7 @@ func TestCautionForFlagsSlowOrRestartedMembers(t *testing.T) {
 
 func TestFindingsNameRelevantHostSetting(t *testing.T) {
 	const loopback = "https://localhost:2379"
-	advertises := all(flags("--advertise-client-urls="+loopback), running, answers(Listed(loopback, peerURL)),
+	advertises := all(flags("--advertise-client-urls="+loopback), running, answers(WithListedURLs(loopback, peerURL)),
 		func(s *scene) { s.cluster.Configured = []string{loopback} })
 	mismatch := all(running, silent(timeout), func(s *scene) {
 		s.logged = []check.Finding{{ID: check.ClusterIDMismatch, Severity: critical, Source: check.Log, Member: "m1"}}
@@ -94,7 +94,7 @@ func TestLocalRefusalDoesNotMarkRemoteMemberDown(t *testing.T) {
 		o := Observed(Well, Well, func(a *cluster.Answer, l *cluster.ListedMember) {
 			*a = cluster.Answer{Endpoint: client, Wanted: l.ID}
 			Killed(a, l)
-			Listed(client, peerURL)(a, l)
+			WithListedURLs(client, peerURL)(a, l)
 		})
 		o.Vantage = cluster.OnDefaultMemberHost
 

@@ -30,12 +30,12 @@ func forServers(member int) cluster.Certificate {
 func TestExplainMatchesCausesToAlerts(t *testing.T) {
 	misnamed := cluster.Certificate{Kind: "server", Endpoint: "http://m2:2379", Subject: "CN=x", MissingName: "m2", Names: "x"}
 	rejected, hangs := Fails(cluster.ReasonTLSNameMismatch), Fails(cluster.ReasonTimeout)
-	twoFaults := Of(Well, rejected, hangs, Well, Well).Presents(misnamed)
-	latent := Of(Leaderless, Killed, hangs).Presents(cluster.Certificate{Kind: "peer", NotForClients: true})
+	twoFaults := Of(Well, rejected, hangs, Well, Well).WithCertificates(misnamed)
+	latent := Of(Leaderless, Killed, hangs).WithCertificates(cluster.Certificate{Kind: "peer", NotForClients: true})
 	forBoth := forServers(1)
 	forBoth.NotForClients = false
 	slow := func(kind cause.Kind, member string) Cluster {
-		return Three().SlowFor(0, kind, member, "It takes 123 ms.")
+		return Three().WithSlownessCause(0, kind, member, "It takes 123 ms.")
 	}
 	farAway := slow(cause.Network, "m1")
 	farAway.Cause.Findings[0].FromMonitor = true
@@ -53,17 +53,17 @@ func TestExplainMatchesCausesToAlerts(t *testing.T) {
 		{cluster: twoFaults, alert: "member_down m3", want: "Found (member_down on m3)"},
 		{cluster: twoFaults, alert: "member_down m1"},
 		{cluster: Of(Leaderless, Killed, Unstarted), alert: "quorum_lost", want: "Also found: member_"},
-		{cluster: Of(hangs, rejected, hangs).Presents(misnamed), alert: "member_down m3", want: "Found (member_down on m3)"},
-		{cluster: Of(Killed, Killed, Killed).Presents(misnamed), alert: "cluster_unreachable", want: "Found (unreachable)"},
-		{cluster: Of(Leaderless, Killed, Killed).SlowFor(0, cause.Disk, "m1", ""), alert: "quorum_lost", want: "Cause (member_down on m2 and m3)"},
-		{cluster: Of(Well, Holds(0.9*GiB), Killed), alert: "database_near_quota m2", want: "(database_near_quota on m2): The file is mostly keys"},
+		{cluster: Of(hangs, rejected, hangs).WithCertificates(misnamed), alert: "member_down m3", want: "Found (member_down on m3)"},
+		{cluster: Of(Killed, Killed, Killed).WithCertificates(misnamed), alert: "cluster_unreachable", want: "Found (unreachable)"},
+		{cluster: Of(Leaderless, Killed, Killed).WithSlownessCause(0, cause.Disk, "m1", ""), alert: "quorum_lost", want: "Cause (member_down on m2 and m3)"},
+		{cluster: Of(Well, WithDBSize(0.9*GiB), Killed), alert: "database_near_quota m2", want: "(database_near_quota on m2): The file is mostly keys"},
 		{cluster: Of(fragmented), alert: "database_near_quota m1", want: "Found (database_near_quota on m1): The file is mostly free"},
-		{cluster: Of(rejected, rejected, rejected).Presents(misnamed), alert: "quorum_unknown", want: "Cause (certificate_wrong_name"},
+		{cluster: Of(rejected, rejected, rejected).WithCertificates(misnamed), alert: "quorum_unknown", want: "Cause (certificate_wrong_name"},
 		{cluster: latent, alert: "member_down m3", want: "Found (member_down on m3)"},
-		{cluster: Of(Well, Well, hangs).Presents(forServers(1), forServers(2), forServers(3)), alert: "member_down m3", want: "Found (member_down on m3)"},
-		{cluster: Three().Presents(forServers(1), forServers(2), forServers(3)), alert: check.CatchAllKind + "  certificate_wrong_usage"},
+		{cluster: Of(Well, Well, hangs).WithCertificates(forServers(1), forServers(2), forServers(3)), alert: "member_down m3", want: "Found (member_down on m3)"},
+		{cluster: Three().WithCertificates(forServers(1), forServers(2), forServers(3)), alert: check.CatchAllKind + "  certificate_wrong_usage"},
 		{
-			cluster: Of(Well, Well, hangs).Presents(forBoth, forServers(3)),
+			cluster: Of(Well, Well, hangs).WithCertificates(forBoth, forServers(3)),
 			alert:   "member_down m3", want: "Probable cause (certificate_wrong_usage on m3)",
 		},
 		{cluster: latent, alert: "quorum_lost", want: "member_down on m2 and m3"},
@@ -78,7 +78,7 @@ func TestExplainMatchesCausesToAlerts(t *testing.T) {
 		{cluster: slow(cause.Disk, "m1"), alert: "latency_slo_burn", want: "Probable cause (slow_disk on m1)"},
 		{cluster: slow(cause.Disk, "m1"), alert: "wal_fsync_slow m3"},
 		{cluster: slow(cause.Unknown, ""), alert: "latency_slo_burn"},
-		{cluster: Three().SlowFor(time.Hour, cause.Disk, "m1", ""), alert: "latency_slo_burn"},
+		{cluster: Three().WithSlownessCause(time.Hour, cause.Disk, "m1", ""), alert: "latency_slo_burn"},
 		{cluster: farAway, alert: "latency_high m1", want: "from etcd-monitor's host"},
 		{cluster: farAway, alert: "latency_high m2"},
 		{cluster: farAway, alert: "peer_round_trip_slow m1"},
@@ -98,9 +98,9 @@ func TestExplainMatchesCausesToAlerts(t *testing.T) {
 // A text that followed a measurement would be a new series in every scrape.
 func TestExplanationsHaveNoMeasurements(t *testing.T) {
 	for name, at := range map[string]func(n float64) Cluster{
-		"size":        func(n float64) Cluster { return Of(Well, Holds((0.8+n/50)*GiB), Well) },
+		"size":        func(n float64) Cluster { return Of(Well, WithDBSize((0.8+n/50)*GiB), Well) },
 		"reads":       func(n float64) Cluster { return Three().With(ReadsTake(5, n, "m2")) },
-		"certificate": func(n float64) Cluster { return Expires(-time.Duration(n) * time.Hour) },
+		"certificate": func(n float64) Cluster { return CertExpiresIn(-time.Duration(n) * time.Hour) },
 		"backup":      func(n float64) Cluster { return BackedUp(BackupOf(time.Duration(n) * 72 * time.Hour)) },
 		"learner": func(n float64) Cluster {
 			return Of(Well, func(a *cluster.Answer, l *cluster.ListedMember) {
@@ -123,7 +123,7 @@ func TestExplanationsFitALabel(t *testing.T) {
 	}
 	c := Of(append(slices.Repeat([]Member{renamed}, 20), Leaderless, Unstarted)...)
 
-	for _, e := range explanationsOf(c.Presents(cluster.Certificate{Kind: "peer", Subject: long, MissingName: "m", Names: long})) {
+	for _, e := range explanationsOf(c.WithCertificates(cluster.Certificate{Kind: "peer", Subject: long, MissingName: "m", Names: long})) {
 		if len(e.Text) > limits.Label.Max || !utf8.ValidString(e.Text) || strings.Contains(e.Text, "\n") || !strings.HasSuffix(e.Text, ".") {
 			t.Errorf("%s has %d bytes: %q", e.Kind, len(e.Text), e.Text)
 		}

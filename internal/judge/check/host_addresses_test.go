@@ -96,7 +96,7 @@ var addressCases = hostCases{
 		},
 		{
 			name:  "not that in the member list",
-			given: all(running, answers(Listed(clientURL, "https://old:2380"), Well, Well)), finds: warning,
+			given: all(running, answers(WithListedURLs(clientURL, "https://old:2380"), Well, Well)), finds: warning,
 			says: "has https://old:2380",
 		},
 		{

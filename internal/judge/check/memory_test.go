@@ -18,10 +18,10 @@ func resident(m Member, bytes float64) Cluster {
 func TestMemoryBeyondDatabaseThreshold(t *testing.T) {
 	noSize := Reports(func(s *cluster.Status) { s.DBSize = cluster.Opt[int64]{} })
 	expect(t, check.Memory, []found{
-		{"at the limit", resident(Holds(100*mib), 628*mib), ""},
-		{"above it", resident(Holds(100*mib), 629*mib), "info memory_beyond_database m1"},
-		{"a small member", resident(Holds(mib), 100*mib), ""},
-		{"memory not measured", Of(Holds(mib)), ""},
+		{"at the limit", resident(WithDBSize(100*mib), 628*mib), ""},
+		{"above it", resident(WithDBSize(100*mib), 629*mib), "info memory_beyond_database m1"},
+		{"a small member", resident(WithDBSize(mib), 100*mib), ""},
+		{"memory not measured", Of(WithDBSize(mib)), ""},
 		{"size not reported", resident(noSize, GiB), ""},
 	})
 }

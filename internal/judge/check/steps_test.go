@@ -22,7 +22,7 @@ func behind(entries uint64) Member {
 
 func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 	full := cluster.Alarm{Member: 1, Type: cluster.NoSpace}
-	uneven := Of(Holds(1<<20), Holds(0.99*GiB), Holds(0.99*GiB))
+	uneven := Of(WithDBSize(1<<20), WithDBSize(0.99*GiB), WithDBSize(0.99*GiB))
 	otherRevision := func(v *View) { v.Mark.Findings = []cluster.RevisionFinding{{Member: 1, Last: Now}} }
 	usedByKubernetes := func(v *View) { v.Kubernetes = cluster.Known(true) }
 	lagUnknown := func(a *cluster.Answer, l *cluster.ListedMember) {
@@ -46,7 +46,7 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 		"the port of a new one is open": {Of(Well, Well, Unstarted).PeerPorts("", "", ""), []string{"(MTU)", "member remove"}, "never started"},
 		"one has never started":         {Of(Leaderless, Unstarted), []string{"Start 2 with the settings", "ctl repair quorum"}, "existing data"},
 		"only a learner and a leaderless member answer": {
-			Of(Leaderless, Unasked, Unasked, Learner), []string{"etcdctl member list -w table", "m1 reports that it has no leader", "m4 is a learner"}, "",
+			Of(Leaderless, WithoutEndpoint, WithoutEndpoint, Learner), []string{"etcdctl member list -w table", "m1 reports that it has no leader", "m4 is a learner"}, "",
 		},
 
 		"nothing listens":           {Of(Killed, Killed), []string{"sudo etcd-monitor diagnose", "Pass --platform"}, "openssl"},
@@ -64,39 +64,39 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {
-			Of(Fails(cluster.ReasonTLSNameMismatch)).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
+			Of(Fails(cluster.ReasonTLSNameMismatch)).WithCertificates(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
 			[]string{"--tls-server-name", "Only if other clients are failing too: issue a new certificate"},
 			"NAT",
 		},
 		"a certificate of another CA": {
-			Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(cluster.Certificate{Kind: "server", Foreign: true}),
+			Of(Fails(cluster.ReasonTLSUnknownCA)).WithCertificates(cluster.Certificate{Kind: "server", Foreign: true}),
 			[]string{"Set --cacert", "new certificates"},
 			"",
 		},
 		"a name that we do not expect of it": {
-			Of(Well, Well, Killed).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new certificate",
+			Of(Well, Well, Killed).WithCertificates(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new certificate",
 		},
 		"a peer's certificate for another name": {
-			Three().Presents(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new certificate"}, "--tls-server-name",
+			Three().WithCertificates(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new certificate"}, "--tls-server-name",
 		},
 		"one certificate for clients and peers": {
-			Of(Fails(cluster.ReasonTLSNameMismatch), Well, Well).Presents(
+			Of(Fails(cluster.ReasonTLSNameMismatch), Well, Well).WithCertificates(
 				cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"},
 				cluster.Certificate{Kind: "peer", Endpoint: "http://m1:2380", MissingName: "m1"}),
 			[]string{"--tls-server-name", "a new certificate"},
 			"Only if",
 		},
 		"a CA expires": {
-			Three().Presents(cluster.Certificate{Kind: "ca", File: "ca.crt", NotAfter: Now.Add(time.Hour)}),
+			Three().WithCertificates(cluster.Certificate{Kind: "ca", File: "ca.crt", NotAfter: Now.Add(time.Hour)}),
 			[]string{"trust both the old and the new CA", "Only then renew"},
 			"next handshake",
 		},
 
-		"a peer URL that may be meant":  {Of(Well, Well, Listed("http://m3:2379", "http://other:2380")), []string{"If it has moved", "member update"}, ""},
+		"a peer URL that may be meant":  {Of(Well, Well, WithListedURLs("http://m3:2379", "http://other:2380")), []string{"If it has moved", "member update"}, ""},
 		"slow syncs":                    {SlowSyncs(cluster.DigestWALFsync), []string{"iostat", "vmstat"}, ""},
-		"slow syncs of a slow disk":     {SlowSyncs(cluster.DigestWALFsync).SlowFor(0, cause.Disk, "m2", ""), []string{"iostat"}, "vmstat"},
-		"an idle member of Kubernetes":  {Watched(400, 380, 2).With(usedByKubernetes), []string{"server on the idle member"}, "restart"},
-		"Kubernetes fills the database": {Of(Holds(0.9 * GiB)).With(usedByKubernetes), []string{"defrag", "with kubectl"}, "current keys"},
+		"slow syncs of a slow disk":     {SlowSyncs(cluster.DigestWALFsync).WithSlownessCause(0, cause.Disk, "m2", ""), []string{"iostat"}, "vmstat"},
+		"an idle member of Kubernetes":  {WithWatchers(400, 380, 2).With(usedByKubernetes), []string{"server on the idle member"}, "restart"},
+		"Kubernetes fills the database": {Of(WithDBSize(0.9 * GiB)).With(usedByKubernetes), []string{"defrag", "with kubectl"}, "current keys"},
 
 		"a learner has caught up":         {Of(Well, behind(cluster.MaxCaughtUpLag)), []string{"ctl member promote 2"}, "behind"},
 		"a learner is behind":             {Of(Well, behind(cluster.MaxCaughtUpLag+1)), []string{"5001 entries behind"}, "promote"},
@@ -160,9 +160,9 @@ func TestLogFindingStepsAreSafeForAnyCause(t *testing.T) {
 // Scripts chain the commands with &&, and a full disk must not keep them from freeing space.
 func TestABackupPrecedesCompactionsAndDeletions(t *testing.T) {
 	for name, c := range map[string]Cluster{
-		"etcdctl":    Of(Holds(0.9*GiB)).Metrics(1, values{cluster.DigestCompactRevision: 0}),
-		"ctl":        Of(Holds(0.9 * GiB)),
-		"Kubernetes": Of(Holds(0.9 * GiB)).With(func(v *View) { v.Kubernetes = cluster.Known(true) }),
+		"etcdctl":    Of(WithDBSize(0.9*GiB)).Metrics(1, values{cluster.DigestCompactRevision: 0}),
+		"ctl":        Of(WithDBSize(0.9 * GiB)),
+		"Kubernetes": Of(WithDBSize(0.9 * GiB)).With(func(v *View) { v.Kubernetes = cluster.Known(true) }),
 	} {
 		view, checked := c.Judged(), 0
 		for _, step := range check.Plan(view.Findings(config.Cluster{}, "", Now)) {

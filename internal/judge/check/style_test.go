@@ -51,7 +51,7 @@ func TestHostFixCoversAllAffectedSettings(t *testing.T) {
 	const loopback, plainPeer = "https://localhost:2379", "http://192.0.2.1:2380"
 	newAddress := func(s *scene) { s.here.Addresses = []netip.Addr{netip.MustParseAddr("192.0.2.7")} }
 	secondAddress := func(s *scene) { s.here.Addresses = append(s.here.Addresses, netip.MustParseAddr("192.0.2.8")) }
-	nearlyFull := all(running, answers(Holds(0.99*GiB)))
+	nearlyFull := all(running, answers(WithDBSize(0.99*GiB)))
 	kubernetes := func(s *scene) { s.cluster = s.cluster.With(func(v *View) { v.Kubernetes = cluster.Known(true) }) }
 
 	const localPeer = "http://localhost:2380"
@@ -89,12 +89,12 @@ func TestHostFixCoversAllAffectedSettings(t *testing.T) {
 			want:  []string{"--advertise-client-urls=" + clientURL, "through NAT, change nothing"},
 		},
 		"localhost for peers": {
-			given: all(movedTo(localPeer), storedPeerURLs(localPeer), running, answers(Listed(clientURL, localPeer))),
+			given: all(movedTo(localPeer), storedPeerURLs(localPeer), running, answers(WithListedURLs(clientURL, localPeer))),
 			want:  []string{"--listen-peer-urls=" + plainPeer, "opens a port without TLS", "The wait has timed out", "--peer-urls=" + plainPeer},
 		},
 		"NAT leads here": {given: all(flags("--advertise-client-urls="+former), running), never: "no response"},
 		"localhost for clients": {
-			given: all(flags("--advertise-client-urls="+loopback), asVariables, running, answers(Listed(loopback, peerURL))),
+			given: all(flags("--advertise-client-urls="+loopback), asVariables, running, answers(WithListedURLs(loopback, peerURL))),
 			want:  []string{"ETCD_ADVERTISE_CLIENT_URLS=" + clientURL, "systemctl restart"},
 		},
 		"http with a name": {given: flags("--advertise-client-urls=http://m1:2379"), want: []string{"client-urls=https://m1:2379"}},

@@ -48,7 +48,7 @@ func TestExplainNamesThrottlingAsPossibleCause(t *testing.T) {
 		{cluster: Three().Throttled("m2"), alert: "latency_high m2"},
 		{cluster: Three().Throttled("m2"), alert: "latency_slo_burn", want: possible},
 		{cluster: Three().Throttled("m2", "m3"), alert: "latency_slo_burn"},
-		{cluster: Three().Throttled().SlowFor(0, cause.Disk, "m1", ""), alert: "latency_high m3", want: "Probable cause (slow_disk", second: true},
+		{cluster: Three().Throttled().WithSlownessCause(0, cause.Disk, "m1", ""), alert: "latency_high m3", want: "Probable cause (slow_disk", second: true},
 		{cluster: Of(Leaderless, Killed, Killed).Throttled(), alert: "latency_slo_burn", want: "Cause (member_down", second: true},
 	} {
 		var got check.Explanation

@@ -50,12 +50,12 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 	}{
 		"one is killed": {Of(Well, Well, Killed), "member_down m3, no_fault_tolerance < member_down"},
 		"two are killed": {
-			Of(Leaderless, Killed, Killed).SlowFor(0, cause.Unknown, "", unknown),
+			Of(Leaderless, Killed, Killed).WithSlownessCause(0, cause.Unknown, "", unknown),
 			"member_down m2, member_down m3, quorum_lost < member_down",
 		},
 		"all are killed": {Of(Killed, Killed), "unreachable, member_down m1 < unreachable, member_down m2 < unreachable"},
 		"a firewall keeps a new member out": {
-			Of(Leaderless, Unstarted).PeerPorts("", noRoute).SlowFor(0, cause.Unknown, "", unknown),
+			Of(Leaderless, Unstarted).PeerPorts("", noRoute).WithSlownessCause(0, cause.Unknown, "", unknown),
 			"peer_port_closed 2, member_unstarted 2 < peer_port_closed, quorum_lost < member_unstarted, (even_voters)",
 		},
 		"a firewall keeps us from all peer ports": {
@@ -67,29 +67,29 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 		},
 		"a container publishes only its client port": {Of(Well).PeerPorts(refused), ""},
 		"a member has moved, and works": {
-			Of(Well, Well, Listed("http://m3:2379", "http://old:2380")).PeerPorts("", "", noRoute), "(peer_url_odd m3), (peer_port_closed m3 < peer_url_odd)",
+			Of(Well, Well, WithListedURLs("http://m3:2379", "http://old:2380")).PeerPorts("", "", noRoute), "(peer_url_odd m3), (peer_port_closed m3 < peer_url_odd)",
 		},
 		"its certificate cuts a member off": {
-			Of(Well, Well, Leaderless).Presents(copied),
+			Of(Well, Well, Leaderless).WithCertificates(copied),
 			"certificate_wrong_name, partition_suspected m3 < certificate_wrong_name, no_fault_tolerance < partition_suspected",
 		},
 		"our own certificate cuts no member off": {
-			Of(Well, Well, Leaderless).Presents(cluster.Certificate{Kind: "client", NotAfter: Now}),
+			Of(Well, Well, Leaderless).WithCertificates(cluster.Certificate{Kind: "client", NotAfter: Now}),
 			"certificate_expired, partition_suspected m3, no_fault_tolerance < partition_suspected",
 		},
 		"nor does one for clients": {
-			Of(Well, Well, Leaderless).Presents(expiredForClients, cluster.Certificate{Kind: "peer", Endpoint: "http://m3:2380"}),
+			Of(Well, Well, Leaderless).WithCertificates(expiredForClients, cluster.Certificate{Kind: "peer", Endpoint: "http://m3:2380"}),
 			"certificate_expired, partition_suspected m3, no_fault_tolerance < partition_suspected",
 		},
 		"unless its peers may get it too": {
-			Of(Well, Well, Leaderless).Presents(expiredForClients),
+			Of(Well, Well, Leaderless).WithCertificates(expiredForClients),
 			"certificate_expired, partition_suspected m3 < certificate_expired, no_fault_tolerance < partition_suspected",
 		},
 		"a certificate does not kill a process": {
-			Of(Well, Well, Killed).Presents(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
+			Of(Well, Well, Killed).WithCertificates(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
 		},
 		"nor does it turn off a host": {
-			Of(Well, Well, Fails(timeout)).PeerPorts("", "", timeout).Presents(copied),
+			Of(Well, Well, Fails(timeout)).PeerPorts("", "", timeout).WithCertificates(copied),
 			"member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
 		},
 		"a learner has no vote to miss": {
@@ -97,28 +97,28 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 			"member_down m2, member_down m3, quorum_lost < member_down, peer_port_closed 4, member_unstarted 4 < peer_port_closed",
 		},
 		"the disk of the last member does not end the quorum": {
-			Of(Leaderless, Killed, Killed).With(ReadsTake(5, 1, "m1")).SlowFor(0, cause.Disk, "m1", ""),
+			Of(Leaderless, Killed, Killed).With(ReadsTake(5, 1, "m1")).WithSlownessCause(0, cause.Disk, "m1", ""),
 			"member_down m2, member_down m3, quorum_lost < member_down, slow_disk m1, reads_slow m1 < slow_disk",
 		},
 		"a disk does not kill a process": {
-			Of(Well, Well, Killed).SlowFor(0, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m3",
+			Of(Well, Well, Killed).WithSlownessCause(0, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m3",
 		},
 		"a disk hangs": {
-			Of(Well, Well, Fails(timeout)).SlowFor(0, cause.Disk, "m3", ""), "slow_disk m3, member_down m3 < slow_disk, no_fault_tolerance < member_down",
+			Of(Well, Well, Fails(timeout)).WithSlownessCause(0, cause.Disk, "m3", ""), "slow_disk m3, member_down m3 < slow_disk, no_fault_tolerance < member_down",
 		},
 		"the disk of another member is slow": {
-			Of(Well, Well, Fails(timeout)).SlowFor(0, cause.Disk, "m2", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m2",
+			Of(Well, Well, Fails(timeout)).WithSlownessCause(0, cause.Disk, "m2", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m2",
 		},
 		"slow syncs are a fact": {
-			SlowSyncs(cluster.DigestWALFsync).With(ReadsTake(5, 1, "m2")).SlowFor(0, cause.Unknown, "", unknown),
+			SlowSyncs(cluster.DigestWALFsync).With(ReadsTake(5, 1, "m2")).WithSlownessCause(0, cause.Unknown, "", unknown),
 			"wal_fsync_slow m2, reads_slow m2 < wal_fsync_slow",
 		},
-		"slow reads are only a symptom": {Three().With(ReadsTake(5, 1, "m2")).SlowFor(0, cause.Unknown, "", unknown), "reads_slow m2, cause_unknown"},
+		"slow reads are only a symptom": {Three().With(ReadsTake(5, 1, "m2")).WithSlownessCause(0, cause.Unknown, "", unknown), "reads_slow m2, cause_unknown"},
 		"percentiles outlast their cause": {
-			SlowSyncs(cluster.DigestWALFsync).SlowFor(4*time.Minute, cause.Writes, "", ""), "write_flood, wal_fsync_slow m2 < write_flood",
+			SlowSyncs(cluster.DigestWALFsync).WithSlownessCause(4*time.Minute, cause.Writes, "", ""), "write_flood, wal_fsync_slow m2 < write_flood",
 		},
 		"an old cause explains no outage": {
-			Of(Well, Well, Fails(timeout)).SlowFor(4*time.Minute, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, (slow_disk m3)",
+			Of(Well, Well, Fails(timeout)).WithSlownessCause(4*time.Minute, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, (slow_disk m3)",
 		},
 		"the worse of two faults": {
 			Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}), Runs("3.7.4"), Killed),
@@ -161,7 +161,7 @@ func TestFoldingKeepsTheStepsOfEachMember(t *testing.T) {
 }
 
 func TestSentenceIncludesAgeOfEndedFinding(t *testing.T) {
-	f := Three().SlowFor(4*time.Minute, cause.Disk, "m2", "The disk is slow.").Findings()[0]
+	f := Three().WithSlownessCause(4*time.Minute, cause.Disk, "m2", "The disk is slow.").Findings()[0]
 	if got := f.Sentence(Now); got != "Last seen 4 minutes ago: The disk is slow." {
 		t.Error(got)
 	}
@@ -181,16 +181,16 @@ func TestClusterAndMemberHealthStates(t *testing.T) {
 	for want, c := range map[string]Cluster{
 		"healthy map[m1:healthy m2:healthy]":                          Of(Well, Learner),
 		"degraded map[m1:healthy m2:healthy m3:unhealthy]":            Of(Well, Well, Leaderless),
-		"degraded map[m1:healthy m2:degraded m3:healthy]":             Of(Well, Holds(0.85*GiB), Well),
+		"degraded map[m1:healthy m2:degraded m3:healthy]":             Of(Well, WithDBSize(0.85*GiB), Well),
 		"degraded map[4:degraded m1:healthy m2:healthy m3:healthy]":   Of(Well, Well, Well, Unstarted),
-		"unknown map[m1:unknown m2:unhealthy m3:unhealthy]":           Of(Waits(time.Second), Killed, Killed),
-		"unknown map[m1:healthy m2:unknown m3:unknown]":               Of(Well, Unasked, Unasked),
+		"unknown map[m1:unknown m2:unhealthy m3:unhealthy]":           Of(ReadTimesOut(time.Second), Killed, Killed),
+		"unknown map[m1:healthy m2:unknown m3:unknown]":               Of(Well, WithoutEndpoint, WithoutEndpoint),
 		"unhealthy map[m1:degraded m2:unhealthy m3:unhealthy]":        Of(Leaderless, Killed, Killed),
-		"unhealthy map[m1:healthy m2:unhealthy m3:healthy]":           Of(Well, Holds(0.97*GiB), Well),
+		"unhealthy map[m1:healthy m2:unhealthy m3:healthy]":           Of(Well, WithDBSize(0.97*GiB), Well),
 		"unhealthy map[m1:unknown]":                                   Of(Alarms(cluster.Alarm{Type: cluster.Corrupt})),
-		"healthy map[m1:healthy m2:healthy m3:healthy]":               Three().SlowFor(0, cause.Disk, "m2", ""),
+		"healthy map[m1:healthy m2:healthy m3:healthy]":               Three().WithSlownessCause(0, cause.Disk, "m2", ""),
 		"healthy map[m1:healthy m2:healthy m3:healthy m4:healthy]":    Of(Well, Well, Well, Runs("3.4.44")),
-		"degraded map[m1:healthy m2:healthy m3:degraded]":             Of(Well, Well, Waits(5*time.Second)),
+		"degraded map[m1:healthy m2:healthy m3:degraded]":             Of(Well, Well, ReadTimesOut(5*time.Second)),
 		"degraded map[m1:healthy m2:healthy m3:healthy m4:unhealthy]": Of(Well, Well, Well, Killed),
 	} {
 		if h := c.Judged().Health; fmt.Sprint(h.State, " ", h.Members) != want {
@@ -204,8 +204,8 @@ func TestClusterAndMemberHealthStates(t *testing.T) {
 func TestVerdictInvariantsHoldForRandomClusters(t *testing.T) {
 	random := suite.Random(t)
 	states := []Member{
-		Well, Well, Well, Killed, Fails(timeout), Fails(cluster.ReasonAuth), Fails(cluster.ReasonTLS), Leaderless, Waits(time.Second),
-		Waits(5 * time.Second), Unstarted, Unasked, Stray, Learner, Holds(GiB), Runs("3.5.2"), Alarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}),
+		Well, Well, Well, Killed, Fails(timeout), Fails(cluster.ReasonAuth), Fails(cluster.ReasonTLS), Leaderless, ReadTimesOut(time.Second),
+		ReadTimesOut(5 * time.Second), Unstarted, WithoutEndpoint, Stray, Learner, WithDBSize(GiB), Runs("3.5.2"), Alarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}),
 	}
 	ports, kinds := []cluster.Reason{"", refused, timeout}, []cause.Kind{cause.Disk, cause.Network, cause.Writes, cause.Unknown}
 
@@ -214,7 +214,7 @@ func TestVerdictInvariantsHoldForRandomClusters(t *testing.T) {
 		for i := range members {
 			members[i] = states[random.IntN(len(states))]
 		}
-		c := Of(members...).PeerPorts(ports[random.IntN(3)], ports[random.IntN(3)]).SlowFor(0, kinds[random.IntN(len(kinds))], "m1", "")
+		c := Of(members...).PeerPorts(ports[random.IntN(3)], ports[random.IntN(3)]).WithSlownessCause(0, kinds[random.IntN(len(kinds))], "m1", "")
 
 		view := c.Judged()
 		expectOrder(t, view.Health)

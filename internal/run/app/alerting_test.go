@@ -81,7 +81,7 @@ func startAlerting(t *testing.T, p pace, clusters map[string]*etcdtest.Cluster) 
 	a.startExporter()
 	address := a.app.Addrs()[0].String()
 	const shipped = "../../../rules"
-	routes := a.sinks.Local(t, shipped, p.factor, "http://"+address+"/api/v1/alerts/webhook")
+	routes := a.sinks.WriteConfig(t, shipped, p.factor, "http://"+address+"/api/v1/alerts/webhook")
 	if p == quick { // Each quiet period waits for the next dead-man's switch, so it comes with every group_interval.
 		text, err := os.ReadFile(routes)
 		etcdtest.OK(t, err)
@@ -109,7 +109,7 @@ func startAlerting(t *testing.T, p pace, clusters map[string]*etcdtest.Cluster) 
 	}
 	a.prometheus.await("etcd_monitor_cluster_has_quorum", quorum, "cluster")
 	a.prometheus.await(`up{via="proxy"}`, members, "instance")
-	a.sinks.Await(t, time.Minute, "the dead-man's switch", func(n alerttest.Note) bool { return n.Channel == "watchdog" })
+	a.sinks.Await(t, time.Minute, "the dead-man's switch", func(n alerttest.Notification) bool { return n.Channel == "watchdog" })
 	return a
 }
 
@@ -169,7 +169,7 @@ func (a *alerting) notified(limit time.Duration, alert, cluster string, resolved
 			a.logged(limit, alert, cluster, resolved)
 			continue
 		}
-		n := a.sinks.Await(a.t, limit, fmt.Sprintf("%s of %s by %s, resolved: %v", alert, cluster, channel, resolved), func(n alerttest.Note) bool {
+		n := a.sinks.Await(a.t, limit, fmt.Sprintf("%s of %s by %s, resolved: %v", alert, cluster, channel, resolved), func(n alerttest.Notification) bool {
 			return n.Channel == channel && n.Alert == alert && n.Cluster == cluster && n.Resolved == resolved
 		})
 		if n.At.After(last) {
@@ -224,7 +224,7 @@ func (a *alerting) slow(clusters ...string) []string {
 func (a *alerting) nothingElse(when string, let []string, expected ...string) {
 	a.t.Helper()
 	seen := map[string]bool{}
-	for _, n := range a.sinks.Notes() {
+	for _, n := range a.sinks.Notifications() {
 		what := n.Alert + " " + n.Cluster
 		if n.Channel == "watchdog" || slices.Contains(expected, what) || slices.Contains(let, what) || seen[what+n.Channel] {
 			continue

@@ -28,15 +28,15 @@ func benchmarkScrape(b *testing.B, e *etcdtest.Cluster) {
 	p.scrape(b)
 	status := e.StatusRound(b)
 	self := os.Getpid()
-	idle, floor, idleToo, scrape := e.Bill(self), e.Bill(self), e.Bill(p.pid), e.Bill(p.pid)
+	idle, floor, idleToo, scrape := e.NewCostMeter(self), e.NewCostMeter(self), e.NewCostMeter(p.pid), e.NewCostMeter(p.pid)
 	for b.Loop() {
-		idle.Pay(b, n, pause, func() {})
-		floor.Pay(b, n, pause, status)
-		idleToo.Pay(b, n, pause, func() {})
-		scrape.Pay(b, n, pause, func() { p.scrape(b) })
+		idle.Measure(b, n, pause, func() {})
+		floor.Measure(b, n, pause, status)
+		idleToo.Measure(b, n, pause, func() {})
+		scrape.Measure(b, n, pause, func() { p.scrape(b) })
 	}
-	floor.Less(idle)
-	scrape.Less(idleToo)
+	floor.Subtract(idle)
+	scrape.Subtract(idleToo)
 	floor.Report(b, "status", floor)
 	scrape.Report(b, "scrape", floor)
 	b.ReportMetric(0, "ns/op") // meaningless for a mix of requests
@@ -58,16 +58,16 @@ func BenchmarkFleetScrape(b *testing.B) {
 	}
 	for _, c := range fleet {
 		for _, s := range c.Servers() {
-			s.Tell(fake.Script{Delay: near})
+			s.SetScript(fake.Script{Delay: near})
 		}
 	}
 	p.scrape(b)
 	for b.Loop() {
 		time.Sleep(100 * time.Millisecond) // probes and digests run between scrapes
 		allNear = append(allNear, timed())
-		distant.Tell(fake.Script{Delay: far})
+		distant.SetScript(fake.Script{Delay: far})
 		oneFar = append(oneFar, timed())
-		distant.Tell(fake.Script{Delay: near})
+		distant.SetScript(fake.Script{Delay: near})
 	}
 	middle := func(d []time.Duration) time.Duration { slices.Sort(d); return d[len(d)/2] }
 	b.ReportMetric(float64(middle(allNear))/float64(near), "of-20ms")

@@ -33,9 +33,9 @@ func TestCountersAndHistogramsStayValidDuringFaults(t *testing.T) {
 		r := startContractRun(t)
 		members, follower := r.members, r.members.Server(2)
 		misbehave := func(when string, length time.Duration, script fake.Script) {
-			follower.Tell(script)
+			follower.SetScript(script)
 			r.watch(when, length)
-			follower.Tell(fake.Script{})
+			follower.SetScript(fake.Script{})
 		}
 
 		misbehave("with a slow member", 3*time.Minute, fake.Script{Delay: 340 * time.Millisecond})

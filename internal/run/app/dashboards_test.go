@@ -113,7 +113,7 @@ type interview struct {
 func (i *interview) askAll() {
 	i.t.Helper()
 	missing := map[string]grafanatest.Target{}
-	for _, p := range i.Drawn() {
+	for _, p := range i.ContentPanels() {
 		if p.Title == "Backups" { // The stage takes none, but the scenes in dashboards/ do.
 			continue
 		}
@@ -205,7 +205,7 @@ func (i *interview) askEvents() {
 // ask reports whether a query has results. Series with the same text in the legend are an
 // error, which would happen with two exporters.
 func ask(ctx context.Context, v *grafanatest.View, q grafanatest.Target) (bool, error) {
-	series, err := v.Ask(ctx, q)
+	series, err := v.Query(ctx, q)
 	if err != nil {
 		return false, err
 	}

@@ -122,7 +122,7 @@ func (a *alerting) quiet(length time.Duration) {
 	a.t.Helper()
 	length /= time.Duration(a.pace.factor)
 	after := time.Now().Add(length)
-	a.sinks.Await(a.t, length+a.scaled(7*time.Minute), "the dead-man's switch", func(n alerttest.Note) bool {
+	a.sinks.Await(a.t, length+a.scaled(7*time.Minute), "the dead-man's switch", func(n alerttest.Notification) bool {
 		return n.Channel == "watchdog" && n.At.After(after)
 	})
 }
@@ -131,7 +131,7 @@ func (a *alerting) quiet(length time.Duration) {
 func (a *alerting) oneIncidentEach() {
 	a.t.Helper()
 	keys := map[string]string{}
-	for _, n := range a.sinks.Notes() {
+	for _, n := range a.sinks.Notifications() {
 		if n.Channel != "pagerduty" {
 			continue
 		}
@@ -152,14 +152,14 @@ func (a *alerting) oneIncidentEach() {
 // killExporter stops the exporter: this must cause one page, and no alerts about members.
 func (a *alerting) killExporter(took func(string, time.Time, time.Duration), fault *time.Time, slow []string) {
 	a.t.Helper()
-	before := len(a.sinks.Notes())
+	before := len(a.sinks.Notifications())
 	*fault = time.Now()
 	a.stop()
 	took("EtcdMonitorDown", a.notified(a.scaled(12*time.Minute), "EtcdMonitorDown", "", false, "pagerduty", "slack", "email"), monitorWithin)
 	a.muted("EtcdServerMemberDown", "one")
 	a.quiet(2 * time.Minute)
 	pages := 0
-	for _, n := range a.sinks.Notes()[before:] {
+	for _, n := range a.sinks.Notifications()[before:] {
 		switch {
 		case n.Channel == "watchdog", n.Resolved, slices.Contains(slow, n.Alert+" "+n.Cluster):
 		case n.Alert != "EtcdMonitorDown":
@@ -189,7 +189,7 @@ func TestSoakHealthyClusterFiresNoAlerts(t *testing.T) {
 	}
 	a.nothingElse("load", nil)
 	a.noRemedy("quiet")
-	dogs := a.sinks.Find(func(n alerttest.Note) bool { return n.Channel == "watchdog" })
+	dogs := a.sinks.Find(func(n alerttest.Notification) bool { return n.Channel == "watchdog" })
 	if len(dogs) < 7 {
 		t.Errorf("the dead-man's switch was received %d times in forty minutes", len(dogs))
 	}

@@ -303,7 +303,7 @@ func (r *trial) restartAs(release string) {
 	r.t.Helper()
 	for _, m := range r.e.Members() {
 		r.ok(m.Stop(r.t.Context()))
-		r.ok(m.Use(etcdBinary(r.t, release)))
+		r.ok(m.SetBinary(etcdBinary(r.t, release)))
 		r.ok(m.Restart(r.t.Context()))
 		r.until("after the restart of "+m.Name(), func() string {
 			r.observe()
@@ -336,7 +336,7 @@ func downgradeAndUpgrade(r *trial) {
 func unannouncedDowngrade(r *trial) {
 	m := r.follower()
 	r.ok(m.Stop(r.t.Context()))
-	r.ok(m.Use(etcdBinary(r.t, r.previousRelease())))
+	r.ok(m.SetBinary(etcdBinary(r.t, r.previousRelease())))
 	r.ok(m.Launch())
 	etcdtest.Eventually(r.t, patience, "the old binary rejects the data", func() bool { return !m.Running() })
 	r.fails("a member does not start", memberDown)

@@ -64,7 +64,7 @@ func secure(t testing.TB, c *fake.Cluster, key crypto.Signer) string {
 		config, err := ca.Config(pair)
 		etcdtest.OK(t, err)
 		config.ClientAuth = tls.RequireAndVerifyClientCert
-		s.Secure(config)
+		s.EnableTLS(config)
 	}
 	pair, err := ca.Issue(etcdtest.Cert{Name: "etcd-monitor", Key: key})
 	etcdtest.OK(t, err)
@@ -132,9 +132,9 @@ func TestFleetMetricsAreCompleteDespiteFailures(t *testing.T) {
 	wantFleet(t, s.scrape("60"), nil)
 
 	hung, gone := 7, 8
-	etcdtest.OK(t, fleet[hung].Server(1).Wire(fake.Hang))
+	etcdtest.OK(t, fleet[hung].Server(1).SetConnMode(fake.Hang))
 	for _, m := range fleet[gone].Servers() {
-		etcdtest.OK(t, m.Wire(fake.Refuse))
+		etcdtest.OK(t, m.SetConnMode(fake.Refuse))
 	}
 	wantFleet(t, s.scrape("60"), map[string]bool{fleetName(hung): true, fleetName(gone): true})
 	complete(fleetMembers - 6)

@@ -24,7 +24,7 @@ func TestSoakScrapesFinishWithFrozenMembers(t *testing.T) {
 	p := run(t, judged(t), "--endpoints="+strings.Join(e.Endpoints(), ","))
 	scrape := scrapeWithin(t, p, timeout)
 	scheduled(t, "with all members", rate, length, scrape)
-	before := usage(t, p.pid).Own
+	before := usage(t, p.pid).AnonRSS
 
 	for frozen := 1; frozen <= 2; frozen++ {
 		etcdtest.OK(t, e.Member(frozen).Freeze())

@@ -26,7 +26,7 @@ func judged(t *testing.T) string {
 type memory struct{ own, resident []int64 }
 
 func (m *memory) add(u etcdtest.Usage) {
-	m.own, m.resident = append(m.own, u.Own), append(m.resident, u.RSS)
+	m.own, m.resident = append(m.own, u.AnonRSS), append(m.resident, u.RSS)
 }
 
 // String returns the medians and the highest samples.

@@ -125,9 +125,9 @@ func TestFleetPage(t *testing.T) {
 			o.Clusters = append(o.Clusters, c)
 		}
 	})
-	etcdtest.OK(t, fleet[0].Server(1).Wire(fake.Refuse))
+	etcdtest.OK(t, fleet[0].Server(1).SetConnMode(fake.Refuse))
 	for _, m := range fleet[1].Servers() {
-		etcdtest.OK(t, m.Wire(fake.Refuse))
+		etcdtest.OK(t, m.SetConnMode(fake.Refuse))
 	}
 	etcdtest.Eventually(t, time.Minute, "a first look at all clusters", func() bool { code, _, _ := s.get("/-/ready"); return code == 200 })
 

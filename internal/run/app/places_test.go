@@ -16,7 +16,7 @@ func TestStalledClientsDoNotBlockScrapes(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 1)
-		etcdtest.OK(t, c.Server(0).Wire(fake.Hang))
+		etcdtest.OK(t, c.Server(0).SetConnMode(fake.Hang))
 		s := start(t, c.Endpoints(), func(o *Options) { o.Web.MaxConnections = 20 })
 
 		var clients sync.WaitGroup

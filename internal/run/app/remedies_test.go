@@ -32,7 +32,7 @@ func TestRemediationPolicyProposesDefragmentation(t *testing.T) {
 				o.Binary = etcdtest.Binary(t, release)
 			}
 			e := etcdtest.New(t, o)
-			etcdtest.OK(t, e.Waste(t.Context(), 24))
+			etcdtest.OK(t, e.Fragment(t.Context(), 24))
 
 			s, file := startWithPolicy(t, e.Endpoints(), 2*time.Second)
 			wantProposal(t, s, file, 3*time.Minute)
@@ -46,7 +46,7 @@ func TestRemedyWaitsForItsCondition(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
 		for _, m := range c.Servers() {
-			m.Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.DbSize, r.DbSizeInUse, r.DbSizeQuota = 25<<20, 1<<20, 64<<20 }})
+			m.SetScript(fake.Script{Status: func(r *pb.StatusResponse) { r.DbSize, r.DbSizeInUse, r.DbSizeQuota = 25<<20, 1<<20, 64<<20 }})
 		}
 		s, file := startWithPolicy(t, c.Endpoints(), time.Minute)
 

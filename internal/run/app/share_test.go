@@ -21,7 +21,7 @@ func TestConcurrentScrapesShareEtcdRequests(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
 		for _, m := range c.Servers() {
-			m.Tell(fake.Script{Delay: 10 * time.Millisecond})
+			m.SetScript(fake.Script{Delay: 10 * time.Millisecond})
 		}
 		s := start(t, c.Endpoints())
 		stall(t, s, "/metrics")
@@ -68,7 +68,7 @@ func TestConcurrentScrapesSucceedWhileMemberHangs(t *testing.T) {
 		c := fake.Fleet(t, 1, 3)[0]
 		s := start(t, c.Endpoints())
 		s.scrape("10")
-		etcdtest.OK(t, c.Server(2).Wire(fake.Hang))
+		etcdtest.OK(t, c.Server(2).SetConnMode(fake.Hang))
 		for range 10 {
 			stall(t, s, "/metrics")
 		}

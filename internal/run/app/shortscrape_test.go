@@ -22,7 +22,7 @@ func TestShortTimeoutScrapesReportLostQuorum(t *testing.T) {
 		s := start(t, c.Endpoints(), func(o *Options) { o.Logger = slog.New(slog.NewTextHandler(log, nil)) })
 		s.scrape("2").want(t, "healthy", map[string]any{"cluster_has_quorum": 1, "cluster_has_leader": 1})
 		for _, m := range c.Servers() {
-			m.Tell(fake.Script{Before: silentRead})
+			m.SetScript(fake.Script{Before: silentRead})
 		}
 		const quorum = "etcd_monitor_cluster_has_quorum"
 		etcdtest.Eventually(t, 20*time.Second, "a short scrape to show the lost quorum", func() bool {
@@ -39,7 +39,7 @@ func TestShortTimeoutScrapesReportLostQuorum(t *testing.T) {
 			t.Errorf("the lost quorum was logged %d times", n)
 		}
 		for _, m := range c.Servers() {
-			m.Tell(fake.Script{})
+			m.SetScript(fake.Script{})
 		}
 		// Observations that began before may still hang, and at most two run at a time.
 		etcdtest.Eventually(t, 5*time.Second, "a short scrape to show the quorum again", func() bool { return s.scrape("2")[quorum] == 1 })

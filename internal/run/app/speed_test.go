@@ -41,7 +41,7 @@ func TestDefaultThresholdsDetectSlowReadsAndDisks(t *testing.T) {
 				members, activity := fake.New(t, 3), fake.Activity{}
 				members.Expose(activity.Metrics())
 				for _, m := range members.Servers() {
-					m.Tell(fake.Script{Range: func(r *pb.RangeRequest, _ *pb.RangeResponse) {
+					m.SetScript(fake.Script{Range: func(r *pb.RangeRequest, _ *pb.RangeResponse) {
 						if !r.GetSerializable() {
 							background.Sleep(t.Context(), c.read-simulated.RoundTrip)
 						}
@@ -130,7 +130,7 @@ func TestScrapeReturnsBeforeTimeoutIfMemberHangs(t *testing.T) {
 				c := fake.New(t, 3)
 				s := startWithDefaults(t, c.Endpoints())
 				time.Sleep(2500 * time.Millisecond) // between two scheduled rounds
-				c.Server(2).Tell(fake.Script{Before: tt.hangs})
+				c.Server(2).SetScript(fake.Script{Before: tt.hangs})
 
 				began := time.Now()
 				got := s.scrape(tt.timeout)

@@ -40,16 +40,16 @@ func blindFor(subject string) func(string) sweepTexts {
 
 // wireFaults returns the faults of connections, likewise.
 func wireFaults(named func(reason string) sweepTexts) []sweepFault {
-	reasons := map[fake.Wire]string{fake.Refuse: "refused", fake.Reset: "unreachable", fake.Hang: "timeout", fake.Trickle: "timeout"}
+	reasons := map[fake.ConnMode]string{fake.Refuse: "refused", fake.Reset: "unreachable", fake.Hang: "timeout", fake.Trickle: "timeout"}
 	var all []sweepFault
-	for name, w := range fake.Wires {
+	for name, w := range fake.ConnFaults {
 		all = append(all, sweepFault{name: name, slow: reasons[w] == "timeout", named: named(reasons[w]), apply: func(l *sweepLab) {
 			ports := l.etcd.Servers()
 			if l.port != nil {
 				ports = []*fake.Server{l.port}
 			}
 			for _, s := range ports {
-				etcdtest.OK(l.t, s.Wire(w))
+				etcdtest.OK(l.t, s.SetConnMode(w))
 			}
 		}})
 	}
@@ -202,7 +202,7 @@ func sweepConnectionRows() []sweepRow {
 		secure, err := ca.Config(pair)
 		etcdtest.OK(l.t, err)
 		l.port = fake.New(l.t, 1).Server(0)
-		l.port.Secure(secure)
+		l.port.EnableTLS(secure)
 		l.script.List = fake.PeersAt(l.port.URL)
 		return ""
 	}
@@ -253,10 +253,10 @@ func sweepNewConnectionRows() []sweepRow {
 	}
 
 	const lockedOut = "No voting member is accepting new connections"
-	for reason, wire := range map[string]fake.Wire{"refused": fake.Refuse, "unreachable": fake.Reset, "timeout": fake.Hang} {
+	for reason, wire := range map[string]fake.ConnMode{"refused": fake.Refuse, "unreachable": fake.Reset, "timeout": fake.Hang} {
 		apply := func(l *sweepLab) {
 			for _, s := range l.etcd.Servers() {
-				time.AfterFunc(20*time.Second, func() { etcdtest.OK(l.t, s.WireNew(wire)) })
+				time.AfterFunc(20*time.Second, func() { etcdtest.OK(l.t, s.SetNewConnMode(wire)) })
 			}
 		}
 		metrics := `(?s)cluster_accepts_connections\S+ 0.*cluster_has_quorum\S+ 1.*member_connection_error\S+reason="` + reason

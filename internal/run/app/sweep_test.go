@@ -188,7 +188,7 @@ func newSweepLab(t *testing.T, row sweepRow, f sweepFault) *sweepLab {
 	}
 	l.script.Fault = l.faultOf
 	for _, s := range l.etcd.Servers() {
-		s.Tell(l.script)
+		s.SetScript(l.script)
 	}
 	l.start(file, f.slow)
 	return l

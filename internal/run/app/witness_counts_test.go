@@ -33,7 +33,7 @@ func TestStallsElectionsAndLagMatchIndependentClient(t *testing.T) {
 		}
 
 		ahead := 1 + random.Uint64N(4000)
-		steady.Tell(fake.Script{Status: func(r *pb.StatusResponse) {
+		steady.SetScript(fake.Script{Status: func(r *pb.StatusResponse) {
 			r.RaftIndex += ahead
 			r.RaftAppliedIndex += ahead
 		}})
@@ -101,7 +101,7 @@ func TestRequestRatesMatchIndependentClient(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		members := fake.New(t, 1)
 		member, counters := members.Server(0), &requestCounters{members: members, started: time.Now()}
-		member.Tell(fake.Script{Fault: counters.handle})
+		member.SetScript(fake.Script{Fault: counters.handle})
 		s := startWithDefaults(t, members.Endpoints())
 		w := startWitness(t, random, member.URL, drawSeconds(random, 0.2, 0.4), witness.Linearizable, witness.Write)
 

@@ -101,7 +101,7 @@ func TestDatabaseGrowthMatchesIndependentClient(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
 				members := fake.New(t, 1)
 				g := &growthTrial{backend: &backend{file: 50e6, live: 50e6}, random: random, member: members.Server(0)}
-				g.member.Tell(fake.Script{Status: g.status})
+				g.member.SetScript(fake.Script{Status: g.status})
 
 				// The probes have no part in growth, and would take most of the test's time.
 				g.scraped = startWithDefaults(t, members.Endpoints(), func(o *Options) { o.Watch.Probe.Enabled = false })

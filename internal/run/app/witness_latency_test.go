@@ -28,7 +28,7 @@ func stallsOf(least, most float64) slowness {
 
 func delayOf(least, most float64) slowness {
 	return func(random *rand.Rand, m *fake.Server) {
-		m.Tell(fake.Script{Delay: drawSeconds(random, least, most)})
+		m.SetScript(fake.Script{Delay: drawSeconds(random, least, most)})
 		time.Sleep(4 * time.Minute)
 	}
 }

@@ -90,7 +90,7 @@ func TestWriteLatencyMatchesAClientAcrossUpgradeAndRestart(t *testing.T) {
 	member := m.etcd.Member(0)
 	restart := func() {
 		etcdtest.OK(t, member.Stop(t.Context()))
-		etcdtest.OK(t, member.Use(""))
+		etcdtest.OK(t, member.SetBinary(""))
 		etcdtest.OK(t, member.Restart(t.Context()))
 	}
 

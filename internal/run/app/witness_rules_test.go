@@ -160,9 +160,9 @@ func TestPlannedMaintenanceFiresNoCriticalAlert(t *testing.T) {
 			m.Thaw()
 		},
 		"reboots that drop packets": func(random *rand.Rand, m *fake.Server) {
-			m.Tell(fake.Script{Delay: 200 * time.Millisecond}) // The shutdown slows down one probe.
+			m.SetScript(fake.Script{Delay: 200 * time.Millisecond}) // The shutdown slows down one probe.
 			time.Sleep(time.Second)
-			m.Tell(fake.Script{})
+			m.SetScript(fake.Script{})
 			time.Sleep(time.Second)
 
 			m.Freeze()
@@ -204,7 +204,7 @@ func TestFillingUpAlertTracksGrowthRateChange(t *testing.T) {
 	var right interval
 	simulated.Run(t, func(t *testing.T) {
 		members, database := fake.New(t, 1), &backend{file: 50e6, live: 50e6}
-		members.Server(0).Tell(fake.Script{Status: database.status})
+		members.Server(0).SetScript(fake.Script{Status: database.status})
 		s := startWithDefaults(t, members.Endpoints())
 		w := startWitness(t, random, members.Server(0).URL, 5*time.Second, witness.Status)
 		scrapes = s.record(func() {

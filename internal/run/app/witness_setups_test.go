@@ -37,7 +37,7 @@ func install(t *testing.T, setup setups.Setup, script fake.Script) *installation
 	in := &installation{Setup: setup, t: t, members: fake.New(t, setup.Voters)}
 	in.members.Expose(new(fake.Activity).Metrics())
 	for _, m := range in.members.Servers() {
-		m.Tell(script)
+		m.SetScript(script)
 	}
 
 	in.startExporter(setup.Exporters - 1)
@@ -204,9 +204,9 @@ func (in *installation) splitBrain() {
 	}
 
 	rival := in.members.Server(1)
-	rival.Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Leader = rival.ID }})
+	rival.SetScript(fake.Script{Status: func(r *pb.StatusResponse) { r.Leader = rival.ID }})
 	in.want("with two leaders", map[string]any{"cluster_split_brain{reason=leaders}": 1})
-	rival.Tell(fake.Script{})
+	rival.SetScript(fake.Script{})
 }
 
 // loseQuorum kills one member after another, until no majority is left.
@@ -239,18 +239,18 @@ func TestSparseProbesDoNotDelaySlowReadFinding(t *testing.T) {
 		member := in.members.Server(0)
 		in.scrapeFor(20 * time.Minute)
 
-		member.Tell(fake.Script{Delay: time.Second})
+		member.SetScript(fake.Script{Delay: time.Second})
 		time.Sleep(time.Duration(float64(time.Second) / setup.ProbeRate))
-		member.Tell(fake.Script{})
+		member.SetScript(fake.Script{})
 		in.scrapeFor(5 * time.Second)
 		in.wantReasons("after one slow probe")
 
-		member.Tell(fake.Script{Delay: 400 * time.Millisecond})
+		member.SetScript(fake.Script{Delay: 400 * time.Millisecond})
 		in.scrapeFor(reaction)
 		in.wantReasons("while reads are slow", check.ReadsSlow)
 
 		in.scrapeFor(15 * time.Minute)
-		member.Tell(fake.Script{})
+		member.SetScript(fake.Script{})
 		in.scrapeFor(reaction)
 		in.wantReasons("after reads were slow")
 	})

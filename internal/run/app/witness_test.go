@@ -26,7 +26,7 @@ var allKinds = []string{witness.Linearizable, witness.Serializable, witness.Writ
 
 func startWitness(t *testing.T, random *rand.Rand, url string, pace time.Duration, kinds ...string) *witness.Witness {
 	dial := func(address string) (net.Conn, error) { return simulated.Dial(t, address) }
-	return witness.Start(t, witness.Options{URL: url, Dial: dial, Pace: pace, Kinds: kinds, Random: random})
+	return witness.Start(t, witness.Options{URL: url, Dial: dial, MeanInterval: pace, Kinds: kinds, Random: random})
 }
 
 func withWriteProbe(o *Options) { o.Watch.Probe.Write = true }

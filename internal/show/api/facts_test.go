@@ -56,9 +56,9 @@ func faulty(t *testing.T) *fake.Cluster {
 	alarm := func(r *pb.StatusResponse) {
 		r.Errors = []string{fmt.Sprintf("memberID:%d alarm:NOSPACE ", c.Server(1).ID)}
 	}
-	c.Server(0).Tell(fake.Script{Status: alarm})
-	c.Server(1).Tell(fake.Script{Status: alarm})
-	etcdtest.OK(t, c.Server(2).Wire(fake.Refuse))
+	c.Server(0).SetScript(fake.Script{Status: alarm})
+	c.Server(1).SetScript(fake.Script{Status: alarm})
+	etcdtest.OK(t, c.Server(2).SetConnMode(fake.Refuse))
 	c.List(&pb.Member{ID: 0xbeef, PeerURLs: []string{"http://127.0.0.1:1"}})
 	return c
 }

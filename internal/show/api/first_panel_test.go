@@ -41,7 +41,7 @@ func TestFirstPanelsAgreeWithDiagnose(t *testing.T) {
 	_, metrics, _ := get(serve(t, &stub{views: views}), "/metrics")
 	prom := prometheusWith(t, metrics)
 
-	for _, page := range grafanatest.See(t, findingsPanel(t, prom, "cluster"), findingsPanel(t, prom, "fleet")) {
+	for _, page := range grafanatest.Render(t, findingsPanel(t, prom, "cluster"), findingsPanel(t, prom, "fleet")) {
 		got := map[string]string{}
 		for _, row := range page[0].Rows {
 			if name, finding, member := row[0].Text, row[2], row[3].Text; got[name] == "" {

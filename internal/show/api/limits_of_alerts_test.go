@@ -29,8 +29,8 @@ type sharedLimit struct {
 
 func sharedLimits() []sharedLimit {
 	const day = 24 * 3600
-	half, fsyncs := Of(Well, Holds(GiB/2), Well), SlowSyncs(cluster.DigestWALFsync)
-	week, oneOfFive := Expires(7*24*time.Hour), Of(Well, Well, Well, Well, Killed)
+	half, fsyncs := Of(Well, WithDBSize(GiB/2), Well), SlowSyncs(cluster.DigestWALFsync)
+	week, oneOfFive := CertExpiresIn(7*24*time.Hour), Of(Well, Well, Well, Well, Killed)
 
 	return []sharedLimit{
 		{check.TooFewMembers, cluster.Warning, oneOfFive, config.ThresholdMinAvailableNodes, 5, 4},
@@ -67,7 +67,7 @@ func TestFindingAndAlertTriggerAtSameThreshold(t *testing.T) {
 	var expectations []map[string]any
 	for i, l := range sharedLimits() {
 		for value, want := range map[float64]bool{l.reached: true, l.missed: false} {
-			c := l.cluster.Limit(l.threshold, value)
+			c := l.cluster.WithThreshold(l.threshold, value)
 			c.Verdict.Cluster = fmt.Sprintf("%s-%d-%t", l.id, i, want)
 			view := c.Judged()
 			found := slices.ContainsFunc(view.Health.Findings, func(f check.Finding) bool { return f.ID == l.id && f.Severity == l.severity })

@@ -18,7 +18,7 @@ import (
 // Names of members are untrusted: they must not inject shell code into suggested
 // commands, or control characters into a terminal.
 func TestReportEscapesUntrustedText(t *testing.T) {
-	view := checktest.Of(checktest.Holds(checktest.GiB), checktest.Runs("3.7.3\x1b[2J")).With(func(v *fleet.View) {
+	view := checktest.Of(checktest.WithDBSize(checktest.GiB), checktest.Runs("3.7.3\x1b[2J")).With(func(v *fleet.View) {
 		v.Endpoints = map[cluster.ID]string{1: "http://a';reboot;'\x1b]0;"}
 	}).Judged()
 	view.Health.Findings[0].Text = "full \u202elluf"
@@ -160,7 +160,7 @@ func TestSplitBrainShowsEachHalfWithItsLeader(t *testing.T) {
 			roles:   []string{"leader", "leader"},
 		},
 		"one leader has no endpoint": {
-			members: []checktest.Member{follows(1), follows(3), checktest.Unasked},
+			members: []checktest.Member{follows(1), follows(3), checktest.WithoutEndpoint},
 			halves:  []string{"m1 leads the half with m1, at revision 50.", "m3 leads the half with m2, at revision 50."},
 			roles:   []string{"leader", "follower", "leader"},
 		},

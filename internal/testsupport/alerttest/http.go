@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// read decodes the JSON body of a request into v and returns the raw body. If that fails, it fails the test
+// decodeJSON decodes the JSON body of a request into v and returns the raw body. If that fails, it fails the test
 // and responds with status 400.
-func (s *Sinks) read(w http.ResponseWriter, r *http.Request, v any) (text string, ok bool) {
+func (s *Sinks) decodeJSON(w http.ResponseWriter, r *http.Request, v any) (text string, ok bool) {
 	body, err := io.ReadAll(r.Body)
 	if err == nil {
 		err = json.Unmarshal(body, v)
@@ -32,13 +32,13 @@ func (s *Sinks) slack(w http.ResponseWriter, r *http.Request) {
 			Fields       []struct{ Title, Value string }
 		}
 	}
-	text, ok := s.read(w, r, &m)
+	text, ok := s.decodeJSON(w, r, &m)
 	if !ok || len(m.Attachments) != 1 {
 		s.errorf("slack: %d attachments", len(m.Attachments))
 		return
 	}
 	a := m.Attachments[0]
-	n := Note{Channel: "slack", Title: a.Title, Resolved: a.Color == "good", Text: text}
+	n := Notification{Channel: "slack", Title: a.Title, Resolved: a.Color == "good", Text: text}
 	for _, f := range a.Fields {
 		switch f.Title {
 		case "Cluster":
@@ -59,7 +59,7 @@ func (s *Sinks) pagerDuty(w http.ResponseWriter, r *http.Request) {
 		EventAction string `json:"event_action"`
 		Payload     struct{ Summary, Source, Severity, Group string }
 	}
-	text, ok := s.read(w, r, &m)
+	text, ok := s.decodeJSON(w, r, &m)
 	switch {
 	case !ok:
 		return
@@ -68,7 +68,7 @@ func (s *Sinks) pagerDuty(w http.ResponseWriter, r *http.Request) {
 	case m.Payload.Source == "", m.Payload.Summary == "", m.DedupKey == "":
 		s.errorf("pagerduty: a required field is missing: %s", text)
 	}
-	n := Note{
+	n := Notification{
 		Channel: "pagerduty", Resolved: m.EventAction == "resolve", Key: m.DedupKey, Text: text,
 		Title: m.Payload.Summary, Cluster: m.Payload.Group, Severity: m.Payload.Severity,
 	}
@@ -83,24 +83,24 @@ func (s *Sinks) webhook(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "wrong token", http.StatusUnauthorized)
 		return
 	}
-	s.alerts(w, r, "webhook")
+	s.recordAlerts(w, r, "webhook")
 }
 
-func (s *Sinks) watchdog(w http.ResponseWriter, r *http.Request) { s.alerts(w, r, "watchdog") }
+func (s *Sinks) watchdog(w http.ResponseWriter, r *http.Request) { s.recordAlerts(w, r, "watchdog") }
 
-func (s *Sinks) alerts(w http.ResponseWriter, r *http.Request, channel string) {
+func (s *Sinks) recordAlerts(w http.ResponseWriter, r *http.Request, channel string) {
 	var m struct {
 		Alerts []struct {
 			Status string
 			Labels map[string]string
 		}
 	}
-	text, ok := s.read(w, r, &m)
+	text, ok := s.decodeJSON(w, r, &m)
 	if !ok {
 		return
 	}
 	for _, a := range m.Alerts {
-		s.add(Note{
+		s.add(Notification{
 			Channel: channel, Alert: a.Labels["alertname"], Cluster: a.Labels["cluster"], Severity: a.Labels["severity"],
 			Resolved: a.Status == "resolved", Text: text,
 		})

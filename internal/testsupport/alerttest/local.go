@@ -13,11 +13,11 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Local copies the bundled Alertmanager configuration from the directory shipped and returns the path of the
+// WriteConfig copies the bundled Alertmanager configuration from the directory shipped and returns the path of the
 // copy. The copy uses the sinks' addresses and secret files, and every duration is divided by factor. webhook
 // replaces the URL of etcd-monitor's own receiver; "" selects the webhook sink. Nothing else changes, so the
 // tests cover the configuration that users get.
-func (s *Sinks) Local(t testing.TB, shipped string, factor int, webhook string) string {
+func (s *Sinks) WriteConfig(t testing.TB, shipped string, factor int, webhook string) string {
 	t.Helper()
 	out := readFile(t, filepath.Join(shipped, "alertmanager.yml"))
 	for _, r := range [][2]string{
@@ -30,7 +30,7 @@ func (s *Sinks) Local(t testing.TB, shipped string, factor int, webhook string) 
 		}
 		out = strings.ReplaceAll(out, r[0], r[1])
 	}
-	out = divide(t, out, timing, factor)
+	out = divideDurations(t, out, routeDurations, factor)
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "templates"), os.DirFS(filepath.Join(shipped, "templates"))); err != nil {
 		t.Fatal(err)
@@ -41,13 +41,13 @@ func (s *Sinks) Local(t testing.TB, shipped string, factor int, webhook string) 
 // These patterns match durations in routes and rules. Each captures the preceding text, the duration and the
 // following text.
 var (
-	timing  = regexp.MustCompile(`((?:group_wait|group_interval|repeat_interval): )(\d+[smh])(\b)`)
-	waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for|interval): )(\d+[smhd])($)`)
-	looking = regexp.MustCompile(`(\[|offset )(\d+[smhd])(\]|:|\s)`)
+	routeDurations = regexp.MustCompile(`((?:group_wait|group_interval|repeat_interval): )(\d+[smh])(\b)`)
+	ruleDurations  = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for|interval): )(\d+[smhd])($)`)
+	rangeDurations = regexp.MustCompile(`(\[|offset )(\d+[smhd])(\]|:|\s)`)
 )
 
-// divide divides every matching duration in text by factor, with a minimum of one millisecond.
-func divide(t testing.TB, text string, durations *regexp.Regexp, factor int) string {
+// divideDurations divides every matching duration in text by factor, with a minimum of one millisecond.
+func divideDurations(t testing.TB, text string, durations *regexp.Regexp, factor int) string {
 	t.Helper()
 	return durations.ReplaceAllStringFunc(text, func(found string) string {
 		m := durations.FindStringSubmatch(found)
@@ -63,8 +63,8 @@ func divide(t testing.TB, text string, durations *regexp.Regexp, factor int) str
 // in `for` clauses and in range selectors.
 func Rules(t testing.TB, file, dir string, factor int) string {
 	t.Helper()
-	text := divide(t, readFile(t, file), waiting, factor)
-	return writeFile(t, dir, filepath.Base(file), divide(t, text, looking, factor))
+	text := divideDurations(t, readFile(t, file), ruleDurations, factor)
+	return writeFile(t, dir, filepath.Base(file), divideDurations(t, text, rangeDurations, factor))
 }
 
 func readFile(t testing.TB, file string) string {

@@ -33,8 +33,8 @@ func (s *Sinks) serveMail(l net.Listener) (stop func()) {
 
 // session is one SMTP connection.
 type session struct {
-	sinks *Sinks
-	known bool
+	sinks         *Sinks
+	authenticated bool
 }
 
 func (*session) AuthMechanisms() []string { return []string{sasl.Plain} }
@@ -45,13 +45,13 @@ func (s *session) Auth(string) (sasl.Server, error) {
 			s.sinks.errorf("mail: login %q with the wrong password", username)
 			return errors.New("wrong user name or password")
 		}
-		s.known = true
+		s.authenticated = true
 		return nil
 	}), nil
 }
 
 func (s *session) Mail(string, *smtp.MailOptions) error {
-	if !s.known {
+	if !s.authenticated {
 		s.sinks.errorf("mail: without a login")
 		return smtp.ErrAuthRequired
 	}
@@ -76,35 +76,35 @@ func (s *session) Data(r io.Reader) error {
 }
 
 var (
-	named    = regexp.MustCompile(`cluster="([^"]*)"`)
-	severity = regexp.MustCompile(`severity="([^"]*)"`)
+	clusterLabel  = regexp.MustCompile(`cluster="([^"]*)"`)
+	severityLabel = regexp.MustCompile(`severity="([^"]*)"`)
 )
 
 // readMail parses an email into a Note, whose Text contains the subject, the plain-text part and the HTML part.
-func readMail(r io.Reader) (Note, error) {
+func readMail(r io.Reader) (Notification, error) {
 	m, err := mail.ReadMessage(r)
 	if err != nil {
-		return Note{}, err
+		return Notification{}, err
 	}
 	title, err := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
 	if err != nil {
-		return Note{}, err
+		return Notification{}, err
 	}
 	parts, err := readParts(m)
 	if err != nil {
-		return Note{}, err
+		return Notification{}, err
 	}
-	if !titled.MatchString(title) || len(parts) != 2 {
-		return Note{}, fmt.Errorf("subject %q, %d parts", title, len(parts))
+	if !alertInTitle.MatchString(title) || len(parts) != 2 {
+		return Notification{}, fmt.Errorf("subject %q, %d parts", title, len(parts))
 	}
-	n := Note{
+	n := Notification{
 		Channel: "email", Title: title, Resolved: strings.HasPrefix(title, "[RESOLVED]"),
 		Text: title + "\n" + strings.Join(parts, "\n"), Header: m.Header,
 	}
-	if c := named.FindStringSubmatch(parts[0]); c != nil {
+	if c := clusterLabel.FindStringSubmatch(parts[0]); c != nil {
 		n.Cluster = c[1]
 	}
-	if c := severity.FindStringSubmatch(parts[0]); c != nil {
+	if c := severityLabel.FindStringSubmatch(parts[0]); c != nil {
 		n.Severity = c[1]
 	}
 	return n, nil

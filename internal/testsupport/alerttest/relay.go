@@ -14,7 +14,7 @@ import (
 // STARTTLS, requires no login, and records the subject of every email under the channel "relay".
 func (s *Sinks) Relay(l net.Listener, config *tls.Config) {
 	srv := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) {
-		return relayed{Session: &session{sinks: s, known: true}, sinks: s}, nil
+		return relaySession{Session: &session{sinks: s, authenticated: true}, sinks: s}, nil
 	}))
 	srv.Domain, srv.TLSConfig = "localhost", config
 
@@ -22,14 +22,14 @@ func (s *Sinks) Relay(l net.Listener, config *tls.Config) {
 	s.t.Cleanup(func() { _, _ = srv.Close(), l.Close() })
 }
 
-// relayed wraps an SMTP session so that it does not offer authentication.
-type relayed struct {
+// relaySession wraps an SMTP session so that it does not offer authentication.
+type relaySession struct {
 	smtp.Session
 
 	sinks *Sinks
 }
 
-func (r relayed) Data(text io.Reader) error {
+func (r relaySession) Data(text io.Reader) error {
 	m, err := mail.ReadMessage(text)
 	if err != nil {
 		return err
@@ -39,6 +39,6 @@ func (r relayed) Data(text io.Reader) error {
 		return err
 	}
 
-	r.sinks.add(Note{Channel: "relay", Title: title, Header: m.Header})
+	r.sinks.add(Notification{Channel: "relay", Title: title, Header: m.Header})
 	return nil
 }

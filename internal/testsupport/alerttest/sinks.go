@@ -19,8 +19,8 @@ const (
 	Token = "the webhook's token"
 )
 
-// Note is one notification received on one channel.
-type Note struct {
+// Notification is one notification received on one channel.
+type Notification struct {
 	Channel  string // email, slack, pagerduty, webhook, watchdog
 	Alert    string // alert name; "" if the message covers several alerts
 	Title    string // subject or title; empty for webhooks
@@ -42,7 +42,7 @@ type Sinks struct {
 
 	t     testing.TB
 	mu    sync.Mutex // guards the fields below
-	notes []Note
+	notes []Notification
 	ended bool
 }
 
@@ -84,23 +84,23 @@ func NewSinks(t testing.TB) *Sinks {
 	return s
 }
 
-// Notes returns all received messages, oldest first.
-func (s *Sinks) Notes() []Note {
+// Notifications returns all received messages, oldest first.
+func (s *Sinks) Notifications() []Notification {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]Note(nil), s.notes...)
+	return append([]Notification(nil), s.notes...)
 }
 
 // Find returns the messages for which cond holds.
-func (s *Sinks) Find(cond func(Note) bool) []Note {
-	return slices.DeleteFunc(s.Notes(), func(n Note) bool { return !cond(n) })
+func (s *Sinks) Find(cond func(Notification) bool) []Notification {
+	return slices.DeleteFunc(s.Notifications(), func(n Notification) bool { return !cond(n) })
 }
 
 // Await returns the first message for which cond holds, including messages received before the call. It fails
 // the test if none arrives within limit.
-func (s *Sinks) Await(t testing.TB, limit time.Duration, what string, cond func(Note) bool) Note {
+func (s *Sinks) Await(t testing.TB, limit time.Duration, what string, cond func(Notification) bool) Notification {
 	t.Helper()
-	var found []Note
+	var found []Notification
 	if err := await(t.Context(), limit, func() bool { found = s.Find(cond); return len(found) > 0 }); err != nil {
 		t.Fatalf("%s: %v; received: %v", what, err, s.summary())
 	}
@@ -110,7 +110,7 @@ func (s *Sinks) Await(t testing.TB, limit time.Duration, what string, cond func(
 // summary returns a short description of each received message.
 func (s *Sinks) summary() []string {
 	var out []string
-	for _, n := range s.Notes() {
+	for _, n := range s.Notifications() {
 		state := ""
 		if n.Resolved {
 			state = " resolved"
@@ -120,11 +120,11 @@ func (s *Sinks) summary() []string {
 	return out
 }
 
-// titled captures the alert name in a notification's title.
-var titled = regexp.MustCompile(`^\[[^]]+\] (\w+)`)
+// alertInTitle captures the alert name in a notification's title.
+var alertInTitle = regexp.MustCompile(`^\[[^]]+\] (\w+)`)
 
-func (s *Sinks) add(n Note) {
-	if m := titled.FindStringSubmatch(n.Title); m != nil && m[1] != "Alerts" {
+func (s *Sinks) add(n Notification) {
+	if m := alertInTitle.FindStringSubmatch(n.Title); m != nil && m[1] != "Alerts" {
 		n.Alert = m[1]
 	}
 	n.At = time.Now()

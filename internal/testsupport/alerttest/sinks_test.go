@@ -16,12 +16,12 @@ type countedErrors struct {
 
 func (c *countedErrors) Errorf(string, ...any) { c.count++ }
 
-func TestBrokenMessagesCountOnlyUntilTheCleanup(t *testing.T) {
+func TestSinksIgnoreBrokenMessagesDuringCleanup(t *testing.T) {
 	reported := &countedErrors{TB: t}
 	sinks := NewSinks(reported)
 	breakOff := func() {
 		request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", iotest.ErrReader(io.ErrUnexpectedEOF))
-		sinks.read(httptest.NewRecorder(), request, nil)
+		sinks.decodeJSON(httptest.NewRecorder(), request, nil)
 		if reported.count != 1 {
 			t.Errorf("%d errors, want only that of the first message", reported.count)
 		}

@@ -81,8 +81,8 @@ func Script(ctx context.Context, name string, args ...string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("go env GOMOD: %w", err)
 	}
-	running.Lock()
-	defer running.Unlock()
+	scriptMu.Lock()
+	defer scriptMu.Unlock()
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "bash", append([]string{filepath.Join(filepath.Dir(string(module)), "tools", name)}, args...)...)
 	cmd.Stderr = &stderr
@@ -93,7 +93,7 @@ func Script(ctx context.Context, name string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-var running sync.Mutex // serialises scripts, so that parallel tests do not repeat a build
+var scriptMu sync.Mutex // serialises scripts, so that parallel tests do not repeat a build
 
 var goMod = sync.OnceValues(func() ([]byte, error) {
 	return exec.CommandContext(context.Background(), "go", "env", "GOMOD").Output()

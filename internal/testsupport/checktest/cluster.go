@@ -39,8 +39,8 @@ func Fails(why cluster.Reason) Member {
 // Killed is a member whose process has exited, so connections to it are refused.
 var Killed = Fails(cluster.ReasonRefused)
 
-// Waits returns a member whose linearizable read timed out after d.
-func Waits(d time.Duration) Member {
+// ReadTimesOut returns a member whose linearizable read timed out after d.
+func ReadTimesOut(d time.Duration) Member {
 	return func(a *cluster.Answer, _ *cluster.ListedMember) {
 		a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: d}}
 	}
@@ -49,7 +49,7 @@ func Waits(d time.Duration) Member {
 // Leaderless is a member that responds but has no leader.
 func Leaderless(a *cluster.Answer, l *cluster.ListedMember) {
 	a.Status.Leader = 0
-	Waits(5*time.Second)(a, l)
+	ReadTimesOut(5*time.Second)(a, l)
 }
 
 // Unstarted is a member that was added to the cluster but has never started.
@@ -57,8 +57,8 @@ func Unstarted(a *cluster.Answer, l *cluster.ListedMember) {
 	*a, l.Name, l.ClientURLs = cluster.Answer{}, "", nil
 }
 
-// Unasked is a member that is in the member list but is not reachable through any endpoint.
-func Unasked(a *cluster.Answer, _ *cluster.ListedMember) { *a = cluster.Answer{} }
+// WithoutEndpoint is a member that is in the member list but is not reachable through any endpoint.
+func WithoutEndpoint(a *cluster.Answer, _ *cluster.ListedMember) { *a = cluster.Answer{} }
 
 // Stray is an endpoint that belongs to no member and refuses connections.
 func Stray(a *cluster.Answer, l *cluster.ListedMember) {
@@ -79,8 +79,8 @@ func Reports(change func(*cluster.Status)) Member {
 // Runs returns a member that reports the given etcd version.
 func Runs(version string) Member { return Reports(func(s *cluster.Status) { s.Version = version }) }
 
-// Holds returns a member with the given database size in bytes. Its quota is 1 GiB.
-func Holds(bytes float64) Member {
+// WithDBSize returns a member with the given database size in bytes. Its quota is 1 GiB.
+func WithDBSize(bytes float64) Member {
 	return Reports(func(s *cluster.Status) {
 		s.DBSize, s.DBInUse = cluster.Known(int64(bytes)), cluster.Known(int64(bytes))
 	})
@@ -91,8 +91,8 @@ func Alarms(alarms ...cluster.Alarm) Member {
 	return Reports(func(s *cluster.Status) { s.Alarms = alarms })
 }
 
-// Listed returns a member with the given client and peer URLs in the member list.
-func Listed(client, peer string) Member {
+// WithListedURLs returns a member with the given client and peer URLs in the member list.
+func WithListedURLs(client, peer string) Member {
 	return func(_ *cluster.Answer, l *cluster.ListedMember) {
 		l.ClientURLs, l.PeerURLs = []string{client}, []string{peer}
 	}
@@ -103,7 +103,7 @@ func Listed(client, peer string) Member {
 func Observed(members ...Member) cluster.Observation {
 	o := cluster.Observation{Cluster: "main", Start: Now.Add(-time.Second), End: Now}
 	for i, change := range members {
-		a, l := working(cluster.ID(i + 1))
+		a, l := healthyMember(cluster.ID(i + 1))
 		change(&a, &l)
 		if a.Endpoint != "" {
 			o.Answers = append(o.Answers, a)
@@ -123,7 +123,7 @@ func Observed(members ...Member) cluster.Observation {
 	return o
 }
 
-func working(id cluster.ID) (cluster.Answer, cluster.ListedMember) {
+func healthyMember(id cluster.ID) (cluster.Answer, cluster.ListedMember) {
 	name, who := fmt.Sprintf("m%d", id), cluster.Identity{Cluster: clusterID, Member: id}
 	answer := cluster.Answer{
 		Endpoint: "http://" + name + ":2379", Configured: true, Last: who,
@@ -173,8 +173,8 @@ func (c Cluster) With(change func(*fleet.View)) Cluster {
 	return c
 }
 
-// Limit returns a copy of the cluster with the named threshold set to value.
-func (c Cluster) Limit(name string, value float64) Cluster {
+// WithThreshold returns a copy of the cluster with the named threshold set to value.
+func (c Cluster) WithThreshold(name string, value float64) Cluster {
 	others := slices.DeleteFunc(slices.Clone(c.Thresholds), func(t config.Threshold) bool { return t.Name == name })
 	c.Thresholds = append(others, config.Threshold{Name: name, Value: value})
 	return c
@@ -200,9 +200,9 @@ func (c Cluster) Requests(member cluster.ID, versions ...cluster.Rate) Cluster {
 	return c
 }
 
-// Presents returns a copy of the cluster in which the given certificates were observed. A certificate without
+// WithCertificates returns a copy of the cluster in which the given certificates were observed. A certificate without
 // NotAfter expires in a year.
-func (c Cluster) Presents(certificates ...cluster.Certificate) Cluster {
+func (c Cluster) WithCertificates(certificates ...cluster.Certificate) Cluster {
 	c.Certificates = slices.Clone(certificates)
 	for i := range c.Certificates {
 		if c.Certificates[i].NotAfter.IsZero() {
@@ -226,9 +226,9 @@ func (c Cluster) PeerPorts(reasons ...cluster.Reason) Cluster {
 	return c
 }
 
-// Connects sets the result of opening a new client connection to m1, m2 and so on. Each argument is a failure
+// WithNewConnections sets the result of opening a new client connection to m1, m2 and so on. Each argument is a failure
 // reason, or "" for success.
-func (c Cluster) Connects(reasons ...cluster.Reason) Cluster {
+func (c Cluster) WithNewConnections(reasons ...cluster.Reason) Cluster {
 	c.NewConnections = cluster.NewConnections{}
 	for i, why := range reasons {
 		var failed *cluster.EndpointFailure
@@ -241,9 +241,9 @@ func (c Cluster) Connects(reasons ...cluster.Reason) Cluster {
 	return c
 }
 
-// SlowFor returns a copy of the cluster with a diagnosed cause of slowness. ago is the time since the cause
+// WithSlownessCause returns a copy of the cluster with a diagnosed cause of slowness. ago is the time since the cause
 // was last seen.
-func (c Cluster) SlowFor(ago time.Duration, kind cause.Kind, member, text string) Cluster {
+func (c Cluster) WithSlownessCause(ago time.Duration, kind cause.Kind, member, text string) Cluster {
 	c.Cause = &cause.Verdict{At: Now.Add(-ago), Symptom: "Reads timed out.", Findings: []cause.Finding{{Kind: kind, Member: member, Text: text}}}
 	return c
 }

@@ -69,9 +69,9 @@ func Grows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
 	}
 }
 
-// Compacted returns a Kubernetes etcd cluster that has not been compacted since its members started. ago is
+// NotCompactedFor returns a Kubernetes etcd cluster that has not been compacted since its members started. ago is
 // the time since that start.
-func Compacted(ago time.Duration) Cluster {
+func NotCompactedFor(ago time.Duration) Cluster {
 	start := float64(Now.Add(-ago).Unix())
 	return Three().Metrics(1, values{cluster.DigestStartTime: start, cluster.DigestLastCompaction: start}).With(func(v *fleet.View) {
 		v.Kubernetes = cluster.Known(true)
@@ -133,9 +133,9 @@ func OlderReadsTook(seconds float64) func(*fleet.View) {
 	}
 }
 
-// Expires returns a cluster whose server certificate expires after the given duration.
-func Expires(in time.Duration) Cluster {
-	return Three().Presents(cluster.Certificate{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: Now.Add(in)})
+// CertExpiresIn returns a cluster whose server certificate expires after the given duration.
+func CertExpiresIn(in time.Duration) Cluster {
+	return Three().WithCertificates(cluster.Certificate{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: Now.Add(in)})
 }
 
 // PeerCertificate returns a peer certificate for host, issued by the CA with the given key ID.
@@ -162,8 +162,8 @@ func slowWatchers(v *fleet.View) {
 	v.Usage = map[cluster.ID]fleet.Usage{2: {SlowWatchers: cluster.Known(3.0)}}
 }
 
-// Watched returns a three-member cluster with the given number of watchers on each member.
-func Watched(m1, m2, m3 float64) Cluster {
+// WithWatchers returns a three-member cluster with the given number of watchers on each member.
+func WithWatchers(m1, m2, m3 float64) Cluster {
 	c := Three()
 	for i, watchers := range []float64{m1, m2, m3} {
 		c = c.Requests(cluster.ID(i+1)).Metrics(cluster.ID(i+1), values{cluster.DigestWatchers: watchers})

@@ -43,7 +43,7 @@ var backupDrills = []Drill{{
 		login := writeLogins(s)
 		m1 := withBackups(s, login)
 		m1.Inspect(neverTaken+"diagnosis", "BACKUPS", "None were found")
-		s.Shows(m1.Refused(s.Commands(neverTaken + "mitigation")[0]), "under the operations key")
+		s.RequireOutput(m1.RunExpectingFailure(s.Commands(neverTaken + "mitigation")[0]), "under the operations key")
 
 		withBackups(s, login+", "+operationsLogin)
 		m1.Follow(neverTaken + "mitigation")

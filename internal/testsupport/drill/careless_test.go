@@ -69,9 +69,9 @@ func (d *disaster) pasteAgain(plan string) {
 
 // stillWorks requires that all members serve, and have the write of [disaster.pasteAgain].
 func (d *disaster) stillWorks(machines []*Machine) {
-	d.Recovered(len(machines))
+	d.AwaitRecovery(len(machines))
 	for _, m := range machines {
-		d.Shows(m.Repeat("ETCDCTL_ENDPOINTS="+m.ClientURL()+" etcdctl get /afterwards"), "acknowledged")
+		d.RequireOutput(m.Repeat("ETCDCTL_ENDPOINTS="+m.ClientURL()+" etcdctl get /afterwards"), "acknowledged")
 	}
 }
 
@@ -110,7 +110,7 @@ var carelessDrills = []Drill{{
 				s.T.Errorf("this has succeeded while etcd ran:\n%s", block)
 			}
 		}
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "a script chains the commands of a recovery on a healthy member",
@@ -130,12 +130,12 @@ var carelessDrills = []Drill{{
 		chain := strings.Join(commands, " && ")
 
 		m1.Run("systemctl start etcd")
-		s.Shows(m1.Refused(chain), "has a quorum")
-		s.Shows(m1.Refused("etcd-monitor ctl --platform=pod snapshot restore b.db --data-dir=/var/lib/etcd | sh"), "in use")
-		s.Recovered(1)
+		s.RequireOutput(m1.RunExpectingFailure(chain), "has a quorum")
+		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl --platform=pod snapshot restore b.db --data-dir=/var/lib/etcd | sh"), "in use")
+		s.AwaitRecovery(1)
 
-		s.Shows(m1.Run("systemctl stop etcd", chain), "The step has succeeded", `"Count" : 101`)
-		s.Recovered(1)
+		s.RequireOutput(m1.Run("systemctl stop etcd", chain), "The step has succeeded", `"Count" : 101`)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name: "the quorum has come back before a recovery is pasted",
@@ -145,15 +145,15 @@ var carelessDrills = []Drill{{
 		plan := s.Machine(1).Run("etcd-monitor ctl repair quorum")
 		s.Machine(2).Run("systemctl start etcd")
 		s.Machine(3).Run("systemctl start etcd")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 
-		s.Shows(s.Machine(2).Refused(plan), "has a quorum")
-		s.Recovered(3)
+		s.RequireOutput(s.Machine(2).RunExpectingFailure(plan), "has a quorum")
+		s.AwaitRecovery(3)
 
 		s.Machine(1).Run("systemctl stop etcd")
 		s.Machine(2).Repeat("etcdctl put later value")
 		own := plan[strings.Index(plan, "On m1, keep a copy"):]
-		s.Shows(s.Machine(1).Refused("# "+own), "has a quorum")
+		s.RequireOutput(s.Machine(1).RunExpectingFailure("# "+own), "has a quorum")
 	},
 }}
 

@@ -42,7 +42,7 @@ var alarmedDrills = []Drill{{
 		letEtcdNotice(m1)
 		m3.Inspect(findCorrupt, "m3 has different data from", "alarm:CORRUPT", `"Revision"`, `"Hash"`)
 
-		s.Shows(m3.Refused(s.Commands(repairCorrupt)[0]), "member replace m3 m3 --peer-urls="+m3.PeerURL())
+		s.RequireOutput(m3.RunExpectingFailure(s.Commands(repairCorrupt)[0]), "member replace m3 m3 --peer-urls="+m3.PeerURL())
 		replaceSpoiled(m3, "")
 		agreed(s, 3)
 	},
@@ -60,10 +60,10 @@ var alarmedDrills = []Drill{{
 		flags := m1.Run(`echo -n --endpoints=$ETCDCTL_ENDPOINTS --cacert=$ETCDCTL_CACERT --cert=$ETCDCTL_CERT --key=$ETCDCTL_KEY --user=root`)
 		bare := "env -u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT -u ETCDCTL_CERT -u ETCDCTL_KEY -u ETCDCTL_USER ETCDCTL_PASSWORD=secret "
 		blamed := bare + "etcd-monitor ctl " + flags + " member replace m1 m1 --peer-urls=" + m1.PeerURL()
-		m1.Run(bare + wayOn(s, m1.Refused(blamed), "move-leader"))
+		m1.Run(bare + wayOn(s, m1.RunExpectingFailure(blamed), "move-leader"))
 
-		refusal := m1.Refused(blamed)
-		s.Shows(refusal, "m1 cannot be removed: it has the right data")
+		refusal := m1.RunExpectingFailure(blamed)
+		s.RequireOutput(refusal, "m1 cannot be removed: it has the right data")
 		replaceSpoiled(m3, bare+wayOn(s, refusal, "member replace m3"))
 		s.ran[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
 		agreed(s, 3)
@@ -74,12 +74,12 @@ var alarmedDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
 		spoil(m3, "WRONG")
-		m1.Lead()
+		m1.MakeLeader()
 		etcdtest.OK(s.T, s.Cluster.RaiseAlarm(s.T.Context(), pb.AlarmType_NOSPACE, m1.ID()))
 		raiseCorrupt(s, 0)
 		m3.Run("systemctl stop etcd")
 
-		s.Shows(m3.Refused(s.Commands(repairCorrupt)[0]), "m3 could not be compared", "member replace m3 m3")
+		s.RequireOutput(m3.RunExpectingFailure(s.Commands(repairCorrupt)[0]), "m3 could not be compared", "member replace m3 m3")
 		output := replaceSpoiled(m3, "")
 		for _, m := range s.Machines() {
 			if _, err := s.Cluster.Client(s.T, m.ClientURL()).Put(s.T.Context(), "key", ""); !errors.Is(err, rpctypes.ErrNoSpace) {
@@ -96,12 +96,12 @@ var alarmedDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
 		spoil(m3, "WRONG")
-		m1.Lead()
+		m1.MakeLeader()
 		m1.Run(`etcdctl put /etcd-monitor/operation '{"id":"1","operation":"defragment"}'`)
 		raiseCorrupt(s, m3.ID())
 		etcdtest.OK(s.T, s.Cluster.RemoveMember(s.T.Context(), m3.Index()))
 
-		s.Shows(m1.Run(wayOn(s, m1.Refused(s.Commands(repairCorrupt)[0]), "unlock")), "held by defragment", "was released")
+		s.RequireOutput(m1.Run(wayOn(s, m1.RunExpectingFailure(s.Commands(repairCorrupt)[0]), "unlock")), "held by defragment", "was released")
 		replaceSpoiled(m3, "")
 		agreed(s, 3)
 		if left := m1.Run("etcdctl role list", "etcdctl get --prefix /etcd-monitor/"); strings.TrimSpace(left) != "" {
@@ -120,11 +120,11 @@ var alarmedDrills = []Drill{{
 		})
 		m4.Run("systemctl stop etcd", "sed -i s/RIGHT-/WRONG-/g /var/lib/etcd/member/snap/db", "systemctl start etcd")
 		letEtcdNotice(m1)
-		s.Shows(m1.Refused("etcd-monitor ctl member promote m4"), "member remove m4")
+		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl member promote m4"), "member remove m4")
 
-		refusal := m1.Refused(s.Commands(repairCorrupt)[0])
-		s.Shows(refusal, "learners do not support hash requests")
-		s.Shows(m1.Run(wayOn(s, refusal, "member remove m4")), fmt.Sprintf("%x removed from", m4.ID()))
+		refusal := m1.RunExpectingFailure(s.Commands(repairCorrupt)[0])
+		s.RequireOutput(refusal, "learners do not support hash requests")
+		s.RequireOutput(m1.Run(wayOn(s, refusal, "member remove m4")), fmt.Sprintf("%x removed from", m4.ID()))
 		agreed(s, 3)
 	},
 }, {
@@ -132,12 +132,12 @@ var alarmedDrills = []Drill{{
 	Follows: []string{repairCorrupt},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m1.Lead()
+		m1.MakeLeader()
 		raiseCorrupt(s, m3.ID())
 		etcdtest.OK(s.T, s.Cluster.RemoveMember(s.T.Context(), m3.Index()))
 
-		m1.Run(Printed(m1.Diagnose("EtcdAlarmActive", "--endpoints="+m1.ClientURL()+","+s.Machine(2).ClientURL()))...)
-		s.Recovered(2)
+		m1.Run(PrintedCommands(m1.Diagnose("EtcdAlarmActive", "--endpoints="+m1.ClientURL()+","+s.Machine(2).ClientURL()))...)
+		s.AwaitRecovery(2)
 		agreed(s, 2)
 	},
 }, {
@@ -148,11 +148,11 @@ var alarmedDrills = []Drill{{
 		spoil(m3, "WRONG")
 		letEtcdNotice(m3)
 
-		s.Shows(m3.Refused(s.Blocks(corruptByHand)[1][0]), "different data")
+		s.RequireOutput(m3.RunExpectingFailure(s.Blocks(corruptByHand)[1][0]), "different data")
 
 		s.Set("MEMBER_ID", m3.HexID())
 		m3.Follow(corruptByHand)
-		s.Recovered(2)
+		s.AwaitRecovery(2)
 	},
 }}
 
@@ -163,14 +163,14 @@ var undecidedDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
 		spoil(m3, "WRONG")
-		m3.Lead()
+		m3.MakeLeader()
 		stop := s.Cluster.Load(s.T, 1, 10)
-		s.Shows(m1.Refused("etcd-monitor ctl member add m4 --peer-urls=http://127.0.0.1:1"), "m3 has different data", "That member is the leader")
+		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl member add m4 --peer-urls=http://127.0.0.1:1"), "m3 has different data", "That member is the leader")
 		stop()
 
-		advice := Printed(m1.Diagnose("EtcdDataInconsistent", "--hash"))
+		advice := PrintedCommands(m1.Diagnose("EtcdDataInconsistent", "--hash"))
 		m1.Run(wayOn(s, m1.Try(advice...), "move-leader"))
-		s.Shows(m1.Try(advice...), "member replace m3 m3")
+		s.RequireOutput(m1.Try(advice...), "member replace m3 m3")
 		replaceSpoiled(m3, "")
 		agreed(s, 3)
 	},
@@ -182,24 +182,24 @@ var undecidedDrills = []Drill{{
 		spoil(m2, "OTHER")
 		spoil(m3, "WRONG")
 		letEtcdNotice(m2)
-		s.Shows(m1.Refused(s.Commands(repairCorrupt)[0]), "no majority", "--trust=MEMBER")
-		s.Shows(m1.Refused(s.Blocks(replaceCorrupt)[1][0]), "no majority")
+		s.RequireOutput(m1.RunExpectingFailure(s.Commands(repairCorrupt)[0]), "no majority", "--trust=MEMBER")
+		s.RequireOutput(m1.RunExpectingFailure(s.Blocks(replaceCorrupt)[1][0]), "no majority")
 
 		blocks := s.Blocks(noMajority)
 		s.Set("KEY", Prefix+"1")
 		for m, value := range map[*Machine]string{m1: "RIGHT", m2: "OTHER", m3: "WRONG"} {
 			s.Set("ONE", m.ClientURL())
 			s.Set("NAME", m.Name())
-			s.Shows(m.Run(blocks[0]...), value)
+			s.RequireOutput(m.Run(blocks[0]...), value)
 		}
 
 		trust := blocks[1][0]
-		m1.Run(wayOn(s, m1.Refused(trust), "move-leader"))
+		m1.Run(wayOn(s, m1.RunExpectingFailure(trust), "move-leader"))
 		for range 2 {
-			command := wayOn(s, m1.Refused(trust), "member replace")
+			command := wayOn(s, m1.RunExpectingFailure(trust), "member replace")
 			replaceSpoiled(s.Machine(int(s.Find(command, `replace m(\d)`)[0]-'0')), command)
 		}
-		s.Shows(m1.Run(trust), "have the same data")
+		s.RequireOutput(m1.Run(trust), "have the same data")
 		agreed(s, 3)
 	},
 }, {
@@ -210,8 +210,8 @@ var undecidedDrills = []Drill{{
 		raiseCorrupt(s, m1.ID())
 
 		s.Set("MEMBER", "m1")
-		m1.Run(wayOn(s, m1.Refused("etcd-monitor ctl repair corrupt"), "--trust"))
-		s.Recovered(1)
+		m1.Run(wayOn(s, m1.RunExpectingFailure("etcd-monitor ctl repair corrupt"), "--trust"))
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "the majority is corrupt",
@@ -221,12 +221,12 @@ var undecidedDrills = []Drill{{
 		spoil(s.Machine(2), "WRONG")
 		spoil(s.Machine(3), "WRONG")
 		raiseCorrupt(s, m1.ID())
-		s.Shows(m1.Refused("etcd-monitor ctl repair corrupt --trust=m1"), "the data on m1 does not match the data on a majority")
+		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl repair corrupt --trust=m1"), "the data on m1 does not match the data on a majority")
 
 		blocks := s.Blocks(wrongMajority)
 		restoreEverywhere(s, m1.Run(blocks[0]...))
 		m1.Run(blocks[1]...)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }}
 
@@ -235,19 +235,19 @@ var revisionDrills = []Drill{{
 	Follows: []string{findDiffering, repairDiffering, replaceCorrupt},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m1.Lead()
+		m1.MakeLeader()
 		etcdtest.OK(s.T, s.Cluster.Put(s.T.Context(), 5, 10))
 		etcdtest.OK(s.T, m3.DropRevisions(s.T.Context(), 3))
 
 		s.Set("ONE", m3.ClientURL())
 		s.Set("KEY", Prefix+"1")
 		m3.Inspect(findDiffering, "render runbook EtcdMemberDataDiffers", `"RaftAppliedIndex"`, `"Revision"`, Value)
-		s.Shows(m3.Try(Printed(m3.Diagnose("EtcdMemberDataDiffers"))...), "member replace m3 m3")
-		s.Shows(m3.Refused(s.Commands(repairDiffering)[0]), "member replace m3 m3")
+		s.RequireOutput(m3.Try(PrintedCommands(m3.Diagnose("EtcdMemberDataDiffers"))...), "member replace m3 m3")
+		s.RequireOutput(m3.RunExpectingFailure(s.Commands(repairDiffering)[0]), "member replace m3 m3")
 
 		replaceSpoiled(m3, "")
-		s.Shows(m3.Follow(repairDiffering), "have the same data")
-		s.Recovered(3)
+		s.RequireOutput(m3.Follow(repairDiffering), "have the same data")
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a compaction has missed a member with a lower revision",
@@ -256,7 +256,7 @@ var revisionDrills = []Drill{{
 		ctx, m1, m3 := s.T.Context(), s.Machine(1), s.Machine(3)
 		etcdtest.OK(s.T, s.Cluster.Put(ctx, 5, 10))
 		etcdtest.OK(s.T, m3.DropRevisions(ctx, 3))
-		m1.Lead()
+		m1.MakeLeader()
 
 		ahead := s.Cluster.Client(s.T, m1.ClientURL())
 		got, err := ahead.Get(ctx, Prefix)
@@ -265,11 +265,11 @@ var revisionDrills = []Drill{{
 		etcdtest.OK(s.T, err)
 
 		output := m1.Run("etcd-monitor ctl compaction --keep-revisions=0 --ignore-watchers --yes")
-		s.Shows(output, "m3 has different data from", fmt.Sprintf("remove the revisions before %d", got.Header.Revision-3))
-		replaceSpoiled(m3, wayOn(s, m1.Refused(wayOn(s, output, "repair corrupt")), "member replace m3"))
+		s.RequireOutput(output, "m3 has different data from", fmt.Sprintf("remove the revisions before %d", got.Header.Revision-3))
+		replaceSpoiled(m3, wayOn(s, m1.RunExpectingFailure(wayOn(s, output, "repair corrupt")), "member replace m3"))
 		s.ran[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
-		s.Shows(m3.Follow(repairDiffering), "have the same data")
-		s.Recovered(3)
+		s.RequireOutput(m3.Follow(repairDiffering), "have the same data")
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the members have started without their data",
@@ -281,7 +281,7 @@ var revisionDrills = []Drill{{
 		m1.Inspect(findWentBack, "revision_went_back", `"Revision" : 1`, `"Count" : 0`)
 
 		restoreEverywhere(s, m1.Follow(restoreRight))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 		watchIsCancelled(s, seen)
 	},
 }, {
@@ -295,7 +295,7 @@ var revisionDrills = []Drill{{
 		m1.Inspect(findWentBack, "revision_went_back", `"Revision" : 2`, `"Count" : 100`)
 
 		restoreEverywhere(s, m1.Follow(restoreHigher))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 		watchIsCancelled(s, seen)
 	},
 }}
@@ -306,33 +306,33 @@ var guardDrills = []Drill{{
 	Options: etcdtest.Options{Learners: 1},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m1.Lead()
+		m1.MakeLeader()
 		etcdtest.OK(s.T, s.Cluster.RaiseAlarm(s.T.Context(), pb.AlarmType_NOSPACE, m3.ID()))
 		s.Machine(4).Crash()
-		m3.Lose()
+		m3.KillAndWipe()
 
 		promote := func(endpoints []string) string {
-			return m1.Refused("etcd-monitor ctl --endpoints=" + strings.Join(endpoints, ",") + " member promote m4")
+			return m1.RunExpectingFailure("etcd-monitor ctl --endpoints=" + strings.Join(endpoints, ",") + " member promote m4")
 		}
-		s.Shows(promote(s.Cluster.Endpoints()[:3]), "unknown whether it is running")
-		s.Shows(promote(s.Cluster.Endpoints()), "member remove m4")
-		s.Shows(m1.Refused("etcd-monitor ctl member remove m2"), "member remove m3")
+		s.RequireOutput(promote(s.Cluster.Endpoints()[:3]), "unknown whether it is running")
+		s.RequireOutput(promote(s.Cluster.Endpoints()), "member remove m4")
+		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl member remove m2"), "member remove m3")
 		replace := "etcd-monitor ctl member replace m3 m3 --peer-urls=" + m3.PeerURL()
-		m1.Run(wayOn(s, m1.Refused(replace), "member remove m4"))
+		m1.Run(wayOn(s, m1.RunExpectingFailure(replace), "member remove m4"))
 		m1.Run(wayOn(s, m3.Join(replace, "systemctl start etcd"), "repair nospace"))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name: "the member to replace was removed already",
 	Run: func(s *Site) {
 		m3 := s.Machine(3)
-		s.Machine(1).Lead()
+		s.Machine(1).MakeLeader()
 		etcdtest.OK(s.T, s.Cluster.RemoveMember(s.T.Context(), m3.Index()))
-		m3.Lose()
+		m3.KillAndWipe()
 
-		refusal := m3.Refused("etcd-monitor ctl member replace m3 m3 --peer-urls=" + m3.PeerURL())
+		refusal := m3.RunExpectingFailure("etcd-monitor ctl member replace m3 m3 --peer-urls=" + m3.PeerURL())
 		m3.Join(wayOn(s, refusal, "member add m3"), "systemctl start etcd")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }}
 
@@ -358,7 +358,7 @@ func letEtcdNotice(leader *Machine) {
 	for _, m := range append([]*Machine{leader}, others...) {
 		m.Configure(flag)
 		m.Run("systemctl restart etcd")
-		leader.Lead()
+		leader.MakeLeader()
 		s.Eventually("etcd has raised the alarm", func(ctx context.Context) error {
 			status, err := m.Status(ctx)
 			if err == nil && !strings.Contains(strings.Join(status.Errors, ""), "CORRUPT") {
@@ -392,8 +392,8 @@ func replaceSpoiled(m *Machine, command string) string {
 // agreed checks that it is over, by the runbook and with a plain client.
 func agreed(s *Site, voters int) {
 	s.T.Helper()
-	s.Shows(s.Machine(1).Follow(repairCorrupt), "is not active", "have the same data")
-	s.Recovered(voters)
+	s.RequireOutput(s.Machine(1).Follow(repairCorrupt), "is not active", "have the same data")
+	s.AwaitRecovery(voters)
 }
 
 // restoreEverywhere carries out the steps that `snapshot restore` has printed, each on the machines
@@ -431,7 +431,7 @@ func goBack(s *Site, backup string) (seen int64) {
 // watchIsCancelled checks that a client which had seen that revision learns of the restore.
 func watchIsCancelled(s *Site, seen int64) {
 	s.T.Helper()
-	ctx, cancel := context.WithTimeout(s.T.Context(), patience)
+	ctx, cancel := context.WithTimeout(s.T.Context(), waitTimeout)
 	defer cancel()
 
 	response := <-s.Cluster.Client(s.T).Watch(ctx, Prefix, clientv3.WithPrefix(), clientv3.WithRev(seen+1))

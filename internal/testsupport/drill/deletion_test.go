@@ -61,7 +61,7 @@ var deletionDrills = []Drill{{
 
 		m1.Follow(saveHistory)
 		m1.Inspect(findDeleted, "revision_before", "/catalog")
-		s.Shows(m1.Refused("etcd-monitor ctl undelete PREFIX --prefix --dry-run"), "--from")
+		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl undelete PREFIX --prefix --dry-run"), "--from")
 		m1.Follow(undeleteBackup)
 		catalogIsBack(s)
 	},
@@ -112,5 +112,5 @@ func catalogIsBack(s *Site) {
 			s.T.Errorf("%s has the value %q, want %q", kv.Key, kv.Value, want)
 		}
 	}
-	s.Recovered(3)
+	s.AwaitRecovery(3)
 }

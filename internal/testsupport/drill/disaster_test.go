@@ -68,7 +68,7 @@ func (d *disaster) live() {
 	for range 2 {
 		d.write(change{storyPrefix + "begin", d.newValue()})
 		for _, m := range d.Machines() {
-			etcdtest.Eventually(d.T, patience, m.Name()+" has saved its database", func() bool {
+			etcdtest.Eventually(d.T, waitTimeout, m.Name()+" has saved its database", func() bool {
 				return d.writesIn(filepath.Join(m.DataDir(), "member/snap/db")) == len(d.writes)
 			})
 		}
@@ -178,7 +178,7 @@ func (d *disaster) salvage() {
 		case i == certain || d.oneIn(3):
 			d.leaveDirectory(m, i == certain)
 		default:
-			m.Lose()
+			m.KillAndWipe()
 		}
 		if !m.Running() && d.oneIn(2) { // The data directory is a link to a disk that fsck has repaired.
 			m.Run("mv /var/lib/etcd /var/lib/etcd.disk && ln -s /var/lib/etcd.disk /var/lib/etcd && mkdir -p /var/lib/etcd/lost+found/12")
@@ -227,7 +227,7 @@ func (d *disaster) leaveDirectory(m *Machine, needed bool) {
 		m.Run("cp -a /var/lib/etcd " + path)
 	case 3: // Only the copy is left.
 		m.Run("cp -a /var/lib/etcd " + path)
-		m.Lose()
+		m.KillAndWipe()
 	}
 	d.flags = append(d.flags, "--data-dir="+path+oneOf(d.random, "", "/"))
 }

@@ -19,9 +19,9 @@ type Drill struct {
 	Follows []string
 	// Options describes the cluster. The drill sets the binary and the names.
 	Options etcdtest.Options
-	// Stages lists additional findings that the drill makes true. Findings about the state of processes and
+	// AllowedFindings lists additional findings that the drill makes true. Findings about the state of processes and
 	// network links, and those for the alert passed to Diagnose, need not be listed.
-	Stages []check.ID
+	AllowedFindings []check.ID
 	// Only limits the drill to these releases, if the fault cannot be caused on the others.
 	Only []string
 	// Quick includes the drill in make test-integration.

@@ -18,7 +18,7 @@ import (
 // leading makes m1 the leader, for the commands that name it.
 func leading(s *Site) *Machine {
 	m1 := s.Machine(1)
-	m1.Lead()
+	m1.MakeLeader()
 	s.Set("LEADER", m1.ClientURL())
 	return m1
 }
@@ -118,9 +118,9 @@ func relieved(s *Site, voters int) {
 // acceptsWrites checks that the alarm stays away, also after writes that would raise it again.
 func acceptsWrites(s *Site, voters int) {
 	s.T.Helper()
-	s.Recovered(voters)
+	s.AwaitRecovery(voters)
 	etcdtest.OK(s.T, write(s, sameKeys, 5*writeSize))
-	s.Recovered(voters)
+	s.AwaitRecovery(voters)
 }
 
 // forEach runs commands for one member after the other.
@@ -142,8 +142,8 @@ func withoutVariables(s *Site, m *Machine) string {
 func diagnosedRepair(m *Machine, flags ...string) string {
 	m.site.T.Helper()
 	_, steps, _ := strings.Cut(m.Diagnose("EtcdAlarmActive", flags...), "NEXT STEPS")
-	commands := slices.DeleteFunc(Printed(steps), func(c string) bool { return strings.HasPrefix(c, "export ") })
-	m.site.Shows(commands[0], "repair nospace")
+	commands := slices.DeleteFunc(PrintedCommands(steps), func(c string) bool { return strings.HasPrefix(c, "export ") })
+	m.site.RequireOutput(commands[0], "repair nospace")
 	return commands[0]
 }
 

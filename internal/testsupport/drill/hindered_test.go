@@ -63,7 +63,7 @@ func (d *disaster) meetBefore() {
 
 	d.pasteOnWorking(m2, plan)
 	d.Cluster.Heal()
-	d.Shows(m1.Repeat("ETCDCTL_ENDPOINTS="+m1.ClientURL()+" etcdctl get /meanwhile"), "acknowledged")
+	d.RequireOutput(m1.Repeat("ETCDCTL_ENDPOINTS="+m1.ClientURL()+" etcdctl get /meanwhile"), "acknowledged")
 }
 
 // meetAfter pastes further plans on the recovered cluster, which must keep all its writes.

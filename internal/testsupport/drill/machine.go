@@ -41,15 +41,15 @@ func (m *Machine) Crash() {
 	etcdtest.OK(m.site.T, m.Kill())
 }
 
-// Lose kills the member and empties its data directory.
-func (m *Machine) Lose() {
+// KillAndWipe kills the member and empties its data directory.
+func (m *Machine) KillAndWipe() {
 	m.site.T.Helper()
 	m.Crash()
 	etcdtest.OK(m.site.T, os.RemoveAll(filepath.Join(m.DataDir(), "member")))
 }
 
-// Lead makes the member the leader.
-func (m *Machine) Lead() {
+// MakeLeader makes the member the leader.
+func (m *Machine) MakeLeader() {
 	s := m.site
 	s.T.Helper()
 	s.Eventually(m.Name()+" leads", func(ctx context.Context) error {
@@ -68,8 +68,8 @@ func (m *Machine) Lead() {
 	})
 }
 
-// example matches the example addresses and absolute paths that a reader has to replace.
-var example = regexp.MustCompile(`(https://)?10\.0\.0\.(\d)(?:([: ])(2379|2380))?|` +
+// examplePattern matches the example addresses and absolute paths that a reader has to replace.
+var examplePattern = regexp.MustCompile(`(https://)?10\.0\.0\.(\d)(?:([: ])(2379|2380))?|` +
 	`(^|[\s='"])(/(?:etc|var|srv|mnt|usr/local)/[\w./-]*|` + platform.Parked + `\b[\w./-]*)`)
 
 // adapt replaces the placeholders, example addresses and paths in text with the site's real values. Paths are
@@ -79,8 +79,8 @@ func (m *Machine) adapt(text string) string {
 		text = regexp.MustCompile(`\b`+regexp.QuoteMeta(placeholder)+`\b`).ReplaceAllLiteralString(text, value)
 	}
 
-	return example.ReplaceAllStringFunc(text, func(found string) string {
-		match := example.FindStringSubmatch(found)
+	return examplePattern.ReplaceAllStringFunc(text, func(found string) string {
+		match := examplePattern.FindStringSubmatch(found)
 		if path := match[6]; path != "" {
 			return match[5] + m.realPath(path)
 		}

@@ -31,7 +31,7 @@ var memberDrills = []Drill{{
 		m3.Inspect("EtcdMemberDown#diagnosis", "started", "Failed to get the status of endpoint "+m3.ClientURL())
 
 		m3.Follow("EtcdMemberDown#mitigation")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the leader has lost its data, with authentication",
@@ -40,22 +40,22 @@ var memberDrills = []Drill{{
 	Quick:   true,
 	Run: func(s *Site) {
 		m3 := s.Machine(3)
-		m3.Lead()
-		m3.Lose()
+		m3.MakeLeader()
+		m3.KillAndWipe()
 		s.Eventually("there is a new leader", s.Machine(1).Read)
 
 		replace(m3)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a member is replaced with etcdctl",
 	Follows: []string{replaceWithEtcdctl},
 	Run: func(s *Site) {
-		s.Machine(1).Lead()
-		s.Machine(3).Lose()
+		s.Machine(1).MakeLeader()
+		s.Machine(3).KillAndWipe()
 
 		replaceByHand(s.Machine(3))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a member was already removed",
@@ -68,30 +68,30 @@ var memberDrills = []Drill{{
 		})
 
 		rejoin(m3, addAgain)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "two of five members have lost their data",
 	Follows: []string{removeSecond, replaceWithCtl, addAgain},
 	Options: etcdtest.Options{Members: 5},
 	Run: func(s *Site) {
-		s.Machine(1).Lead()
-		s.Machine(3).Lose()
-		s.Machine(4).Lose()
+		s.Machine(1).MakeLeader()
+		s.Machine(3).KillAndWipe()
+		s.Machine(4).KillAndWipe()
 
 		s.Set("NAME", "m4")
 		s.Machine(1).Follow(removeSecond)
 		replace(s.Machine(3))
 		s.Machine(4).InPlaceOf(3)
 		rejoin(s.Machine(4), addAgain)
-		s.Recovered(5)
+		s.AwaitRecovery(5)
 	},
 }, {
 	Name:    "no failure can be tolerated",
 	Follows: []string{"EtcdNoFaultTolerance#diagnosis", "EtcdNoFaultTolerance#mitigation", "EtcdMemberDown#mitigation"},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m1.Lead()
+		m1.MakeLeader()
 		m3.Crash()
 		m1.Diagnose("EtcdNoFaultTolerance")
 		m1.Inspect("EtcdNoFaultTolerance#diagnosis", "STATUS", "IS LEARNER")
@@ -100,21 +100,21 @@ var memberDrills = []Drill{{
 		m1.Follow("EtcdNoFaultTolerance#mitigation")
 		m1.Run("etcd-monitor ctl snapshot check *.db")
 		m3.Follow("EtcdMemberDown#mitigation")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a member restarts again and again with a damaged log",
 	Follows: []string{"EtcdMemberRestarting#diagnosis", replaceWithCtl},
 	Run: func(s *Site) {
 		m3 := s.Machine(3)
-		s.Machine(1).Lead()
+		s.Machine(1).MakeLeader()
 		m3.Crash()
 		m3.Run("sed -i s/" + Value + "/WRONG-CONTENT/ /var/lib/etcd/member/wal/*.wal")
-		m3.Refused("systemctl start etcd")
+		m3.RunExpectingFailure("systemctl start etcd")
 		m3.Inspect("EtcdMemberRestarting#diagnosis", "The member fails to start", "crc mismatch")
 
 		replace(m3)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a learner was forgotten",
@@ -125,7 +125,7 @@ var memberDrills = []Drill{{
 
 		s.Set("NAME", "m3")
 		s.Machine(1).Follow("EtcdLearnerStuck#promote-the-learner")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a learner of the only member is dead",
@@ -137,10 +137,10 @@ var memberDrills = []Drill{{
 
 		s.Set("NAME", "m2")
 		s.Machine(1).Follow("EtcdLearnerStuck#remove-the-learner")
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 		m2.InPlaceOf(3)
 		rejoin(m2, addAgain)
-		s.Recovered(2)
+		s.AwaitRecovery(2)
 	},
 }, {
 	Name:    "a voting member was added and never started",
@@ -148,12 +148,12 @@ var memberDrills = []Drill{{
 	Options: etcdtest.Options{Unstarted: 1},
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
-		s.Shows(m1.Diagnose("EtcdMemberUnstarted"), "counts towards the quorum")
+		s.RequireOutput(m1.Diagnose("EtcdMemberUnstarted"), "counts towards the quorum")
 		list := m1.Inspect("EtcdMemberUnstarted#diagnosis", "IS LEARNER")
 
 		s.Set("MEMBER_ID", s.Find(list, `(\w+) \S+ +unstarted`))
 		m1.Follow("EtcdMemberUnstarted#mitigation")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a learner was added and never started",
@@ -167,9 +167,9 @@ var memberDrills = []Drill{{
 			s.T.Errorf("a learner has no vote:\n%s", report)
 		}
 
-		m1.Run(Printed(report)...)
-		s.Shows(m1.Run("etcdctl member list | wc -l"), "1")
-		s.Recovered(1)
+		m1.Run(PrintedCommands(report)...)
+		s.RequireOutput(m1.Run("etcdctl member list | wc -l"), "1")
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "a killed operation has left its lock",
@@ -183,10 +183,10 @@ var memberDrills = []Drill{{
 		m1.Inspect("EtcdLockLeftBehind#diagnosis", "defragment (ann on gone")
 
 		const operation = "etcd-monitor ctl defrag m2 --min-gain=0"
-		m1.Refused(operation)
+		m1.RunExpectingFailure(operation)
 		m1.Follow("EtcdLockLeftBehind#mitigation")
 		m1.Run(operation)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "an unknown member was added",
@@ -200,7 +200,7 @@ var memberDrills = []Drill{{
 
 		s.Set("MEMBER_ID", id)
 		s.Machine(1).Follow("EtcdMembershipChanged#mitigation")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }}
 

@@ -15,17 +15,17 @@ var networkDrills = []Drill{{
 	Options: etcdtest.Options{Proxied: true},
 	Run: func(s *Site) {
 		m3 := s.Machine(3)
-		m3.Lead()
+		m3.MakeLeader()
 		etcdtest.OK(s.T, s.Cluster.Isolate(m3.Index(), etcdtest.Cut))
 		s.Eventually("the others have a leader", s.Machine(1).Read)
-		m3.Try(Printed(m3.Diagnose("EtcdNetworkPartition"))...)
+		m3.Try(PrintedCommands(m3.Diagnose("EtcdNetworkPartition"))...)
 		m3.Inspect("EtcdNetworkPartition#diagnosis", "no leader", "lost TCP streaming", "peer became inactive")
 
 		check := s.Commands("EtcdNetworkPartition#mitigation")[0]
-		m3.Refused(check)
+		m3.RunExpectingFailure(check)
 		s.Cluster.Heal()
 		m3.Repeat(check)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "split brain, and the majority is kept",
@@ -37,9 +37,9 @@ var networkDrills = []Drill{{
 		m1.Diagnose("EtcdSplitBrain")
 		m1.Inspect("EtcdSplitBrain#diagnosis", "IS LEADER", `"ClusterID"`, `"MemberID"`, `"Leader"`, `"Revision"`)
 
-		s.Shows(keepOneSide(m1, m3), "m3")
+		s.RequireOutput(keepOneSide(m1, m3), "m3")
 		replace(m3)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "split brain, and the forced side is kept",
@@ -53,7 +53,7 @@ var networkDrills = []Drill{{
 		rejoin(m3, addAgain)
 		m2.InPlaceOf(3)
 		rejoin(m2, addAgain)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "split brain after separate restores",
@@ -63,7 +63,7 @@ var networkDrills = []Drill{{
 		m1, m2, m3 := s.Machine(1), s.Machine(2), s.Machine(3)
 		m1.Run("etcd-monitor ctl snapshot save snapshot.db")
 		for _, m := range s.Machines() {
-			m.Lose()
+			m.KillAndWipe()
 		}
 		for _, m := range s.Machines() {
 			m.Run("etcdutl snapshot restore snapshot.db --data-dir /var/lib/etcd", "systemctl start etcd")
@@ -75,24 +75,24 @@ var networkDrills = []Drill{{
 		rejoin(m3, addAgain)
 		m2.InPlaceOf(3)
 		rejoin(m2, addAgain)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a member was bootstrapped as a new cluster",
 	Follows: []string{"EtcdClusterIDMismatch#diagnosis", "EtcdClusterIDMismatch#mitigation", replaceWithCtl},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m1.Lead()
-		m3.Lose()
+		m1.MakeLeader()
+		m3.KillAndWipe()
 		m3.Configure("--initial-cluster=m3=" + m3.PeerURL())
 		m3.Run("systemctl start etcd")
-		m1.Run(Printed(m1.Diagnose("EtcdClusterIDMismatch"))...)
+		m1.Run(PrintedCommands(m1.Diagnose("EtcdClusterIDMismatch"))...)
 		m1.Inspect("EtcdClusterIDMismatch#diagnosis", `"ClusterID"`, "etcd_monitor_member_info{")
 
 		s.Set("ONE", m3.ClientURL())
 		m1.Follow("EtcdClusterIDMismatch#mitigation")
 		replace(m3)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the certificate of the members expires",
@@ -103,14 +103,14 @@ var networkDrills = []Drill{{
 		client, err := os.ReadFile(s.Cluster.ClientCert().CertFile)
 		etcdtest.OK(s.T, err)
 		s.WriteFile("/etc/etcd-monitor/client.pem", string(client))
-		m1.Try(Printed(m1.Diagnose("EtcdCertificateExpiring"))...)
+		m1.Try(PrintedCommands(m1.Diagnose("EtcdCertificateExpiring"))...)
 		m1.Inspect("EtcdCertificateExpiring#diagnosis", "= server", "= client", "notAfter=")
-		m1.Refused(s.Commands("EtcdCertificateExpiring#mitigation")[0])
+		m1.RunExpectingFailure(s.Commands("EtcdCertificateExpiring#mitigation")[0])
 
 		// The runbook says that etcd needs no restart for that.
 		renewFor(s, "127.0.0.1")
 		m1.Follow("EtcdCertificateExpiring#mitigation")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "a renewed certificate locks new clients out",
@@ -120,12 +120,12 @@ var networkDrills = []Drill{{
 		m1 := s.Machine(1)
 		renewFor(s, "127.9.9.9")
 		diagnosis := s.Commands("EtcdNewConnectionsFailing#diagnosis")
-		m1.Refused(diagnosis[0])
-		s.Shows(m1.Try(diagnosis[1]), "127.9.9.9")
+		m1.RunExpectingFailure(diagnosis[0])
+		s.RequireOutput(m1.Try(diagnosis[1]), "127.9.9.9")
 
 		renewFor(s, "127.0.0.1")
 		m1.Follow("EtcdNewConnectionsFailing#mitigation")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }}
 
@@ -166,7 +166,7 @@ func keepOneSide(kept *Machine, others ...*Machine) string {
 	blocks := s.Blocks("EtcdSplitBrain#mitigation")
 
 	kept.Run(blocks[0]...)
-	s.Shows(kept.Try(blocks[1]...), "> /written/through/"+others[0].Name())
+	s.RequireOutput(kept.Try(blocks[1]...), "> /written/through/"+others[0].Name())
 
 	for _, m := range others {
 		s.Set("OTHER", m.ClientURL())

@@ -30,21 +30,21 @@ var obstacleDrills = []Drill{{
 		etcdtest.OK(s.T, s.Cluster.HealClient(2))
 
 		others := stepWith(s, plan, "every other machine")
-		s.Shows(m2.Refused(without(s, others, "curl", "etcdctl")), "has a quorum")
-		s.Shows(m2.Refused(without(s, others, "etcd-monitor", "curl")), "has a quorum")
-		s.Shows(m1.Refused(without(s, stepWith(s, plan, "keep a copy"), "etcd-monitor")), "has a quorum")
+		s.RequireOutput(m2.RunExpectingFailure(without(s, others, "curl", "etcdctl")), "has a quorum")
+		s.RequireOutput(m2.RunExpectingFailure(without(s, others, "etcd-monitor", "curl")), "has a quorum")
+		s.RequireOutput(m1.RunExpectingFailure(without(s, stepWith(s, plan, "keep a copy"), "etcd-monitor")), "has a quorum")
 
 		m2.Run(stepWith(s, restore, "machine of m2"))
 		for _, text := range []string{"every member above", "any other machine"} {
-			s.Shows(m2.Refused(without(s, stepWith(s, restore, text), "etcd-monitor")), "has a quorum")
+			s.RequireOutput(m2.RunExpectingFailure(without(s, stepWith(s, restore, text), "etcd-monitor")), "has a quorum")
 		}
 
 		elsewhere := strings.ReplaceAll(others, "/var/lib/etcd", "/var/lib/etcd/wrong")
-		s.Shows(m2.Refused(without(s, elsewhere, "etcd-monitor", "curl", "etcdctl")), "Cannot find out")
+		s.RequireOutput(m2.RunExpectingFailure(without(s, elsewhere, "etcd-monitor", "curl", "etcdctl")), "Cannot find out")
 
 		s.Cluster.Heal()
-		s.Recovered(3)
-		s.Shows(m1.Repeat("etcdctl get later"), "acknowledged")
+		s.AwaitRecovery(3)
+		s.RequireOutput(m1.Repeat("etcdctl get later"), "acknowledged")
 	},
 }, {
 	Name:    "obstacle: a machine lacks the certificates",
@@ -52,13 +52,13 @@ var obstacleDrills = []Drill{{
 	Quick:   true,
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
-		s.Machine(2).Lose()
+		s.Machine(2).KillAndWipe()
 		step := stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy")
 		step = without(s, strings.ReplaceAll(step, s.Cluster.ClientCert().KeyFile, "absent.key"))
 
-		confirm := regexp.MustCompile(`export \S+`).FindString(m1.Refused(step))
+		confirm := regexp.MustCompile(`export \S+`).FindString(m1.RunExpectingFailure(step))
 		m1.Run("systemctl status etcd", confirm, step)
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "obstacle: a machine lacks etcd-monitor",
@@ -69,13 +69,13 @@ var obstacleDrills = []Drill{{
 		step := without(s, stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy"), "etcd-monitor")
 
 		m2.Run("systemctl start etcd")
-		s.Recovered(2)
-		s.Shows(m1.Refused(step), "has a quorum")
+		s.AwaitRecovery(2)
+		s.RequireOutput(m1.RunExpectingFailure(step), "has a quorum")
 
-		m2.Lose()
+		m2.KillAndWipe()
 		m1.Repeat("ETCDCTL_ENDPOINTS=" + m1.ClientURL() + ` etcdctl endpoint status -w fields | grep '"Leader" : 0'`)
 		m1.Run(step)
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "obstacle: the disk is four fifths full",
@@ -88,17 +88,17 @@ var obstacleDrills = []Drill{{
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
 
 		ofLargeBackup := strings.ReplaceAll(plan, "$(stat -Lc %s b.db)", "200000000")
-		s.Shows(m1.Refused(ofLargeBackup), "bytes are needed")
+		s.RequireOutput(m1.RunExpectingFailure(ofLargeBackup), "bytes are needed")
 		m1.Run("cp b.db intact.db", "truncate -s 1M b.db")
-		s.Shows(m1.Refused(plan), "is damaged")
+		s.RequireOutput(m1.RunExpectingFailure(plan), "is damaged")
 
 		// A scheduled backup replaces the file while the restore is postponed.
 		m1.Run("cp intact.db b.db", Steps(plan)[0].Commands[0], "etcdctl snapshot save b.db")
-		s.Shows(m1.Refused(Steps(plan)[1].Commands[0]), "is not the backup")
+		s.RequireOutput(m1.RunExpectingFailure(Steps(plan)[1].Commands[0]), "is not the backup")
 		m1.Run("etcdctl put still works", `[ "$(ls /var/lib/etcd)" = member ]`)
 
 		m1.Run("mv intact.db b.db", plan, "ls /var/lib/etcd.old.*/member/snap/db")
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 
 		// If the old data stays on the disk, the restore fits only into the spare log file that etcd releases.
 		m1.Run("systemctl stop etcd", "mkdir -m 700 /var/lib/etcd/inner", "mv /var/lib/etcd/member /var/lib/etcd/inner")
@@ -106,7 +106,7 @@ var obstacleDrills = []Drill{{
 		m1.Run("systemctl start etcd", "etcdctl del --prefix "+Prefix)
 		steps := Steps(m1.Run("etcd-monitor ctl snapshot restore b.db --data-dir=/var/lib/etcd/inner"))
 		m1.Run(steps[0].Commands[0], steps[1].Commands[0], "mv /var/lib/etcd/inner.old.* .", "systemctl start etcd")
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }}
 

@@ -19,12 +19,12 @@ const (
 	// Prefix is the common prefix of the test keys.
 	Prefix = "/shop/"
 	// Value is the value of every test key.
-	Value = "RIGHT-CONTENT"
-	keys  = 100
+	Value    = "RIGHT-CONTENT"
+	keyCount = 100
 )
 
-// fill writes the site's test keys, one of them with a lease, and waits until they have reached all voting members.
-func (s *Site) fill() {
+// writeTestKeys writes the site's test keys, one of them with a lease, and waits until they have reached all voting members.
+func (s *Site) writeTestKeys() {
 	s.T.Helper()
 	ctx := s.T.Context()
 	client := s.Cluster.Client(s.T, s.Machine(1).ClientURL())
@@ -32,7 +32,7 @@ func (s *Site) fill() {
 	etcdtest.OK(s.T, err)
 
 	puts := []clientv3.Op{clientv3.OpPut(Prefix+"lock", Value, clientv3.WithLease(lease.ID))}
-	for i := 1; i < keys; i++ {
+	for i := 1; i < keyCount; i++ {
 		puts = append(puts, clientv3.OpPut(Prefix+strconv.Itoa(i), Value))
 	}
 	_, err = client.Txn(ctx).Then(puts...).Commit()
@@ -44,10 +44,10 @@ func (s *Site) fill() {
 	}
 }
 
-// Recovered waits until a plain etcd client confirms that the cluster has recovered. The cluster must have
+// AwaitRecovery waits until a plain etcd client confirms that the cluster has recovered. The cluster must have
 // the given number of voting members, including m1. Each must accept a write and return the test keys, and no
 // alarm may be active. A client that syncs its endpoints from the member list must also be able to write.
-func (s *Site) Recovered(voters int) {
+func (s *Site) AwaitRecovery(voters int) {
 	s.T.Helper()
 	s.Eventually("the cluster has recovered", func(ctx context.Context) error {
 		client, err := s.Cluster.Dial(ctx, s.Machine(1).ClientURL())
@@ -66,7 +66,7 @@ func (s *Site) Recovered(voters int) {
 		}
 
 		for _, member := range members {
-			if err := s.serves(ctx, member, list.Header.ClusterId); err != nil {
+			if err := s.checkMember(ctx, member, list.Header.ClusterId); err != nil {
 				return fmt.Errorf("%s: %w", member.Name, err)
 			}
 		}
@@ -80,8 +80,8 @@ func (s *Site) Recovered(voters int) {
 	})
 }
 
-// serves returns an error unless the member is healthy, belongs to the given cluster and has all the test keys.
-func (s *Site) serves(ctx context.Context, member *pb.Member, clusterID uint64) error {
+// checkMember returns an error unless the member is healthy, belongs to the given cluster and has all the test keys.
+func (s *Site) checkMember(ctx context.Context, member *pb.Member, clusterID uint64) error {
 	if len(member.ClientURLs) == 0 {
 		return errors.New("it has never started")
 	}
@@ -114,8 +114,8 @@ func (s *Site) serves(ctx context.Context, member *pb.Member, clusterID uint64) 
 		return fmt.Errorf("alarms are active: %v", alarms.Alarms)
 	case got.Header.ClusterId != clusterID || got.Header.MemberId != member.ID:
 		return errors.New("another member answers at its address")
-	case intact != keys:
-		return fmt.Errorf("%d of %d keys are intact", intact, keys)
+	case intact != keyCount:
+		return fmt.Errorf("%d of %d keys are intact", intact, keyCount)
 	}
 	return nil
 }
@@ -125,12 +125,12 @@ func (s *Site) serves(ctx context.Context, member *pb.Member, clusterID uint64) 
 func (s *Site) Eventually(what string, attempt func(context.Context) error) {
 	s.T.Helper()
 	if err := until(s.T.Context(), attempt); err != nil {
-		s.T.Fatalf("not within %v: %s: %v", patience, what, err)
+		s.T.Fatalf("not within %v: %s: %v", waitTimeout, what, err)
 	}
 }
 
 func until(ctx context.Context, attempt func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 
 	for {

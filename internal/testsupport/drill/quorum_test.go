@@ -31,18 +31,18 @@ var quorumDrills = []Drill{{
 		m2.Run(blocks[0]...)
 		m3.Run(blocks[0]...)
 		m1.Repeat(blocks[1][0])
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name: "two members have crashed, as diagnose advises",
 	Run: func(s *Site) {
 		s.Machine(2).Crash()
 		s.Machine(3).Crash()
-		advice := Printed(s.Machine(1).Diagnose("EtcdQuorumLost"))
+		advice := PrintedCommands(s.Machine(1).Diagnose("EtcdQuorumLost"))
 
 		s.Machine(2).Try(advice...)
 		s.Machine(3).Try(advice...)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "all members are down",
@@ -52,7 +52,7 @@ var quorumDrills = []Drill{{
 			m.Crash()
 		}
 		m1 := s.Machine(1)
-		m1.Try(Printed(m1.Diagnose("EtcdClusterUnreachable"))...)
+		m1.Try(PrintedCommands(m1.Diagnose("EtcdClusterUnreachable"))...)
 		m1.Inspect("EtcdClusterUnreachable#diagnosis", "connection refused")
 
 		blocks := s.Blocks("EtcdClusterUnreachable#mitigation")
@@ -60,17 +60,17 @@ var quorumDrills = []Drill{{
 			m.Run(blocks[0]...)
 		}
 		m1.Repeat(blocks[1][0])
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the disks of two members are lost",
 	Follows: []string{fromSurvivor},
 	Run: func(s *Site) {
-		s.Machine(2).Lose()
-		s.Machine(3).Lose()
+		s.Machine(2).KillAndWipe()
+		s.Machine(3).KillAndWipe()
 
 		carryOut(s, s.Machine(1).Follow(fromSurvivor))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the disks of two members are lost, with authentication and certificates",
@@ -89,11 +89,11 @@ var quorumDrills = []Drill{{
 		m1 := s.Machine(1)
 		m1.Run("etcdctl put last value", "etcdctl del last", "etcdctl defrag") // which saves the database
 		m1.Crash()
-		s.Machine(2).Lose()
-		s.Machine(3).Lose()
+		s.Machine(2).KillAndWipe()
+		s.Machine(3).KillAndWipe()
 
 		carryOut(s, m1.Follow(fromDataDir))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the only member has got a second one that never starts",
@@ -102,10 +102,10 @@ var quorumDrills = []Drill{{
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
 		m1.Run("etcdctl member add m2 --peer-urls=http://" + freeport.For(s.T))
-		s.Shows(m1.Diagnose("EtcdQuorumLost"), "cannot be removed without one")
+		s.RequireOutput(m1.Diagnose("EtcdQuorumLost"), "cannot be removed without one")
 
 		carryOut(s, m1.Follow(fromSurvivor))
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "the only member has a damaged write-ahead log",
@@ -118,9 +118,9 @@ var quorumDrills = []Drill{{
 		m1.Run("LC_ALL=C sed -i s/intact-value/broken-value/ /var/lib/etcd/member/wal/*.wal")
 
 		printed := m1.Follow(fromDataDir)
-		s.Shows(printed, "crc mismatch")
+		s.RequireOutput(printed, "crc mismatch")
 		carryOut(s, printed)
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "the only member has lost its data",
@@ -130,30 +130,30 @@ var quorumDrills = []Drill{{
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
 		m1.Run("etcdctl snapshot save snapshot.db")
-		m1.Lose()
+		m1.KillAndWipe()
 
 		carryOut(s, m1.Follow(fromBackup))
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "all machines are lost, and the new ones have other addresses",
 	Follows: []string{elsewhere},
 	Run: func(s *Site) {
 		s.Machine(1).Run("etcd-monitor ctl snapshot save snapshot.db")
-		s.Move()
+		s.MoveToNewMachines()
 
 		carryOut(s, s.Machine(1).Follow(elsewhere))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name: "the disk of one member is left, and the new machines have other addresses",
 	Run: func(s *Site) {
 		s.Machine(2).Run("systemctl stop etcd", "cp -a /var/lib/etcd/member 'old disk'")
-		s.Move()
+		s.MoveToNewMachines()
 
 		carryOut(s, s.Machine(1).Run("etcd-monitor ctl repair quorum --data-dir='old disk' "+
 			"--initial-cluster=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://10.0.0.3:2380"))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name: "every machine has its own backup at the same path",
@@ -163,10 +163,10 @@ var quorumDrills = []Drill{{
 		m1.Run(etcdctl+"snapshot save b.db", "cp b.db first.db", etcdctl+"put later value", etcdctl+"snapshot save second.db")
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
 		ofM3, last := stepWith(s, plan, "machine of m3"), stepWith(s, plan, "Count the keys")
-		s.Shows(m1.Run(last), "The members have the same data")
+		s.RequireOutput(m1.Run(last), "The members have the same data")
 
 		m3.Run("cp second.db b.db")
-		s.Shows(m3.Refused(ofM3), "is not the backup")
+		s.RequireOutput(m3.RunExpectingFailure(ofM3), "is not the backup")
 
 		// The operator gets round the check.
 		m1.Run("cp first.db b.db", stepWith(s, plan, "machine of m1"))
@@ -181,17 +181,17 @@ var quorumDrills = []Drill{{
 			s.Eventually(m.Name()+" serves", m.Read)
 		}
 		compared := m1.Run(last)
-		s.Shows(compared, "m3 has different data", "THE MEMBERS DIFFER")
+		s.RequireOutput(compared, "m3 has different data", "THE MEMBERS DIFFER")
 		lacks(s, compared, "member replace")
 
 		// Without a majority for either copy, the comparison has other words.
 		s.Machine(2).Run("systemctl stop etcd")
 		s.Eventually("m1 serves", m1.Read)
 		s.Eventually("m3 serves", m3.Read)
-		s.Shows(m1.Run(last), "THE MEMBERS DIFFER")
+		s.RequireOutput(m1.Run(last), "THE MEMBERS DIFFER")
 
 		carryOut(s, reprinted(plan))
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the backup lies in the data directory",
@@ -202,7 +202,7 @@ var quorumDrills = []Drill{{
 			m1.Run("etcdctl snapshot save "+file, "etcdctl del --prefix "+Prefix)
 
 			carryOut(s, m1.Run("etcd-monitor ctl snapshot restore --data-dir=/var/lib/etcd/ "+file))
-			s.Recovered(1)
+			s.AwaitRecovery(1)
 		}
 	},
 }, {
@@ -213,17 +213,17 @@ var quorumDrills = []Drill{{
 		m1 := s.Machine(1)
 		m1.Run("systemctl stop etcd", "cp -a /var/lib/etcd/member clone", "systemctl start etcd")
 		m1.Run("for i in {1..9}; do etcdctl put branch abandoned; done", "etcd-monitor ctl snapshot save other.db")
-		m1.Lose()
+		m1.KillAndWipe()
 		m1.Run("mv clone /var/lib/etcd/member", "systemctl start etcd", "etcdctl put branch current")
 		m1.Run("etcdctl member add m2 --peer-urls=http://" + freeport.For(s.T)) // which ends the quorum
 
-		s.Shows(m1.Refused("etcd-monitor ctl repair quorum --snapshot=missing.db"), "missing.db: no such file")
-		refusal := m1.Refused("etcd-monitor ctl repair quorum --snapshot=other.db --data-dir=/var/lib/etcd")
-		s.Shows(refusal, "m1 and the backup other.db differ at revision 3", m1.DataDir()+" and the backup other.db differ")
+		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl repair quorum --snapshot=missing.db"), "missing.db: no such file")
+		refusal := m1.RunExpectingFailure("etcd-monitor ctl repair quorum --snapshot=other.db --data-dir=/var/lib/etcd")
+		s.RequireOutput(refusal, "m1 and the backup other.db differ at revision 3", m1.DataDir()+" and the backup other.db differ")
 
-		carryOut(s, m1.Run(Printed(refusal)[1]))
-		s.Recovered(1)
-		s.Shows(m1.Run("etcdctl get branch"), "current")
+		carryOut(s, m1.Run(PrintedCommands(refusal)[1]))
+		s.AwaitRecovery(1)
+		s.RequireOutput(m1.Run("etcdctl get branch"), "current")
 	},
 }, {
 	Name:    "a learner has crashed before it saved its database",
@@ -234,17 +234,17 @@ var quorumDrills = []Drill{{
 		m2.Run("systemctl stop etcd", "cp /var/lib/etcd/member/snap/db early.db", "systemctl start etcd")
 		m1.Run("etcdctl put late value")
 		m1.Repeat(arrived)
-		m1.Lose()
+		m1.KillAndWipe()
 		m2.Run("systemctl stop etcd", "mv early.db /var/lib/etcd/member/snap/db")
 
 		const repair = "etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd"
-		s.Shows(m2.Run(repair), " late", "start etcd on that directory as usual")
+		s.RequireOutput(m2.Run(repair), " late", "start etcd on that directory as usual")
 		m2.Run("systemctl start --no-block etcd")
 		m2.Repeat("grep -q late /var/lib/etcd/member/snap/db")
 		m2.Run("systemctl stop etcd")
 
 		carryOut(s, m2.Run(repair))
-		s.Recovered(2)
+		s.AwaitRecovery(2)
 		m1.Run(arrived)
 	},
 }, {
@@ -253,12 +253,12 @@ var quorumDrills = []Drill{{
 	Options: secured,
 	Run: func(s *Site) {
 		s.Machine(1).Run("etcd-monitor ctl snapshot save snapshot.db", "etcdctl del --prefix "+Prefix)
-		s.Machine(2).Lose()
+		s.Machine(2).KillAndWipe()
 		s.Machine(2).Run("mkdir -p /var/lib/etcd/lost+found") // as on a new disk
 
 		blocks := s.Blocks(withEtcdutl)
 		s.Set("HASH", s.Find(s.Machine(1).Run("echo another backup | sha256sum"), `(\w{64})`))
-		s.Shows(s.Machine(1).Refused(blocks[0][0]), "snapshot.db: FAILED")
+		s.RequireOutput(s.Machine(1).RunExpectingFailure(blocks[0][0]), "snapshot.db: FAILED")
 		s.Set("HASH", s.Find(s.Machine(1).Run("sha256sum snapshot.db"), `(\w{64})`))
 
 		// Only the first line of the command differs from member to member.
@@ -270,21 +270,21 @@ var quorumDrills = []Drill{{
 			m.Run(blocks[1]...)
 		}
 		s.Machine(1).Repeat(blocks[2][0])
-		s.Recovered(3)
-		s.Shows(s.Machine(1).Run("etcdctl get x -w fields"), `"Revision" : 10000000`)
+		s.AwaitRecovery(3)
+		s.RequireOutput(s.Machine(1).Run("etcdctl get x -w fields"), `"Revision" : 10000000`)
 	},
 }}
 
 func recoverFromDataDir(s *Site) {
-	s.Machine(2).Lose()
-	s.Machine(3).Lose()
+	s.Machine(2).KillAndWipe()
+	s.Machine(3).KillAndWipe()
 
 	// The directory of the running member itself has a locked database.
 	printed := s.Machine(1).Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
-	s.Shows(printed, " member add m2 ")
+	s.RequireOutput(printed, " member add m2 ")
 
 	carryOut(s, s.Machine(1).Follow(fromDataDir))
-	s.Recovered(3)
+	s.AwaitRecovery(3)
 }
 
 var (
@@ -317,9 +317,9 @@ func carryOut(s *Site, printed string) {
 	origin := originOf(s, printed)
 	restored := func(m *Machine) bool { return strings.Contains(printed, "On the machine of "+m.Name()+" ") }
 
-	s.Shows(printed, "sudo -i")
+	s.RequireOutput(printed, "sudo -i")
 	if strings.Contains(printed, "What is left of cluster") {
-		s.Shows(printed, "To prevent a repeat")
+		s.RequireOutput(printed, "To prevent a repeat")
 	}
 
 	outline := s.Find(printed, `(?m)^(# Outline\n#   Lost: .+\n(#   Step \d+, .+: .+\n)+)\n`)
@@ -349,7 +349,7 @@ func carryOut(s *Site, printed string) {
 					m.Repeat(command)
 				case strings.HasPrefix(step.Text, "Count"):
 					s.Eventually(m.Name()+" serves", m.Read) // The step does not wait for a start by hand.
-					s.Shows(m.Run(command), `"Count" : `, "The step has succeeded")
+					s.RequireOutput(m.Run(command), `"Count" : `, "The step has succeeded")
 				default:
 					m.Run(command)
 				}

@@ -27,7 +27,7 @@ func TestRecoveries(t *testing.T) {
 	recoveries(t, 4)
 }
 
-func TestSoakRecoveries(t *testing.T) {
+func TestSoakRepairQuorumAfterRandomDisasters(t *testing.T) {
 	suite.Soak(t, "recovers 200 clusters")
 	recoveries(t, 200)
 }
@@ -88,9 +88,9 @@ func (d *disaster) plan() string {
 	command := fmt.Sprintf("etcd-monitor ctl --endpoints=%s repair quorum --member-data-dir=/var/lib/etcd%s %s",
 		strings.Join(endpoints, ","), oneOf(d.random, "", "/"), strings.Join(d.flags, " "))
 	if d.unreadable {
-		refusal := d.Machine(1).Refused(forAll(command))
-		d.Shows(refusal, "truncated", "--use=")
-		command = Printed(refusal)[0]
+		refusal := d.Machine(1).RunExpectingFailure(forAll(command))
+		d.RequireOutput(refusal, "truncated", "--use=")
+		command = PrintedCommands(refusal)[0]
 	}
 
 	// A replay in place needs the old machines, which the story may have lost.
@@ -137,7 +137,7 @@ func (d *disaster) judge(plan string, origin *Machine) {
 			d.T.Errorf("%s has %d writes, and %s has %d", m.Name(), has, origin.Name(), back)
 		}
 	}
-	d.Recovered(voters)
+	d.AwaitRecovery(voters)
 }
 
 // writesOf returns after how many writes the cluster last had the keys that a member has.

@@ -69,16 +69,16 @@ func (m *Machine) Follow(name string) string {
 func (m *Machine) Inspect(name string, texts ...string) string {
 	m.site.T.Helper()
 	output := m.Try(m.site.Commands(name)...)
-	m.site.Shows(output, texts...)
+	m.site.RequireOutput(output, texts...)
 	return output
 }
 
-// Shows fails the drill unless output contains each of texts.
-func (s *Site) Shows(output string, texts ...string) {
+// RequireOutput fails the drill unless output contains each of texts.
+func (s *Site) RequireOutput(output string, texts ...string) {
 	s.T.Helper()
 	for _, text := range texts {
 		if !strings.Contains(output, text) {
-			s.skipIfIncomplete()
+			s.skipIfProgramMissing()
 			s.T.Fatalf("the output does not show %q:\n%s", text, output)
 		}
 	}
@@ -102,7 +102,7 @@ func (s *Site) Find(output, expression string) string {
 func (m *Machine) Diagnose(alert string, flags ...string) string {
 	m.site.T.Helper()
 	report := m.Try(strings.Join(append([]string{"etcd-monitor diagnose --duration=2s"}, flags...), " "))
-	m.site.Shows(report, "render runbook "+alert)
+	m.site.RequireOutput(report, "render runbook "+alert)
 
 	first := firstFinding.FindStringSubmatch(report)
 	leadsToAlert := func(id string) bool { return leadsTo(check.ID(id), alert) }
@@ -110,15 +110,15 @@ func (m *Machine) Diagnose(alert string, flags ...string) string {
 		m.site.T.Errorf("the report does not begin with the fault of %s:\n%s", alert, report)
 	}
 
-	m.holdAgainstTheTruth(alert, flags)
+	m.requireNoFalseFindings(alert, flags)
 	return report
 }
 
-// holdAgainstTheTruth fails the drill if diagnose reports a fault that the drill did not inject.
-func (m *Machine) holdAgainstTheTruth(alert string, flags []string) {
+// requireNoFalseFindings fails the drill if diagnose reports a fault that the drill did not inject.
+func (m *Machine) requireNoFalseFindings(alert string, flags []string) {
 	s := m.site
 	s.T.Helper()
-	staged := slices.Clone(s.drill.Stages)
+	staged := slices.Clone(s.drill.AllowedFindings)
 	for _, c := range check.All() {
 		if c.Alert == alert {
 			staged = append(staged, c.ID)

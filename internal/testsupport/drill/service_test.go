@@ -21,14 +21,14 @@ var serviceDrills = []Drill{{
 	Run: func(s *Site) {
 		const delay = 600 * time.Millisecond
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m3.Lead()
+		m3.MakeLeader()
 		etcdtest.OK(s.T, m3.SlowDisk(delay))
 		if took, err := timedWrite(s.T.Context(), m3); err != nil || took < delay {
 			s.T.Fatalf("a write took %v: %v", took, err)
 		}
 		m3.Inspect("EtcdWALFsyncSlow#diagnosis", "w_await", "aqu-sz", "%util", m3.ClientURL()+" etcd_server_is_leader 1", "syncs in", "verdict: ")
-		s.Shows(m3.Refused("etcd-monitor benchmark disk /var/lib/etcd"), "a running etcd member uses the disk")
-		s.Shows(m3.Run("ls /var/lib/etcd | wc -l"), "1")
+		s.RequireOutput(m3.RunExpectingFailure("etcd-monitor benchmark disk /var/lib/etcd"), "a running etcd member uses the disk")
+		s.RequireOutput(m3.Run("ls /var/lib/etcd | wc -l"), "1")
 
 		s.Set("LEADER", m3.ClientURL())
 		s.Set("MEMBER_ID", m1.HexID())
@@ -41,7 +41,7 @@ var serviceDrills = []Drill{{
 			}
 			return err
 		})
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the leader stalls",
@@ -49,7 +49,7 @@ var serviceDrills = []Drill{{
 	Options: etcdtest.Options{Election: 5 * time.Second},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m3.Lead()
+		m3.MakeLeader()
 		exporter := s.Serve()
 
 		// A wait counts as a stall only between two answers.
@@ -61,12 +61,12 @@ var serviceDrills = []Drill{{
 		exporter.Await("the stall is an event", "/api/v1/events", regexp.MustCompile(`member_stalled`).MatchString)
 		m3.Inspect("EtcdMemberStalling#diagnosis", "member_stalled", `bucket{le="1.024"}`, "duration_seconds_count")
 
-		m3.Lead()
+		m3.MakeLeader()
 		s.Set("LEADER", m3.ClientURL())
 		s.Set("MEMBER_ID", m1.HexID())
 		m1.Follow("EtcdMemberStalling#mitigation")
 		leads(m1)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "most probes fail",
@@ -82,7 +82,7 @@ var serviceDrills = []Drill{{
 		s.Machine(2).Run(blocks[0]...)
 		s.Machine(3).Run(blocks[0]...)
 		s.Machine(1).Repeat(blocks[1][0])
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "the requests to one member fail",
@@ -90,7 +90,7 @@ var serviceDrills = []Drill{{
 	Options: etcdtest.Options{Proxied: true},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
-		m1.Lead()
+		m1.MakeLeader()
 		s.Scrape()
 		etcdtest.OK(s.T, s.Cluster.Isolate(m3.Index(), etcdtest.Cut))
 		failing := s.Cluster.Client(s.T, m3.ClientURL())
@@ -120,7 +120,7 @@ var serviceDrills = []Drill{{
 		exporter.Kill()
 		m1.Inspect("EtcdMonitorDown#diagnosis", "Failed to connect", "inactive")
 
-		s.Shows(m1.Refused(s.Commands("EtcdMonitorDown#mitigation")[0]), "etcd-monitor.yml:2")
+		s.RequireOutput(m1.RunExpectingFailure(s.Commands("EtcdMonitorDown#mitigation")[0]), "etcd-monitor.yml:2")
 		s.WriteFile(file, config)
 		m1.Follow("EtcdMonitorDown#mitigation")
 		exporter.Await("the cluster is monitored", "/metrics", regexp.MustCompile(`has_quorum\{.* 1\n`).MatchString)

@@ -49,8 +49,8 @@ func (m *Machine) Start(command string) *Process {
 	etcdtest.OK(s.T, err)
 
 	p := &Process{site: s, command: m.adapt(command), terminal: keyboard, ended: make(chan struct{})}
-	ctx, cancel := context.WithTimeout(s.T.Context(), patience)
-	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(shell, standIns), "bash", p.command)
+	ctx, cancel := context.WithTimeout(s.T.Context(), waitTimeout)
+	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(shell, fakeCommands), "bash", p.command)
 	cmd.Dir, cmd.Env = s.Dir, append(s.systemd.env(m), s.env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = input, p, p
 	cmd.Cancel = func() error { return killGroup(cmd.Process) }
@@ -100,7 +100,7 @@ func (p *Process) Await(text string) string {
 	for !strings.Contains(p.Output(), text) {
 		select {
 		case <-p.ended:
-			p.site.Shows(p.Output(), text)
+			p.site.RequireOutput(p.Output(), text)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
@@ -112,18 +112,18 @@ func (p *Process) Wait() string {
 	p.site.T.Helper()
 	output, err := p.result()
 	if err != nil {
-		p.site.skipIfIncomplete()
+		p.site.skipIfProgramMissing()
 		p.site.T.Fatalf("%s: %v\n%s", p.command, err, output)
 	}
 	return output
 }
 
 var (
-	// misuse matches the usage errors that indicate an invalid command line, regardless of the cluster's state.
-	misuse = regexp.MustCompile(`(?i)unknown (long |short |shorthand )?(flag|command|option)|(invalid|unrecognized|illegal) (option|argument)|^usage:|\nusage:|` +
+	// usageError matches the usage errors that indicate an invalid command line, regardless of the cluster's state.
+	usageError = regexp.MustCompile(`(?i)unknown (long |short |shorthand )?(flag|command|option)|(invalid|unrecognized|illegal) (option|argument)|^usage:|\nusage:|` +
 		`unexpected argument|expected command|try --help|command not found|syntax error|parse error|conflicting environment variable|curl: option|no stand-in`)
-	// missing matches the "command not found" error for tools that are optional on a development machine.
-	missing = regexp.MustCompile(`\b(curl|jq|openssl|iostat|vmstat|pidstat|ionice|pidof|nc|ping|lsof|dmesg|zstd|ss): command not found`)
+	// missingTool matches the "command not found" error for tools that are optional on a development machine.
+	missingTool = regexp.MustCompile(`\b(curl|jq|openssl|iostat|vmstat|pidstat|ionice|pidof|nc|ping|lsof|dmesg|zstd|ss): command not found`)
 )
 
 // result waits for the command to exit. It fails the drill if the command line was invalid or the command timed out.
@@ -134,12 +134,12 @@ func (p *Process) result() (string, error) {
 	output := p.Output()
 	t.Logf("$ %s\n%s", p.command, output)
 
-	if absent := missing.FindStringSubmatch(output); absent != nil {
+	if absent := missingTool.FindStringSubmatch(output); absent != nil {
 		t.Logf("*** NOT RUN: %s is not installed ***", absent[1])
-		p.site.absent = absent[1]
+		p.site.missingProgram = absent[1]
 		return output, p.err
 	}
-	if misuse.MatchString(output) || errors.Is(p.err, context.DeadlineExceeded) {
+	if usageError.MatchString(output) || errors.Is(p.err, context.DeadlineExceeded) {
 		t.Fatalf("this command is wrong, or does not end: %s\n%s", p.command, output)
 	}
 	return output, p.err
@@ -166,8 +166,8 @@ func (m *Machine) Try(commands ...string) string {
 	return all.String()
 }
 
-// Refused runs a command that must fail and returns its output.
-func (m *Machine) Refused(command string) string {
+// RunExpectingFailure runs a command that must fail and returns its output.
+func (m *Machine) RunExpectingFailure(command string) string {
 	m.site.T.Helper()
 	output, err := m.Start(command).result()
 	if err == nil {
@@ -182,17 +182,17 @@ func (m *Machine) Repeat(command string) (output string) {
 	m.site.T.Helper()
 	m.site.Eventually(command, func(context.Context) (err error) {
 		if output, err = m.Start(command).result(); err != nil {
-			m.site.skipIfIncomplete()
+			m.site.skipIfProgramMissing()
 		}
 		return err
 	})
 	return output
 }
 
-// skipIfIncomplete skips the drill if one of its commands needed a program that is not installed.
-func (s *Site) skipIfIncomplete() {
+// skipIfProgramMissing skips the drill if one of its commands needed a program that is not installed.
+func (s *Site) skipIfProgramMissing() {
 	s.T.Helper()
-	if s.absent != "" {
-		s.T.Skipf("*** NOT TESTED: %s is not installed ***", s.absent)
+	if s.missingProgram != "" {
+		s.T.Skipf("*** NOT TESTED: %s is not installed ***", s.missingProgram)
 	}
 }

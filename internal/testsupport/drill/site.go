@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// patience is the timeout for every wait and every command. It is generous because the machine may be busy.
-const patience = 2 * time.Minute
+// waitTimeout is the timeout for every wait and every command. It is generous because the machine may be busy.
+const waitTimeout = 2 * time.Minute
 
 // Site is the environment of a drill: a cluster with one simulated machine per member, and an operator's
 // shell. The members are named m1, m2 and so on, with learners last. All machines share a working directory
@@ -26,14 +26,14 @@ type Site struct {
 	Cluster *etcdtest.Cluster
 	Dir     string // the working directory
 
-	drill        Drill
-	env          []string
-	placeholders map[string]string
-	ran          map[string]bool // commands run so far, exactly as printed
-	systemd      *systemd
-	exporter     *Exporter // nil until it is needed
-	absent       string    // a required program that is not installed, or ""
-	prometheus   string    // URL of Prometheus; "" until it is started
+	drill          Drill
+	env            []string
+	placeholders   map[string]string
+	ran            map[string]bool // commands run so far, exactly as printed
+	systemd        *systemd
+	exporter       *Exporter // nil until it is needed
+	missingProgram string    // a required program that is not installed, or ""
+	prometheus     string    // URL of Prometheus; "" until it is started
 }
 
 func newSite(t testing.TB, d Drill, release string) *Site {
@@ -46,7 +46,7 @@ func newSite(t testing.TB, d Drill, release string) *Site {
 	s.Cluster = s.NewCluster()
 	s.systemd = newSystemd(s)
 	s.openShell()
-	s.fill()
+	s.writeTestKeys()
 	return s
 }
 
@@ -61,8 +61,8 @@ func (s *Site) NewCluster() *etcdtest.Cluster {
 	return etcdtest.New(s.T, o)
 }
 
-// Move replaces all machines with new ones that have different addresses, no data and no running etcd.
-func (s *Site) Move() {
+// MoveToNewMachines replaces all machines with new ones that have different addresses, no data and no running etcd.
+func (s *Site) MoveToNewMachines() {
 	s.T.Helper()
 	old := s.Cluster
 	s.Cluster = s.NewCluster()
@@ -70,7 +70,7 @@ func (s *Site) Move() {
 		etcdtest.OK(s.T, member.Kill())
 		etcdtest.OK(s.T, os.RemoveAll(member.DataDir()))
 	}
-	s.connect()
+	s.exportClientEnv()
 }
 
 // openShell sets up the shell as described in the runbooks' README.
@@ -84,12 +84,12 @@ func (s *Site) openShell() {
 
 	path := strings.Join([]string{exporter, clients, os.Getenv("PATH")}, string(os.PathListSeparator))
 	s.env = []string{"PATH=" + path, "HOME=" + s.Dir, "TMPDIR=" + os.TempDir(), "LC_ALL=C", "ETCD_MONITOR_PLATFORM=systemd"}
-	s.connect()
+	s.exportClientEnv()
 }
 
-// connect runs the first command block in the runbooks' README. As the README instructs, it omits the TLS and
+// exportClientEnv runs the first command block in the runbooks' README. As the README instructs, it omits the TLS and
 // authentication lines if the cluster does not use them.
-func (s *Site) connect() {
+func (s *Site) exportClientEnv() {
 	s.T.Helper()
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "runbooks", "README.md"))
 	etcdtest.OK(s.T, err)
@@ -144,7 +144,7 @@ var buildExporter = sync.OnceValues(func() (dir string, err error) {
 	if exporterDir, err = os.MkdirTemp("", "drill-"); err != nil {
 		return "", fmt.Errorf("create a directory for etcd-monitor: %w", err)
 	}
-	if err := installStandIns(exporterDir); err != nil {
+	if err := installFakeCommands(exporterDir); err != nil {
 		return "", err
 	}
 	return exporterDir, buildtest.Compile(context.Background(), buildtest.Exporter, filepath.Join(exporterDir, "etcd-monitor"))

@@ -53,7 +53,7 @@ var noSpaceDrills = []Drill{{
 
 		m1.Run("touch etcd-backups") // The backup fails, because this is no directory.
 		output := m1.Follow(repairNoSpace)
-		s.Shows(output, "Continuing without a backup")
+		s.RequireOutput(output, "Continuing without a backup")
 		lacks(s, output, "current keys")
 		relieved(s, 3)
 	},
@@ -67,9 +67,9 @@ var noSpaceDrills = []Drill{{
 
 		blocks := s.Blocks(repairByHand)
 		m1.Run(blocks[0]...)
-		s.Shows(m1.Try(blocks[0]...), "required revision has been compacted")
+		s.RequireOutput(m1.Try(blocks[0]...), "required revision has been compacted")
 		forEach(blocks[1], s.Machine(2), m1)
-		s.Shows(m1.Run(blocks[2]...), s.Machine(3).ClientURL()+" etcd_mvcc_db_total_size_in_bytes 1.")
+		s.RequireOutput(m1.Run(blocks[2]...), s.Machine(3).ClientURL()+" etcd_mvcc_db_total_size_in_bytes 1.")
 		s.Machine(3).Follow(shrinkLearner)
 		m1.Run(blocks[3]...)
 		relieved(s, 2)
@@ -80,8 +80,8 @@ var noSpaceDrills = []Drill{{
 	Options: three,
 	Run: func(s *Site) {
 		m1 := overflow(s, newKeys)
-		output := m1.Refused(s.Commands(repairNoSpace)[1])
-		s.Shows(output, "The current keys take about", "the current keys fill it")
+		output := m1.RunExpectingFailure(s.Commands(repairNoSpace)[1])
+		s.RequireOutput(output, "The current keys take about", "the current keys fill it")
 
 		s.Set("PREFIX", s.Find(output, `WRITES PER KEY\n +(\S+)`))
 		m1.Follow(deleteKeys)
@@ -96,7 +96,7 @@ var noSpaceDrills = []Drill{{
 		m1 := overflow(s, newKeys)
 		for _, m := range s.Machines() {
 			m.Configure("--quota-backend-bytes=67108864")
-			s.Shows(m.Follow(raiseQuota), m.ClientURL()+" etcd_server_quota_backend_bytes 6.7108864e+07")
+			s.RequireOutput(m.Follow(raiseQuota), m.ClientURL()+" etcd_server_quota_backend_bytes 6.7108864e+07")
 			s.Eventually(m.Name()+" is back", m.Read)
 		}
 
@@ -111,7 +111,7 @@ var noSpaceDrills = []Drill{{
 		m1 := overflow(s, sameKeys)
 		removeThird(s)
 
-		s.Shows(m1.Follow(repairNoSpace), "its cause is gone")
+		s.RequireOutput(m1.Follow(repairNoSpace), "its cause is gone")
 		m1.Run("etcdctl get --rev=2 " + Prefix + "1") // The history was kept.
 		relieved(s, 2)
 	},
@@ -122,8 +122,8 @@ var noSpaceDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m3 := overflow(s, sameKeys), s.Machine(3)
 		m3.Crash()
-		refusal := m1.Refused(s.Commands(repairNoSpace)[1])
-		s.Shows(m1.Run(quoted(s, refusal, "repair nospace")...), "m3 is down")
+		refusal := m1.RunExpectingFailure(s.Commands(repairNoSpace)[1])
+		s.RequireOutput(m1.Run(quoted(s, refusal, "repair nospace")...), "m3 is down")
 		etcdtest.OK(s.T, write(s, sameKeys, writeSize))
 
 		m3.Run("systemctl start etcd")
@@ -141,8 +141,8 @@ var noSpaceAsPrinted = []Drill{{
 	Quick:   true,
 	Run: func(s *Site) {
 		m1, learner := overflow(s, sameKeys), s.Machine(2)
-		refusal := m1.Refused(withoutVariables(s, m1) + " repair nospace")
-		refusal = m1.Refused(quoted(s, refusal, "repair nospace")[0])
+		refusal := m1.RunExpectingFailure(withoutVariables(s, m1) + " repair nospace")
+		refusal = m1.RunExpectingFailure(quoted(s, refusal, "repair nospace")[0])
 		lacks(s, refusal, "current keys", "del --prefix")
 
 		learner.Run(quoted(s, refusal, "etcdutl defrag")...)
@@ -155,8 +155,8 @@ var noSpaceAsPrinted = []Drill{{
 	Run: func(s *Site) {
 		m1 := overflow(s, sameKeys)
 		onlyLearner := withoutVariables(s, s.Machine(2))
-		s.Shows(m1.Refused(onlyLearner+" repair nospace"), "Add the client URL of a voting member")
-		refusal := m1.Refused(onlyLearner + "," + m1.ClientURL() + " repair nospace --allow-outage")
+		s.RequireOutput(m1.RunExpectingFailure(onlyLearner+" repair nospace"), "Add the client URL of a voting member")
+		refusal := m1.RunExpectingFailure(onlyLearner + "," + m1.ClientURL() + " repair nospace --allow-outage")
 
 		m1.Run(quoted(s, refusal, "member remove|repair nospace")...)
 		relieved(s, 1)
@@ -166,27 +166,27 @@ var noSpaceAsPrinted = []Drill{{
 	Options: limited(etcdtest.Options{Members: 1, TLS: secured.TLS, Auth: secured.Auth}),
 	Run: func(s *Site) {
 		m1 := overflow(s, newKeys)
-		refusal := m1.Refused("etcd-monitor ctl repair nospace")
-		refusal = m1.Refused(quoted(s, refusal, "repair nospace")[0])
+		refusal := m1.RunExpectingFailure("etcd-monitor ctl repair nospace")
+		refusal = m1.RunExpectingFailure(quoted(s, refusal, "repair nospace")[0])
 
 		s.Set("PREFIX", reports)
 		deletion := quoted(s, refusal, "del --prefix")[0]
 		m1.Run("touch etcd-backups") // The backup fails, because this is no directory.
-		m1.Refused(deletion)
-		s.Shows(m1.Run("rm etcd-backups", "etcdctl get --prefix PREFIX --keys-only --limit=1"), reports)
+		m1.RunExpectingFailure(deletion)
+		s.RequireOutput(m1.Run("rm etcd-backups", "etcdctl get --prefix PREFIX --keys-only --limit=1"), reports)
 
 		m1.Run(deletion, deletion)
 		m1.Run(quoted(s, refusal, "repair nospace")...)
-		s.Shows(m1.Run("etcd-monitor ctl snapshot diff etcd-backups/*.db"), reports)
+		s.RequireOutput(m1.Run("etcd-monitor ctl snapshot diff etcd-backups/*.db"), reports)
 		relieved(s, 1)
 	},
 }, {
-	Name:    "NOSPACE of a member with a smaller quota, as diagnose and the refusal say",
-	Stages:  []check.ID{check.DatabaseNearQuota},
-	Options: oneIsSmall,
+	Name:            "NOSPACE of a member with a smaller quota, as diagnose and the refusal say",
+	AllowedFindings: []check.ID{check.DatabaseNearQuota},
+	Options:         oneIsSmall,
 	Run: func(s *Site) {
 		m1, m3 := overflow(s, newKeys), s.Machine(3)
-		refusal := m1.Refused(diagnosedRepair(m1))
+		refusal := m1.RunExpectingFailure(diagnosedRepair(m1))
 		lacks(s, refusal, "current keys", "del --prefix")
 
 		m3.Configure(s.Find(refusal, `host of m3, set etcd's ([^\s,]+)`))
@@ -199,54 +199,54 @@ var noSpaceAsPrinted = []Drill{{
 	Run: func(s *Site) {
 		m1 := overflow(s, sameKeys)
 		s.WriteFile("monitor.yml", "etcd: {endpoints: [https://10.0.0.1:2379], metrics_urls: [http://"+freeport.For(s.T)+"]}")
-		refusal := m1.Refused("etcd-monitor ctl --config.file=monitor.yml repair nospace")
+		refusal := m1.RunExpectingFailure("etcd-monitor ctl --config.file=monitor.yml repair nospace")
 		again := quoted(s, refusal, "repair nospace")
 		if s.Release == "3.5" { // Only its metrics have the quota.
 			s.Set("SIZE", "16MiB")
-			again = quoted(s, m1.Refused(again[0]), "--db-quota-bytes")
+			again = quoted(s, m1.RunExpectingFailure(again[0]), "--db-quota-bytes")
 		}
 
 		m1.Run(again...)
 		relieved(s, 1)
 	},
 }, {
-	Name:    "NOSPACE of a learner, as diagnose says",
-	Stages:  []check.ID{check.DatabaseNearQuota},
-	Options: withLearner,
+	Name:            "NOSPACE of a learner, as diagnose says",
+	AllowedFindings: []check.ID{check.DatabaseNearQuota},
+	Options:         withLearner,
 	Run: func(s *Site) {
 		m1, learner := overflow(s, sameKeys), s.Machine(2)
 		m1.Run("export ETCDCTL_ENDPOINTS=" + learner.ClientURL())
-		s.Shows(m1.Diagnose("EtcdAlarmActive"), "Add the client URL of a voting member")
+		s.RequireOutput(m1.Diagnose("EtcdAlarmActive"), "Add the client URL of a voting member")
 		m1.Run("export ETCDCTL_ENDPOINTS=$ETCDCTL_ENDPOINTS," + m1.ClientURL())
 
-		refusal := m1.Refused(diagnosedRepair(m1))
-		refusal = m1.Refused(quoted(s, refusal, "repair nospace")[0])
+		refusal := m1.RunExpectingFailure(diagnosedRepair(m1))
+		refusal = m1.RunExpectingFailure(quoted(s, refusal, "repair nospace")[0])
 		learner.Run(quoted(s, refusal, "etcdutl defrag|repair nospace")...)
 		relieved(s, 1)
 	},
 }, {
-	Name:    "NOSPACE after a compaction, with authentication and a member down, as diagnose says",
-	Stages:  []check.ID{check.DatabaseNearQuota, check.CertificateExpiring},
-	Options: limited(secured),
+	Name:            "NOSPACE after a compaction, with authentication and a member down, as diagnose says",
+	AllowedFindings: []check.ID{check.DatabaseNearQuota, check.CertificateExpiring},
+	Options:         limited(secured),
 	Run: func(s *Site) {
 		m1, m3 := overflow(s, sameKeys), s.Machine(3)
 		m1.Run("etcd-monitor ctl compact --keep-revisions=0")
 		m3.Crash()
 
-		m1.Run(quoted(s, m1.Refused(diagnosedRepair(m1)), "repair nospace")...)
+		m1.Run(quoted(s, m1.RunExpectingFailure(diagnosedRepair(m1)), "repair nospace")...)
 		etcdtest.OK(s.T, write(s, sameKeys, writeSize))
 		m1.Run("etcd-monitor ctl member remove m3")
 		relieved(s, 2)
 	},
 }, {
-	Name:    "NOSPACE with a login for operations and without metrics, as diagnose says",
-	Stages:  []check.ID{check.DatabaseNearQuota, check.BackupsUnreadable},
-	Options: limited(twoLogins),
+	Name:            "NOSPACE with a login for operations and without metrics, as diagnose says",
+	AllowedFindings: []check.ID{check.DatabaseNearQuota, check.BackupsUnreadable},
+	Options:         limited(twoLogins),
 	Run: func(s *Site) {
 		m1 := overflow(s, sameKeys)
 		withBackups(s, writeLogins(s)+", "+operationsLogin+", db_quota_bytes: 16MiB, metrics_urls: [http://"+freeport.For(s.T)+"]")
 
-		refusal := m1.Refused(diagnosedRepair(m1, "--config.file=monitor.yml"))
+		refusal := m1.RunExpectingFailure(diagnosedRepair(m1, "--config.file=monitor.yml"))
 		m1.Run(quoted(s, refusal, "repair nospace")...)
 		relieved(s, 1)
 	},
@@ -257,7 +257,7 @@ var noSpaceAsPrinted = []Drill{{
 		m1 := overflow(s, sameKeys)
 		removeThird(s)
 
-		s.Shows(m1.Run("etcd-monitor ctl repair nospace --dry-run --db-quota-bytes=1GiB"), "report their quotas")
+		s.RequireOutput(m1.Run("etcd-monitor ctl repair nospace --dry-run --db-quota-bytes=1GiB"), "report their quotas")
 		m1.Run(diagnosedRepair(m1))
 		m1.Run("etcdctl get --rev=2 " + Prefix + "1") // The history was kept.
 		relieved(s, 2)
@@ -274,7 +274,7 @@ var databaseDrills = []Drill{{
 		m1.Diagnose("EtcdDatabaseNearQuota")
 		m1.Inspect("EtcdDatabaseNearQuota#diagnosis", "IS LEARNER", "size_in_use_in_bytes", "size_in_bytes", "quota_backend_bytes", "16 "+reports)
 
-		s.Shows(m1.Follow(nearQuota), "etcdutl defrag")
+		s.RequireOutput(m1.Follow(nearQuota), "etcdutl defrag")
 		s.Machine(4).Follow(shrinkLearner)
 		relieved(s, 3)
 	},
@@ -283,10 +283,10 @@ var databaseDrills = []Drill{{
 	Options: alone,
 	Run: func(s *Site) {
 		m1 := nearlyFill(s)
-		refusal := m1.Refused("etcd-monitor ctl census")
-		s.Shows(m1.Run(quoted(s, refusal, "^etcd-monitor")...), reports)
+		refusal := m1.RunExpectingFailure("etcd-monitor ctl census")
+		s.RequireOutput(m1.Run(quoted(s, refusal, "^etcd-monitor")...), reports)
 
-		m1.Run(Printed(m1.Diagnose("EtcdDatabaseNearQuota"))...)
+		m1.Run(PrintedCommands(m1.Diagnose("EtcdDatabaseNearQuota"))...)
 		relieved(s, 1)
 	},
 }, {
@@ -297,7 +297,7 @@ var databaseDrills = []Drill{{
 		m1 := leading(s)
 		etcdtest.OK(s.T, write(s, newKeys, 80*writeSize))
 		output := m1.Follow("EtcdDatabaseFillingUp#diagnosis")
-		s.Shows(output, "current_revision", "compact_revision", reports)
+		s.RequireOutput(output, "current_revision", "compact_revision", reports)
 
 		s.Set("PREFIX", s.Find(output, `(?m)^1280 (\S+)`))
 		m1.Follow(deleteKeys)
@@ -315,8 +315,8 @@ var databaseDrills = []Drill{{
 		m1.Run("etcd-monitor ctl snapshot save /var/lib/etcd-backup/NEWEST.db")
 
 		blocks := s.Blocks("EtcdDatabaseResourceLarge#diagnosis")
-		s.Shows(m1.Run(blocks[0]...), reports)
-		s.Shows(m1.Run(blocks[1][:2]...), reports)
+		s.RequireOutput(m1.Run(blocks[0]...), reports)
+		s.RequireOutput(m1.Run(blocks[1][:2]...), reports)
 		m1.Try(blocks[1][2:]...) // There is no Kubernetes.
 		s.Set("PREFIX", reports)
 		m1.Follow(deleteKeys)
@@ -330,11 +330,11 @@ var databaseDrills = []Drill{{
 	Run: func(s *Site) {
 		m1 := leading(s)
 		m1.Run("mkdir echoes && ln -s /bin/echo echoes/kubectl", `export PATH="$PWD/echoes:$PATH" NAMESPACE=shop`, "echo job/old > to-delete.txt")
-		s.Shows(m1.Follow(deleteObjects), "Snapshot saved", "delete --namespace=shop --wait=false job/old")
+		s.RequireOutput(m1.Follow(deleteObjects), "Snapshot saved", "delete --namespace=shop --wait=false job/old")
 
 		m1.Run("etcdctl() { false; }")
-		lacks(s, m1.Refused(s.Commands(deleteObjects)[0]), "job/old")
-		s.Recovered(1)
+		lacks(s, m1.RunExpectingFailure(s.Commands(deleteObjects)[0]), "job/old")
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "the only member is fragmented",
@@ -342,11 +342,11 @@ var databaseDrills = []Drill{{
 	Options: etcdtest.Options{Members: 1},
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
-		etcdtest.OK(s.T, s.Cluster.Waste(s.T.Context(), 80))
+		etcdtest.OK(s.T, s.Cluster.Fragment(s.T.Context(), 80))
 		m1.Inspect("EtcdDatabaseFragmented#diagnosis", "IS LEADER", "size_in_bytes", "size_in_use_in_bytes")
 
 		defrag := s.Commands("EtcdDatabaseFragmented#mitigation")[0]
-		m1.Run(defrag + " " + s.Find(m1.Refused(defrag), `accept the outage with (\S+)`))
+		m1.Run(defrag + " " + s.Find(m1.RunExpectingFailure(defrag), `accept the outage with (\S+)`))
 		relieved(s, 1)
 	},
 }, {
@@ -354,7 +354,7 @@ var databaseDrills = []Drill{{
 	Follows: []string{"EtcdDatabaseFragmented#with-etcdctl"},
 	Run: func(s *Site) {
 		m1 := leading(s)
-		etcdtest.OK(s.T, s.Cluster.Waste(s.T.Context(), 10))
+		etcdtest.OK(s.T, s.Cluster.Fragment(s.T.Context(), 10))
 
 		forEach(s.Commands("EtcdDatabaseFragmented#with-etcdctl"), s.Machine(3), s.Machine(2), m1)
 		relieved(s, 3)
@@ -363,12 +363,12 @@ var databaseDrills = []Drill{{
 	Name: "a defragmentation is refused while a member is down",
 	Run: func(s *Site) {
 		m1 := leading(s)
-		etcdtest.OK(s.T, s.Cluster.Waste(s.T.Context(), 10))
+		etcdtest.OK(s.T, s.Cluster.Fragment(s.T.Context(), 10))
 		s.Machine(3).Crash()
 
 		const defrag = "etcd-monitor ctl defrag --min-gain=0 --pause=0s"
-		m1.Run(quoted(s, m1.Refused(defrag), "member remove")...)
-		m1.Run(defrag + " " + s.Find(m1.Refused(defrag), `accept the outage with (\S+)`))
+		m1.Run(quoted(s, m1.RunExpectingFailure(defrag), "member remove")...)
+		m1.Run(defrag + " " + s.Find(m1.RunExpectingFailure(defrag), `accept the outage with (\S+)`))
 		relieved(s, 2)
 	},
 }, {
@@ -385,7 +385,7 @@ var databaseDrills = []Drill{{
 				s.T.Errorf("%s has left %d of %d revisions", way, after, before)
 			}
 		}
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 	},
 }, {
 	Name:    "a defragmentation is running",
@@ -404,7 +404,7 @@ var databaseDrills = []Drill{{
 			etcdtest.OK(s.T, m1.SlowDisk(0))
 		}
 		defrag.Wait()
-		s.Shows(m1.Follow("EtcdDefragRunning#diagnosis"), "etcd_disk_defrag_inflight 0")
-		s.Recovered(1)
+		s.RequireOutput(m1.Follow("EtcdDefragRunning#diagnosis"), "etcd_disk_defrag_inflight 0")
+		s.AwaitRecovery(1)
 	},
 }}

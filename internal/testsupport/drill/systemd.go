@@ -18,10 +18,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
-// standIns defines shell functions that fake the systemd, Kubernetes and Compose commands. The fake systemctl
+// fakeCommands defines shell functions that fake the systemd, Kubernetes and Compose commands. The fake systemctl
 // forwards its arguments to the test, which owns the processes. The other fakes keep commands from reaching a
 // real node or cluster.
-const standIns = `
+const fakeCommands = `
 systemctl() {
 	local answer
 	[[ $1 != show ]] || { ! systemctl status etcd > /dev/null || echo ActiveState=active; return; }
@@ -45,9 +45,9 @@ kubectl() { crictl; }
 kubeadm() { crictl; }
 `
 
-// installStandIns also installs the fake commands as executables, for steps that start their own shell.
-func installStandIns(dir string) error {
-	const program = "#!/usr/bin/env bash" + standIns + `"${0##*/}" "$@"`
+// installFakeCommands also installs the fake commands as executables, for steps that start their own shell.
+func installFakeCommands(dir string) error {
+	const program = "#!/usr/bin/env bash" + fakeCommands + `"${0##*/}" "$@"`
 	for _, name := range []string{"systemctl", "crictl", "docker", "kubectl", "kubeadm"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(program), 0o700); err != nil {
 			return fmt.Errorf("install a stand-in: %w", err)
@@ -117,7 +117,7 @@ func (d *systemd) serve(conn net.Conn) {
 var errInactive = errors.New("inactive (dead)")
 
 func (d *systemd) systemctl(m *Machine, args string) error {
-	ctx, cancel := context.WithTimeout(d.site.T.Context(), patience)
+	ctx, cancel := context.WithTimeout(d.site.T.Context(), waitTimeout)
 	defer cancel()
 
 	switch args {
@@ -133,9 +133,9 @@ func (d *systemd) systemctl(m *Machine, args string) error {
 	case "start --no-block etcd":
 		return d.launch(m)
 	case "start etcd":
-		return errors.Join(d.launch(m), m.ready(ctx))
+		return errors.Join(d.launch(m), m.awaitReady(ctx))
 	case "restart etcd":
-		return errors.Join(m.Stop(ctx), d.launch(m), m.ready(ctx))
+		return errors.Join(m.Stop(ctx), d.launch(m), m.awaitReady(ctx))
 	case "set-environment ETCD_FORCE_NEW_CLUSTER=true":
 		d.setEnvironment(m, "--force-new-cluster")
 		return nil
@@ -165,8 +165,8 @@ func (d *systemd) launch(m *Machine) error {
 	return m.Launch(slices.Concat(d.flags[m.Member], d.environ[m.Member])...)
 }
 
-// ready waits until the member has joined a cluster with a quorum, as systemd does for an etcd unit with Type=notify.
-func (m *Machine) ready(ctx context.Context) error {
+// awaitReady waits until the member has joined a cluster with a quorum, as systemd does for an etcd unit with Type=notify.
+func (m *Machine) awaitReady(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if !m.Running() {
 			log, err := os.ReadFile(m.LogFile())

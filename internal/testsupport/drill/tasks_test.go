@@ -28,9 +28,9 @@ var taskDrills = []Drill{{
 			undo := m.InPlaceOf(3)
 			m1.Follow("tasks#shrink-a-cluster")
 			undo()
-			m.Lose()
+			m.KillAndWipe()
 		}
-		s.Recovered(1)
+		s.AwaitRecovery(1)
 
 		m1.Run("etcdctl member update " + m1.HexID() + " --peer-urls=" + strings.Replace(m1.PeerURL(), "127.0.0.1", "localhost", 1))
 		m1.Follow("tasks#if-the-first-member-advertises-localhost")
@@ -39,7 +39,7 @@ var taskDrills = []Drill{{
 			m.Join(s.Commands(grow)[0], "systemctl start etcd")
 			undo()
 		}
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "task: one member has a new address, then all",
@@ -47,7 +47,7 @@ var taskDrills = []Drill{{
 	Run: func(s *Site) {
 		readdress(s.Machine(3), "http://"+freeport.For(s.T))
 		s.Machine(3).Follow(newAddress)
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 
 		for _, m := range s.Machines() {
 			m.Run("systemctl stop etcd")
@@ -61,7 +61,7 @@ var taskDrills = []Drill{{
 			s.Set("https://10.0.0.3:2380", url)
 			rejoin(m, addAgain)
 		}
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "task: a new address with two members, then with one",
@@ -72,13 +72,13 @@ var taskDrills = []Drill{{
 			undo := s.Machine(left + 1).InPlaceOf(3)
 			m1.Follow("tasks#shrink-a-cluster")
 			undo()
-			s.Machine(left + 1).Lose()
+			s.Machine(left + 1).KillAndWipe()
 
 			url := "http://" + freeport.For(s.T)
 			readdress(m1, url)
 			m1.Follow("tasks#in-a-cluster-of-one-or-two")
-			s.Recovered(left)
-			s.Shows(m1.Run("etcdctl member list"), url)
+			s.AwaitRecovery(left)
+			s.RequireOutput(m1.Run("etcdctl member list"), url)
 		}
 	},
 }, {
@@ -94,7 +94,7 @@ var taskDrills = []Drill{{
 		// Deleting the keys is not enough.
 		unconfigure(m3)
 		m3.Run("systemctl stop etcd")
-		s.Shows(m3.Refused(steps[2][1]), "detected custom")
+		s.RequireOutput(m3.RunExpectingFailure(steps[2][1]), "detected custom")
 		refusesToStart(m3, "3.6", "illegal v2store content")
 
 		for _, m := range []*Machine{m3, s.Machine(1), s.Machine(2)} {
@@ -102,10 +102,10 @@ var taskDrills = []Drill{{
 			m.Configure("--snapshot-count=1")
 			m.Run(steps[1]...)
 			unconfigure(m)
-			s.Shows(m.Run(steps[2]...), "No custom content found")
+			s.RequireOutput(m.Run(steps[2]...), "No custom content found")
 		}
 		install(s, "3.6", s.Machines())
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name: "task: an older etcd is started on newer data",
@@ -115,7 +115,7 @@ var taskDrills = []Drill{{
 		m3.Run("systemctl stop etcd")
 		refusesToStart(m3, "3.5", "invalid downgrade")
 		m3.Run("systemctl start etcd")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "task: measure and move the data directory",
@@ -129,17 +129,17 @@ var taskDrills = []Drill{{
 		m3.Run("mkdir /srv/")
 
 		// Without the step that is only in words, etcd starts from the old directory, which must still have the data.
-		m3.Refused(strings.Join(s.Commands("tasks#move-the-data-directory"), "\n"))
-		s.Recovered(3)
+		m3.RunExpectingFailure(strings.Join(s.Commands("tasks#move-the-data-directory"), "\n"))
+		s.AwaitRecovery(3)
 		m3.Run("rm -r /srv/etcd")
 
 		m3.Configure("--data-dir=" + m3.realPath("/srv/etcd"))
 		m3.Follow("tasks#move-the-data-directory")
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 
 		if s.Release == "3.7" { // It no longer deletes the file, so the manual leaves that to the operator.
 			m3.Run("systemctl stop etcd", "rm /srv/etcd/"+leftover, "systemctl start etcd")
-			s.Recovered(3)
+			s.AwaitRecovery(3)
 		}
 		m3.Run("test ! -e /srv/etcd/" + leftover)
 	},
@@ -152,7 +152,7 @@ var taskDrills = []Drill{{
 		s.Machine(1).Inspect("tasks#upgrade", " 3.5.", " 3.6.")
 		install(s, "3.5", s.Machines()[:2])
 		install(s, "3.6", s.Machines())
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "task: downgrade",
@@ -162,7 +162,7 @@ var taskDrills = []Drill{{
 		// For some seconds after the first start, the data has the older format, and the command says to try again.
 		s.Machine(1).Repeat(s.Commands("tasks#roll-back-an-upgrade")[0])
 		install(s, "3.5", s.Machines())
-		s.Recovered(3)
+		s.AwaitRecovery(3)
 	},
 }, {
 	Name:    "task: turn on TLS for peers",
@@ -175,7 +175,7 @@ var taskDrills = []Drill{{
 			s.Set("m3", m.Name())
 			readdress(m, strings.Replace(m.PeerURL(), "http:", "https:", 1))
 			m.Follow(newAddress)
-			s.Recovered(3)
+			s.AwaitRecovery(3)
 		}
 	},
 }, {
@@ -196,7 +196,7 @@ var taskDrills = []Drill{{
 		for i, m := range s.Machines() {
 			restart(m, "--listen-client-urls="+urls[i], "--advertise-client-urls="+urls[i], "--client-cert-auth", "--trusted-ca-file="+ca)
 		}
-		s.Shows(s.Machine(1).Run("etcdctl get /shop/1"), Value)
+		s.RequireOutput(s.Machine(1).Run("etcdctl get /shop/1"), Value)
 	},
 }, {
 	Name:    "task: replace the certificate authority",
@@ -215,7 +215,7 @@ var taskDrills = []Drill{{
 
 		useCertificate(s, ca, pair)
 		roll(s, "--trusted-ca-file="+ca, "--peer-trusted-ca-file="+ca)
-		s.Shows(m1.Run("etcdctl get /shop/1"), Value)
+		s.RequireOutput(m1.Run("etcdctl get /shop/1"), Value)
 	},
 }, {
 	Name:    "task: turn on authentication, and lose the password",
@@ -225,8 +225,8 @@ var taskDrills = []Drill{{
 		s.WriteFile("root.password", "lost\n")
 		s.WriteFile("shop.password", "shop\n")
 		m1.Follow("tasks#turn-on-authentication")
-		m1.Refused("etcdctl get /shop/1")
-		s.Shows(m1.Run("etcdctl --user=shop:shop get /shop/1"), Value)
+		m1.RunExpectingFailure("etcdctl get /shop/1")
+		s.RequireOutput(m1.Run("etcdctl --user=shop:shop get /shop/1"), Value)
 
 		url, root := "https://"+freeport.For(s.T), filepath.Join(s.Dir, "root")
 		s.Set("https://127.0.0.1:2479", url)
@@ -236,7 +236,7 @@ var taskDrills = []Drill{{
 			"--listen-client-urls="+m1.ClientURL()+","+url)
 		m1.Run("systemctl stop etcd", "systemctl start --no-block etcd")
 		m1.Repeat(s.Blocks(lostPassword)[1][0])
-		s.Shows(m1.Repeat("etcdctl --user=root:new get /shop/1"), Value)
+		s.RequireOutput(m1.Repeat("etcdctl --user=root:new get /shop/1"), Value)
 	},
 }, {
 	Name: "task: explain knows etcd's refusals as it words them",
@@ -252,7 +252,7 @@ var taskDrills = []Drill{{
 		says(m1, `{ echo; seq -f 'put /k%g v' 129; echo; echo; } | etcdctl txn`, "too many operations in txn request")
 		says(m1, "etcdctl member add m4 --learner --peer-urls="+m3.PeerURL(), "Peer URLs already exists")
 
-		m3.Lose()
+		m3.KillAndWipe()
 		says(m3, "systemctl start etcd", "has already been bootstrapped")
 		says(m1, "etcdctl member add m4 --peer-urls=http://"+freeport.For(s.T), "unhealthy cluster")
 
@@ -282,7 +282,7 @@ func roll(s *Site, flags ...string) {
 // install restarts one machine's member after the other with that release.
 func install(s *Site, release string, machines []*Machine) {
 	for _, m := range machines {
-		etcdtest.OK(s.T, m.Use(etcdtest.Binary(s.T, release)))
+		etcdtest.OK(s.T, m.SetBinary(etcdtest.Binary(s.T, release)))
 		restart(m)
 	}
 }
@@ -306,20 +306,20 @@ func explains(m *Machine, output, message string) {
 	s, file := m.site, filepath.Join(m.site.T.TempDir(), "output.log")
 	s.T.Helper()
 	etcdtest.OK(s.T, os.WriteFile(file, []byte(output), 0o600))
-	s.Shows(m.Run("etcd-monitor explain "+file), "["+string(findingOf[message])+"]")
+	s.RequireOutput(m.Run("etcd-monitor explain "+file), "["+string(findingOf[message])+"]")
 }
 
 // refusesToStart expects a message, which explain must know, when a stopped member is started
 // with that release. Then it installs the site's release again.
 func refusesToStart(m *Machine, release, message string) {
 	s := m.site
-	etcdtest.OK(s.T, m.Use(etcdtest.Binary(s.T, release)))
-	m.Refused("systemctl start etcd")
+	etcdtest.OK(s.T, m.SetBinary(etcdtest.Binary(s.T, release)))
+	m.RunExpectingFailure("systemctl start etcd")
 
 	log := m.Run("journalctl -u etcd")
-	s.Shows(log, message)
+	s.RequireOutput(log, message)
 	explains(m, log, message)
-	etcdtest.OK(s.T, m.Use(etcdtest.Binary(s.T, s.Release)))
+	etcdtest.OK(s.T, m.SetBinary(etcdtest.Binary(s.T, s.Release)))
 }
 
 // unconfigure removes the flags that were added to the unit of etcd.

@@ -44,7 +44,7 @@ func sections(page string) []section {
 	return all
 }
 
-var blockHead = regexp.MustCompile(`3<<'(\w+)'`)
+var heredocStart = regexp.MustCompile(`3<<'(\w+)'`)
 
 var functionHead = regexp.MustCompile(`^\w+\(\) \{`)
 
@@ -54,7 +54,7 @@ func split(script string) []string {
 	var commands []string
 	var open, terminator string
 	for line := range strings.Lines(script) {
-		if head := blockHead.FindStringSubmatch(line); head != nil && terminator == "" {
+		if head := heredocStart.FindStringSubmatch(line); head != nil && terminator == "" {
 			terminator = head[1]
 		}
 		if terminator != "" {
@@ -87,8 +87,8 @@ const printedBlock = `(?ms:^(?:LAST_STATUS=\S+ )?sh -eu .*?^STEP$)`
 var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?(` + printedBlock +
 	`|(?:\[ |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
 
-// Printed extracts the commands from a program's output, in order. A command is a single line or a multi-line block.
-func Printed(output string) []string {
+// PrintedCommands extracts the commands from a program's output, in order. A command is a single line or a multi-line block.
+func PrintedCommands(output string) []string {
 	var commands []string
 	for _, m := range printedCommand.FindAllStringSubmatch(output, -1) {
 		commands = append(commands, m[1])

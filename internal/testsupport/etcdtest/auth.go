@@ -57,7 +57,7 @@ func (a Auth) roles() []Role {
 // EnableAuth creates roles and users and turns authentication on. Clients of
 // this cluster that are created afterwards log in as root.
 func (c *Cluster) EnableAuth(ctx context.Context, a Auth) error {
-	err := c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+	err := c.withLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		if err := a.apply(ctx, cl); err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func (c *Cluster) EnableAuth(ctx context.Context, a Auth) error {
 	c.mu.Lock()
 	c.password = a.RootPassword
 	c.mu.Unlock()
-	return each(c.Members(), func(m *Member) error { return m.await(ctx, m.serves) })
+	return each(c.Members(), func(m *Member) error { return m.await(ctx, m.checkServes) })
 }
 
 // callLearner implements Member.call for a learner when authentication is enabled. A learner rejects logins,
@@ -80,7 +80,7 @@ func (m *Member) callLearner(ctx context.Context, f func(context.Context, *clien
 	if err != nil {
 		return err
 	}
-	cl, err := m.c.dial(ctx, "", []string{m.direct()})
+	cl, err := m.c.dial(ctx, "", []string{m.directURL()})
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (m *Member) callLearner(ctx context.Context, f func(context.Context, *clien
 func (c *Cluster) login(ctx context.Context) (string, error) {
 	var endpoints []string
 	for _, m := range c.voters() {
-		endpoints = append(endpoints, m.direct())
+		endpoints = append(endpoints, m.directURL())
 	}
 	cl, err := c.dial(ctx, "", endpoints)
 	if err != nil {

@@ -16,13 +16,13 @@ import (
 type Usage struct {
 	CPU time.Duration // total since the process started
 	RSS int64         // current resident set size in bytes
-	// Own is the anonymous part of RSS (RssAnon). The remainder is file-backed pages, such as the executable,
+	// AnonRSS is the anonymous part of RSS (RssAnon). The remainder is file-backed pages, such as the executable,
 	// which the kernel can evict.
-	Own int64
+	AnonRSS int64
 }
 
-// Bill accumulates the wall-clock and CPU time of one kind of work during a benchmark.
-type Bill struct {
+// CostMeter accumulates the wall-clock and CPU time of one kind of work during a benchmark.
+type CostMeter struct {
 	c    *Cluster
 	pid  int
 	wall []time.Duration
@@ -30,34 +30,34 @@ type Bill struct {
 	own, etcd time.Duration
 }
 
-// Bill returns a meter for the work that process pid does against the cluster.
-func (c *Cluster) Bill(pid int) *Bill { return &Bill{c: c, pid: pid} }
+// NewCostMeter returns a meter for the work that process pid does against the cluster.
+func (c *Cluster) NewCostMeter(pid int) *CostMeter { return &CostMeter{c: c, pid: pid} }
 
-// Pay runs work n times and adds its cost to the totals. It pauses before each run, because real scrapes are
+// Measure runs work n times and adds its cost to the totals. It pauses before each run, because real scrapes are
 // spaced out and find cold caches. Callers should alternate between kinds of work, so that other load on the
 // machine affects them equally.
-func (l *Bill) Pay(b *testing.B, n int, pause time.Duration, work func()) {
+func (l *CostMeter) Measure(b *testing.B, n int, pause time.Duration, work func()) {
 	b.Helper()
-	etcd, own := l.c.CPU(b), l.used(b)
+	etcd, own := l.c.CPU(b), l.cpuTime(b)
 	for range n {
 		time.Sleep(pause)
 		start := time.Now()
 		work()
 		l.wall = append(l.wall, time.Since(start))
 	}
-	l.own += l.used(b) - own
+	l.own += l.cpuTime(b) - own
 	l.etcd += l.c.CPU(b) - etcd
 }
 
-func (l *Bill) used(b *testing.B) time.Duration {
+func (l *CostMeter) cpuTime(b *testing.B) time.Duration {
 	b.Helper()
 	u, err := UsageOf(l.pid)
 	OK(b, err)
 	return u.CPU
 }
 
-// Less subtracts the CPU time of an idle baseline measured over the same length of time.
-func (l *Bill) Less(idle *Bill) {
+// Subtract subtracts the CPU time of an idle baseline measured over the same length of time.
+func (l *CostMeter) Subtract(idle *CostMeter) {
 	l.own = max(l.own-idle.own, 0)
 	l.etcd = max(l.etcd-idle.etcd, 0)
 }
@@ -65,20 +65,20 @@ func (l *Bill) Less(idle *Bill) {
 // Report reports the cost of one run as benchmark metrics: the median wall-clock time, the CPU time of the
 // measured process and the CPU time of etcd. Each is also reported as a ratio to floor, the minimum possible
 // cost.
-func (l *Bill) Report(b *testing.B, name string, floor *Bill) {
+func (l *CostMeter) Report(b *testing.B, name string, floor *CostMeter) {
 	b.Helper()
-	add := func(what string, of func(*Bill) float64) {
+	add := func(what string, of func(*CostMeter) float64) {
 		b.ReportMetric(of(l), name+what+"-us")
 		if l != floor {
 			b.ReportMetric(of(l)/of(floor), name+what+"/floor")
 		}
 	}
-	add("", func(l *Bill) float64 { return float64(l.middle().Microseconds()) })
-	add("-cpu", func(l *Bill) float64 { return float64(l.own.Microseconds()) / float64(len(l.wall)) })
-	add("-etcd-cpu", func(l *Bill) float64 { return float64(l.etcd.Microseconds()) / float64(len(l.wall)) })
+	add("", func(l *CostMeter) float64 { return float64(l.medianTime().Microseconds()) })
+	add("-cpu", func(l *CostMeter) float64 { return float64(l.own.Microseconds()) / float64(len(l.wall)) })
+	add("-etcd-cpu", func(l *CostMeter) float64 { return float64(l.etcd.Microseconds()) / float64(len(l.wall)) })
 }
 
-func (l *Bill) middle() time.Duration {
+func (l *CostMeter) medianTime() time.Duration {
 	slices.Sort(l.wall)
 	return l.wall[len(l.wall)/2]
 }

@@ -76,8 +76,8 @@ func (c *Cluster) Client(t testing.TB, endpoints ...string) *clientv3.Client {
 	return cl
 }
 
-// direct returns the client URL on which the member itself listens, bypassing any proxy.
-func (m *Member) direct() string { return m.c.clientScheme() + m.clientAddr }
+// directURL returns the client URL on which the member itself listens, bypassing any proxy.
+func (m *Member) directURL() string { return m.c.clientScheme() + m.clientAddr }
 
 // call runs f with a client for this member only, and with a timeout.
 func (m *Member) call(ctx context.Context, limit time.Duration, f func(context.Context, *clientv3.Client) error) error {
@@ -86,7 +86,7 @@ func (m *Member) call(ctx context.Context, limit time.Duration, f func(context.C
 	if m.learner.Load() && m.c.rootPassword() != "" {
 		return m.callLearner(ctx, f)
 	}
-	cl, err := m.c.Dial(ctx, m.direct())
+	cl, err := m.c.Dial(ctx, m.directURL())
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (m *Member) Status(ctx context.Context) (*clientv3.StatusResponse, error) {
 	var status *clientv3.StatusResponse
 	err := m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		var err error
-		status, err = cl.Status(ctx, m.direct())
+		status, err = cl.Status(ctx, m.directURL())
 		return err
 	})
 	if err != nil {
@@ -120,14 +120,14 @@ func (m *Member) Read(ctx context.Context) error {
 	return nil
 }
 
-func (m *Member) answers(ctx context.Context) error {
+func (m *Member) checkResponds(ctx context.Context) error {
 	_, err := m.Status(ctx)
 	return err
 }
 
-// serves returns an error unless the member serves a read (a serializable read for a learner). On success, it
+// checkServes returns an error unless the member serves a read (a serializable read for a learner). On success, it
 // stores the member's ID.
-func (m *Member) serves(ctx context.Context) error {
+func (m *Member) checkServes(ctx context.Context) error {
 	var opts []clientv3.OpOption
 	if m.learner.Load() {
 		opts = append(opts, clientv3.WithSerializable())
@@ -144,7 +144,7 @@ func (m *Member) serves(ctx context.Context) error {
 // setID stores the member's ID and registers it with the proxies, which use it to recognise the member's connections.
 func (m *Member) setID(id uint64) {
 	m.id.Store(id)
-	m.c.net.introduce(id, m.index)
+	m.c.net.registerMember(id, m.index)
 }
 
 // Leader returns the index of the member that claims to be the leader and
@@ -170,7 +170,7 @@ func (c *Cluster) Leader(ctx context.Context) (int, error) {
 // WaitLeader waits for a leader as defined by Leader, for at most a minute. The
 // error wraps ErrNoLeader if that time or ctx ends first.
 func (c *Cluster) WaitLeader(ctx context.Context) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
 		i, err := c.Leader(ctx)

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestStart(t *testing.T) {
+func TestNewStartsWorkingCluster(t *testing.T) {
 	suite.Integration(t)
 	start := time.Now()
 	c := New(t, Options{MetricsListener: true})
@@ -61,7 +61,7 @@ func TestStart(t *testing.T) {
 	}
 }
 
-func TestLifeOfAMember(t *testing.T) {
+func TestMemberFreezeKillAndRestart(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{})
@@ -102,7 +102,7 @@ func TestLifeOfAMember(t *testing.T) {
 	OK(t, c.Member(leader).Restart(t.Context()))
 }
 
-func TestQuorumLost(t *testing.T) {
+func TestWaitLeaderFailsWithoutQuorum(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{})
@@ -115,7 +115,7 @@ func TestQuorumLost(t *testing.T) {
 	}
 }
 
-func TestStartFails(t *testing.T) {
+func TestFailedStartReturnsErrorAndCleansUp(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -153,7 +153,7 @@ func TestStartFails(t *testing.T) {
 	}
 }
 
-func TestGatewayAndProxy(t *testing.T) {
+func TestGatewayAndGRPCProxyServeReads(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1})

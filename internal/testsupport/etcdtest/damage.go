@@ -16,7 +16,7 @@ import (
 // RaiseAlarm activates an alarm for an arbitrary member ID, or for no member if the ID is 0. It returns when
 // every running voting member has applied the alarm.
 func (c *Cluster) RaiseAlarm(ctx context.Context, kind pb.AlarmType, member uint64) error {
-	err := c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+	err := c.withLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		_, err := pb.NewMaintenanceClient(cl.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
 			Action: pb.AlarmRequest_ACTIVATE, MemberID: member, Alarm: kind,
 		})

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// forgetUsersCluster unsets the environment variables that could point a test at the user's real cluster or
+// unsetClusterEnv unsets the environment variables that could point a test at the user's real cluster or
 // credentials. It does nothing in a subprocess started by a test, which keeps the variables that the test
 // gave it.
-func forgetUsersCluster() {
+func unsetClusterEnv() {
 	startedByGoTest := slices.Contains(os.Args, "-test.paniconexit0")
 	if !startedByGoTest {
 		return

@@ -50,10 +50,10 @@ const memberEnv = "ETCDTEST_MEMBER"
 // program sleeps for a second before it exits.
 const raceEnv = "GORACE"
 
-// startLimit is how long to wait for a cluster or member to start. One cluster
+// startTimeout is how long to wait for a cluster or member to start. One cluster
 // takes two seconds; many at once on a small machine take several times as
 // long.
-const startLimit = time.Minute
+const startTimeout = time.Minute
 
 // Main runs the process as an etcd member if Start or New launched it for that purpose, and in
 // that case never returns.
@@ -71,7 +71,7 @@ func Main() {
 				return nil, errors.New("tests have no name server")
 			}}
 		}
-		forgetUsersCluster()
+		unsetClusterEnv()
 		if os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(400)
 		}
@@ -85,7 +85,7 @@ func Main() {
 	if err := json.Unmarshal([]byte(raw), &args); err != nil {
 		fatal(fmt.Errorf("read %s: %w", argsEnv, err))
 	}
-	go obey(os.Stdin)
+	go serveParentPipe(os.Stdin)
 	os.Args = args // etcd's gateway and grpc-proxy subcommands read os.Args
 	etcdmain.Main(args)
 	os.Exit(0)
@@ -103,7 +103,7 @@ func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
 	suite.Starts(t, "etcd")
 
-	ctx, cancel := context.WithTimeout(t.Context(), startLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
 	defer cancel()
 	c, err := Start(ctx, o)
 	OK(t, err)

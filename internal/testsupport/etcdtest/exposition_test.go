@@ -28,10 +28,10 @@ const snapshotCount = 500 // entries between snapshots
 // runtime and change with the compiler.
 var ofEtcd = regexp.MustCompile(`^(etcd|grpc|os|process)_|^go_sched_gomaxprocs_threads$`)
 
-// TestSoakExposition: internal/ruletest/testdata/exposition lists what members of each
+// TestSoakEtcdMetricsMatchGoldenFiles: internal/ruletest/testdata/exposition lists what members of each
 // release export, with names, types and label names. The test has to observe a
 // snapshot while it is being sent, which can fail on a busy machine.
-func TestSoakExposition(t *testing.T) {
+func TestSoakEtcdMetricsMatchGoldenFiles(t *testing.T) {
 	if !*update {
 		suite.Soak(t, "needs an idle machine")
 	}

@@ -55,7 +55,7 @@ func (c *Cluster) changePeers(indices []int, alter func()) error {
 	if !c.o.Proxied {
 		return errNotProxied
 	}
-	if err := c.check(indices...); err != nil {
+	if err := c.checkIndices(indices...); err != nil {
 		return err
 	}
 	c.net.change(alter)
@@ -98,7 +98,7 @@ func (c *Cluster) changeClient(i int, alter func()) error {
 	if !c.o.ClientProxied {
 		return errClientNotProxied
 	}
-	if err := c.check(i); err != nil {
+	if err := c.checkIndices(i); err != nil {
 		return err
 	}
 	c.net.change(alter)
@@ -116,8 +116,8 @@ func (c *Cluster) BrokenLinks(i int) (peers, clients bool) {
 	return peers || c.net.delay > 0, c.net.faults[hop{client, i}] != 0
 }
 
-// check returns an error if any of the member indices is out of range.
-func (c *Cluster) check(indices ...int) error {
+// checkIndices returns an error if any of the member indices is out of range.
+func (c *Cluster) checkIndices(indices ...int) error {
 	n := len(c.Members())
 	for _, i := range indices {
 		if i < 0 || i >= n {

@@ -59,7 +59,7 @@ func TestIsolatedLeaderIsReplaced(t *testing.T) {
 	}
 }
 
-func TestPartitionIntoThree(t *testing.T) {
+func TestThreeWayPartitionLeavesNoLeader(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Proxied: true, TLS: TLS{Peer: true}})
@@ -76,7 +76,7 @@ func TestPartitionIntoThree(t *testing.T) {
 	}
 }
 
-func TestOneWayCut(t *testing.T) {
+func TestCutOneWayBreaksOnlyOneDirection(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for name, secure := range map[string]bool{"plain": false, "tls": true} {
@@ -104,7 +104,7 @@ func TestOneWayCut(t *testing.T) {
 	}
 }
 
-func TestDelay(t *testing.T) {
+func TestPeerDelaySlowsLinearizableReads(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Proxied: true})
@@ -128,7 +128,7 @@ func TestDelay(t *testing.T) {
 	})
 }
 
-func TestClientFaults(t *testing.T) {
+func TestClientProxyCutsDropsAndDelaysRequests(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, ClientProxied: true})

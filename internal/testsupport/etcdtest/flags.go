@@ -41,7 +41,7 @@ func (c *Cluster) flags(m *Member) []string {
 	if m.metricsAddr != "" {
 		f = append(f, "--listen-metrics-urls=http://"+m.metricsAddr)
 	}
-	return slices.Concat(f, c.tlsFlags(), c.o.ExtraFlags, at(c.o.MemberFlags, m.index), m.joining)
+	return slices.Concat(f, c.tlsFlags(), c.o.ExtraFlags, at(c.o.MemberFlags, m.index), m.joinFlags)
 }
 
 // initialCluster returns the member list at the time a member first starts.

@@ -16,7 +16,7 @@ func (c *Cluster) Gateway(ctx context.Context) (string, error) {
 	// The gateway ignores a member that was down until it retries it, by
 	// default a minute later. After a few restarts there would be no members
 	// left.
-	return c.helper(ctx, "gateway", []string{"--retry-delay=500ms"})
+	return c.startSubcommand(ctx, "gateway", []string{"--retry-delay=500ms"})
 }
 
 // GRPCProxy starts etcd's gRPC proxy in front of all members and returns its
@@ -29,11 +29,11 @@ func (c *Cluster) GRPCProxy(ctx context.Context) (string, error) {
 			"--cert=" + c.certs.client.CertFile, "--key=" + c.certs.client.KeyFile,
 		}
 	}
-	return c.helper(ctx, "grpc-proxy", flags)
+	return c.startSubcommand(ctx, "grpc-proxy", flags)
 }
 
-// helper starts an etcd subcommand and waits until it listens.
-func (c *Cluster) helper(ctx context.Context, kind string, flags []string) (string, error) {
+// startSubcommand starts an etcd subcommand and waits until it listens.
+func (c *Cluster) startSubcommand(ctx context.Context, kind string, flags []string) (string, error) {
 	addr, err := freeport.Addr()
 	if err != nil {
 		return "", err
@@ -54,7 +54,7 @@ func (c *Cluster) helper(ctx context.Context, kind string, flags []string) (stri
 		case err == nil:
 			return addr, conn.Close()
 		case !p.running():
-			return "", fmt.Errorf("start etcd %s: %w", kind, p.died())
+			return "", fmt.Errorf("start etcd %s: %w", kind, p.exitError())
 		case pause(ctx) != nil:
 			return "", fmt.Errorf("wait for etcd %s: %w; its log ends with:\n%s", kind, err, logTail(log))
 		}

@@ -44,9 +44,9 @@ func (m *Member) Launch(flags ...string) error {
 	return nil
 }
 
-// Use selects the etcd binary for the member's next start, keeping its data. "" selects the etcd that is
+// SetBinary selects the etcd binary for the member's next start, keeping its data. "" selects the etcd that is
 // linked into this binary.
-func (m *Member) Use(binary string) (err error) {
+func (m *Member) SetBinary(binary string) (err error) {
 	m.binary = binary
 	m.version, err = versionOf(binary)
 	return err
@@ -55,14 +55,14 @@ func (m *Member) Use(binary string) (err error) {
 // Restart kills the member if it is running, starts it again, and waits until it responds to a Status
 // request. Without a quorum, that takes 5 s, and etcd 3.4 never responds.
 func (m *Member) Restart(ctx context.Context) error {
-	return m.restart(ctx, m.answers)
+	return m.restart(ctx, m.checkResponds)
 }
 
 // RestartForceNewCluster starts the member with its own data as a new cluster,
 // and waits until it serves a linearizable read. The other members are not
 // notified. Isolate it first, or they will communicate with it.
 func (m *Member) RestartForceNewCluster(ctx context.Context) error {
-	return m.restart(ctx, m.serves, "--force-new-cluster")
+	return m.restart(ctx, m.checkServes, "--force-new-cluster")
 }
 
 func (m *Member) restart(ctx context.Context, ready func(context.Context) error, flags ...string) error {
@@ -85,14 +85,14 @@ func boot(ctx context.Context, members ...*Member) error {
 			return err
 		}
 	}
-	return each(members, func(m *Member) error { return m.await(ctx, m.serves) })
+	return each(members, func(m *Member) error { return m.await(ctx, m.checkServes) })
 }
 
 // await calls ready until it succeeds, the member's process ends, or ctx ends.
 // It gives up after a minute.
 func (m *Member) await(ctx context.Context, ready func(context.Context) error) error {
 	p := m.process.Load()
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	defer context.AfterFunc(p.alive, cancel)()
 	for {
@@ -101,7 +101,7 @@ func (m *Member) await(ctx context.Context, ready func(context.Context) error) e
 		case err == nil:
 			return nil
 		case !p.running():
-			return fmt.Errorf("start %s: %w", m.name, p.died())
+			return fmt.Errorf("start %s: %w", m.name, p.exitError())
 		case pause(ctx) != nil && p.running():
 			return fmt.Errorf("wait for %s: %w (%w); its log ends with:\n%s",
 				m.name, err, context.Cause(ctx), logTail(m.log))
@@ -111,9 +111,9 @@ func (m *Member) await(ctx context.Context, ready func(context.Context) error) e
 
 // retry calls f for as long as it fails with the given transient error, or until ctx ends. It returns the
 // last result of f.
-func retry(ctx context.Context, passing error, f func() error) error {
+func retry(ctx context.Context, transient error, f func() error) error {
 	for {
-		if err := f(); !errors.Is(err, passing) || pause(ctx) != nil {
+		if err := f(); !errors.Is(err, transient) || pause(ctx) != nil {
 			return err
 		}
 	}
@@ -148,5 +148,5 @@ func (c *Cluster) CloneDataDir(ctx context.Context, i int) (*Member, error) {
 		return nil, fmt.Errorf("copy data of %s: %w", m.name, err)
 	}
 	clone.setID(m.ID())
-	return clone, clone.restart(ctx, clone.serves)
+	return clone, clone.restart(ctx, clone.checkServes)
 }

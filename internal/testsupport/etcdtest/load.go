@@ -36,9 +36,9 @@ func (c *Cluster) Put(ctx context.Context, n, size int) error {
 	return nil
 }
 
-// Waste leaves the given number of MiB unused in every member's database file. Only a defragmentation
+// Fragment leaves the given number of MiB unused in every member's database file. Only a defragmentation
 // reclaims that space.
-func (c *Cluster) Waste(ctx context.Context, mib int) error {
+func (c *Cluster) Fragment(ctx context.Context, mib int) error {
 	if err := errors.Join(c.Put(ctx, mib, 1<<20), c.Put(ctx, mib, 1<<10)); err != nil {
 		return err
 	}
@@ -121,19 +121,19 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 		return err
 	}
 	for _, m := range voters {
-		if err := m.raise(ctx); err != nil {
+		if err := m.raiseNoSpaceAlarm(ctx); err != nil {
 			return err
 		}
 	}
 	return each(voters, func(m *Member) error {
-		return m.await(ctx, func(ctx context.Context) error { return m.alarms(ctx, len(voters)) })
+		return m.await(ctx, func(ctx context.Context) error { return m.checkNoSpaceAlarms(ctx, len(voters)) })
 	})
 }
 
-// raise activates the member's NOSPACE alarm, as the member itself does when it receives a write while its
+// raiseNoSpaceAlarm activates the member's NOSPACE alarm, as the member itself does when it receives a write while its
 // database is full. Sending a write would be unreliable, because the members' file sizes differ by a few
 // pages and no file grows after the first alarm.
-func (m *Member) raise(ctx context.Context) error {
+func (m *Member) raiseNoSpaceAlarm(ctx context.Context) error {
 	err := m.call(ctx, 5*callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		_, err := pb.NewMaintenanceClient(cl.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
 			Action: pb.AlarmRequest_ACTIVATE, MemberID: m.ID(), Alarm: pb.AlarmType_NOSPACE,
@@ -149,7 +149,7 @@ func (m *Member) raise(ctx context.Context) error {
 // fill writes through the member until its database is full.
 func (m *Member) fill(ctx context.Context, size int) error {
 	value := strings.Repeat("v", size)
-	cl, err := m.c.Dial(ctx, m.direct())
+	cl, err := m.c.Dial(ctx, m.directURL())
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (m *Member) fill(ctx context.Context, size int) error {
 	}
 }
 
-func (m *Member) alarms(ctx context.Context, want int) error {
+func (m *Member) checkNoSpaceAlarms(ctx context.Context, want int) error {
 	status, err := m.Status(ctx)
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (m *Member) alarms(ctx context.Context, want int) error {
 // DisarmNoSpace disarms all alarms. It does not free any space, so the next
 // write raises them again.
 func (c *Cluster) DisarmNoSpace(ctx context.Context) error {
-	err := c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+	err := c.withLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		_, err := cl.AlarmDisarm(ctx, &clientv3.AlarmMember{})
 		return err
 	})

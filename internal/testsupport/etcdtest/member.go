@@ -27,7 +27,7 @@ type Member struct {
 	clientAddr           string // listen address; the member may advertise a proxy instead
 	peerAddr             string
 	metricsAddr          string   // empty without a metrics listener
-	joining              []string // extra flags passed to Join
+	joinFlags            []string // extra flags passed to Join
 	clientLink, peerLink *proxy   // nil without proxies
 
 	id      atomic.Uint64
@@ -177,8 +177,8 @@ func (m *Member) Thaw() error {
 // Frozen reports whether the member's current process is frozen.
 func (m *Member) Frozen() bool { return m.Running() && m.frozen.Load() == m.process.Load() }
 
-// Syncs reports whether the member calls fsync, and so depends on the speed of the local disk. etcd 3.4 always does.
-func (m *Member) Syncs() bool { return m.c.o.Fsync || m.version == "3.4" }
+// UsesFsync reports whether the member calls fsync, and so depends on the speed of the local disk. etcd 3.4 always does.
+func (m *Member) UsesFsync() bool { return m.c.o.Fsync || m.version == "3.4" }
 
 func (m *Member) signal(send func(*os.Process) error) error {
 	if !m.Running() {

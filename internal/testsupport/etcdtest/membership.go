@@ -16,15 +16,15 @@ import (
 
 // AddLearner adds a learner, starts it and waits until it serves.
 func (c *Cluster) AddLearner(ctx context.Context) (*Member, error) {
-	return c.grow(ctx, true)
+	return c.addAndStart(ctx, true)
 }
 
 // AddMember adds a voting member, starts it and waits until it serves.
 func (c *Cluster) AddMember(ctx context.Context) (*Member, error) {
-	return c.grow(ctx, false)
+	return c.addAndStart(ctx, false)
 }
 
-func (c *Cluster) grow(ctx context.Context, learner bool) (*Member, error) {
+func (c *Cluster) addAndStart(ctx context.Context, learner bool) (*Member, error) {
 	m, err := c.NewLearner()
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (c *Cluster) NewLearner() (*Member, error) {
 // Join starts a member that was added to the member list and waits until it serves. The given flags override
 // all others, so a test can pass the flags printed by the command that added the member.
 func (m *Member) Join(ctx context.Context, flags ...string) error {
-	m.joining = flags
+	m.joinFlags = flags
 	m.c.addMember(m)
 	return boot(ctx, m)
 }
@@ -79,12 +79,12 @@ func (c *Cluster) AddUnstartedVoter(ctx context.Context) (uint64, error) {
 		if m.learner.Load() {
 			return nil // learners do not serve MemberList
 		}
-		return m.await(ctx, func(ctx context.Context) error { return m.lists(ctx, id) })
+		return m.await(ctx, func(ctx context.Context) error { return m.checkListsMember(ctx, id) })
 	})
 }
 
-// lists returns an error unless m's local member list contains the given ID.
-func (m *Member) lists(ctx context.Context, id uint64) error {
+// checkListsMember returns an error unless m's local member list contains the given ID.
+func (m *Member) checkListsMember(ctx context.Context, id uint64) error {
 	return m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		resp, err := cl.MemberList(ctx, clientv3.WithSerializable())
 		if err != nil {
@@ -101,7 +101,7 @@ func (m *Member) lists(ctx context.Context, id uint64) error {
 // connected for 5 seconds.
 func (c *Cluster) add(ctx context.Context, peerURL string, learner bool) (uint64, error) {
 	var id uint64
-	err := c.steadily(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+	err := c.withStableLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		add := cl.MemberAdd
 		if learner {
 			add = cl.MemberAddAsLearner
@@ -126,9 +126,9 @@ func (c *Cluster) RemoveMember(ctx context.Context, i int) error {
 		_, err := cl.MemberRemove(ctx, m.ID())
 		return err
 	}
-	err := c.steadily(ctx, remove)
+	err := c.withStableLeader(ctx, remove)
 	if errors.Is(err, rpctypes.ErrStopped) { // a leader that is removed may stop before it answers
-		if err = c.through(ctx, remove); errors.Is(err, rpctypes.ErrMemberNotFound) {
+		if err = c.withLeader(ctx, remove); errors.Is(err, rpctypes.ErrMemberNotFound) {
 			err = nil
 		}
 	}
@@ -180,10 +180,10 @@ func (c *Cluster) Rejoin(ctx context.Context, i int) error {
 // caught up.
 func (c *Cluster) Promote(ctx context.Context, i int) error {
 	m := c.Member(i)
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
-		err := c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+		err := c.withLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 			_, err := cl.MemberPromote(ctx, m.ID())
 			return err
 		})
@@ -197,17 +197,17 @@ func (c *Cluster) Promote(ctx context.Context, i int) error {
 	}
 }
 
-// steadily is like withLeader, but retries f while etcd rejects it because the members have not been
+// withStableLeader is like withLeader, but retries f while etcd rejects it because the members have not been
 // connected for long enough.
-func (c *Cluster) steadily(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+func (c *Cluster) withStableLeader(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	return retry(ctx, rpctypes.ErrUnhealthy, func() error { return c.through(ctx, f) })
+	return retry(ctx, rpctypes.ErrUnhealthy, func() error { return c.withLeader(ctx, f) })
 }
 
-// through calls f with a client connected directly to the leader, bypassing proxies. The timeout is long
+// withLeader calls f with a client connected directly to the leader, bypassing proxies. The timeout is long
 // because a membership change may take several rounds of voting.
-func (c *Cluster) through(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
+func (c *Cluster) withLeader(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
 	i, err := c.WaitLeader(ctx)
 	if err != nil {
 		return err

@@ -6,7 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestMembership(t *testing.T) {
+func TestAddPromoteAndRemoveMembers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Learners: 1, Unstarted: 1})
@@ -43,7 +43,7 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-func TestTwoLearners(t *testing.T) {
+func TestClusterStartsWithTwoLearners(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, Learners: 2})
@@ -74,7 +74,7 @@ func TestForceNewClusterMakesTwoLeaders(t *testing.T) {
 	}
 }
 
-func TestClone(t *testing.T) {
+func TestCloneDataDirKeepsIDsAtNewAddress(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1})
@@ -99,7 +99,7 @@ func TestClone(t *testing.T) {
 	}
 }
 
-func TestNoSpace(t *testing.T) {
+func TestRaiseNoSpaceMakesWritesFail(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{QuotaBytes: 16 << 20})

@@ -23,7 +23,7 @@ func (m *Member) Metric(ctx context.Context, name string, labels map[string]stri
 	}
 	var sum float64
 	for _, series := range families[name].GetMetric() {
-		if has(series, labels) {
+		if hasLabels(series, labels) {
 			sum += series.GetCounter().GetValue() + series.GetGauge().GetValue() + series.GetUntyped().GetValue()
 		}
 	}
@@ -33,9 +33,9 @@ func (m *Member) Metric(ctx context.Context, name string, labels map[string]stri
 // metrics scrapes the member and parses only the lines that begin with prefix. Parsing everything takes
 // seconds on a busy machine with the race detector, by which time the values are stale.
 func (m *Member) metrics(ctx context.Context, prefix string) (map[string]*dto.MetricFamily, error) {
-	ctx, cancel := context.WithTimeout(ctx, startLimit) // generous, because this call is not retried
+	ctx, cancel := context.WithTimeout(ctx, startTimeout) // generous, because this call is not retried
 	defer cancel()
-	url := m.direct() + "/metrics"
+	url := m.directURL() + "/metrics"
 	if m.metricsAddr != "" {
 		url = m.MetricsURL()
 	}
@@ -82,8 +82,8 @@ func (c *Cluster) CPU(t testing.TB) time.Duration {
 	return sum
 }
 
-// has reports whether a series has all the labels.
-func has(series *dto.Metric, labels map[string]string) bool {
+// hasLabels reports whether a series has all the labels.
+func hasLabels(series *dto.Metric, labels map[string]string) bool {
 	found := 0
 	for _, l := range series.GetLabel() {
 		if want, ok := labels[l.GetName()]; ok && want == l.GetValue() {

@@ -53,8 +53,8 @@ func newNetwork() *network {
 	}
 }
 
-// introduce records the index of the member with the given ID. Peers identify themselves by ID in their requests.
-func (n *network) introduce(id uint64, index int) {
+// registerMember records the index of the member with the given ID. Peers identify themselves by ID in their requests.
+func (n *network) registerMember(id uint64, index int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.ids[strconv.FormatUint(id, 16)] = index
@@ -84,16 +84,16 @@ func (n *network) faultOf(c *conn) Fault {
 	case c.dialler == client:
 		return n.faults[hop{client, c.callee}]
 	case !known:
-		return n.faultOfAll(c.callee)
+		return n.faultOfUnknownPeer(c.callee)
 	case c.stream:
 		return n.faults[hop{c.callee, dialler}]
 	}
 	return n.faults[hop{dialler, c.callee}]
 }
 
-// faultOfAll returns the fault for the few peer requests that do not identify their sender, such as version
+// faultOfUnknownPeer returns the fault for the few peer requests that do not identify their sender, such as version
 // checks and lease renewals. They get through unless no peer can reach the member.
-func (n *network) faultOfAll(callee int) Fault {
+func (n *network) faultOfUnknownPeer(callee int) Fault {
 	worst := Fault(0)
 	for _, from := range n.ids {
 		if from == callee {
@@ -108,9 +108,9 @@ func (n *network) faultOfAll(callee int) Fault {
 	return worst
 }
 
-// look returns a connection's current fault and delay, and a channel that is closed at the next change to the
+// linkState returns a connection's current fault and delay, and a channel that is closed at the next change to the
 // network.
-func (n *network) look(c *conn) (Fault, time.Duration, <-chan struct{}) {
+func (n *network) linkState(c *conn) (Fault, time.Duration, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delay := n.delay

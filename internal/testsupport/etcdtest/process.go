@@ -89,8 +89,8 @@ func (p *process) kill() error {
 // errPortTaken means that another process took the port first.
 var errPortTaken = errors.New("port taken")
 
-// died returns an error that describes how a process ended unexpectedly.
-func (p *process) died() error {
+// exitError returns an error that describes how a process ended unexpectedly.
+func (p *process) exitError() error {
 	tail := logTail(p.log)
 	err := fmt.Errorf("etcd ended (%v); its log ends with:\n%s", p.cmd.ProcessState, tail)
 	if strings.Contains(tail, "address already in use") {

@@ -65,12 +65,12 @@ func (p *proxy) serve(ln net.Listener) {
 		if err != nil {
 			return // closed
 		}
-		p.net.wg.Go(func() { p.pass(in) })
+		p.net.wg.Go(func() { p.forward(in) })
 	}
 }
 
-// pass connects to the member and copies data in both directions until both sides have finished.
-func (p *proxy) pass(in net.Conn) {
+// forward connects to the member and copies data in both directions until both sides have finished.
+func (p *proxy) forward(in net.Conn) {
 	c := &conn{net: p.net, callee: p.callee, dialler: p.dialler, gone: make(chan struct{})}
 	c.abort = sync.OnceFunc(func() {
 		reset(in)
@@ -128,7 +128,7 @@ func (c *conn) copy(dst, src net.Conn, sniff *sniffer) {
 	defer wg.Wait()
 	wg.Go(func() { c.read(src, sniff, queue) })
 	for ch := range queue {
-		if !c.allowed(ch.at) {
+		if !c.awaitDelivery(ch.at) {
 			break
 		}
 		if len(ch.data) == 0 { // src has reached EOF
@@ -167,11 +167,11 @@ func (c *conn) read(src net.Conn, sniff *sniffer, queue chan<- chunk) {
 	}
 }
 
-// allowed blocks until data that arrived at the given time may be delivered. It returns false if the
+// awaitDelivery blocks until data that arrived at the given time may be delivered. It returns false if the
 // connection is cut or closed first.
-func (c *conn) allowed(at time.Time) bool {
+func (c *conn) awaitDelivery(at time.Time) bool {
 	for {
-		fault, delay, changed := c.net.look(c)
+		fault, delay, changed := c.net.linkState(c)
 		wait := time.Until(at.Add(delay))
 		var due <-chan time.Time
 		switch {

@@ -21,7 +21,7 @@ func (c *Cluster) Snapshot(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("make snapshot: %w", err)
 	}
-	err = c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+	err = c.withLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		r, err := cl.Snapshot(ctx)
 		if err != nil {
 			return err
@@ -46,7 +46,7 @@ func (c *Cluster) Restore(ctx context.Context, path string, indices ...int) erro
 
 // RestoreBumped is [Cluster.Restore] with etcdutl's --bump-revision and --mark-compacted, unless bump is 0.
 func (c *Cluster) RestoreBumped(ctx context.Context, path string, bump uint64, indices ...int) error {
-	if err := c.check(indices...); err != nil {
+	if err := c.checkIndices(indices...); err != nil {
 		return err
 	}
 	c.token += "-" + filepath.Base(path)

@@ -40,7 +40,7 @@ func handshake(t *testing.T, c *Cluster, own KeyPair, trust *CA) error {
 	return err
 }
 
-func TestTLS(t *testing.T) {
+func TestTLSClusterRejectsBadCertificates(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, TLS: TLS{Client: true, ClientAuth: true, Peer: true}})
@@ -73,7 +73,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-func TestServerCertificateOfAnotherName(t *testing.T) {
+func TestServerCertUsesConfiguredHostsAndExpiry(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	end := time.Now().Add(-time.Hour)
@@ -91,7 +91,7 @@ func TestServerCertificateOfAnotherName(t *testing.T) {
 	}
 }
 
-func TestAuth(t *testing.T) {
+func TestAuthEnforcesConfiguredRoles(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 3, Learners: 1, Auth: Auth{

@@ -22,12 +22,12 @@ func (m *Member) SlowDisk(delay time.Duration) error {
 	case !p.running():
 		return fmt.Errorf("slow down the disk of %s: it does not run", m.name)
 	}
-	before := answers(m.log)
+	before := delayAcks(m.log)
 	if _, err := fmt.Fprintln(p.pipe, delay); err != nil {
 		return fmt.Errorf("slow down the disk of %s: %w", m.name, err)
 	}
-	for end := time.Now().Add(startLimit); time.Now().Before(end) && p.running(); time.Sleep(pollInterval) {
-		all := answers(m.log)
+	for end := time.Now().Add(startTimeout); time.Now().Before(end) && p.running(); time.Sleep(pollInterval) {
+		all := delayAcks(m.log)
 		if len(all) == len(before) {
 			continue
 		}
@@ -39,28 +39,28 @@ func (m *Member) SlowDisk(delay time.Duration) error {
 	return fmt.Errorf("slow down the disk of %s: no answer; its log ends with:\n%s", m.name, logTail(m.log))
 }
 
-// obeyed is the prefix of the log line with which a member acknowledges SlowDisk.
-const obeyed = "etcdtest: fdatasync delay "
+// delayAckPrefix is the prefix of the log line with which a member acknowledges SlowDisk.
+const delayAckPrefix = "etcdtest: fdatasync delay "
 
-// answers returns the lines in a member's log that acknowledge SlowDisk calls.
-func answers(log string) []string {
+// delayAcks returns the lines in a member's log that acknowledge SlowDisk calls.
+func delayAcks(log string) []string {
 	text, err := os.ReadFile(log)
 	if err != nil {
 		return nil // the log does not exist yet
 	}
 	var all []string
 	for line := range strings.Lines(string(text)) {
-		if strings.HasPrefix(line, obeyed) && strings.HasSuffix(line, "\n") {
+		if strings.HasPrefix(line, delayAckPrefix) && strings.HasSuffix(line, "\n") {
 			all = append(all, strings.TrimSpace(line))
 		}
 	}
 	return all
 }
 
-// obey runs in the member process. It reads disk delays from the pipe and applies them, and exits the process
+// serveParentPipe runs in the member process. It reads disk delays from the pipe and applies them, and exits the process
 // when the pipe is closed. The kernel closes the pipe when the parent dies, so this prevents orphans on every
 // operating system.
-func obey(pipe io.Reader) {
+func serveParentPipe(pipe io.Reader) {
 	var d disk
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		delay, err := time.ParseDuration(lines.Text())
@@ -68,10 +68,10 @@ func obey(pipe io.Reader) {
 			err = d.slow(delay)
 		}
 		if err != nil {
-			fmt.Fprintf(os.Stderr, "%s%s cannot: %v\n", obeyed, lines.Text(), err)
+			fmt.Fprintf(os.Stderr, "%s%s cannot: %v\n", delayAckPrefix, lines.Text(), err)
 			continue
 		}
-		fmt.Fprintf(os.Stderr, "%s%v\n", obeyed, delay)
+		fmt.Fprintf(os.Stderr, "%s%v\n", delayAckPrefix, delay)
 	}
 	os.Exit(3)
 }

@@ -54,8 +54,8 @@ func listenFdatasync() (int, error) {
 	return int(fd), nil
 }
 
-// caught mirrors the kernel's struct seccomp_notif.
-type caught struct {
+// seccompNotif mirrors the kernel's struct seccomp_notif.
+type seccompNotif struct {
 	id         uint64
 	pid, flags uint32
 	nr, arch   uint32
@@ -63,8 +63,8 @@ type caught struct {
 	args       [6]uint64
 }
 
-// verdict mirrors the kernel's struct seccomp_notif_resp.
-type verdict struct {
+// seccompNotifResp mirrors the kernel's struct seccomp_notif_resp.
+type seccompNotifResp struct {
 	id    uint64
 	value int64
 	errno int32
@@ -74,7 +74,7 @@ type verdict struct {
 // serve lets each intercepted call continue after the delay.
 func (d *disk) serve(listener int) {
 	for {
-		var c caught // the kernel requires a zeroed struct
+		var c seccompNotif // the kernel requires a zeroed struct
 		_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(listener), unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&c)))
 		switch errno {
 		case 0:
@@ -84,7 +84,7 @@ func (d *disk) serve(listener int) {
 			fatal(fmt.Errorf("receive a system call: %w", errno))
 		}
 		time.AfterFunc(time.Duration(d.delay.Load()), func() {
-			v := verdict{id: c.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
+			v := seccompNotifResp{id: c.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
 			// This fails if the caller has ended, which does not matter.
 			_, _, _ = unix.Syscall(unix.SYS_IOCTL, uintptr(listener), unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&v)))
 		})

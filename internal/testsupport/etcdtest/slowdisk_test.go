@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSlowDisk: writes wait for the disk, but only while the disk is slow.
-func TestSlowDisk(t *testing.T) {
+// TestSlowDiskDelaysWritesUntilReset: writes wait for the disk, but only while the disk is slow.
+func TestSlowDiskDelaysWritesUntilReset(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, Fsync: true})

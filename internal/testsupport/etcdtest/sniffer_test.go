@@ -13,7 +13,7 @@ const (
 	lease    = "POST /leases HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\nabc"
 )
 
-func TestSniffer(t *testing.T) {
+func TestSnifferIdentifiesDiallingPeer(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		name, bytes, from string

@@ -31,7 +31,7 @@ func UsageOf(pid int) (Usage, error) {
 		return u, fmt.Errorf("usage of process %d: %w", pid, err)
 	}
 	u.RSS = pages * int64(os.Getpagesize())
-	u.Own = (pages - shared) * int64(os.Getpagesize())
+	u.AnonRSS = (pages - shared) * int64(os.Getpagesize())
 	return u, nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestMixedVersions(t *testing.T) {
+func TestClusterRunsMixedEtcdVersions(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Binaries: []string{"", Binary(t, "3.6")}, Proxied: true})
@@ -18,7 +18,7 @@ func TestMixedVersions(t *testing.T) {
 	}
 }
 
-func TestOldVersions(t *testing.T) {
+func TestIsolateAndHealWorkOnOldVersions(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, release := range []string{"3.4", "3.5"} {

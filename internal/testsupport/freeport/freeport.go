@@ -22,8 +22,8 @@ const (
 	blockSize = 100
 )
 
-// own holds the port blocks that this process has claimed.
-var own struct {
+// claimed holds the port blocks that this process has claimed.
+var claimed struct {
 	sync.Mutex
 	guards    []net.Listener // listeners on the first ports of the blocks; never closed
 	next, end int            // remaining ports of the last block
@@ -31,12 +31,12 @@ var own struct {
 
 // Listen listens on a free port.
 func Listen() (net.Listener, error) {
-	own.Lock()
-	defer own.Unlock()
+	claimed.Lock()
+	defer claimed.Unlock()
 	for {
-		for own.next < own.end {
-			port := own.next
-			own.next++ // never return a port twice
+		for claimed.next < claimed.end {
+			port := claimed.next
+			claimed.next++ // never return a port twice
 			if ln, err := net.Listen("tcp", Loopback(port)); err == nil {
 				return ln, nil
 			}
@@ -57,8 +57,8 @@ func claim() error {
 			taken = err
 			continue
 		}
-		own.guards = append(own.guards, ln)
-		own.next, own.end = first+1, first+blockSize
+		claimed.guards = append(claimed.guards, ln)
+		claimed.next, claimed.end = first+1, first+blockSize
 		return nil
 	}
 	return fmt.Errorf("find a free port: %w", errors.Join(errors.New("all port blocks are in use"), taken))

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 
 // Processes that look for ports at the same time find different ones, even
 // before they listen on them, and even if they need more than one block.
-func TestProcesses(t *testing.T) {
+func TestConcurrentProcessesGetDistinctPorts(t *testing.T) {
 	suite.Integration(t)
 	var (
 		mu    sync.Mutex
@@ -79,12 +79,12 @@ func TestProcesses(t *testing.T) {
 }
 
 // Ports that are already in use are not returned.
-func TestPortsInUse(t *testing.T) {
+func TestForSkipsPortsInUse(t *testing.T) {
 	addr := For(t)
-	own.Lock()
-	next := Loopback(own.next)
-	last := own.next == own.end
-	own.Unlock()
+	claimed.Lock()
+	next := Loopback(claimed.next)
+	last := claimed.next == claimed.end
+	claimed.Unlock()
 	if last {
 		t.Fatal("no ports left in the block after one port")
 	}

@@ -105,8 +105,8 @@ func Read(text []byte) (*Dashboard, error) {
 	return d, nil
 }
 
-// Drawn returns all panels except row headings, including the panels inside collapsed rows.
-func (d *Dashboard) Drawn() []Panel {
+// ContentPanels returns all panels except row headings, including the panels inside collapsed rows.
+func (d *Dashboard) ContentPanels() []Panel {
 	var all []Panel
 	for _, p := range d.Panels {
 		if p.Type != "row" {

@@ -56,9 +56,9 @@ func vector(series ...string) string {
 	return `{"status":"success","data":{"resultType":"vector","result":[` + strings.Join(series, ",") + `]}}`
 }
 
-// TestOpen: a variable may depend on earlier ones, and a regular expression can
+// TestOpenResolvesDependentVariables: a variable may depend on earlier ones, and a regular expression can
 // extract its values from query results.
-func TestOpen(t *testing.T) {
+func TestOpenResolvesDependentVariables(t *testing.T) {
 	d, err := Read([]byte(`{"templating": {"list": [
 		{"name": "datasource", "type": "datasource", "query": "prometheus"},
 		{"name": "job", "type": "query", "query": {"query": "label_values(up, job)"}},
@@ -74,13 +74,13 @@ func TestOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := fmt.Sprint(v.Offers("job"), v.Offers("who")); got != "[etcd plain] [a b]" {
+	if got := fmt.Sprint(v.VariableOptions("job"), v.VariableOptions("who")); got != "[etcd plain] [a b]" {
 		t.Error(got)
 	}
 }
 
-// TestPrometheusErrors: errors and warnings of a query are reported.
-func TestPrometheusErrors(t *testing.T) {
+// TestInstantReportsErrorsAndWarnings: errors and warnings of a query are reported.
+func TestInstantReportsErrorsAndWarnings(t *testing.T) {
 	p := answers(t, map[string]string{
 		"bad":     `{"status":"error","error":"parse error"}`,
 		"warned":  `{"status":"success","warnings":["not what it seems"],"data":{"resultType":"vector","result":[]}}`,

@@ -51,7 +51,7 @@ func (p Prometheus) Instant(ctx context.Context, expr string, at time.Time) ([]S
 		return nil, err
 	}
 	value, warnings, _, err := server.Query(ctx, expr, at)
-	return series(value), problem(expr, warnings, err)
+	return series(value), queryError(expr, warnings, err)
 }
 
 // Range runs a query over a time range.
@@ -61,7 +61,7 @@ func (p Prometheus) Range(ctx context.Context, expr string, from, to time.Time, 
 		return nil, err
 	}
 	value, warnings, _, err := server.QueryRange(ctx, expr, v1.Range{Start: from, End: to, Step: step})
-	return series(value), problem(expr, warnings, err)
+	return series(value), queryError(expr, warnings, err)
 }
 
 // LabelValues lists the values of a label in the selected series.
@@ -75,7 +75,7 @@ func (p Prometheus) LabelValues(ctx context.Context, label, selector string, fro
 	for _, v := range values {
 		all = append(all, string(v))
 	}
-	return all, problem(selector, warnings, err)
+	return all, queryError(selector, warnings, err)
 }
 
 func (p Prometheus) connect() (v1.API, error) {
@@ -83,9 +83,9 @@ func (p Prometheus) connect() (v1.API, error) {
 	return v1.NewAPI(client), err
 }
 
-// problem returns an error if a query failed or produced warnings. Warnings count as errors, because they
+// queryError returns an error if a query failed or produced warnings. Warnings count as errors, because they
 // mean that the result may be wrong.
-func problem(query string, warnings v1.Warnings, err error) error {
+func queryError(query string, warnings v1.Warnings, err error) error {
 	if err == nil && len(warnings) > 0 {
 		err = fmt.Errorf("warnings: %q", warnings)
 	}

@@ -17,13 +17,13 @@ import (
 
 // Page holds a selection of dashboard panels together with their query results. Times are in milliseconds.
 type Page struct {
-	From   int64      `json:"from"`
-	To     int64      `json:"to"`
-	Step   int64      `json:"step"`
-	Panels []answered `json:"panels"`
+	From   int64          `json:"from"`
+	To     int64          `json:"to"`
+	Step   int64          `json:"step"`
+	Panels []panelResults `json:"panels"`
 }
 
-type answered struct {
+type panelResults struct {
 	Panel   json.RawMessage `json:"panel"`
 	Results [][]result      `json:"results"` // one entry per query
 }
@@ -38,10 +38,10 @@ type result struct {
 func (v *View) Load(ctx context.Context, panels ...Panel) (Page, error) {
 	page := Page{From: v.From.UnixMilli(), To: v.To.UnixMilli(), Step: v.Step.Milliseconds()}
 	for _, p := range panels {
-		a := answered{Panel: p.text}
+		a := panelResults{Panel: p.text}
 		for _, target := range p.Targets {
 			if v.loaded[target] == nil {
-				series, err := v.Ask(ctx, target)
+				series, err := v.Query(ctx, target)
 				if err != nil {
 					return Page{}, fmt.Errorf("%s: %w", p.Title, err)
 				}
@@ -69,8 +69,8 @@ func results(series []Series) []result {
 	return all
 }
 
-// Sight is the content that a panel displays.
-type Sight struct {
+// RenderedPanel is the content that a panel displays.
+type RenderedPanel struct {
 	Title, Type string
 	Empty       bool // true if no query returned data
 	// Rows holds the rows of a table or the states in each row of a timeline. For other panels, it holds one
@@ -86,12 +86,12 @@ type Cell struct {
 }
 
 // Cells returns the cells of all rows.
-func (s Sight) Cells() []Cell { return slices.Concat(s.Rows...) }
+func (s RenderedPanel) Cells() []Cell { return slices.Concat(s.Rows...) }
 
-// See uses Grafana's library to compute what each panel on each page displays.
-func See(t testing.TB, pages ...Page) [][]Sight {
+// Render uses Grafana's library to compute what each panel on each page displays.
+func Render(t testing.TB, pages ...Page) [][]RenderedPanel {
 	t.Helper()
-	var sights [][]Sight
+	var sights [][]RenderedPanel
 	if err := json.Unmarshal(Node(t, "display", pages), &sights); err != nil {
 		t.Fatal(err)
 	}

@@ -51,9 +51,9 @@ func (d *Dashboard) Open(ctx context.Context, p Prometheus, chosen Values, from,
 	return v, nil
 }
 
-// Offering returns a one-hour view whose variables offer the values in listed. The view has no Prometheus, so
+// OfflineView returns a one-hour view whose variables offer the values in listed. The view has no Prometheus, so
 // it can interpolate queries but not run them.
-func (d *Dashboard) Offering(listed, chosen Values) *View {
+func (d *Dashboard) OfflineView(listed, chosen Values) *View {
 	v := &View{Dashboard: d, To: time.Time{}.Add(time.Hour), Step: time.Minute, chosen: Values{}, listed: listed}
 	for _, variable := range d.Templating.List {
 		v.chosen[variable.Name] = []string{All}
@@ -103,8 +103,8 @@ func (v *View) list(ctx context.Context, variable Variable) ([]string, error) {
 	return slices.Compact(values), nil
 }
 
-// Offers returns the possible values of a variable.
-func (v *View) Offers(name string) []string { return v.listed[name] }
+// VariableOptions returns the possible values of a variable.
+func (v *View) VariableOptions(name string) []string { return v.listed[name] }
 
 // reference matches a variable in a query: $name or ${name}.
 var reference = regexp.MustCompile(`\$(?:\{(\w+)\}|(\w+))`)
@@ -129,14 +129,14 @@ func (v *View) Interpolate(expr string) (string, error) {
 			wrong = fmt.Errorf("%s: there is no variable %q", expr, name)
 			return ""
 		}
-		return v.matching(v.Templating.List[i])
+		return v.selectionRegexp(v.Templating.List[i])
 	})
 	return out, wrong
 }
 
-// matching returns a regular expression for the selected values, escaped for
+// selectionRegexp returns a regular expression for the selected values, escaped for
 // use inside a quoted string.
-func (v *View) matching(variable Variable) string {
+func (v *View) selectionRegexp(variable Variable) string {
 	values := v.chosen[variable.Name]
 	if slices.Equal(values, []string{All}) {
 		if variable.AllValue != "" {
@@ -160,8 +160,8 @@ func (v *View) rateInterval() time.Duration {
 	return max(v.Step+v.Prometheus.Scrape, 4*v.Prometheus.Scrape)
 }
 
-// Ask runs one of a panel's queries, as an instant query or a range query.
-func (v *View) Ask(ctx context.Context, t Target) ([]Series, error) {
+// Query runs one of a panel's queries, as an instant query or a range query.
+func (v *View) Query(ctx context.Context, t Target) ([]Series, error) {
 	expr, err := v.Interpolate(t.Expr)
 	if err != nil {
 		return nil, err

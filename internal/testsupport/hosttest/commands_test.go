@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestOnlyLocalLetsACommandWrite(t *testing.T) {
+func TestWritesToDiscoveredMemberRequireLocalFlag(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
@@ -50,7 +50,7 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 }
 
 // The other tests raise the thresholds of speed, so a false alarm would pass them.
-func TestAHealthyHostIsNotSlow(t *testing.T) {
+func TestHealthyHostPassesDefaultLatencyThresholds(t *testing.T) {
 	suite.Alone(t)
 	m := usual(t, staticPod)
 	m.DefaultThresholds = true
@@ -73,7 +73,7 @@ func TestAHealthyHostIsNotSlow(t *testing.T) {
 	}
 }
 
-func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
+func TestDiagnosePrefersClusterAtDefaultEndpoint(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
@@ -85,7 +85,7 @@ func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
 	}
 }
 
-func TestWhatTheHostShowsOfAMemberThatServesIsARemark(t *testing.T) {
+func TestBadConfigOfServingMemberIsNotCritical(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, l := range []layout{staticPod, variables, configFile} {
@@ -104,7 +104,7 @@ func TestWhatTheHostShowsOfAMemberThatServesIsARemark(t *testing.T) {
 	}
 }
 
-func TestASecondClusterIsJudgedToo(t *testing.T) {
+func TestDiagnoseCoversSecondClusterOnHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -119,7 +119,7 @@ func TestASecondClusterIsJudgedToo(t *testing.T) {
 	m.expect("etcd-monitor ctl --local --cluster=default put a b", 0)
 }
 
-func TestAMemberThatDoesNotJoin(t *testing.T) {
+func TestDiagnoseReportsMemberThatDoesNotJoin(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)

@@ -21,8 +21,8 @@ func TestSpoilOneThing(t *testing.T) {
 	spoilOneThing(t, host.Minors[1:], func(spoil, combination int) bool { return spoil%9 == combination })
 }
 
-// TestSoakSpoilOneThing tries each spoil on all layouts and versions.
-func TestSoakSpoilOneThing(t *testing.T) {
+// TestSoakDiagnoseSingleHostFaults tries each spoil on all layouts and versions.
+func TestSoakDiagnoseSingleHostFaults(t *testing.T) {
 	suite.Soak(t, "starts etcd some thousand times")
 	spoilOneThing(t, host.Minors, func(int, int) bool { return true })
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestHarmlessWays lets real systemd and sh start etcd from one set-up, written in each way.
-func TestHarmlessWays(t *testing.T) {
+// TestValidConfigStylesCauseNoFindings lets real systemd and sh start etcd from one set-up, written in each way.
+func TestValidConfigStylesCauseNoFindings(t *testing.T) {
 	suite.Integration(t)
 	harmlessWays(t, 1)
 }
 
-// TestSoakHarmlessWays has more choices of the setting that a way takes, and of the spelling of the others.
-func TestSoakHarmlessWays(t *testing.T) {
+// TestSoakValidConfigStylesCauseNoFindings has more choices of the setting that a way takes, and of the spelling of the others.
+func TestSoakValidConfigStylesCauseNoFindings(t *testing.T) {
 	suite.Soak(t, "starts etcd some hundred times")
 	harmlessWays(t, 6)
 }
@@ -127,8 +127,8 @@ func (m *member) writeIn(w way, random *rand.Rand) string {
 	return unit + variables
 }
 
-// TestHarmlessYAML lets etcd read its file in other spellings. No kubelet reads the manifests.
-func TestHarmlessYAML(t *testing.T) {
+// TestEquivalentYAMLCausesNoFindings lets etcd read its file in other spellings. No kubelet reads the manifests.
+func TestEquivalentYAMLCausesNoFindings(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for l, rewrites := range map[layout][]rewrite{configFile: configRewrites, staticPod: manifestRewrites} {

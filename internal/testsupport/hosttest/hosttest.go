@@ -2,9 +2,9 @@
 // machine has its own processes, network, /etc, /root, /run, /var/lib and /var/log. The tests in this package compare
 // what etcd-monitor reports about a host with how etcd actually behaves there.
 //
-// TestSoakSpoilOneThing injects one fault at a time into a working host, for etcd 3.4 to 3.7 and each of three ways to
+// TestSoakDiagnoseSingleHostFaults injects one fault at a time into a working host, for etcd 3.4 to 3.7 and each of three ways to
 // configure it. Every finding must be consistent with the fault. TestSpoilOneThing tries each fault on just one combination.
-// TestHarmlessWays writes one working setup in many ways, none of which may produce a finding. TestSoakWhatCannotStart
+// TestValidConfigStylesCauseNoFindings writes one working setup in many ways, none of which may produce a finding. TestSoakEtcdRejectsSettingsReportedAsFatal
 // starts etcd with each value that the checks report as fatal. Run the tests as root on Linux:
 //
 //	ETCDTEST_TIER=integration go test ./internal/testsupport/hosttest
@@ -30,9 +30,9 @@ import (
 // Address is a machine's only IP address besides loopback. The machine has no route to any other address.
 const Address = "192.0.2.10"
 
-// boot is the script that sets up a machine. Its arguments are the paths of the etcd-monitor and etcd
+// bootScript is the script that sets up a machine. Its arguments are the paths of the etcd-monitor and etcd
 // binaries. The machine has no systemd, so a fake journalctl prints the Journal file.
-const boot = `set -eu
+const bootScript = `set -eu
 mount -t tmpfs -o mode=755 none /run
 mkdir -m 700 /run/private
 mkdir /run/etc /run/work
@@ -84,7 +84,7 @@ func New(t testing.TB, monitor, etcd string) *Machine {
 	}
 
 	var said strings.Builder
-	cmd := suite.Command(t, "unshare", "--mount", "--pid", "--net", "--uts", "--fork", "--kill-child", "--mount-proc", "bash", "-c", boot, "boot", monitor, etcd)
+	cmd := suite.Command(t, "unshare", "--mount", "--pid", "--net", "--uts", "--fork", "--kill-child", "--mount-proc", "bash", "-c", bootScript, "boot", monitor, etcd)
 	cmd.Stderr = &said
 	out, err := cmd.StdoutPipe()
 	etcdtest.OK(t, err)
@@ -101,9 +101,9 @@ func New(t testing.TB, monitor, etcd string) *Machine {
 	return &Machine{t: t, pid: strings.TrimSpace(string(first))}
 }
 
-// anySpeed holds environment variables that raise the latency thresholds. Without them, CPU load from other
+// relaxedThresholds holds environment variables that raise the latency thresholds. Without them, CPU load from other
 // tests could slow the members enough to change a verdict.
-var anySpeed = []string{
+var relaxedThresholds = []string{
 	"ETCD_MONITOR_MAX_LATENCY_MS=60000", "ETCD_MONITOR_THRESHOLD_BACKEND_COMMIT_P99_SECONDS=1m",
 	"ETCD_MONITOR_THRESHOLD_WAL_FSYNC_P99_SECONDS_WARNING=30s", "ETCD_MONITOR_THRESHOLD_WAL_FSYNC_P99_SECONDS_CRITICAL=1m",
 }
@@ -114,7 +114,7 @@ func (m *Machine) Try(script string) (output string, code int) {
 	cmd := suite.Command(m.t, "nsenter", "--target="+m.pid, "--mount", "--pid", "--net", "--uts", "--cgroup", "bash", "-euc", script)
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LC_ALL=C"}
 	if !m.DefaultThresholds {
-		cmd.Env = append(cmd.Env, anySpeed...)
+		cmd.Env = append(cmd.Env, relaxedThresholds...)
 	}
 
 	out, err := cmd.CombinedOutput()

@@ -331,7 +331,7 @@ func (m *member) keepLog() {
 		`; sed "s/^/$(date -u +%FT%T).000000000Z stderr F /" /run/member.log >` + podLogs + `/0.log`)
 }
 
-func TestWhatInstallersLeave(t *testing.T) {
+func TestDiagnoseRecognisesInstallerLayouts(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, in := range installers {
@@ -361,7 +361,7 @@ func (in installer) check(t *testing.T, r report, health string, staged ...check
 	}
 }
 
-func TestAProcessWithTheCertificatesOfKubeadmIsNoPod(t *testing.T) {
+func TestProcessWithKubeadmCertsIsNotTreatedAsPod(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestAMemberKeepsItsData gives a member of three faults for which it need not be replaced.
-func TestAMemberKeepsItsData(t *testing.T) {
+// TestRepairStepsAvoidNeedlessMemberReplace gives a member of three faults for which it need not be replaced.
+func TestRepairStepsAvoidNeedlessMemberReplace(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, variables)

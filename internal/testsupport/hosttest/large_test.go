@@ -18,9 +18,9 @@ func filled(text string) string {
 	return all.String()
 }
 
-// TestLargeFiles counts the time of the processor, which other tests do not change. Work that grows with the square
+// TestLargeConfigFilesUseBoundedCPUTime counts the time of the processor, which other tests do not change. Work that grows with the square
 // of these files takes minutes.
-func TestLargeFiles(t *testing.T) {
+func TestLargeConfigFilesUseBoundedCPUTime(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const (

@@ -11,7 +11,7 @@ import (
 
 const stillForced = "[force_new_cluster_set]"
 
-func TestAForgottenFlagStrikes(t *testing.T) {
+func TestDiagnoseReportsLeftoverForceNewCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, variables)
@@ -30,7 +30,7 @@ func TestAForgottenFlagStrikes(t *testing.T) {
 }
 
 // The members are stopped, so that each answer takes no time.
-func TestWhatTheNextStartHas(t *testing.T) {
+func TestDiagnoseFindsRecoverySettingsForNextStart(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const (
@@ -91,7 +91,7 @@ func TestWhatTheNextStartHas(t *testing.T) {
 	}
 }
 
-func TestAnotherClusterDoesNotStandIn(t *testing.T) {
+func TestUnrelatedEtcdIsNotMistakenForLocalMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const (

@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestListenersDoNotHideThePeers gives one member of three each mixture of listeners. The other two serve only with TLS,
+// TestPeersAreReachedWithAnyMixOfListeners gives one member of three each mixture of listeners. The other two serve only with TLS,
 // and require a certificate.
-func TestListenersDoNotHideThePeers(t *testing.T) {
+func TestPeersAreReachedWithAnyMixOfListeners(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const loopback, plain = "http://127.0.0.1:2379", "http://" + Address + ":2379"

@@ -23,8 +23,8 @@ func (m *member) installSystemctl() {
 	m.Run("chmod +x /usr/local/sbin/systemctl")
 }
 
-// TestAPastedRestore names no platform, and has a unit with an unusual name.
-func TestAPastedRestore(t *testing.T) {
+// TestPastedRestorePlanRunsOnlyWhenSafe names no platform, and has a unit with an unusual name.
+func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -55,7 +55,7 @@ func TestAPastedRestore(t *testing.T) {
 	m.expect("sh /run/plan", 1, "already changed this machine")
 }
 
-func TestARestoreWaitsForALogElsewhere(t *testing.T) {
+func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -67,7 +67,7 @@ func TestARestoreWaitsForALogElsewhere(t *testing.T) {
 	m.expect("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl snapshot restore /run/b.db | sh", 1, "move its --wal-dir")
 }
 
-func TestDataInUse(t *testing.T) {
+func TestRequireUnusedDetectsDataDirInUse(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	guard := func(dir string) string { return platform.Script(platform.Call("require_unused", dir))[0] + "\n" }

@@ -23,8 +23,8 @@ func oneOfThree(t *testing.T, l layout) *member {
 	return m
 }
 
-// TestAMemberOfThreeComesBack damages the data of a member whose peers have a quorum, and takes the printed steps.
-func TestAMemberOfThreeComesBack(t *testing.T) {
+// TestPrintedStepsReplaceCorruptMember damages the data of a member whose peers have a quorum, and takes the printed steps.
+func TestPrintedStepsReplaceCorruptMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, variables)
@@ -60,8 +60,8 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 	etcdtest.Eventually(t, time.Minute, "one is down", func() bool { return m.diagnose().first().ID == check.MemberDown })
 }
 
-// TestANamedLogDoesNotEndTheSearch damages a value, which only a search of all the data finds.
-func TestANamedLogDoesNotEndTheSearch(t *testing.T) {
+// TestCorruptWALIsFoundWithOrWithoutLogFlag damages a value, which only a search of all the data finds.
+func TestCorruptWALIsFoundWithOrWithoutLogFlag(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -93,8 +93,8 @@ func (m *member) joins() {
 	m.Run("rm /run/replace")
 }
 
-// TestTheLastMemberRecovers loses two members of three, and takes the printed steps on the host of the third.
-func TestTheLastMemberRecovers(t *testing.T) {
+// TestRepairQuorumRecoversLastSurvivor loses two members of three, and takes the printed steps on the host of the third.
+func TestRepairQuorumRecoversLastSurvivor(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, configFile)
@@ -131,8 +131,8 @@ func jsonOf(t *testing.T, text string) string {
 	return string(converted)
 }
 
-// TestStoppedMembersOfTheDefaultCluster has all members on one host, as a first trial does.
-func TestStoppedMembersOfTheDefaultCluster(t *testing.T) {
+// TestDiagnoseStoppedMembersOfSingleHostCluster has all members on one host, as a first trial does.
+func TestDiagnoseStoppedMembersOfSingleHostCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)

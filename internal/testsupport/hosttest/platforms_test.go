@@ -54,7 +54,7 @@ func (m *member) kill(name string) {
 	etcdtest.Eventually(m.t, time.Minute, name+" ends", func() bool { _, code := m.Try("pkill -x " + name); return code != 0 })
 }
 
-func TestK3s(t *testing.T) {
+func TestDiagnoseOnK3sHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
@@ -83,7 +83,7 @@ func TestK3s(t *testing.T) {
 	m.expect(diagnose, 4, "at its last start", "!cannot start")
 }
 
-func TestRKE2(t *testing.T) {
+func TestDiagnoseOnRKE2Host(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
@@ -109,7 +109,7 @@ func TestRKE2(t *testing.T) {
 	m.expect(diagnose, 4, "is not permitted to read "+dir+"/server/tls/etcd/server-client.key", "rke2-server")
 }
 
-func TestK0s(t *testing.T) {
+func TestDiagnoseOnK0sHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
@@ -128,7 +128,7 @@ func TestK0s(t *testing.T) {
 	m.expect(diagnose, 4, "flag_unknown", "-quota", "systemctl start --no-block k0scontroller")
 }
 
-func TestMicroK8s(t *testing.T) {
+func TestDiagnoseOnMicroK8sHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
@@ -148,7 +148,7 @@ func TestMicroK8s(t *testing.T) {
 	m.expect(diagnose, 5, "dqlite")
 }
 
-func TestOpenShift(t *testing.T) {
+func TestDiagnoseOnOpenShiftHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
@@ -173,7 +173,7 @@ func TestOpenShift(t *testing.T) {
 	m.expect(diagnose, 4, onHost+"/server.key", "is missing", "!systemctl")
 }
 
-func TestAContainerWithItsOwnFilesAndNetwork(t *testing.T) {
+func TestDiagnoseFindsEtcdInIsolatedContainer(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for user, as := range map[string]string{"root": "", "bob": asBob} {
@@ -198,7 +198,7 @@ func TestAContainerWithItsOwnFilesAndNetwork(t *testing.T) {
 	}
 }
 
-func TestFlawsOfDefinitions(t *testing.T) {
+func TestDiagnoseReportsBrokenUnitsAndManifests(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const dropIn = "/etc/systemd/system/etcd.service.d/override.conf"
@@ -243,7 +243,7 @@ func TestFlawsOfDefinitions(t *testing.T) {
 	}
 }
 
-func TestAUnitThatRunsAScript(t *testing.T) {
+func TestDiagnoseHandlesUnitWithWrapperScript(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)

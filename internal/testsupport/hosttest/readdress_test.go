@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestAHostHasANewAddress makes only the changes that diagnose prints.
-func TestAHostHasANewAddress(t *testing.T) {
+// TestPrintedStepsFixChangedHostAddress makes only the changes that diagnose prints.
+func TestPrintedStepsFixChangedHostAddress(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 

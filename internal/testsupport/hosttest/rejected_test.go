@@ -112,13 +112,13 @@ func plausibleKeys(name string) (all []start) {
 	return all
 }
 
-// TestWhatCannotStart starts each version of etcd with the settings of which we say that it cannot.
-func TestWhatCannotStart(t *testing.T) {
+// TestEtcdRejectsSettingsReportedAsFatal starts each version of etcd with the settings of which we say that it cannot.
+func TestEtcdRejectsSettingsReportedAsFatal(t *testing.T) {
 	suite.Integration(t)
 	whatCannotStart(t, wrongStarts(20))
 }
 
-func TestSoakWhatCannotStart(t *testing.T) {
+func TestSoakEtcdRejectsSettingsReportedAsFatal(t *testing.T) {
 	suite.Soak(t, "starts etcd some thousand times")
 	whatCannotStart(t, wrongStarts(1))
 }

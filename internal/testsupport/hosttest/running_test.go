@@ -21,7 +21,7 @@ var stories = map[string]func(*member){
 	"its peers are strangers":         (*member).meetsStrangers,
 }
 
-func TestTheLogOfAMemberThatRuns(t *testing.T) {
+func TestDiagnoseReadsLogOfRunningMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for name, story := range stories {
@@ -29,7 +29,7 @@ func TestTheLogOfAMemberThatRuns(t *testing.T) {
 	}
 }
 
-func TestSoakTheLogOfAMemberThatRuns(t *testing.T) {
+func TestSoakDiagnoseReadsLogOfRunningMember(t *testing.T) {
 	suite.Soak(t, "starts a dozen clusters")
 	monitor := buildtest.Program(t, buildtest.Exporter)
 	binaries := map[string]string{"3.4": etcdtest.Binary(t, "3.4"), "3.5": etcdtest.Binary(t, "3.5"), "3.7": buildtest.Program(t, "go.etcd.io/etcd/server/v3")}
@@ -147,8 +147,8 @@ func (m *member) meetsStrangers() {
 	}
 }
 
-// TestAContainerThatKeepsRestarting has the files that each runtime keeps, with the log of a real start that fails.
-func TestAContainerThatKeepsRestarting(t *testing.T) {
+// TestDiagnoseExplainsCrashLoopingContainer has the files that each runtime keeps, with the log of a real start that fails.
+func TestDiagnoseExplainsCrashLoopingContainer(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
@@ -190,7 +190,7 @@ func TestAContainerThatKeepsRestarting(t *testing.T) {
 }
 
 // A program that is built for another processor ends with SIGILL before it logs anything.
-func TestAContainerThatLogsNothing(t *testing.T) {
+func TestDiagnoseReportsContainerExitWithoutLogs(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)

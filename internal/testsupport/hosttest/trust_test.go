@@ -54,7 +54,7 @@ func withBob(t *testing.T) *member {
 	return m
 }
 
-func TestAStrangerGetsNoFileOfRoot(t *testing.T) {
+func TestUntrustedUserCannotExposeRootFiles(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := withBob(t)
@@ -75,7 +75,7 @@ func TestAStrangerGetsNoFileOfRoot(t *testing.T) {
 	m.expect("chown bob /tmp/etcd.yaml; "+diagnose, 4, "is not trusted", "!Found")
 }
 
-func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
+func TestUntrustedUserCannotUseRootCertificates(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := withBob(t)
@@ -93,7 +93,7 @@ func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
 	m.expect("etcd-monitor ctl --local put a b", 1, "no systemd unit or manifest was found")
 }
 
-func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
+func TestUntrustedUserCannotRedirectToOtherHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := withBob(t)
@@ -113,7 +113,7 @@ func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
 	}
 }
 
-func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
+func TestConfigWritableByOthersIsNotTrusted(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -131,8 +131,8 @@ func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
 	m.expect(diagnose, 4, "Found node-a", "none of them are etcd", "!chown")
 }
 
-// TestAnAuthorBorrowsNothingFromRoot lets a system user who can write the settings name what only root may use.
-func TestAnAuthorBorrowsNothingFromRoot(t *testing.T) {
+// TestConfigOwnerCannotExposeRootFiles lets a system user who can write the settings name what only root may use.
+func TestConfigOwnerCannotExposeRootFiles(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for author, c := range map[string]struct {
@@ -185,7 +185,7 @@ func (m *member) expectNothingOf(dir string, texts ...string) {
 }
 
 // The user of a member owns its directories, even if root has written all of its settings.
-func TestALinkBorrowsNothingFromRoot(t *testing.T) {
+func TestSymlinkCannotExposeRootFiles(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, configFile)
@@ -201,7 +201,7 @@ func TestALinkBorrowsNothingFromRoot(t *testing.T) {
 	}
 }
 
-func TestAUnitBorrowsNothingFromRoot(t *testing.T) {
+func TestUnitOwnerCannotExposeRootFiles(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -213,7 +213,7 @@ func TestAUnitBorrowsNothingFromRoot(t *testing.T) {
 	m.expectNothingOf("/run/private", "is not trusted")
 }
 
-func TestWhatASystemUserOwnsIsEvidence(t *testing.T) {
+func TestManifestOwnedBySystemUserIsAnalysed(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
@@ -230,7 +230,7 @@ func TestWhatASystemUserOwnsIsEvidence(t *testing.T) {
 	m.expect("mount -t tmpfs none /tmp; mv "+manifest+" /tmp; "+diagnose, 4, "is not trusted", "!Found")
 }
 
-func TestItOnlyReads(t *testing.T) {
+func TestDiagnoseDoesNotModifyHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -268,7 +268,7 @@ func TestItOnlyReads(t *testing.T) {
 	m.expect("strace -f -o /run/trace -e trace=openat "+diagnose+" || true; ! grep -E 'snap/db|\\.wal' /run/trace", 0, "is healthy")
 }
 
-func TestWithoutRoot(t *testing.T) {
+func TestCommandsSuggestSudoWithoutRoot(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)

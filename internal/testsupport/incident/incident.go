@@ -31,9 +31,9 @@ var Kinds = []cause.Kind{cause.Disk, cause.CPU, cause.Network, cause.LargeReads,
 
 // The prefixes of the keys that the clients use.
 const (
-	Victims = "/app/leases/"  // continuous small reads and writes
-	Large   = "/app/reports/" // read in a single range request, for cause.LargeReads
-	Flooded = "/app/status/"  // for cause.Writes
+	BackgroundPrefix = "/app/leases/"  // continuous small reads and writes
+	LargeReadPrefix  = "/app/reports/" // read in a single range request, for cause.LargeReads
+	FloodPrefix      = "/app/status/"  // for cause.Writes
 )
 
 // NewCluster starts three members with the given binary, or with the linked etcd if binary is "". Each member
@@ -50,7 +50,7 @@ func start(t testing.TB, o etcdtest.Options) *etcdtest.Cluster {
 	c := etcdtest.New(t, o)
 
 	for _, m := range c.Members() {
-		client, key := c.Client(t, m.Endpoint()), Victims+m.Name()
+		client, key := c.Client(t, m.Endpoint()), BackgroundPrefix+m.Name()
 		repeat(t, 1, 50*time.Millisecond, func(ctx context.Context, _ int) error {
 			_, err := client.Put(ctx, key, "v")
 			return err
@@ -76,7 +76,7 @@ func Prepare(t testing.TB, c *etcdtest.Cluster, kind cause.Kind) {
 	for i := range transactions {
 		var puts []clientv3.Op
 		for j := range keys {
-			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%05d", Large, i*keys+j), value))
+			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%05d", LargeReadPrefix, i*keys+j), value))
 		}
 		etcdtest.Eventually(t, time.Minute, "the keys are written", func() bool {
 			_, err := client.Txn(t.Context()).Then(puts...).Commit()
@@ -109,14 +109,14 @@ func Stage(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop
 
 	case cause.LargeReads:
 		return repeat(t, 4, 0, func(ctx context.Context, _ int) error {
-			_, err := client.Get(ctx, Large, clientv3.WithPrefix())
+			_, err := client.Get(ctx, LargeReadPrefix, clientv3.WithPrefix())
 			return err
 		})
 
 	case cause.Writes:
 		value := strings.Repeat("v", 16<<10)
 		return repeat(t, 400, 0, func(ctx context.Context, worker int) error {
-			_, err := client.Put(ctx, Flooded+strconv.Itoa(worker), value)
+			_, err := client.Put(ctx, FloodPrefix+strconv.Itoa(worker), value)
 			return err
 		})
 

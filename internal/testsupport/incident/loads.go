@@ -20,8 +20,8 @@ type Load struct {
 	Name string
 	// Method is the gRPC method that the clients call most often, or "" if the call counts do not reveal the load.
 	Method string
-	// Writes is true if the load is write-heavy, so that a write flood is a correct diagnosis.
-	Writes bool
+	// WriteHeavy is true if the load is write-heavy, so that a write flood is a correct diagnosis.
+	WriteHeavy bool
 
 	workers int
 	prepare func(testing.TB, *clientv3.Client) // may be nil
@@ -30,7 +30,7 @@ type Load struct {
 
 // Allows reports whether kind is an acceptable diagnosis for this load. Any load can exhaust the CPU.
 func (l Load) Allows(kind cause.Kind) bool {
-	return kind == cause.Unknown || kind == cause.CPU || (kind == cause.Writes && l.Writes)
+	return kind == cause.Unknown || kind == cause.CPU || (kind == cause.Writes && l.WriteHeavy)
 }
 
 // Loads lists workloads that each keep one member busy. None of them reads more than one key.
@@ -44,20 +44,20 @@ var Loads = []Load{
 		return err
 	}},
 	{Name: "watchers", workers: 4, prepare: openWatches, call: func(ctx context.Context, client *clientv3.Client, _ int) error {
-		_, err := client.Put(ctx, watched, strings.Repeat("v", 2<<10))
+		_, err := client.Put(ctx, watchedKey, strings.Repeat("v", 2<<10))
 		return err
 	}},
 	{Name: "replays", workers: 8, prepare: writeHistory, call: replayHistory},
-	{Name: "transactions", Writes: true, workers: 50, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
+	{Name: "transactions", WriteHeavy: true, workers: 50, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
 		var puts []clientv3.Op
 		for i := range 128 {
-			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%d/%d", Flooded, worker, i), "v"))
+			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%d/%d", FloodPrefix, worker, i), "v"))
 		}
 		_, err := client.Txn(ctx).Then(puts...).Commit()
 		return err
 	}},
-	{Name: "large-values", Writes: true, workers: 8, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
-		_, err := client.Put(ctx, fmt.Sprint(Flooded, worker), strings.Repeat("v", 1<<20), clientv3.WithPrevKV())
+	{Name: "large-values", WriteHeavy: true, workers: 8, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
+		_, err := client.Put(ctx, fmt.Sprint(FloodPrefix, worker), strings.Repeat("v", 1<<20), clientv3.WithPrevKV())
 		return err
 	}},
 }
@@ -78,13 +78,13 @@ func (l Load) Start(t testing.TB, binary string, members int) (c *etcdtest.Clust
 }
 
 const (
-	watched   = "/app/config"
-	revisions = 200
+	watchedKey = "/app/config"
+	revisions  = 200
 )
 
 func openWatches(t testing.TB, client *clientv3.Client) {
 	for range 2000 {
-		responses := client.Watch(t.Context(), watched)
+		responses := client.Watch(t.Context(), watchedKey)
 		go func() {
 			for range responses { // Drain and discard the events.
 			}
@@ -94,7 +94,7 @@ func openWatches(t testing.TB, client *clientv3.Client) {
 
 func writeHistory(t testing.TB, client *clientv3.Client) {
 	for range revisions {
-		_, err := client.Put(t.Context(), watched, strings.Repeat("v", 100<<10))
+		_, err := client.Put(t.Context(), watchedKey, strings.Repeat("v", 100<<10))
 		etcdtest.OK(t, err)
 	}
 }
@@ -105,7 +105,7 @@ func replayHistory(ctx context.Context, client *clientv3.Client, _ int) error {
 	defer cancel()
 
 	events := 0
-	for response := range client.Watch(ctx, watched, clientv3.WithRev(1)) {
+	for response := range client.Watch(ctx, watchedKey, clientv3.WithRev(1)) {
 		if events += len(response.Events); events >= revisions {
 			break
 		}

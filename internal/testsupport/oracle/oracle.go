@@ -24,8 +24,8 @@ import (
 const Value = "acknowledged"
 
 const (
-	prefix = "/oracle/"
-	pause  = 500 * time.Millisecond // between two checks
+	prefix        = "/oracle/"
+	checkInterval = 500 * time.Millisecond // between two checks
 	// timeout is the request timeout. It is long enough to outlast an election or a brief stall on a busy machine.
 	timeout = 6 * time.Second
 )
@@ -43,7 +43,7 @@ type Oracle struct {
 	ended        *sync.Cond       // signalled when a check finishes or the test ends
 	acknowledged map[string]write // by key; no key is written twice
 	last         result
-	passed       time.Time // when the last successful check ended
+	lastSuccess  time.Time // when the last successful check ended
 	wrongData    error     // first error that wrapped ErrWrongData
 }
 
@@ -65,7 +65,7 @@ func Start(t testing.TB, endpoints []string) *Oracle {
 	o.ended = sync.NewCond(&o.mu)
 	for _, endpoint := range endpoints {
 		// By default, gRPC would wait for up to two minutes before it notices that a member is back.
-		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: pause, Multiplier: 1, MaxDelay: pause}, MinConnectTimeout: timeout}
+		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: checkInterval, Multiplier: 1, MaxDelay: checkInterval}, MinConnectTimeout: timeout}
 		c, err := clientv3.New(clientv3.Config{
 			Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithConnectParams(soon)},
 		})
@@ -88,7 +88,7 @@ func (o *Oracle) FailedSince(from time.Time) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	for called := time.Now(); !o.passed.After(from); o.ended.Wait() {
+	for called := time.Now(); !o.lastSuccess.After(from); o.ended.Wait() {
 		if o.last.began.After(called) || o.t.Context().Err() != nil {
 			return o.last.err
 		}
@@ -130,7 +130,7 @@ func (o *Oracle) run(ctx context.Context) {
 		o.mu.Lock()
 		o.last = result{began, err}
 		if err == nil {
-			o.passed = time.Now()
+			o.lastSuccess = time.Now()
 		}
 		if o.wrongData == nil && errors.Is(err, ErrWrongData) {
 			o.wrongData = err
@@ -142,7 +142,7 @@ func (o *Oracle) run(ctx context.Context) {
 			return
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(checkInterval):
 		case <-ctx.Done(): // the next check fails immediately and wakes any waiters
 		}
 	}

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestSharesNoCodeWithTheProduct(t *testing.T) {
+func TestOracleImportsNoProductPackages(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{if and .Module .Module.Main}}{{.Name}}{{end}}", ".").Output()
 	etcdtest.OK(t, err)
 	if ours := strings.Join(strings.Fields(string(out)), " "); ours != "oracle" {
@@ -28,7 +28,7 @@ func TestSharesNoCodeWithTheProduct(t *testing.T) {
 	}
 }
 
-func TestRemembersWhatWasAcknowledged(t *testing.T) {
+func TestOracleDetectsLostWrites(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	started, o := time.Now(), oracle.Start(t, c.Endpoints())

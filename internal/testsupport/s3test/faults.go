@@ -13,9 +13,9 @@ type fault struct {
 	name string
 	// reason is a regular expression that the error must match if the fault makes a run fail.
 	reason string
-	// passing is true if a run must still succeed when the fault occurs only once.
-	passing bool
-	answer  func(w http.ResponseWriter, r *http.Request, store http.Handler)
+	// transient is true if a run must still succeed when the fault occurs only once.
+	transient bool
+	answer    func(w http.ResponseWriter, r *http.Request, store http.Handler)
 }
 
 const (

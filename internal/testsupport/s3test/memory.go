@@ -24,10 +24,10 @@ const pageSize = 4
 type Memory struct {
 	Versioned bool // respond to deletions with a delete marker, like a versioned bucket
 
-	mu      sync.Mutex
-	objects map[string]object
-	uploads map[string]map[int][]byte // parts of multipart uploads, by upload ID
-	begun   int                       // number of multipart uploads started
+	mu          sync.Mutex
+	objects     map[string]object
+	uploads     map[string]map[int][]byte // parts of multipart uploads, by upload ID
+	uploadCount int                       // number of multipart uploads started
 }
 
 type object struct {
@@ -182,9 +182,9 @@ func (m *Memory) upload(w http.ResponseWriter, r *http.Request, body []byte) (wh
 	parts, known := m.uploads[id]
 	switch {
 	case id == "":
-		m.begun++
-		m.uploads[strconv.Itoa(m.begun)] = map[int][]byte{}
-		fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%d</UploadId></InitiateMultipartUploadResult>", m.begun)
+		m.uploadCount++
+		m.uploads[strconv.Itoa(m.uploadCount)] = map[int][]byte{}
+		fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%d</UploadId></InitiateMultipartUploadResult>", m.uploadCount)
 	case !known:
 		Fail(w, http.StatusNotFound, "NoSuchUpload", "there is no such upload")
 	case r.Method == http.MethodPut:

@@ -86,7 +86,7 @@ func (s *Server) Restart() {
 	s.cmd = exec.Command(s.binary, s.args...)
 	s.cmd.Stdout, s.cmd.Stderr = &s.logs, &s.logs
 	etcdtest.OK(s.t, etcdtest.StartCommand(s.cmd))
-	etcdtest.Eventually(s.t, 30*time.Second, "the object store to listen", s.answers)
+	etcdtest.Eventually(s.t, 30*time.Second, "the object store to listen", s.isResponding)
 }
 
 // Kill stops the server at once, as a power failure does.
@@ -99,9 +99,9 @@ func (s *Server) Kill() {
 	s.cmd = nil
 }
 
-// answers reports whether the server is responding. The probe is unsigned and gets rejected, which counts as
+// isResponding reports whether the server is responding. The probe is unsigned and gets rejected, which counts as
 // a response.
-func (s *Server) answers() bool {
+func (s *Server) isResponding() bool {
 	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.URL, nil)
 	etcdtest.OK(s.t, err)
 	resp, err := http.DefaultClient.Do(req)

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// runLimit is the timeout for a run that hangs. It is long enough for every retry of a request to stall.
-const runLimit = 10 * time.Minute
+// runTimeout is the timeout for a run that hangs. It is long enough for every retry of a request to stall.
+const runTimeout = 10 * time.Minute
 
 // A Sweep records the requests of a successful run, and then injects every fault into each request, both once
 // and permanently. Each run must terminate, and must either succeed or report the correct reason. A single
@@ -32,7 +32,7 @@ type Sweep struct {
 // Do runs the sweep.
 func (s Sweep) Do(t *testing.T) {
 	t.Helper()
-	good := &saboteur{}
+	good := &faultInjector{}
 	if err := s.run(t, good); err != nil || len(good.seen) == 0 {
 		t.Fatalf("without a fault: %d requests, %v", len(good.seen), err)
 	}
@@ -46,7 +46,7 @@ func (s Sweep) Do(t *testing.T) {
 				all.Go(func() {
 					defer func() { <-turns }()
 					name := fmt.Sprintf("%s/%s %d/lasting=%t", f.name, target.kind, target.number, lasting)
-					t.Run(name, func(t *testing.T) { s.try(t, &saboteur{target: target, fault: f, lasting: lasting}) })
+					t.Run(name, func(t *testing.T) { s.try(t, &faultInjector{target: target, fault: f, permanent: lasting}) })
 				})
 			}
 		}
@@ -54,20 +54,20 @@ func (s Sweep) Do(t *testing.T) {
 	all.Wait()
 }
 
-func (s Sweep) try(t *testing.T, b *saboteur) {
+func (s Sweep) try(t *testing.T, b *faultInjector) {
 	err := s.run(t, b)
 	switch {
 	case !b.hit:
 		t.Errorf("the request was not sent: %v", err)
 	case err == nil:
-	case b.fault.passing && !b.lasting:
+	case b.fault.transient && !b.permanent:
 		t.Errorf("one fault was not survived: %v", err)
 	case !regexp.MustCompile(b.fault.reason).MatchString(err.Error()):
 		t.Errorf("want the reason %q: %v", b.fault.reason, err)
 	}
 }
 
-func (s Sweep) run(t *testing.T, b *saboteur) (err error) {
+func (s Sweep) run(t *testing.T, b *faultInjector) (err error) {
 	if !s.Simulated {
 		return s.runAgainst(t, b)
 	}
@@ -79,18 +79,18 @@ func (s Sweep) run(t *testing.T, b *saboteur) (err error) {
 	return err
 }
 
-func (s Sweep) runAgainst(t *testing.T, b *saboteur) error {
+func (s Sweep) runAgainst(t *testing.T, b *faultInjector) error {
 	b.store = NewMemory(s.Objects)
 	ended, end := context.WithCancel(t.Context())
 	b.ended = ended
 	url := simulated.WebServer(t, b)
 	defer end()
 
-	ctx, cancel := context.WithTimeout(t.Context(), runLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), runTimeout)
 	defer cancel()
 	err := s.Run(ctx, t, url, b.store)
 	if ctx.Err() != nil {
-		t.Errorf("it did not end within %s", runLimit)
+		t.Errorf("it did not end within %s", runTimeout)
 	}
 	return err
 }
@@ -101,25 +101,25 @@ type request struct {
 	number int // position among requests of the same kind, from 1
 }
 
-// varying matches the parts of a request that differ between runs: a new backup's timestamp, upload IDs and
+// variableParts matches the parts of a request that differ between runs: a new backup's timestamp, upload IDs and
 // continuation tokens.
-var varying = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z|uploadId=\d+|continuation-token=\w+`)
+var variableParts = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z|uploadId=\d+|continuation-token=\w+`)
 
-// saboteur is a handler that wraps a store and injects a fault into one request.
-type saboteur struct {
-	store   *Memory
-	ended   context.Context
-	target  request
-	fault   fault
-	lasting bool // later requests of the kind fail too
+// faultInjector is a handler that wraps a store and injects a fault into one request.
+type faultInjector struct {
+	store     *Memory
+	ended     context.Context
+	target    request
+	fault     fault
+	permanent bool // later requests of the kind fail too
 
 	mu   sync.Mutex
 	seen []request
 	hit  bool
 }
 
-func (b *saboteur) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !b.fails(varying.ReplaceAllString(r.Method+" "+r.URL.RequestURI(), "_")) {
+func (b *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !b.shouldFail(variableParts.ReplaceAllString(r.Method+" "+r.URL.RequestURI(), "_")) {
 		b.store.ServeHTTP(w, r)
 		return
 	}
@@ -131,8 +131,8 @@ func (b *saboteur) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.fault.answer(w, r.WithContext(ctx), b.store)
 }
 
-// fails records a request and reports whether it should fail.
-func (b *saboteur) fails(kind string) bool {
+// shouldFail records a request and reports whether it should fail.
+func (b *faultInjector) shouldFail(kind string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r := request{kind, 1}
@@ -144,5 +144,5 @@ func (b *saboteur) fails(kind string) bool {
 	b.seen = append(b.seen, r)
 
 	b.hit = b.hit || r == b.target
-	return r == b.target || b.lasting && b.hit && kind == b.target.kind
+	return r == b.target || b.permanent && b.hit && kind == b.target.kind
 }

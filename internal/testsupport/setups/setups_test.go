@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestEveryPairIsCovered(t *testing.T) {
+func TestAllCoversEveryPairOfValues(t *testing.T) {
 	all := All(t)
 	var sources []any
 	for _, s := range allSettings(t) {
@@ -52,7 +52,7 @@ func TestSingleControlPlaneNodeIsIncluded(t *testing.T) {
 	}
 }
 
-func TestAdviceIsRead(t *testing.T) {
+func TestFromAdviceParsesRecommendedFlags(t *testing.T) {
 	found := fromAdvice("etcd-monitor serve --config.file=x --probe.samples=2\n" +
 		"`--no-collector.digest --collector.hash`, or `--probe.write`, `--probe.samples` times. See `--web.enable-pprof`.")
 

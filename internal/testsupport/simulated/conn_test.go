@@ -11,7 +11,7 @@ import (
 )
 
 // The product derives its reasons from errors, so those in memory must be those of TCP.
-func TestErrorsAreThoseOfTCP(t *testing.T) {
+func TestInMemoryErrorsMatchRealTCP(t *testing.T) {
 	const soon = 10 * time.Millisecond
 	for _, test := range []struct {
 		name string

@@ -14,7 +14,7 @@ import (
 // explain command for the same log. It inspects only structured fields, so it does not depend on the injected
 // fault or on the report's wording.
 func Inconsistencies(r diagnose.Report, explained ...check.Finding) []string {
-	return slices.Concat(hiddenByHealthy(r), unknownButMeasured(r), withheld(r, explained))
+	return slices.Concat(hiddenByHealthy(r), unknownButMeasured(r), omittedCause(r, explained))
 }
 
 // hiddenByHealthy lists the problems that a reader would miss because the report's first line says "healthy"
@@ -27,7 +27,7 @@ func hiddenByHealthy(r diagnose.Report) (wrong []string) {
 	for _, f := range r.Findings {
 		usualDefect := f.ID == check.KnownDefect && f.Severity == cluster.Warning
 		stalledLately := f.ID.Check().Subject == check.Causes && r.Time.Sub(f.Ended) < 5*time.Minute
-		if (warns(f) && !usualDefect) || stalledLately {
+		if (isActiveWarning(f) && !usualDefect) || stalledLately {
 			wrong = append(wrong, fmt.Sprintf("plainly healthy above %s: %s", f.ID, f.Text))
 		}
 	}
@@ -61,11 +61,11 @@ func unknownButMeasured(r diagnose.Report) (wrong []string) {
 	return wrong
 }
 
-// withheld detects a report that gives no cause for a stopped member although the explain command found one.
+// omittedCause detects a report that gives no cause for a stopped member although the explain command found one.
 // It returns explain's first warning, unless the report includes that finding or quotes its log line.
-func withheld(r diagnose.Report, explained []check.Finding) []string {
+func omittedCause(r diagnose.Report, explained []check.Finding) []string {
 	withoutCause := slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.ID == check.MemberStopped && f.ExplainedBy == "" })
-	i := slices.IndexFunc(explained, warns)
+	i := slices.IndexFunc(explained, isActiveWarning)
 	if !withoutCause || i < 0 || explained[i].ID == check.CauseUnknown {
 		return nil
 	}
@@ -80,6 +80,6 @@ func withheld(r diagnose.Report, explained []check.Finding) []string {
 	return []string{fmt.Sprintf("no cause is given, but explain finds %s: %q", first.ID, first.Figures)}
 }
 
-func warns(f check.Finding) bool {
+func isActiveWarning(f check.Finding) bool {
 	return f.Ended.IsZero() && (f.Severity == cluster.Warning || f.Severity == cluster.Critical)
 }

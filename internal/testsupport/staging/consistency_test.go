@@ -65,7 +65,7 @@ func TestReportsOfAllLogsAreConsistent(t *testing.T) {
 }
 
 // Each report is held against a truth that only one of its fields contradicts.
-func TestFalseClaimsAreFound(t *testing.T) {
+func TestTruthDetectsFalseClaimsInReport(t *testing.T) {
 	oneKilled := checktest.Of(checktest.Well, checktest.Well, checktest.Killed)
 	for _, c := range []struct {
 		name  string
@@ -75,9 +75,9 @@ func TestFalseClaimsAreFound(t *testing.T) {
 	}{
 		{name: "all is true", seen: oneKilled, third: Stopped},
 		{name: "it still listens", seen: oneKilled, third: Frozen, wrong: 1},
-		{name: "it still votes", seen: oneKilled, third: ClosedToUs, wrong: 1},
+		{name: "it still votes", seen: oneKilled, third: ClientPortClosed, wrong: 1},
 		{name: "it does not vote", seen: checktest.Three(), third: Isolated, wrong: 1},
-		{name: "it does not answer", seen: checktest.Three(), third: ClosedToUs, wrong: 1},
+		{name: "it does not answer", seen: checktest.Three(), third: ClientPortClosed, wrong: 1},
 	} {
 		truth := Truth{Members: map[string]Condition{"m1": 0, "m2": 0, "m3": c.third}}
 		report := diagnose.New(diagnose.Input{View: c.seen.Judged(), Now: checktest.Now})

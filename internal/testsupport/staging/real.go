@@ -34,7 +34,7 @@ func Contradictions(c *etcdtest.Cluster, r diagnose.Report, also ...check.ID) []
 
 func conditionOf(c *etcdtest.Cluster, m *etcdtest.Member) (all Condition) {
 	peers, clients := c.BrokenLinks(m.Index())
-	for condition, holds := range map[Condition]bool{Stopped: !m.Running(), Frozen: m.Frozen(), Isolated: peers, ClosedToUs: clients, SlowDisk: m.Syncs()} {
+	for condition, holds := range map[Condition]bool{Stopped: !m.Running(), Frozen: m.Frozen(), Isolated: peers, ClientPortClosed: clients, SlowDisk: m.UsesFsync()} {
 		if holds {
 			all |= condition
 		}

@@ -19,16 +19,16 @@ type Condition uint
 
 // The conditions, which can be combined.
 const (
-	Stopped      Condition = 1 << iota
-	Frozen                 // the process exists but does not respond
-	Isolated               // cut off from its peers
-	ClosedToUs             // unreachable for clients, but reachable for its peers
-	SlowDisk               // its disk is slowed down, or is a real disk that may be slow
-	NeverStarted           // in the member list, but never started
+	Stopped          Condition = 1 << iota
+	Frozen                     // the process exists but does not respond
+	Isolated                   // cut off from its peers
+	ClientPortClosed           // unreachable for clients, but reachable for its peers
+	SlowDisk                   // its disk is slowed down, or is a real disk that may be slow
+	NeverStarted               // in the member list, but never started
 	Learner
 
 	absent = Stopped | Frozen | Isolated | NeverStarted
-	silent = Stopped | Frozen | ClosedToUs | NeverStarted
+	silent = Stopped | Frozen | ClientPortClosed | NeverStarted
 )
 
 // Truth is the actual state of a cluster, including every injected fault.
@@ -50,7 +50,7 @@ func (t Truth) Report(r diagnose.Report) (wrong []string) {
 		if !t.allows(f) {
 			wrong = append(wrong, fmt.Sprintf("%s was not staged: %s", f.ID, f.Text))
 		}
-		if !t.bearsOutClaim(f) {
+		if !t.supportsClaim(f) {
 			wrong = append(wrong, fmt.Sprintf("%s is false in: %s", f.Claim, f.Text))
 		}
 	}
@@ -84,7 +84,7 @@ func (t Truth) allows(f check.Finding) bool {
 
 	switch f.ID {
 	case check.MemberDown:
-		return t.is(f.Member, silent) || t.waits(f.Member)
+		return t.is(f.Member, silent) || t.mayAwaitQuorum(f.Member)
 	case check.MemberUnstarted:
 		return t.is(f.Member, NeverStarted)
 	case check.Learner:
@@ -96,7 +96,7 @@ func (t Truth) allows(f check.Finding) bool {
 	case check.PeerPortClosed:
 		return t.is(f.Member, Isolated|NeverStarted)
 	case check.Unreachable:
-		return t.count(func(label string) bool { return !t.is(label, silent) && !t.waits(label) }) == 0
+		return t.count(func(label string) bool { return !t.is(label, silent) && !t.mayAwaitQuorum(label) }) == 0
 	case check.QuorumLost: // Its text says "as seen from here".
 		return t.tolerance(absent) < 0 || t.count(func(label string) bool { return !t.is(label, absent|silent|Learner) }) == 0
 	case check.NoFaultTolerance, check.TooFewMembers:
@@ -115,13 +115,13 @@ func (t Truth) allows(f check.Finding) bool {
 	return false
 }
 
-// bearsOutClaim reports whether the finding's Claim can be true. A claim that has no case below counts as false.
-func (t Truth) bearsOutClaim(f check.Finding) bool {
+// supportsClaim reports whether the finding's Claim can be true. A claim that has no case below counts as false.
+func (t Truth) supportsClaim(f check.Finding) bool {
 	switch f.Claim {
 	case "":
 		return true
 	case check.NothingListens:
-		return t.is(f.Member, Stopped|NeverStarted|ClosedToUs)
+		return t.is(f.Member, Stopped|NeverStarted|ClientPortClosed)
 	case check.StillLeads:
 		return !t.is(f.Member, Stopped)
 	case check.CannotStart, check.MayNotStart:
@@ -138,8 +138,8 @@ func (t Truth) is(member string, one Condition) bool {
 	return t.count(func(label string) bool { return t.Members[label]&one != 0 }) > 0
 }
 
-// waits reports whether a real member may be unresponsive because it was started without a quorum.
-func (t Truth) waits(member string) bool {
+// mayAwaitQuorum reports whether a real member may be unresponsive because it was started without a quorum.
+func (t Truth) mayAwaitQuorum(member string) bool {
 	return t.RealTime && (t.is(member, Isolated) || t.tolerance(absent) < 0)
 }
 

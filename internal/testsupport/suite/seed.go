@@ -18,15 +18,15 @@ const (
 	// Seeded is the prefix of the log line in which every random test prints the command to reproduce it.
 	Seeded = "to repeat this random test: "
 
-	// usualSeed is the fixed default seed, so that CI runs do not pass or fail by chance.
-	usualSeed = 1
+	// defaultSeed is the fixed default seed, so that CI runs do not pass or fail by chance.
+	defaultSeed = 1
 )
 
 // Seed returns the seed for a random test and logs the command that reproduces the run. It logs immediately,
 // in case the test later panics or hangs.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
-	seed := uint64(usualSeed)
+	seed := uint64(defaultSeed)
 	if text := os.Getenv(SeedVariable); text != "" {
 		var err error
 		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
@@ -34,7 +34,7 @@ func Seed(t testing.TB) uint64 {
 		}
 	}
 
-	t.Log(Seeded + repetition(t.Name(), seed))
+	t.Log(Seeded + rerunCommand(t.Name(), seed))
 	return seed
 }
 
@@ -44,8 +44,8 @@ func Random(t testing.TB) *rand.Rand {
 	return rand.New(rand.NewPCG(Seed(t), 0))
 }
 
-// repetition returns the command that reruns one test with the given seed from the repository root.
-func repetition(test string, seed uint64) string {
+// rerunCommand returns the command that reruns one test with the given seed from the repository root.
+func rerunCommand(test string, seed uint64) string {
 	variables := []string{fmt.Sprintf("%s=%d", SeedVariable, seed)}
 	for _, name := range []string{TierVariable, Soaking} {
 		if value := os.Getenv(name); value != "" {

@@ -44,29 +44,29 @@ var Tiers = []string{"rules", "integration", "alone", "kubernetes"}
 // keep all CPUs busy, so they must not start a cluster.
 func Rules(t testing.TB) {
 	t.Helper()
-	only(t, "rules")
+	requireTier(t, "rules")
 }
 
 // Integration marks a test that runs real programs, or needs root or Linux. Only a few such tests run concurrently.
 func Integration(t testing.TB) {
 	t.Helper()
-	only(t, "integration")
+	requireTier(t, "integration")
 }
 
 // Alone marks a test that needs the machine to itself, either because it requires a real etcd to be fast or
 // because its load would slow down other tests' clusters.
 func Alone(t testing.TB) {
 	t.Helper()
-	only(t, "alone")
+	requireTier(t, "alone")
 }
 
 // Kubernetes marks a test that needs Helm or a control plane.
 func Kubernetes(t testing.TB) {
 	t.Helper()
-	only(t, "kubernetes")
+	requireTier(t, "kubernetes")
 }
 
-func only(t testing.TB, tier string) {
+func requireTier(t testing.TB, tier string) {
 	t.Helper()
 	switch wanted := wantedTier(); {
 	case wanted == tier, wanted == "all":

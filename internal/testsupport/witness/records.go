@@ -16,8 +16,8 @@ type record struct {
 	status      *pb.StatusResponse
 }
 
-// waited reports whether the request was answered or timed out. Any other failure has no latency.
-func (r record) waited() bool {
+// hasLatency reports whether the request was answered or timed out. Any other failure has no latency.
+func (r record) hasLatency() bool {
 	return r.err == nil || strings.Contains(r.err.Error(), "timed out")
 }
 
@@ -41,7 +41,7 @@ func (w *Witness) statuses(period time.Duration) []record {
 // Latencies returns the sorted latencies, in seconds, of one kind of request within the last period.
 func (w *Witness) Latencies(kind string, period time.Duration) (seconds []float64) {
 	for _, r := range w.recent(kind, period) {
-		if r.waited() {
+		if r.hasLatency() {
 			seconds = append(seconds, r.ended.Sub(r.sent).Seconds())
 		}
 	}
@@ -64,7 +64,7 @@ func (w *Witness) Requests(period time.Duration) (all, failed float64) {
 
 // Latest returns the member's last status.
 func (w *Witness) Latest() *pb.StatusResponse {
-	answers := w.statuses(patience)
+	answers := w.statuses(requestTimeout)
 	return answers[len(answers)-1].status
 }
 

@@ -29,19 +29,19 @@ const (
 )
 
 const (
-	// patience is the request timeout. It is longer than any stall that a test injects.
-	patience = time.Minute
+	// requestTimeout is the request timeout. It is longer than any stall that a test injects.
+	requestTimeout = time.Minute
 	// connectionLife is how long a connection is used for new requests before it is replaced.
 	connectionLife = 45 * time.Second
 )
 
 // Options describe the client.
 type Options struct {
-	URL    string // client URL; TLS is not supported
-	Dial   func(address string) (net.Conn, error)
-	Pace   time.Duration // the mean time between two requests of one kind
-	Kinds  []string
-	Random *rand.Rand // used only during Start, to seed the client's own generator
+	URL          string // client URL; TLS is not supported
+	Dial         func(address string) (net.Conn, error)
+	MeanInterval time.Duration // the mean time between two requests of one kind
+	Kinds        []string
+	Random       *rand.Rand // used only during Start, to seed the client's own generator
 }
 
 // Witness is a running client.
@@ -80,7 +80,7 @@ func (w *Witness) useConnection(ctx context.Context, random *rand.Rand) error {
 		grpc.WithContextDialer(func(_ context.Context, address string) (net.Conn, error) { return w.opts.Dial(address) }),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: time.Second, Multiplier: 1, MaxDelay: time.Second},
-			MinConnectTimeout: patience,
+			MinConnectTimeout: requestTimeout,
 		}),
 	)
 	if err != nil {
@@ -94,7 +94,7 @@ func (w *Witness) useConnection(ctx context.Context, random *rand.Rand) error {
 		}
 
 		select {
-		case <-time.After(time.Duration((0.5 + random.Float64()) * float64(w.opts.Pace))):
+		case <-time.After(time.Duration((0.5 + random.Float64()) * float64(w.opts.MeanInterval))):
 		case <-ctx.Done():
 		}
 	}
@@ -109,7 +109,7 @@ func (w *Witness) useConnection(ctx context.Context, random *rand.Rand) error {
 // request sends one request and records its outcome. Like etcd's own client, it repeats a read that
 // an election has interrupted.
 func (w *Witness) request(ctx context.Context, conn *grpc.ClientConn, kind string) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
 	r := record{kind: kind, sent: time.Now()}

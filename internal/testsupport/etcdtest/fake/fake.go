@@ -34,11 +34,11 @@ type Cluster struct {
 	id      uint64
 	servers []*Server
 
-	mu        sync.Mutex    // guards the fields below
-	view                    // state reported by members that have a leader
-	changed   chan struct{} // closed and replaced on every state change
-	strangers []*pb.Member
-	exposed   [2]string // metrics text before and after the member's ID
+	mu           sync.Mutex    // guards the fields below
+	view                       // state reported by members that have a leader
+	changed      chan struct{} // closed and replaced on every state change
+	extraMembers []*pb.Member
+	exposed      [2]string // metrics text before and after the member's ID
 }
 
 // New starts n members, with the first one as the leader. They are closed when
@@ -78,8 +78,8 @@ func newCluster(t testing.TB, id uint64, n int) *Cluster {
 
 func memberID(i int) uint64 { return uint64(0xa000 + i) }
 
-// Secure makes the member use TLS. Call it before anything connects to it.
-func (s *Server) Secure(config *tls.Config) {
+// EnableTLS makes the member use TLS. Call it before anything connects to it.
+func (s *Server) EnableTLS(config *tls.Config) {
 	config = config.Clone()
 	config.NextProtos = []string{"h2", "http/1.1"}
 	s.port.tls.Store(config)
@@ -102,10 +102,10 @@ func (c *Cluster) Endpoints() []string {
 }
 
 // List adds extra entries to the member list. No server is started for them.
-func (c *Cluster) List(strangers ...*pb.Member) {
+func (c *Cluster) List(members ...*pb.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.strangers = append(c.strangers, strangers...)
+	c.extraMembers = append(c.extraMembers, members...)
 }
 
 // Expose makes all members serve the given metrics text, which may be copied from a real member. Each member
@@ -162,6 +162,6 @@ func (c *Cluster) list(member uint64) *pb.MemberListResponse {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r.Members = append(r.Members, c.strangers...)
+	r.Members = append(r.Members, c.extraMembers...)
 	return r
 }

@@ -91,7 +91,7 @@ func (c *Cluster) change(f func()) {
 	defer c.mu.Unlock()
 	f()
 
-	majority, led := c.majority(), c.led()
+	majority, led := c.majority(), c.leaderHasQuorum()
 	for _, s := range c.servers {
 		switch {
 		case led && !s.condition.absent():
@@ -120,8 +120,8 @@ func (c *Cluster) majority() []*Server {
 	return present
 }
 
-// led reports whether the leader reaches a majority. The caller holds mu.
-func (c *Cluster) led() bool {
+// leaderHasQuorum reports whether the leader reaches a majority. The caller holds mu.
+func (c *Cluster) leaderHasQuorum() bool {
 	return slices.ContainsFunc(c.majority(), func(s *Server) bool { return s.ID == c.leader })
 }
 
@@ -129,7 +129,7 @@ func (c *Cluster) led() bool {
 // quorum. The caller holds mu.
 func (c *Cluster) replaceLeader() {
 	switch majority := c.majority(); {
-	case c.led():
+	case c.leaderHasQuorum():
 	case majority == nil:
 		c.leader = 0
 	default:

@@ -36,8 +36,8 @@ var Faults = []Fault{
 // WrongPassword is the fault with which etcd rejects invalid credentials.
 var WrongPassword = Fault{"wrong password", "auth", rejecting(codes.InvalidArgument, "etcdserver: authentication failed, invalid user ID or password")}
 
-// Wires maps the name of each kind of broken connection to its mode.
-var Wires = map[string]Wire{"refuse": Refuse, "reset": Reset, "hang": Hang, "trickle": Trickle}
+// ConnFaults maps the name of each kind of broken connection to its mode.
+var ConnFaults = map[string]ConnMode{"refuse": Refuse, "reset": Reset, "hang": Hang, "trickle": Trickle}
 
 func rejecting(code codes.Code, text string) func(context.Context) ([]byte, error) {
 	return func(context.Context) ([]byte, error) { return nil, status.Error(code, text) }
@@ -82,13 +82,13 @@ func unknownService(any, grpc.ServerStream) error {
 	return status.Error(codes.Unimplemented, "unknown service")
 }
 
-// watches is a Watch service that accepts watches but never sends an event.
-type watches struct {
+// watchServer is a Watch service that accepts watches but never sends an event.
+type watchServer struct {
 	pb.UnimplementedWatchServer
 	*Server
 }
 
-func (w watches) Watch(stream pb.Watch_WatchServer) error {
+func (w watchServer) Watch(stream pb.Watch_WatchServer) error {
 	for {
 		if _, err := stream.Recv(); err != nil {
 			return err

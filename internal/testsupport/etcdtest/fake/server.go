@@ -63,9 +63,9 @@ type Server struct {
 
 	condition condition // guarded by the cluster's mu
 
-	mu    sync.Mutex // guards the fields below
-	tell  Script
-	calls map[string]int
+	mu            sync.Mutex // guards the fields below
+	currentScript Script
+	calls         map[string]int
 }
 
 func newServer(t testing.TB, c *Cluster, id uint64, name string) (*Server, error) {
@@ -86,8 +86,8 @@ func newServer(t testing.TB, c *Cluster, id uint64, name string) (*Server, error
 	pb.RegisterClusterServer(s.grpc, api)
 	pb.RegisterAuthServer(s.grpc, api)
 	pb.RegisterLeaseServer(s.grpc, api)
-	pb.RegisterWatchServer(s.grpc, watches{Server: s})
-	s.web = webServer(s.either) // TLS is already terminated by the port
+	pb.RegisterWatchServer(s.grpc, watchServer{Server: s})
+	s.web = webServer(s.route) // TLS is already terminated by the port
 	return s, nil
 }
 
@@ -102,8 +102,8 @@ func (s *Server) close() {
 	_ = s.web.Close()
 }
 
-// either routes a request to the gRPC server or the metrics handler, depending on its content type.
-func (s *Server) either(w http.ResponseWriter, r *http.Request) {
+// route routes a request to the gRPC server or the metrics handler, depending on its content type.
+func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 		s.grpc.ServeHTTP(w, r)
 	} else {
@@ -139,25 +139,25 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 // serverID matches the member's ID in the metrics.
 var serverID = regexp.MustCompile(`etcd_server_id\{server_id="[0-9a-f]*"\}`)
 
-// Tell replaces the member's script.
-func (s *Server) Tell(script Script) {
+// SetScript replaces the member's script.
+func (s *Server) SetScript(script Script) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.tell = script
+	s.currentScript = script
 }
 
 func (s *Server) script() Script {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.tell
+	return s.currentScript
 }
 
-// Wire changes how the member handles connections, and closes the existing
+// SetConnMode changes how the member handles connections, and closes the existing
 // ones.
-func (s *Server) Wire(w Wire) error { return s.port.set(w, false) }
+func (s *Server) SetConnMode(w ConnMode) error { return s.port.set(w, false) }
 
-// WireNew changes how the member handles new connections and leaves existing ones open, as a firewall would.
-func (s *Server) WireNew(w Wire) error { return s.port.set(w, true) }
+// SetNewConnMode changes how the member handles new connections and leaves existing ones open, as a firewall would.
+func (s *Server) SetNewConnMode(w ConnMode) error { return s.port.set(w, true) }
 
 // Connections returns how many connections are open, and how many there have
 // been in total.
@@ -175,7 +175,7 @@ func (s *Server) intercept(ctx context.Context, req any, info *grpc.UnaryServerI
 	method := info.FullMethod[strings.LastIndexByte(info.FullMethod, '.')+1:]
 	s.mu.Lock()
 	s.calls[method]++
-	script := s.tell
+	script := s.currentScript
 	s.mu.Unlock()
 	if script.Delay > 0 {
 		select {

@@ -21,12 +21,12 @@ type WebFault struct {
 
 // WebFaults are the ways in which a request to any HTTP server fails.
 var WebFaults = []WebFault{
-	{Name: "silent", Says: "(?i)timeout|deadline", Serve: hold},
+	{Name: "silent", Says: "(?i)timeout|deadline", Serve: blockUntilCancelled},
 	{Name: "stalled body", Says: "(?i)timeout|deadline", Body: true, Serve: func(w http.ResponseWriter, r *http.Request) {
-		begin(w)
-		hold(w, r)
+		sendPartialBody(w)
+		blockUntilCancelled(w, r)
 	}},
-	{Name: "cut body", Says: "EOF", Body: true, Serve: func(w http.ResponseWriter, _ *http.Request) { begin(w) }},
+	{Name: "cut body", Says: "EOF", Body: true, Serve: func(w http.ResponseWriter, _ *http.Request) { sendPartialBody(w) }},
 	{Name: "closed", Says: "EOF|reset|closed", Serve: func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }},
 	{Name: "not HTTP", Says: "malformed", Serve: func(w http.ResponseWriter, _ *http.Request) {
 		if c, _, err := http.NewResponseController(w).Hijack(); err == nil {
@@ -42,15 +42,15 @@ var WebFaults = []WebFault{
 	withBody("other JSON", `{"status":"success","data":{"resultType":"scalar","result":[0,"1"]}}`),
 }
 
-// hold blocks until the client gives up. It drains the request body first, because the server cannot detect a
+// blockUntilCancelled blocks until the client gives up. It drains the request body first, because the server cannot detect a
 // disconnect until then.
-func hold(_ http.ResponseWriter, r *http.Request) {
+func blockUntilCancelled(_ http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	<-r.Context().Done()
 }
 
-// begin sends the start of a long body.
-func begin(w http.ResponseWriter) {
+// sendPartialBody sends the start of a long body.
+func sendPartialBody(w http.ResponseWriter) {
 	w.Header().Set("Content-Length", "1000")
 	_, _ = io.WriteString(w, "[")
 	_ = http.NewResponseController(w).Flush()

@@ -16,16 +16,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// Wire is how a member handles connections.
-type Wire int
+// ConnMode is how a member handles connections.
+type ConnMode int
 
 // The connection modes. Serve is normal operation, and the others are faults.
 const (
-	Serve   Wire = iota
-	Refuse       // does not listen
-	Reset        // accepts, and resets immediately
-	Hang         // accepts, and never sends anything
-	Trickle      // responds with one byte per second
+	Serve   ConnMode = iota
+	Refuse           // does not listen
+	Reset            // accepts, and resets immediately
+	Hang             // accepts, and never sends anything
+	Trickle          // responds with one byte per second
 )
 
 // port accepts connections and hands them to the gRPC or HTTP server, unless the connection mode is a fault.
@@ -34,8 +34,8 @@ const (
 type port struct {
 	t       testing.TB
 	addr    string
-	rpc     door
-	web     door // also takes every TLS connection; as in etcd, one handler serves both
+	rpc     protocolListener
+	web     protocolListener // also takes every TLS connection; as in etcd, one handler serves both
 	closing chan struct{}
 	// tls is nil for plain text. It is atomic because a connection may arrive at any time from another test's
 	// client that is still dialling the port's previous owner.
@@ -43,12 +43,12 @@ type port struct {
 	// frozen is nil unless the member is frozen. The channel is closed when it thaws.
 	frozen atomic.Pointer[chan struct{}]
 
-	mu     sync.Mutex // guards the fields below
-	ln     net.Listener
-	wire   Wire
-	conns  map[*conn]bool
-	ever   int
-	closed bool
+	mu         sync.Mutex // guards the fields below
+	ln         net.Listener
+	mode       ConnMode
+	conns      map[*conn]bool
+	totalConns int
+	closed     bool
 }
 
 // listen opens a listener on a reserved port, so that the member can listen on the same port again later.
@@ -67,7 +67,7 @@ func openPort(t testing.TB) (*port, error) {
 	p := &port{
 		t: t, addr: ln.Addr().String(), closing: make(chan struct{}), ln: ln, conns: map[*conn]bool{},
 	}
-	p.rpc, p.web = door{p, make(chan net.Conn)}, door{p, make(chan net.Conn)}
+	p.rpc, p.web = protocolListener{p, make(chan net.Conn)}, protocolListener{p, make(chan net.Conn)}
 	go p.accept(ln)
 	return p, nil
 }
@@ -78,14 +78,14 @@ func (p *port) accept(ln net.Listener) {
 		if err != nil {
 			return // closed
 		}
-		p.take(&conn{Conn: c, p: p})
+		p.handleConn(&conn{Conn: c, p: p})
 	}
 }
 
-func (p *port) take(c *conn) {
+func (p *port) handleConn(c *conn) {
 	p.mu.Lock()
-	p.ever++
-	wire := p.wire
+	p.totalConns++
+	wire := p.mode
 	if p.closed || wire == Reset || wire == Refuse {
 		p.mu.Unlock()
 		reset(c.Conn)
@@ -98,11 +98,11 @@ func (p *port) take(c *conn) {
 		go c.hang()
 		return
 	}
-	go p.sort(c)
+	go p.dispatch(c)
 }
 
-// sort reads the first bytes of a connection and hands it to the gRPC or HTTP listener.
-func (p *port) sort(c *conn) {
+// dispatch reads the first bytes of a connection and hands it to the gRPC or HTTP listener.
+func (p *port) dispatch(c *conn) {
 	p.awaitThaw()
 	config := p.tls.Load()
 	if config != nil {
@@ -121,19 +121,19 @@ func (p *port) sort(c *conn) {
 		to = p.web
 	}
 	select {
-	case to.handed <- c:
+	case to.incoming <- c:
 	case <-p.closing:
 		_ = c.Close()
 	}
 }
 
-func (p *port) set(w Wire, keepOpen bool) error {
+func (p *port) set(w ConnMode, keepOpen bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if w == Refuse && p.wire != Refuse {
+	if w == Refuse && p.mode != Refuse {
 		_ = p.ln.Close()
 	}
-	if w != Refuse && p.wire == Refuse {
+	if w != Refuse && p.mode == Refuse {
 		ln, err := simulated.Listen(p.t, p.addr)
 		if err != nil {
 			return fmt.Errorf("listen again: %w", err)
@@ -141,7 +141,7 @@ func (p *port) set(w Wire, keepOpen bool) error {
 		p.ln = ln
 		go p.accept(ln)
 	}
-	p.wire = w
+	p.mode = w
 	if !keepOpen {
 		p.dropAll()
 	}
@@ -187,19 +187,19 @@ func (p *port) shut() {
 func (p *port) count() (open, ever int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.conns), p.ever
+	return len(p.conns), p.totalConns
 }
 
-// door is a net.Listener that receives the port's connections for one protocol.
-type door struct {
+// protocolListener is a net.Listener that receives the port's connections for one protocol.
+type protocolListener struct {
 	*port
-	handed chan net.Conn
+	incoming chan net.Conn
 }
 
 // Accept implements net.Listener.
-func (d door) Accept() (net.Conn, error) {
+func (d protocolListener) Accept() (net.Conn, error) {
 	select {
-	case c := <-d.handed:
+	case c := <-d.incoming:
 		return c, nil
 	case <-d.closing:
 		return nil, net.ErrClosed
@@ -207,13 +207,13 @@ func (d door) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (d door) Close() error {
+func (d protocolListener) Close() error {
 	d.shut()
 	return nil
 }
 
 // Addr implements net.Listener.
-func (d door) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
+func (d protocolListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
 
 // reset closes a connection with a TCP reset.
 func reset(c net.Conn) {
