@@ -12,7 +12,7 @@ import (
 
 // UIDs are used in links, alert annotations and people's bookmarks, so they
 // must not change.
-func TestAll(t *testing.T) {
+func TestAllDashboardsHaveStableUIDs(t *testing.T) {
 	all, err := All()
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestAll(t *testing.T) {
 	}
 }
 
-func TestJSON(t *testing.T) {
+func TestJSONReplacesRunbookBaseURL(t *testing.T) {
 	plain, err := JSON("cluster", "")
 	if err != nil || !bytes.Contains(plain, []byte(RunbookBaseURL+"EtcdQuorumLost.md")) {
 		t.Fatalf("no link to a runbook: %v", err)
@@ -57,7 +57,7 @@ func TestJSON(t *testing.T) {
 }
 
 // Programs that link etcd's server export some of its metrics, as 0. They are no members.
-func TestNativeListsOnlyMembers(t *testing.T) {
+func TestNativeVariablesListOnlyEtcdMembers(t *testing.T) {
 	var d struct {
 		Templating struct {
 			List []struct {

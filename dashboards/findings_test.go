@@ -41,7 +41,7 @@ func causesComeFirst(t *testing.T, r replay, causes map[string]string) {
 	}
 }
 
-func TestFindingsWithoutProse(t *testing.T) {
+func TestRootCauseComesFirstWithoutReasonLabel(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	bare := readRecording(t).with(func(s *recordedSeries) bool {
@@ -52,7 +52,7 @@ func TestFindingsWithoutProse(t *testing.T) {
 	causesComeFirst(t, bare.replay(t), bare.Causes)
 }
 
-func TestFindings(t *testing.T) {
+func TestFindingsTablesShowSeverityAndOrder(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	type series = map[string]string // values by metric and labels

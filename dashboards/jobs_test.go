@@ -8,7 +8,7 @@ import (
 )
 
 // Machines that benchmark the same cluster push under jobs of their own.
-func TestBenchmarkJobsStayApart(t *testing.T) {
+func TestBenchmarkJobsAreShownSeparately(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 

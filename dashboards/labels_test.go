@@ -71,7 +71,7 @@ func twoSites(s *recordedSeries) bool {
 	return from == healthy || from == quorumLost
 }
 
-func TestTwoSites(t *testing.T) {
+func TestKeptLabelsSeparateSameNamedClusters(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	r := readRecording(t).with(twoSites).replay(t)
@@ -127,7 +127,7 @@ func rowsOf(panels ...grafanatest.RenderedPanel) []string {
 }
 
 // Where the input of the rules has no cluster, their series have a job instead.
-func TestAPIServerWithoutCluster(t *testing.T) {
+func TestAPIServerDashboardFallsBackToJobLabel(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	made := recording{End: readRecording(t).End}

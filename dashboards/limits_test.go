@@ -35,7 +35,7 @@ func filledIn(t *testing.T, v *grafanatest.View) map[string]string {
 	return queries
 }
 
-func TestQueriesFit(t *testing.T) {
+func TestQueriesStayWithinSizeLimit(t *testing.T) {
 	for name := range bundled(t) {
 		d, _ := rendered(t, name, largestSite)
 		fleet, one := grafanatest.Values{}, grafanatest.Values{}
@@ -70,7 +70,7 @@ func TestDashboardsFitIntoConfigMaps(t *testing.T) {
 	}
 }
 
-func TestQueriesOnOpening(t *testing.T) {
+func TestOpenRowsSendAtMost30Queries(t *testing.T) {
 	const most = 30
 	for name, d := range bundled(t) {
 		sent := 0

@@ -22,7 +22,7 @@ func rules() []rule {
 	return slices.Concat(dashboardRules, panelRules, lookRules, queryRules)
 }
 
-func TestLint(t *testing.T) {
+func TestBundledDashboardsPassLint(t *testing.T) {
 	k := loadKnown(t)
 	for name, d := range bundled(t) {
 		for _, r := range rules() {
@@ -33,8 +33,8 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// TestLintFinds introduces every mistake once, and expects the rule to find it.
-func TestLintFinds(t *testing.T) {
+// TestEachLintRuleDetectsItsMistake introduces every mistake once, and expects the rule to find it.
+func TestEachLintRuleDetectsItsMistake(t *testing.T) {
 	k := loadKnown(t)
 	for _, r := range rules() {
 		d := bundled(t)["cluster"]
@@ -249,9 +249,9 @@ func releases(k known, p grafanatest.Panel) string {
 	return ""
 }
 
-// TestAlertsLeadHere: the links in our alerts point to existing dashboards and
+// TestAlertsLinkToExistingDashboards: the links in our alerts point to existing dashboards and
 // variables.
-func TestAlertsLeadHere(t *testing.T) {
+func TestAlertsLinkToExistingDashboards(t *testing.T) {
 	variables := map[string]map[string]bool{}
 	for _, d := range bundled(t) {
 		variables[d.UID] = map[string]bool{}

@@ -7,9 +7,9 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// TestProvisioning: Grafana can read the provisioning files, and they match our
+// TestProvisioningFilesMatchScrapeConfig: Grafana can read the provisioning files, and they match our
 // scrape configuration.
-func TestProvisioning(t *testing.T) {
+func TestProvisioningFilesMatchScrapeConfig(t *testing.T) {
 	var sources struct {
 		APIVersion  int `yaml:"apiVersion"`
 		Datasources []struct {

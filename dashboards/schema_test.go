@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSchema checks the dashboards against the types that Grafana generates
+// TestDashboardsMatchGrafanaSchema checks the dashboards against the types that Grafana generates
 // from its own schemas. It also checks that those types detect fields that
 // Grafana does not know.
-func TestSchema(t *testing.T) {
+func TestDashboardsMatchGrafanaSchema(t *testing.T) {
 	suite.Rules(t)
 	tool := buildtest.Tool(t, "dashboard-schema")
 	files, err := filepath.Glob("*.json")

@@ -27,7 +27,7 @@ func rendered(t *testing.T, name string, site promql.Site) (*grafanatest.Dashboa
 	return d, string(text)
 }
 
-func TestFormOfTheDefaultSite(t *testing.T) {
+func TestFormWithDefaultsEqualsBundledJSON(t *testing.T) {
 	for name := range bundled(t) {
 		form, err := Form(name)
 		must(t, err)
@@ -42,7 +42,7 @@ func TestFormOfTheDefaultSite(t *testing.T) {
 }
 
 // With another label, the word cluster is left only in prose, in UIDs and as the name of the variable.
-func TestRenderRenamesEveryLabel(t *testing.T) {
+func TestRenderRenamesClusterLabelEverywhere(t *testing.T) {
 	allowed := regexp.MustCompile(`"(description|title|noValue|text|name)": "(\\.|[^"\\])*"|[$-]cluster`)
 	label := regexp.MustCompile(`.*(\b|\\b)cluster\b.*`)
 	for name := range bundled(t) {
@@ -53,7 +53,7 @@ func TestRenderRenamesEveryLabel(t *testing.T) {
 	}
 }
 
-func TestRenderSelectsInEveryQuery(t *testing.T) {
+func TestRenderAddsSiteMatchersToEveryQuery(t *testing.T) {
 	site := promql.Site{ClusterLabel: "etcd", Keep: []string{"cluster", "team"}, Selector: `app=~"a\\.\"b"`}
 	for name := range bundled(t) {
 		d, _ := rendered(t, name, site)
@@ -80,7 +80,7 @@ func TestRenderSelectsInEveryQuery(t *testing.T) {
 	}
 }
 
-func TestRenderMovesNativeLimits(t *testing.T) {
+func TestRenderAppliesCustomNativeThresholds(t *testing.T) {
 	panels := map[string]int{}
 	for _, limits := range limited {
 		for _, limit := range limits {

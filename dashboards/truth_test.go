@@ -215,7 +215,7 @@ func TestColoursFollowThresholds(t *testing.T) {
 }
 
 // What failed before the time range began must not drop out of the counts.
-func TestOldFaultsStay(t *testing.T) {
+func TestFaultsOlderThanTimeRangeAreStillShown(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	r := readRecording(t).with(func(s *recordedSeries) bool {

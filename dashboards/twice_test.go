@@ -48,7 +48,7 @@ var secondTargets = map[string]func(labels map[string]string) bool{
 }
 
 // No panel changes if exporters and the Pushgateway are scraped twice, and members in all these ways at once.
-func TestScrapedTwice(t *testing.T) {
+func TestDuplicateScrapesDoNotChangePanels(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	single := readRecording(t).with(func(s *recordedSeries) bool {
@@ -99,7 +99,7 @@ func phases(values ...string) string {
 }
 
 // Targets with the same ID are one member if they have the same cluster or, without one, the same host or start time.
-func TestWhichTargetsAreOneMember(t *testing.T) {
+func TestNativeMergesTargetsOfTheSameMember(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	cases := []struct {
@@ -153,7 +153,7 @@ func TestWhichTargetsAreOneMember(t *testing.T) {
 }
 
 // Other programs do not change any panel, and choosing a cluster hides the others, with or without the label cluster.
-func TestNativeShowsOnlyTheChosen(t *testing.T) {
+func TestNativeShowsOnlySelectedEtcdClusters(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	members := readRecording(t).with(func(s *recordedSeries) bool { return s.Labels["job"] == "etcd" && s.Labels["le"] == "" })

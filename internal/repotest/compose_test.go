@@ -47,7 +47,7 @@ func (s composeService) value(name string) string {
 
 // No test starts the compose file, so at least its images must be pinned, its mounts must
 // exist, and each program must write to a volume that its user may write to.
-func TestCompose(t *testing.T) {
+func TestComposePinsImagesAndHasWritableVolumes(t *testing.T) {
 	var file struct{ Services map[string]composeService }
 	if err := yaml.Unmarshal([]byte(read(t, "deploy/compose.yaml")), &file); err != nil || len(file.Services) == 0 {
 		t.Fatalf("%d services: %v", len(file.Services), err)
@@ -104,7 +104,7 @@ func namedVolumes(t *testing.T, service composeService) []string {
 }
 
 // The demo must inhibit the same alerts as the bundled Alertmanager configuration.
-func TestComposeInhibitRules(t *testing.T) {
+func TestComposeInhibitRulesMatchBundledRules(t *testing.T) {
 	section := regexp.MustCompile(`(?s)\ninhibit_rules:\n.*?\n(\n*#[^\n]*\n)*\n*[a-z]`)
 	bundled := section.FindString(read(t, "rules/alertmanager.yml"))
 	if got := section.FindString(read(t, "deploy/compose/alertmanager.yml")); bundled == "" || strings.TrimSpace(got) != strings.TrimSpace(bundled) {

@@ -11,8 +11,8 @@ import (
 
 var packageRow = regexp.MustCompile("(?m)^\\| ([^|`]+) \\| `([^`]+)` \\| [^|]+ \\|$")
 
-// TestTableOfPackages: docs/code-tour.md has the packages of layers, with their layers and in their order.
-func TestTableOfPackages(t *testing.T) {
+// TestCodeTourListsPackagesInLayerOrder: docs/code-tour.md has the packages of layers, with their layers and in their order.
+func TestCodeTourListsPackagesInLayerOrder(t *testing.T) {
 	var want, got []string
 	for _, l := range layers {
 		for _, name := range l.packages {
@@ -38,8 +38,8 @@ func TestTableOfPackages(t *testing.T) {
 	}
 }
 
-// TestGuidesNamePathsThatExist checks the documents that lead a contributor through the code.
-func TestGuidesNamePathsThatExist(t *testing.T) {
+// TestContributorDocsMentionOnlyExistingPaths checks the documents that lead a contributor through the code.
+func TestContributorDocsMentionOnlyExistingPaths(t *testing.T) {
 	pages := pagesByPurpose(t)["Development"]
 	if len(pages) == 0 {
 		t.Fatal("docs/README.md lists no development pages")
@@ -56,7 +56,7 @@ func TestGuidesNamePathsThatExist(t *testing.T) {
 	}
 }
 
-func TestMissingPaths(t *testing.T) {
+func TestMissingPathsFindsNonexistentFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"`internal/change/ctl`, `internal/change/ctl/<name>.go`, `internal/config/keys_*.go`, `/metrics`": "",
 		"`internal/change/ctl/cas.go`, then `batch.go`":                                                   "",

@@ -47,14 +47,14 @@ func listModule(t *testing.T) []listed {
 	}
 }
 
-func TestImportsPointDown(t *testing.T) {
+func TestImportsFollowLayerRules(t *testing.T) {
 	for _, violation := range violations(listModule(t)) {
 		t.Error(violation)
 	}
 }
 
 // A module that we import ourselves must not be marked as indirect.
-func TestDirectModules(t *testing.T) {
+func TestImportedModulesAreNotMarkedIndirect(t *testing.T) {
 	text, err := os.ReadFile("go.mod")
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestDirectModules(t *testing.T) {
 
 // etcd's server is 20 MB of code that only tests run. The product may contain
 // only the parts that etcdutl needs to restore a backup.
-func TestProductHasNoServer(t *testing.T) {
+func TestProductDoesNotLinkEtcdServer(t *testing.T) {
 	needed := map[string]bool{}
 	for path := range strings.Lines(string(goList(t, "-deps", "go.etcd.io/etcd/etcdutl/v3/snapshot"))) {
 		needed[path] = true
@@ -95,7 +95,7 @@ func TestProductHasNoServer(t *testing.T) {
 }
 
 // Only the operator needs client-go, which is as large as the rest of the exporter.
-func TestExporterHasNoKubernetes(t *testing.T) {
+func TestExporterDoesNotLinkKubernetesLibraries(t *testing.T) {
 	for path := range strings.Lines(string(goList(t, "-deps", "./cmd/etcd-monitor"))) {
 		for _, library := range []string{"k8s.io/client-go", "k8s.io/apimachinery", "k8s.io/api", module + "/api", module + "/internal/run/operator"} {
 			if within(strings.TrimSpace(path), library) {
@@ -107,7 +107,7 @@ func TestExporterHasNoKubernetes(t *testing.T) {
 
 // The metadata service is opt-in, but the SDK of AWS asks it whenever it finds no other keys. It
 // cannot do so without its client for that service.
-func TestSDKCannotAskTheMetadataService(t *testing.T) {
+func TestBinariesDoNotLinkAWSMetadataClient(t *testing.T) {
 	for path := range strings.Lines(string(goList(t, "-deps", "./cmd/..."))) {
 		if within(strings.TrimSpace(path), "github.com/aws/aws-sdk-go-v2/feature/ec2/imds") {
 			t.Errorf("the product depends on %s", path)
@@ -117,7 +117,7 @@ func TestSDKCannotAskTheMetadataService(t *testing.T) {
 
 // Every package is in one layer only, and the other tables name no package
 // without a layer.
-func TestTables(t *testing.T) {
+func TestEachListedPackageIsInExactlyOneLayer(t *testing.T) {
 	seen := map[string]bool{}
 	for _, l := range layers {
 		for _, name := range l.packages {
@@ -196,7 +196,7 @@ func mayName(text []byte) bool {
 // largest is the size in bytes above which a file is not searched.
 const largest = 1 << 20
 
-func TestNoPathsOfOneMachine(t *testing.T) {
+func TestFilesContainNoMachineSpecificPaths(t *testing.T) {
 	walk(t, func(path string, d fs.DirEntry) {
 		info, err := d.Info()
 		if err != nil || !info.Mode().IsRegular() || info.Size() > largest {
@@ -216,7 +216,7 @@ func TestNoPathsOfOneMachine(t *testing.T) {
 	})
 }
 
-func TestOneMachine(t *testing.T) {
+func TestPatternMatchesMachineSpecificPaths(t *testing.T) {
 	const slash = "/" // so that the test does not find its own source
 	for text, want := range map[string]bool{
 		"see .." + slash + "shared/x.md": true, "cd " + slash + "work/main": true, "x=" + slash + "home/me/x": true,
@@ -230,7 +230,7 @@ func TestOneMachine(t *testing.T) {
 }
 
 // promu does not read the Go version from go.mod, and its default is years old.
-func TestPromuBuildsWithOurGo(t *testing.T) {
+func TestPromuGoVersionMatchesGoMod(t *testing.T) {
 	version := regexp.MustCompile(`(?m)^\s*(?:go|version:) (\d+\.\d+)`)
 	found := map[string]string{}
 	for _, name := range []string{"go.mod", ".promu.yml"} {

@@ -58,7 +58,7 @@ func checkFolders(name, path string) []string {
 	return nil
 }
 
-func TestFoldersThatImportUpwards(t *testing.T) {
+func TestCheckFoldersRejectsUpwardImports(t *testing.T) {
 	for _, test := range []struct{ name, path, want string }{
 		{name: "internal/show/api", path: module + "/internal/change/ops"},
 		{name: "internal/show/api", path: module + "/internal/show/api/page"},
@@ -76,7 +76,7 @@ func TestFoldersThatImportUpwards(t *testing.T) {
 
 var rowOfPicture = regexp.MustCompile(`(?m)^[│↓] (\w+(?:, \w+)*)  `)
 
-func TestPictureOfFolders(t *testing.T) {
+func TestContributingDiagramMatchesFolderLayers(t *testing.T) {
 	var drawn [][]string
 	for _, row := range rowOfPicture.FindAllStringSubmatch(documents(t)["CONTRIBUTING.md"], -1) {
 		drawn = append(drawn, strings.Split(row[1], ", "))

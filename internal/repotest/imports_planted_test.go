@@ -31,7 +31,7 @@ func importing(name string, add listed) []listed {
 	return all
 }
 
-func TestViolations(t *testing.T) {
+func TestViolationsReportsForbiddenImports(t *testing.T) {
 	ours := func(names ...string) []string {
 		for i := range names {
 			names[i] = module + "/" + names[i]

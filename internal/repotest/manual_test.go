@@ -23,8 +23,8 @@ func pagesByPurpose(t *testing.T) map[string][]string {
 	return pages
 }
 
-// TestEveryPageHasOnePurpose: docs/README.md lists each page once, as a guide, a reference, an explanation or a development page.
-func TestEveryPageHasOnePurpose(t *testing.T) {
+// TestDocsIndexListsEveryPageOnce: docs/README.md lists each page once, as a guide, a reference, an explanation or a development page.
+func TestDocsIndexListsEveryPageOnce(t *testing.T) {
 	by := pagesByPurpose(t)
 	listed := slices.Concat(by["Guides"], by["Reference"], by["Explanation"], by["Development"])
 	files, err := filepath.Glob("docs/*.md")
@@ -41,8 +41,8 @@ func TestEveryPageHasOnePurpose(t *testing.T) {
 	}
 }
 
-// TestGuidesBeginWithTheirCommand: a reader finds something to run, or a setting to copy, within the first lines.
-func TestGuidesBeginWithTheirCommand(t *testing.T) {
+// TestGuidesShowACommandWithin100Words: a reader finds something to run, or a setting to copy, within the first lines.
+func TestGuidesShowACommandWithin100Words(t *testing.T) {
 	const introduction = 100 // words
 	guides := pagesByPurpose(t)["Guides"]
 	if len(guides) == 0 {
@@ -59,8 +59,8 @@ func TestGuidesBeginWithTheirCommand(t *testing.T) {
 
 var artifact = regexp.MustCompile(`etcd-monitor(?:[_:-]|", version: )(\d+\.\d+\.\d+)`)
 
-// TestManualNamesThisVersion: packages, images and charts in commands are those that this checkout builds.
-func TestManualNamesThisVersion(t *testing.T) {
+// TestManualUsesCurrentVersion: packages, images and charts in commands are those that this checkout builds.
+func TestManualUsesCurrentVersion(t *testing.T) {
 	version := strings.TrimSpace(read(t, "VERSION"))
 	for name, text := range documents(t) {
 		for _, m := range artifact.FindAllStringSubmatch(text, -1) {

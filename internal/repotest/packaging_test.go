@@ -19,7 +19,7 @@ func read(t *testing.T, name string) string {
 }
 
 // Every command of build.ps1 is also a make target.
-func TestWindowsBuildCommands(t *testing.T) {
+func TestWindowsBuildCommandsAreMakeTargets(t *testing.T) {
 	script := read(t, "build.ps1")
 	targets := read(t, "Makefile") + read(t, "deploy/packaging.mk")
 	list := regexp.MustCompile(`(?s)\[ValidateSet\((.*?)\)\]`).FindStringSubmatch(script)
@@ -41,7 +41,7 @@ func TestWindowsBuildCommands(t *testing.T) {
 }
 
 // docs/dependencies.md must list every linked module with its version.
-func TestDependenciesAreListed(t *testing.T) {
+func TestLinkedModulesAreListedInDocs(t *testing.T) {
 	listed := read(t, "docs/dependencies.md")
 	for line := range strings.Lines(string(goList(t, "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}{{end}}{{end}}", "./cmd/..."))) {
 		path, version, ok := strings.Cut(strings.TrimSpace(line), " ")
@@ -53,7 +53,7 @@ func TestDependenciesAreListed(t *testing.T) {
 
 // Third-party scripts of the page must be listed, too, and have their licence
 // next to them and in the release archives.
-func TestScriptsAreListed(t *testing.T) {
+func TestThirdPartyScriptsAreListedWithLicences(t *testing.T) {
 	listed, archives := read(t, "docs/dependencies.md")+read(t, "tools/licenses/table.md.tmpl"), read(t, "tools/release.sh")
 	scripts, err := filepath.Glob("internal/show/api/page/static/*.min.js")
 	if err != nil || len(scripts) != 2 {
@@ -72,7 +72,7 @@ func TestScriptsAreListed(t *testing.T) {
 
 // setup-go installs exactly the version in go.mod, and forbids any other toolchain. Some tools need a
 // later patch release, so the workflows must ask for the latest one, of the same minor version.
-func TestWorkflowsInstallAGoThatBuildsTheTools(t *testing.T) {
+func TestWorkflowsInstallGoNewEnoughForTools(t *testing.T) {
 	minor := regexp.MustCompile(`(?m)^go (\d+\.\d+)`)
 	ours := minor.FindStringSubmatch(read(t, "go.mod"))[1]
 	modules, _ := filepath.Glob("tools/*/go.mod") // The pattern is valid.

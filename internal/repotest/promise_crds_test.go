@@ -20,9 +20,9 @@ type crdSchema struct {
 	Items      *crdSchema
 }
 
-// TestPromiseOfCRDs: stored objects keep their fields. The API server silently drops a field that
+// TestPromiseCRDsKeepTheirFields: stored objects keep their fields. The API server silently drops a field that
 // the schema no longer has, and rejects an update of an object that lacks a required one.
-func TestPromiseOfCRDs(t *testing.T) {
+func TestPromiseCRDsKeepTheirFields(t *testing.T) {
 	files, err := filepath.Glob("deploy/helm/etcd-monitor/files/crds/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d definitions, %v", len(files), err)

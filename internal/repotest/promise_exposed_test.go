@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
-// TestPromiseOfExposedTypes: a program cannot name an internal type, but it can use the fields and methods of one
+// TestPromiseExposedTypesKeepTheirFields: a program cannot name an internal type, but it can use the fields and methods of one
 // that an exported name leads to. They are promised by that path, such as collector.View.Verdict.Members[].Name, so
 // the type itself may move or be renamed.
-func TestPromiseOfExposedTypes(t *testing.T) {
+func TestPromiseExposedTypesKeepTheirFields(t *testing.T) {
 	roots := exportedNames(t, importable(t))
 
 	promise.CheckFunc(t, "exposed", exposedBy(roots), func(p promise.Promise) string {

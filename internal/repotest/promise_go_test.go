@@ -18,10 +18,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPromiseOfGo: Go programs that use packages of released versions still compile.
+// TestPromiseGoAPIStaysCompatible: Go programs that use packages of released versions still compile.
 // For each exported identifier whose type has changed, it compiles a small program that
-// uses it, so an alias keeps a promise too. TestPromiseOfExposedTypes looks into internal types.
-func TestPromiseOfGo(t *testing.T) {
+// uses it, so an alias keeps a promise too. TestPromiseExposedTypesKeepTheirFields looks into internal types.
+func TestPromiseGoAPIStaysCompatible(t *testing.T) {
 	packages := importable(t)
 	offer := promise.Offer{}
 	for _, path := range packages.paths {

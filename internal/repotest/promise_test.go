@@ -21,9 +21,9 @@ var (
 	makeVariable = regexp.MustCompile(`(?m)^([A-Z_]+) \?=`)
 )
 
-// TestPromiseOfMake: scripts call make with the targets and variables of released
+// TestPromiseMakeKeepsTargetsAndVariables: scripts call make with the targets and variables of released
 // versions.
-func TestPromiseOfMake(t *testing.T) {
+func TestPromiseMakeKeepsTargetsAndVariables(t *testing.T) {
 	offer := promise.Offer{}
 	for _, file := range []string{"Makefile", "deploy/packaging.mk"} {
 		text := read(t, file)
@@ -54,9 +54,9 @@ var (
 	linkToManual = regexp.MustCompile(`\]\(\.\./([\w-]+\.md#[\w-]+)\)`)
 )
 
-// TestPromiseOfFiles: links and downloads of released versions keep working: files,
+// TestPromiseReleasedFilesAndLinksStillExist: links and downloads of released versions keep working: files,
 // sections of documents that the program or an alert names, and dashboards.
-func TestPromiseOfFiles(t *testing.T) {
+func TestPromiseReleasedFilesAndLinksStillExist(t *testing.T) {
 	recorded, all := promise.Offer{}, promise.Offer{}
 	walk(t, func(path string, d fs.DirEntry) {
 		path = filepath.ToSlash(path)
@@ -132,8 +132,8 @@ func addDashboards(t *testing.T, o promise.Offer) {
 	}
 }
 
-// TestPromiseOfChart: values of released charts keep their defaults.
-func TestPromiseOfChart(t *testing.T) {
+// TestPromiseChartValuesKeepTheirDefaults: values of released charts keep their defaults.
+func TestPromiseChartValuesKeepTheirDefaults(t *testing.T) {
 	var values map[string]any
 	if err := yaml.Unmarshal([]byte(read(t, "deploy/helm/etcd-monitor/values.yaml")), &values); err != nil {
 		t.Fatal(err)
@@ -157,9 +157,9 @@ func addValues(t *testing.T, o promise.Offer, prefix string, values map[string]a
 	}
 }
 
-// TestPromiseOfManifests: the objects of released manifests can be updated. Kubernetes
+// TestPromiseManifestsKeepNamesAndSelectors: the objects of released manifests can be updated. Kubernetes
 // rejects another selector, and under another name an object would exist twice.
-func TestPromiseOfManifests(t *testing.T) {
+func TestPromiseManifestsKeepNamesAndSelectors(t *testing.T) {
 	files, err := filepath.Glob("deploy/kubernetes/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d manifests, %v", len(files), err)

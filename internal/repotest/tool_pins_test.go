@@ -14,7 +14,7 @@ var alignedTools = []string{"alertmanager", "kubernetes", "lint", "prometheus", 
 const prometheusModule = "github.com/prometheus/prometheus"
 
 // Go compiles a package again if its version differs, or that of a package which it imports.
-func TestToolsPinOurVersionsOfSharedModules(t *testing.T) {
+func TestToolsPinSameModuleVersionsAsGoMod(t *testing.T) {
 	ours := requirements(t, "go.mod")
 	delete(ours, prometheusModule)
 
