@@ -62,7 +62,7 @@ var otherFlags = regexp.MustCompile(`^(collector\.[a-z]+$|web\.(listen-address|c
 
 // Metrics and flags that a document names must exist. This works because the code
 // has their names as whole literals.
-func TestDocumentsNameWhatExists(t *testing.T) {
+func TestDocumentsMentionOnlyRealMetricsAndFlags(t *testing.T) {
 	metrics := source(t, "collector") + source(t, "benchmark") + source(t, "internal/collect/census") + source(t, "internal/run/operator")
 	metrics += read(t, "deploy/helm/etcd-monitor/templates/_scope.tpl") // It has a label that is named like a metric.
 	flags := source(t, "cmd/etcd-monitor") + source(t, "internal/change/ctl") + source(t, "internal/config")
@@ -86,7 +86,7 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 var link = regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 
 // Links between documents lead to files and sections that exist.
-func TestDocumentsLinkToWhatExists(t *testing.T) {
+func TestDocumentsHaveNoBrokenLinks(t *testing.T) {
 	texts := documents(t)
 	anchors := map[string][]string{}
 	for name, text := range texts {
