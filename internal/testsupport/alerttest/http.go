@@ -76,7 +76,7 @@ func (s *Sinks) pagerDuty(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusAccepted)
 }
 
-// webhook checks the bearer token and records one Note for each alert in the request.
+// webhook checks the bearer token and records one Notification for each alert in the request.
 func (s *Sinks) webhook(w http.ResponseWriter, r *http.Request) {
 	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+Token)) != 1 {
 		s.errorf("webhook: wrong token")

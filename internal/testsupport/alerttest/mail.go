@@ -80,7 +80,8 @@ var (
 	severityLabel = regexp.MustCompile(`severity="([^"]*)"`)
 )
 
-// readMail parses an email into a Note, whose Text contains the subject, the plain-text part and the HTML part.
+// readMail parses an email into a Notification, whose Text contains the subject, the plain-text part and the
+// HTML part.
 func readMail(r io.Reader) (Notification, error) {
 	m, err := mail.ReadMessage(r)
 	if err != nil {

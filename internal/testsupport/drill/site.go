@@ -19,7 +19,7 @@ const waitTimeout = 2 * time.Minute
 
 // Site is the environment of a drill: a cluster with one simulated machine per member, and an operator's
 // shell. The members are named m1, m2 and so on, with learners last. All machines share a working directory
-// and shell variables. The cluster contains test keys, which [Site.Recovered] expects to be intact.
+// and shell variables. The cluster contains test keys, which [Site.AwaitRecovery] expects to be intact.
 type Site struct {
 	T       testing.TB
 	Release string // such as "3.6"

@@ -28,9 +28,9 @@ const snapshotCount = 500 // entries between snapshots
 // runtime and change with the compiler.
 var ofEtcd = regexp.MustCompile(`^(etcd|grpc|os|process)_|^go_sched_gomaxprocs_threads$`)
 
-// TestSoakEtcdMetricsMatchGoldenFiles: internal/ruletest/testdata/exposition lists what members of each
-// release export, with names, types and label names. The test has to observe a
-// snapshot while it is being sent, which can fail on a busy machine.
+// TestSoakEtcdMetricsMatchGoldenFiles compares the metric names, types and label names that each etcd release
+// exports with the files in internal/ruletest/testdata/exposition. It has to observe a snapshot while it is
+// being sent, which can fail on a busy machine.
 func TestSoakEtcdMetricsMatchGoldenFiles(t *testing.T) {
 	if !*update {
 		suite.Soak(t, "needs an idle machine")

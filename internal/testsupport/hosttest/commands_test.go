@@ -49,7 +49,7 @@ func TestWritesToDiscoveredMemberRequireLocalFlag(t *testing.T) {
 	m.expect(`script -qec "etcd-monitor explain" /dev/null`, 0, "reading the log of node-a", "quota-backend-byte")
 }
 
-// The other tests raise the thresholds of speed, so a false alarm would pass them.
+// The other tests raise the latency thresholds, so they would not catch a false report of slowness.
 func TestHealthyHostPassesDefaultLatencyThresholds(t *testing.T) {
 	suite.Alone(t)
 	m := usual(t, staticPod)

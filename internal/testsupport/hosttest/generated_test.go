@@ -21,7 +21,7 @@ func TestSpoilOneThing(t *testing.T) {
 	spoilOneThing(t, host.Minors[1:], func(spoil, combination int) bool { return spoil%9 == combination })
 }
 
-// TestSoakDiagnoseSingleHostFaults tries each spoil on all layouts and versions.
+// TestSoakDiagnoseSingleHostFaults injects each fault with every layout and etcd version.
 func TestSoakDiagnoseSingleHostFaults(t *testing.T) {
 	suite.Soak(t, "starts etcd some thousand times")
 	spoilOneThing(t, host.Minors, func(int, int) bool { return true })

@@ -15,13 +15,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestValidConfigStylesCauseNoFindings lets real systemd and sh start etcd from one set-up, written in each way.
+// TestValidConfigStylesCauseNoFindings writes one working set-up in each configuration style, and has real
+// systemd and sh start etcd from it.
 func TestValidConfigStylesCauseNoFindings(t *testing.T) {
 	suite.Integration(t)
 	harmlessWays(t, 1)
 }
 
-// TestSoakValidConfigStylesCauseNoFindings has more choices of the setting that a way takes, and of the spelling of the others.
+// TestSoakValidConfigStylesCauseNoFindings repeats each style with more choices of the setting it applies to
+// and of how the other settings are written.
 func TestSoakValidConfigStylesCauseNoFindings(t *testing.T) {
 	suite.Soak(t, "starts etcd some hundred times")
 	harmlessWays(t, 6)
@@ -127,7 +129,8 @@ func (m *member) writeIn(w way, random *rand.Rand) string {
 	return unit + variables
 }
 
-// TestEquivalentYAMLCausesNoFindings lets etcd read its file in other spellings. No kubelet reads the manifests.
+// TestEquivalentYAMLCausesNoFindings rewrites etcd's configuration file and manifest in equivalent YAML
+// syntax. etcd reads the rewritten file, but no real kubelet reads the manifests.
 func TestEquivalentYAMLCausesNoFindings(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

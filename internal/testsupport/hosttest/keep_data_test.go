@@ -10,7 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRepairStepsAvoidNeedlessMemberReplace gives a member of three faults for which it need not be replaced.
+// TestRepairStepsAvoidNeedlessMemberReplace injects faults that can be repaired in place into one member of a
+// three-member cluster.
 func TestRepairStepsAvoidNeedlessMemberReplace(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -18,8 +18,8 @@ func filled(text string) string {
 	return all.String()
 }
 
-// TestLargeConfigFilesUseBoundedCPUTime counts the time of the processor, which other tests do not change. Work that grows with the square
-// of these files takes minutes.
+// TestLargeConfigFilesUseBoundedCPUTime measures CPU time, which concurrent tests do not affect. A quadratic
+// algorithm would take minutes on these files.
 func TestLargeConfigFilesUseBoundedCPUTime(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

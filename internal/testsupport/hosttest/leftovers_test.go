@@ -29,7 +29,7 @@ func TestDiagnoseReportsLeftoverForceNewCluster(t *testing.T) {
 	m.expect(diagnose, 0, "!"+stillForced, "!settings_changed")
 }
 
-// The members are stopped, so that each answer takes no time.
+// The members are stopped, so that each diagnose run returns immediately.
 func TestDiagnoseFindsRecoverySettingsForNextStart(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPeersAreReachedWithAnyMixOfListeners gives one member of three each mixture of listeners. The other two serve only with TLS,
-// and require a certificate.
+// TestPeersAreReachedWithAnyMixOfListeners tries each combination of listeners on one of three members. The
+// other two serve only TLS and require a client certificate.
 func TestPeersAreReachedWithAnyMixOfListeners(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

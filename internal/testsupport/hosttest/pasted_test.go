@@ -23,7 +23,7 @@ func (m *member) installSystemctl() {
 	m.Run("chmod +x /usr/local/sbin/systemctl")
 }
 
-// TestPastedRestorePlanRunsOnlyWhenSafe names no platform, and has a unit with an unusual name.
+// TestPastedRestorePlanRunsOnlyWhenSafe specifies no platform and gives the etcd unit an unusual name.
 func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -23,7 +23,8 @@ func oneOfThree(t *testing.T, l layout) *member {
 	return m
 }
 
-// TestPrintedStepsReplaceCorruptMember damages the data of a member whose peers have a quorum, and takes the printed steps.
+// TestPrintedStepsReplaceCorruptMember corrupts the data of a member whose peers still have a quorum, and
+// follows the printed steps.
 func TestPrintedStepsReplaceCorruptMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -60,7 +61,7 @@ func TestPrintedStepsReplaceCorruptMember(t *testing.T) {
 	etcdtest.Eventually(t, time.Minute, "one is down", func() bool { return m.diagnose().first().ID == check.MemberDown })
 }
 
-// TestCorruptWALIsFoundWithOrWithoutLogFlag damages a value, which only a search of all the data finds.
+// TestCorruptWALIsFoundWithOrWithoutLogFlag corrupts a value in the WAL, which only a full scan of the data detects.
 func TestCorruptWALIsFoundWithOrWithoutLogFlag(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -93,7 +94,8 @@ func (m *member) joins() {
 	m.Run("rm /run/replace")
 }
 
-// TestRepairQuorumRecoversLastSurvivor loses two members of three, and takes the printed steps on the host of the third.
+// TestRepairQuorumRecoversLastSurvivor kills two of three members and follows the printed steps on the
+// survivor's host.
 func TestRepairQuorumRecoversLastSurvivor(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -131,7 +133,7 @@ func jsonOf(t *testing.T, text string) string {
 	return string(converted)
 }
 
-// TestDiagnoseStoppedMembersOfSingleHostCluster has all members on one host, as a first trial does.
+// TestDiagnoseStoppedMembersOfSingleHostCluster runs all members on one host, as a user who is trying out etcd might.
 func TestDiagnoseStoppedMembersOfSingleHostCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

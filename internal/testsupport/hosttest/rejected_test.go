@@ -112,7 +112,8 @@ func plausibleKeys(name string) (all []start) {
 	return all
 }
 
-// TestEtcdRejectsSettingsReportedAsFatal starts each version of etcd with the settings of which we say that it cannot.
+// TestEtcdRejectsSettingsReportedAsFatal starts each etcd version with settings that the checks report as
+// preventing a start.
 func TestEtcdRejectsSettingsReportedAsFatal(t *testing.T) {
 	suite.Integration(t)
 	whatCannotStart(t, wrongStarts(20))

@@ -147,7 +147,8 @@ func (m *member) meetsStrangers() {
 	}
 }
 
-// TestDiagnoseExplainsCrashLoopingContainer has the files that each runtime keeps, with the log of a real start that fails.
+// TestDiagnoseExplainsCrashLoopingContainer recreates the files that each container runtime keeps, using the
+// log of a real failed start.
 func TestDiagnoseExplainsCrashLoopingContainer(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -131,7 +131,8 @@ func TestConfigWritableByOthersIsNotTrusted(t *testing.T) {
 	m.expect(diagnose, 4, "Found node-a", "none of them are etcd", "!chown")
 }
 
-// TestConfigOwnerCannotExposeRootFiles lets a system user who can write the settings name what only root may use.
+// TestConfigOwnerCannotExposeRootFiles points the settings, which a system user can write, at files that only
+// root may read.
 func TestConfigOwnerCannotExposeRootFiles(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -109,7 +109,7 @@ func (c *Cluster) change(f func()) {
 }
 
 // majority returns the voters that can reach each other, or nil if they do not form a quorum. Entries added
-// by AddToMemberList do not count. The caller holds mu.
+// by Cluster.List do not count. The caller holds mu.
 func (c *Cluster) majority() []*Server {
 	voters := slices.DeleteFunc(c.Servers(), func(s *Server) bool { return s.script().Learner })
 	quorum := len(voters)/2 + 1
