@@ -24,7 +24,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// The floor is a minimal client that sends the same bytes as the other load generators, and so gives a lower
+// The floor client is a minimal load generator that sends the same bytes as the others, and so gives a lower
 // bound on their cost. It runs one goroutine per connection, which sends a new request for each response. It
 // validates nothing, does not measure latency and works only against a healthy etcd.
 

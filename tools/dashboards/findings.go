@@ -49,7 +49,8 @@ func rankedFindings() string {
 	return aggregate("min", "cluster, code, member, severity, cause, reason", "("+places+")"+unlessExporterDisconnected())
 }
 
-// unrankedFindings returns a query for all findings, without ranks or reasons. It also covers etcd-monitor 1.1.
+// unrankedFindings returns a query for all findings, without ranks or reasons. It also works with
+// etcd-monitor 1.1, which exports neither.
 func unrankedFindings() string {
 	return aggregate("max", "cluster, code, member, severity", fromConnectedExporters("etcd_monitor_cluster_finding"))
 }
@@ -93,7 +94,7 @@ func topFindingsTable() *panel {
 	critical := aggregate("group", perCluster, fromConnectedExporters(findingRankMetric, faultMatcher, `severity="critical"`))
 	rows := firstOf(withLabel("severity", "critical", "floor("+first+") and on (cluster) "+critical), first, noFindingsRows())
 
-	// The join would drop the row of a cluster that is missing from effects.
+	// The effects query must cover every cluster, or the join would drop that cluster's row.
 	noQuorum := aggregate("group", perCluster, clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum")+" == 0")
 	effects := firstOf(withLabel("effect", lost, noQuorum), knownClusters(), aggregate("group", perCluster, clusters.selector(findingRankMetric)))
 

@@ -54,8 +54,8 @@ var nativeStateMappings = mapValues(-2, "unknown", grey, -1, "not scraped", "red
 	3, "leader", "blue", 4, "learner, no leader", "orange", 5, "learner", "purple")
 
 // nativeElections returns a query for the number of leader changes in the last hour. A member also increments
-// its counter when it rediscovers the same leader. As in the rules, the result is therefore the highest count
-// that both two members and a current or former leader have reached.
+// its counter when it rediscovers the same leader. As in the rules, a count is therefore trusted only if at
+// least two members have reached it, and a current or former leader has too.
 func nativeElections() string {
 	seen := instances.hourlyIncrease(perInstance, "etcd_server_leader_changes_seen_total")
 	byLeaders := seen + " and" + sameTarget + "max_over_time(" + jobOnly.selector("etcd_server_is_leader") + "[1h]) == 1"

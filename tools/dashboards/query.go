@@ -48,7 +48,7 @@ func (s scope) hourlyIncrease(by, metric string, matchers ...string) string {
 	return aggregate("max", by, "increase("+s.selector(metric, matchers...)+"[1h])")
 }
 
-// aggregate wraps query in the aggregation operator how, such as max or sum, grouped by the labels in by.
+// aggregate applies an aggregation operator, such as max or sum, to query, grouping by the given labels.
 func aggregate(how, by, query string) string { return fmt.Sprintf("%s by (%s) (%s)", how, by, query) }
 
 // quantile returns a query for quantile q of a histogram. It uses the classic buckets, and falls back to the

@@ -10,8 +10,8 @@ type column struct {
 	label      string // if set, the column shows this label instead of the query's value
 	width      int
 	unit       string
-	noDecimals bool // show no decimals
-	wrapText   bool // wrap long text
+	noDecimals bool
+	wrapText   bool
 	mappings   []mapping
 	steps      *thresholds // thresholds that colour the cell
 	link       *link
@@ -98,7 +98,8 @@ func (p *panel) sortBy(title string) *panel {
 	return p.option("sortBy", []map[string]any{{"displayName": title, "desc": false}})
 }
 
-// mapValues builds Grafana value mappings from triples of value, text and colour: (0, "lost", "red", 1, "yes", "green").
+// mapValues builds Grafana value mappings from triples of value, text and colour, as in mapValues(0, "lost",
+// "red", 1, "yes", "green").
 func mapValues(all ...any) []mapping {
 	options := map[string]mappingResult{}
 	for i := 0; i+2 < len(all); i += 3 {

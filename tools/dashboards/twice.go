@@ -77,9 +77,9 @@ func unscrapedMembers() string {
 		"\nunless on (cluster, instance) "+memberIDs(instances))
 }
 
-// unlessDuplicateTarget returns an unless clause that drops targets whose process is also scraped with a cluster
-// label. This detects a member that is scraped both directly, without a cluster label, and through the
-// exporter's proxy, where the instance label is not a host name.
+// unlessDuplicateTarget returns an unless clause that drops a target if another target with a cluster label
+// scrapes the same process. This catches a member that is scraped both directly and through the exporter's
+// proxy, whose instance label is not a host name.
 func unlessDuplicateTarget(of func(scope) string) string {
 	return "\nunless" + sameTarget + of(jobOnly) + " == on (server_id) group_left " + aggregate("max", "server_id", of(withClusterLabel))
 }

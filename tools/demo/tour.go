@@ -54,7 +54,8 @@ That concludes the tour. Try the other commands: for example, "split" cuts all m
 	},
 }
 
-// runNextTourStep runs the next step of the tour.
+// runNextTourStep performs the action of the next tour step and prints its explanation. If the action fails,
+// the tour stays at that step.
 func (s *system) runNextTourStep(ctx context.Context) error {
 	t := tour[s.tourIndex]
 	if t.action != nil {

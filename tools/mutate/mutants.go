@@ -14,8 +14,8 @@ import (
 type mutant struct {
 	source      *source
 	rule        *rule
-	at          span   // position of the text to replace
-	replacement string // the replacement text
+	at          span // position of the text to replace
+	replacement string
 }
 
 // text returns the mutated file.
