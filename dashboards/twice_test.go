@@ -14,7 +14,7 @@ import (
 const twin = "00000"
 
 // lines returns the rows of a panel, whichever of its targets a member is named after.
-func lines(p grafanatest.Sight) []string {
+func lines(p grafanatest.RenderedPanel) []string {
 	return slices.Sorted(strings.Lines(strings.ReplaceAll(describe(p), twin, "")))
 }
 
@@ -48,7 +48,7 @@ var secondTargets = map[string]func(labels map[string]string) bool{
 }
 
 // No panel changes if exporters and the Pushgateway are scraped twice, and members in all these ways at once.
-func TestScrapedTwice(t *testing.T) {
+func TestDuplicateScrapesDoNotChangePanels(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	single := readRecording(t).with(func(s *recordedSeries) bool {
@@ -99,7 +99,7 @@ func phases(values ...string) string {
 }
 
 // Targets with the same ID are one member if they have the same cluster or, without one, the same host or start time.
-func TestWhichTargetsAreOneMember(t *testing.T) {
+func TestNativeMergesTargetsOfTheSameMember(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	cases := []struct {
@@ -144,7 +144,7 @@ func TestWhichTargetsAreOneMember(t *testing.T) {
 		pages = append(pages, page)
 	}
 
-	for i, panels := range grafanatest.See(t, pages...) {
+	for i, panels := range grafanatest.Render(t, pages...) {
 		tile, table := panels[0], panels[1]
 		if c := cases[i]; tile.Cells()[0].Text != c.failing || table.Empty || len(table.Rows) != c.rows {
 			t.Errorf("%s: want %s down and %d rows:\n%s%s", c.name, c.failing, c.rows, describe(tile), describe(table))
@@ -153,7 +153,7 @@ func TestWhichTargetsAreOneMember(t *testing.T) {
 }
 
 // Other programs do not change any panel, and choosing a cluster hides the others, with or without the label cluster.
-func TestNativeShowsOnlyTheChosen(t *testing.T) {
+func TestNativeShowsOnlySelectedEtcdClusters(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	members := readRecording(t).with(func(s *recordedSeries) bool { return s.Labels["job"] == "etcd" && s.Labels["le"] == "" })
@@ -196,6 +196,6 @@ func TestNativeShowsOnlyTheChosen(t *testing.T) {
 // titled returns a dashboard with some of its panels.
 func titled(d *grafanatest.Dashboard, titles ...string) *grafanatest.Dashboard {
 	part := *d
-	part.Panels = slices.DeleteFunc(d.Drawn(), func(p grafanatest.Panel) bool { return !slices.Contains(titles, p.Title) })
+	part.Panels = slices.DeleteFunc(d.ContentPanels(), func(p grafanatest.Panel) bool { return !slices.Contains(titles, p.Title) })
 	return &part
 }

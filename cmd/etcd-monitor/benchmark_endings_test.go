@@ -38,9 +38,9 @@ type earlierRun struct {
 // earlierFigure is the throughput and the p99 of an earlier run.
 const earlierFigure = 123456789.0
 
-// TestBenchmarkEndings follows every ending, after every kind of earlier run, from the command
+// TestBenchmarkOutcomesReachAlertsAndDashboard follows every ending, after every kind of earlier run, from the command
 // through a real Pushgateway to the alerts and the dashboard.
-func TestBenchmarkEndings(t *testing.T) {
+func TestBenchmarkOutcomesReachAlertsAndDashboard(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	write := "write --engine=h2 --connections=1 --timeout=1m --endpoints=" + c.Member(0).Endpoint()
@@ -187,7 +187,7 @@ func benchmarkQuery(t *testing.T, title, reads, cluster string) string {
 	d, err := grafanatest.Read(text)
 	etcdtest.OK(t, err)
 
-	for _, p := range d.Drawn() {
+	for _, p := range d.ContentPanels() {
 		for _, target := range p.Targets {
 			if p.Title == title && strings.Contains(target.Expr, reads) {
 				return "(" + strings.NewReplacer("$cluster", cluster, "$type", ".+").Replace(target.Expr) + ")"

@@ -9,8 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// TestCheckConfigRemedies: check config prints who changes what.
-func TestCheckConfigRemedies(t *testing.T) {
+// TestCheckConfigPrintsRemediationPolicies checks that check config prints which policy may change which cluster, when, and
+// within what limits.
+func TestCheckConfigPrintsRemediationPolicies(t *testing.T) {
 	const clusters = `
 clusters:
   - {name: east, endpoints: [a:1], operations: {enabled: true}, backups: east, labels: {env: prod}}

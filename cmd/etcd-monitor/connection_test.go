@@ -27,12 +27,12 @@ func runProgram(t *testing.T, program, line string, variables ...string) (code i
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 
-func TestFailedConnectionOrLoginBeginsWithItsReason(t *testing.T) {
+func TestConnectionAndLoginErrorsStartWithReason(t *testing.T) {
 	suite.Integration(t)
 	program := buildtest.Program(t, buildtest.Exporter)
 
 	silent := fake.New(t, 1).Server(0)
-	etcdtest.OK(t, silent.Wire(fake.Hang))
+	etcdtest.OK(t, silent.SetConnMode(fake.Hang))
 	secure := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true}, LogLevel: "error"})
 	guarded := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: "root"}, LogLevel: "error"})
 	https, login := "--endpoints="+secure.Endpoints()[0], "--endpoints="+guarded.Endpoints()[0]
@@ -81,7 +81,7 @@ func TestFailedConnectionOrLoginBeginsWithItsReason(t *testing.T) {
 	}
 }
 
-func TestOnlyEtcdctlUsesTheProxy(t *testing.T) {
+func TestHTTPSProxyAffectsEtcdctlButNotBenchmark(t *testing.T) {
 	suite.Integration(t)
 	program := buildtest.Program(t, buildtest.Exporter)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})

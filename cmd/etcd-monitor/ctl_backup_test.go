@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Backups in an object store go the whole way: saved, counted, checked and restored.
-func TestCtlObjectStore(t *testing.T) {
+// Backups in an object store are saved, pruned and checked, and then downloaded for a restore.
+func TestCtlSnapshotCommandsWorkWithObjectStore(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})

@@ -74,7 +74,7 @@ func TestDiagnoseShowsStallsThatOnlyTheExporterSaw(t *testing.T) {
 	})
 }
 
-func TestDiagnoseShowsAnOutageForAnHour(t *testing.T) {
+func TestDiagnoseMentionsPastOutageForOneHour(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		members := fake.New(t, 1)
 		asInAlerts := exportOnSimulatedNetwork(t, members, "/etcd")
@@ -96,7 +96,7 @@ func TestDiagnoseShowsAnOutageForAnHour(t *testing.T) {
 	})
 }
 
-func TestDiagnoseMatchesAClusterThatIsDownByItsDiscoveredEndpoints(t *testing.T) {
+func TestDiagnoseMatchesDownClusterByTargetFile(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		members := fake.New(t, 1)
 		exportOnSimulatedNetwork(t, members, "")
@@ -112,7 +112,7 @@ func TestDiagnoseMatchesAClusterThatIsDownByItsDiscoveredEndpoints(t *testing.T)
 	})
 }
 
-func TestDiagnoseWorksWhateverListensOnTheExportersPort(t *testing.T) {
+func TestDiagnoseToleratesBadExporterResponses(t *testing.T) {
 	for reason, handle := range map[string]http.HandlerFunc{
 		"it requires a login":        func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) },
 		"status page: https://":      func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadRequest) },
@@ -138,7 +138,7 @@ func TestDiagnoseWorksWhateverListensOnTheExportersPort(t *testing.T) {
 	}
 }
 
-func TestServiceDefaultsOverrideTheExportersAddress(t *testing.T) {
+func TestServiceEnvFileOverridesListenAddress(t *testing.T) {
 	for defaults, want := range map[string]string{
 		`ARGS="--config.file=a.yml"`:                            "0.0.0.0:8080",
 		`ARGS="--config.file=a.yml --web.listen-address=:9379"`: ":9379",
@@ -151,7 +151,7 @@ func TestServiceDefaultsOverrideTheExportersAddress(t *testing.T) {
 	}
 }
 
-func TestServiceDefaultsOverrideTheExternalURL(t *testing.T) {
+func TestServiceEnvFileOverridesExternalURL(t *testing.T) {
 	configured := &url.URL{Scheme: "http", Host: "configured"}
 	for defaults, want := range map[string]string{
 		`ARGS="--config.file=a.yml"`:                      "http://configured",

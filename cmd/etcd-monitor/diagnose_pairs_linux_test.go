@@ -32,15 +32,16 @@ var realFaults = map[string]func(c *etcdtest.Cluster, first, second *etcdtest.Me
 	"one isolated": func(c *etcdtest.Cluster, m, _ *etcdtest.Member) error { return c.Isolate(m.Index(), etcdtest.Cut) },
 }
 
-// Without a quorum, real etcd answers no login.
-func TestDiagnoseALoginWithoutQuorum(t *testing.T) {
+// Without a quorum, a real etcd does not respond to login requests.
+func TestDiagnoseHandlesQuorumLossWithAuthEnabled(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	diagnosePair(t, "two killed", pairedFaults{login: true})
 }
 
-// TestSoakPairs lets real etcd judge what TestDiagnoseSaysOnlyWhatIsTrue simulates.
-func TestSoakPairs(t *testing.T) {
+// TestSoakDiagnoseIsAccurateForCombinedFaults runs diagnose on a real etcd with combinations of faults, like those that
+// TestDiagnoseIsAccurateForAllFaultCombinations simulates.
+func TestSoakDiagnoseIsAccurateForCombinedFaults(t *testing.T) {
 	suite.Soak(t, "takes five minutes on an idle machine")
 	for fault := range realFaults {
 		for _, b := range []pairedFaults{{slowDisks: true}, {login: true}, {closedPorts: true}, {slowDisks: true, login: true}} {

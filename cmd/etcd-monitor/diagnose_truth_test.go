@@ -57,8 +57,8 @@ var circumstances = map[string]func(*stage){
 	"client ports dropped":   func(s *stage) { s.closePorts(fake.Hang, 1, 2) },
 }
 
-// TestDiagnoseSaysOnlyWhatIsTrue stages every combination of faults of the leader and two followers, in every circumstance.
-func TestDiagnoseSaysOnlyWhatIsTrue(t *testing.T) {
+// TestDiagnoseIsAccurateForAllFaultCombinations stages every combination of faults of the leader and two followers, in every circumstance.
+func TestDiagnoseIsAccurateForAllFaultCombinations(t *testing.T) {
 	t.Parallel()
 	for circumstance, arrange := range circumstances {
 		for _, leader := range faultsOfMembers {
@@ -78,8 +78,8 @@ func TestDiagnoseSaysOnlyWhatIsTrue(t *testing.T) {
 	}
 }
 
-// TestDiagnoseWithOneRequestLate lets each request of a healthy cluster time out in turn.
-func TestDiagnoseWithOneRequestLate(t *testing.T) {
+// TestDiagnoseReportsUnknownIfRequestTimesOut lets each request of a healthy cluster time out in turn.
+func TestDiagnoseReportsUnknownIfRequestTimesOut(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"Maintenance/Status", "Cluster/MemberList"} {
 		t.Run(kind, func(t *testing.T) {
@@ -101,8 +101,8 @@ func TestDiagnoseWithOneRequestLate(t *testing.T) {
 	}
 }
 
-// A login that etcd does reject is still called wrong.
-func TestDiagnoseAWrongPassword(t *testing.T) {
+// If etcd really rejects the password, the rejected login is the first finding.
+func TestDiagnoseReportsWrongPasswordFirst(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		s := newStage(t)
@@ -167,10 +167,10 @@ func (s *stage) login(takes time.Duration) {
 	}
 }
 
-func (s *stage) closePorts(how fake.Wire, members ...int) {
+func (s *stage) closePorts(how fake.ConnMode, members ...int) {
 	for _, i := range members {
-		etcdtest.OK(s.t, s.Server(i).Wire(how))
-		s.truth.Members[s.Server(i).Name] |= staging.ClosedToUs
+		etcdtest.OK(s.t, s.Server(i).SetConnMode(how))
+		s.truth.Members[s.Server(i).Name] |= staging.ClientPortClosed
 	}
 }
 
@@ -184,7 +184,7 @@ func (s *stage) closePeerPorts() {
 // inject brings the members into these conditions, and waits until they have noticed.
 func (s *stage) inject(conditions ...staging.Condition) {
 	for _, member := range s.Servers() {
-		member.Tell(s.script)
+		member.SetScript(s.script)
 	}
 	go exposeDisk(s.t.Context(), s.Cluster, s.fsync, time.Millisecond)
 

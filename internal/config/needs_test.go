@@ -215,8 +215,9 @@ func try(load func(spelled, Overrides) (*File, []Warning, error), base spelled, 
 	return valid, changes, warns
 }
 
-// TestNeeds: keys that another one replaces, or that need a certain value of it.
-func TestNeeds(t *testing.T) {
+// TestUnmetPreconditionsCauseWarnings checks the warnings for keys that another key overrides, or that
+// require another key to have a certain value.
+func TestUnmetPreconditionsCauseWarnings(t *testing.T) {
 	load := loader(t)
 	for text, want := range map[string]string{
 		"etcd.endpoints=[http://a:1] etcd.tls.server_name=a":                                       "etcd.tls.server_name: has no effect: all endpoints are http",

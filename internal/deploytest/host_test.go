@@ -31,8 +31,9 @@ func nextSteps(t *testing.T, report string, texts ...string) (script string) {
 	return script
 }
 
-// TestDebiansPackage spoils the etcd of Debian under a real systemd, and takes the steps that diagnose prints.
-func TestDebiansPackage(t *testing.T) {
+// TestDiagnoseStepsRepairDebianEtcdPackage breaks Debian's etcd package in several ways under a real systemd, and follows the steps
+// that diagnose prints.
+func TestDiagnoseStepsRepairDebianEtcdPackage(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	root := t.TempDir()

@@ -49,7 +49,7 @@ func checkApplicable(t *testing.T, all []object) {
 	}
 }
 
-func TestManifestsFit(t *testing.T) {
+func TestManifestsStayWithinSizeLimits(t *testing.T) {
 	files, err := filepath.Glob(absolute(t, "kubernetes/*.yaml"))
 	etcdtest.OK(t, err)
 	for _, file := range files {
@@ -57,7 +57,7 @@ func TestManifestsFit(t *testing.T) {
 	}
 }
 
-func TestRenderedRulesFit(t *testing.T) {
+func TestRenderedRulesStayWithinSizeLimits(t *testing.T) {
 	quotas := rules.Quotas{}
 	for _, name := range limits.Names("cluster", limits.Clusters) {
 		quotas[name] = 8 << 30
@@ -87,7 +87,7 @@ func TestRenderedRulesFit(t *testing.T) {
 }
 
 // Tools that read one YAML document, or patch an object by its name, would miss a second object.
-func TestRulesThatFitStayInOneObject(t *testing.T) {
+func TestRuleManifestIsNotSplitUnnecessarily(t *testing.T) {
 	// Version 1.4.0 printed one object for links up to this length.
 	links := rules.Links{Runbooks: "https://x.example/" + strings.Repeat("a", 148)}
 	for _, options := range []rules.Options{
@@ -138,7 +138,7 @@ func largestValues(t *testing.T, count int) []string {
 	return []string{"--values=" + file, "--namespace=" + longName}
 }
 
-func TestChartFits(t *testing.T) {
+func TestChartObjectsStayWithinSizeLimits(t *testing.T) {
 	suite.Kubernetes(t)
 	for name, flags := range map[string][]string{
 		"a fleet":         largestValues(t, limits.Clusters),
@@ -150,7 +150,7 @@ func TestChartFits(t *testing.T) {
 }
 
 // Version 1.2.0 accepted about 500 characters of names, and kubectl could apply it with about 130.
-func TestChartScopesAsManyClustersAsBefore(t *testing.T) {
+func TestChartScopedRulesFitWithSeveralNamespaces(t *testing.T) {
 	suite.Kubernetes(t)
 	withNames := func(count int) []object {
 		names := "--set=operator.namespaces={" + strings.Join(limits.Names("team", count), ",") + "}"
@@ -181,7 +181,7 @@ func TestChartScopesAsManyNamedClustersAsBefore(t *testing.T) {
 }
 
 // Prometheus keeps the state of an alert only while its group stays in the same object.
-func TestChartUpgradeKeepsRules(t *testing.T) {
+func TestChartUpgradeKeepsPagingRulesInSameObject(t *testing.T) {
 	suite.Kubernetes(t)
 	places := func(dir string) map[string][]string {
 		all := map[string][]string{}

@@ -311,8 +311,9 @@ func runsOf(values []float64) []run {
 	return runs
 }
 
-// The nights invent their series. Those that say what is up must be as a real exporter and etcd had them.
-func TestNightsAgreeWithRecordings(t *testing.T) {
+// The simulated nights use synthetic series. The series that describe availability must match those recorded
+// from a real exporter and etcd.
+func TestSimulatedSeriesMatchRecordedSeries(t *testing.T) {
 	staged := map[string]fault{
 		"follower-killed":     {trouble: killed, hit: []int{0}},
 		"two-of-three-killed": {trouble: killed, hit: []int{0, 1}},

@@ -17,8 +17,8 @@ func (f fault) flapping(on, off time.Duration) fault {
 	return f
 }
 
-// These nights are too rare to leave them to a few dozen draws.
-func TestHardNights(t *testing.T) {
+// These scenarios are too rare to appear reliably among a few dozen randomly generated nights.
+func TestAlertingHandlesRareFaultSequences(t *testing.T) {
 	suite.Rules(t)
 
 	exporter, native := setup{exporters: 1, exporterRules: true}, setup{exporters: 1, nativeRules: true}

@@ -13,7 +13,7 @@ import (
 )
 
 // The good latency from before a fault must not be shown during it.
-func TestNoLatencyOfRequestsThatFail(t *testing.T) {
+func TestFailingProbesHideEarlierLatency(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault func(*fake.Cluster)
 		want  []string // the probes through the second member that still have a good percentile
@@ -23,7 +23,7 @@ func TestNoLatencyOfRequestsThatFail(t *testing.T) {
 		"cut off":   {fault: func(c *fake.Cluster) { c.Server(1).Isolate() }, want: []string{"read_serializable"}},
 		"no space":  {fault: func(c *fake.Cluster) { c.SetNoSpace(true) }, want: []string{"read_linearizable", "read_serializable"}},
 		"frozen":    {fault: func(c *fake.Cluster) { c.Server(1).Freeze() }},
-		"new login": {fault: func(c *fake.Cluster) { c.Server(1).Tell(fake.Script{Token: "wanted"}) }},
+		"new login": {fault: func(c *fake.Cluster) { c.Server(1).SetScript(fake.Script{Token: "wanted"}) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {

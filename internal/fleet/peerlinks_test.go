@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-func TestPeerLinksDecideOnlyAboutMembersThatWeCannotReach(t *testing.T) {
+func TestPeerLinksApplyOnlyToUnreachableMembers(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		exporter    bool
@@ -36,7 +36,7 @@ func TestPeerLinksDecideOnlyAboutMembersThatWeCannotReach(t *testing.T) {
 				}
 				c.Expose(metrics)
 				for i := range test.unreachable {
-					etcdtest.OK(t, c.Server(2-i).Wire(fake.Hang))
+					etcdtest.OK(t, c.Server(2-i).SetConnMode(fake.Hang))
 				}
 
 				s := settings(t, map[string]*fake.Cluster{"red": c})

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestRecent: any number of concurrent callers cost etcd a single round.
-func TestRecent(t *testing.T) {
+// TestRecentReusesLastRound: any number of concurrent callers cost etcd a single round.
+func TestRecentReusesLastRound(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		events := store.NewEvents(0, time.Now(), nil)
@@ -54,7 +54,7 @@ func TestRecent(t *testing.T) {
 
 // After two of three members stop responding, only very recent rounds may report a healthy cluster.
 // While the outage lasts, callers do not wait for the unresponsive members.
-func TestGoodNewsIsRecent(t *testing.T) {
+func TestRecentNeverServesStaleHealthyView(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
@@ -64,9 +64,9 @@ func TestGoodNewsIsRecent(t *testing.T) {
 		if v := f.Recent(t.Context(), 0)[0]; v.Health.State != cluster.Healthy {
 			t.Fatalf("it begins with %+v", v.Health)
 		}
-		c.Server(0).Tell(fake.Script{Before: fake.Silent})
-		c.Server(1).Tell(fake.Script{Before: fake.Silent})
-		c.Server(2).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+		c.Server(0).SetScript(fake.Script{Before: fake.Silent})
+		c.Server(1).SetScript(fake.Script{Before: fake.Silent})
+		c.Server(2).SetScript(fake.Script{Before: func(ctx context.Context, method string) error {
 			if strings.HasSuffix(method, "Range") { // it has no quorum for its reads
 				return fake.Silent(ctx, method)
 			}
@@ -89,7 +89,7 @@ func TestGoodNewsIsRecent(t *testing.T) {
 }
 
 // Old Views are repeated only if they cannot mislead.
-func TestOldViews(t *testing.T) {
+func TestOldViewIsReusedOnlyIfNotMisleading(t *testing.T) {
 	view := func(quorum bool, up ...bool) *View {
 		v := &View{Health: check.Health{State: cluster.Degraded}}
 		v.Verdict.HasQuorum = cluster.Opt[bool]{V: quorum, OK: true}
@@ -133,13 +133,13 @@ func TestOldViews(t *testing.T) {
 
 // Detecting one failed member quickly must not cause distant members to be reported as down before
 // they can respond.
-func TestDistantMembersBesideADeadOne(t *testing.T) {
+func TestRecentWaitsForDistantMembersIfOneIsDead(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
-		etcdtest.OK(t, c.Server(2).Wire(fake.Refuse))
+		etcdtest.OK(t, c.Server(2).SetConnMode(fake.Refuse))
 		for i := range 2 {
-			c.Server(i).Tell(fake.Script{Delay: 150 * time.Millisecond})
+			c.Server(i).SetScript(fake.Script{Delay: 150 * time.Millisecond})
 		}
 		f := New(Options{})
 		defer f.Stop()
@@ -159,7 +159,7 @@ func TestDistantMembersBesideADeadOne(t *testing.T) {
 }
 
 // Without scrapes, the last round is usually too old to show, and a new one needs two seconds to prove the loss.
-func TestOccasionalVisitsShowALostQuorum(t *testing.T) {
+func TestInfrequentRequestsStillSeeQuorumLoss(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*fake.Server){"killed": (*fake.Server).Kill, "frozen": (*fake.Server).Freeze} {
 		t.Run(name, func(t *testing.T) {

@@ -32,7 +32,7 @@ func everyDaemon(t *testing.T, factor int, do func(t *testing.T, am *alerttest.A
 		t.Run(d.name, func(t *testing.T) {
 			t.Parallel()
 			sinks := alerttest.NewSinks(t)
-			file := sinks.Local(t, ".", factor, "")
+			file := sinks.WriteConfig(t, ".", factor, "")
 			do(t, alerttest.Run(t, buildtest.Tool(t, d.tool), file, d.args...), sinks)
 		})
 	}
@@ -58,7 +58,7 @@ func about(cluster, name, severity string, labels ...string) alerttest.Alert {
 }
 
 // The routes lead to the right receivers, according to Alertmanager itself.
-func TestRoutes(t *testing.T) {
+func TestAlertsAreRoutedToCorrectReceivers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	table := []struct {
@@ -105,7 +105,7 @@ func TestRoutes(t *testing.T) {
 }
 
 // amtool accepts the configuration in both modes.
-func TestAmtoolAccepts(t *testing.T) {
+func TestAmtoolAcceptsAlertmanagerConfig(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	amtool := buildtest.Tool(t, "amtool")
@@ -119,7 +119,7 @@ func TestAmtoolAccepts(t *testing.T) {
 
 // Each channel of an alert's severity gets it once when it fires, and once when
 // it is resolved; PagerDuty gets the same incident key.
-func TestDeliveryToReceivers(t *testing.T) {
+func TestReceiversGetFiringAndResolvedNotifications(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	everyDaemon(t, 300, func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks) {
@@ -153,7 +153,7 @@ func TestDeliveryToReceivers(t *testing.T) {
 			t.Helper()
 			for about, channels := range want {
 				for _, channel := range channels {
-					sinks.Await(t, time.Minute, fmt.Sprintf("%s by %s, resolved %v", about, channel, resolved), func(n alerttest.Note) bool {
+					sinks.Await(t, time.Minute, fmt.Sprintf("%s by %s, resolved %v", about, channel, resolved), func(n alerttest.Notification) bool {
 						return n.Alert+" "+n.Cluster == about && n.Channel == channel && n.Resolved == resolved
 					})
 				}
@@ -169,7 +169,7 @@ func TestDeliveryToReceivers(t *testing.T) {
 		await(true, want)
 
 		keys := map[string]bool{}
-		for _, n := range sinks.Notes() {
+		for _, n := range sinks.Notifications() {
 			about := n.Alert + " " + n.Cluster
 			if !slices.Contains(want[about], n.Channel) && about != "EtcdMonitorWatchdog " {
 				t.Errorf("%s received %s", n.Channel, about)
@@ -181,7 +181,9 @@ func TestDeliveryToReceivers(t *testing.T) {
 		if len(keys) != 1 {
 			t.Errorf("PagerDuty received several keys for one incident: %v", keys)
 		}
-		if n := sinks.Find(func(n alerttest.Note) bool { return n.Channel == "slack" && n.Alert == "EtcdMemberDown" && !n.Resolved }); len(n) != 1 {
+		if n := sinks.Find(func(n alerttest.Notification) bool {
+			return n.Channel == "slack" && n.Alert == "EtcdMemberDown" && !n.Resolved
+		}); len(n) != 1 {
 			t.Errorf("Slack received %d messages about two members that are down, want one", len(n))
 		}
 		if m := am.Metrics(); strings.Contains(m, "alertmanager_notifications_failed_total{") {

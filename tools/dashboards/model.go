@@ -1,7 +1,7 @@
 package main
 
-// The parts of Grafana's dashboard model (schema version 42) that we use.
-// Fields that Grafana requires are always written.
+// This file defines the subset of Grafana's dashboard model (schema version 42) that the dashboards use.
+// Fields that Grafana requires are never omitted from the JSON.
 
 const schemaVersion = 42
 
@@ -13,7 +13,7 @@ type dashboard struct {
 	SchemaVersion int              `json:"schemaVersion"`
 	Version       int              `json:"version"`
 	Editable      bool             `json:"editable"`
-	GraphTooltip  int              `json:"graphTooltip"` // 1: the crosshair is shared
+	GraphTooltip  int              `json:"graphTooltip"` // 1 shares the crosshair between panels
 	Refresh       string           `json:"refresh"`
 	Time          timeRange        `json:"time"`
 	Timezone      string           `json:"timezone"`
@@ -30,13 +30,13 @@ type timeRange struct {
 	To   string `json:"to"`
 }
 
-type source struct {
+type datasourceRef struct {
 	Type string `json:"type"`
 	UID  string `json:"uid"`
 }
 
-// chosen is the data source selected in the dashboard's first variable.
-var chosen = source{"prometheus", "${datasource}"}
+// selectedDatasource is the data source selected in the dashboard's first variable.
+var selectedDatasource = datasourceRef{"prometheus", "${datasource}"}
 
 type link struct {
 	Title       string   `json:"title"`
@@ -55,26 +55,26 @@ type list[T any] struct {
 	List []T `json:"list"`
 }
 
-// annotation is a query whose results are events. The fields below Expr belong
-// to the Prometheus data source.
+// annotation is a query whose results Grafana marks as events on graphs. Expr and the fields after it are
+// specific to the Prometheus data source.
 type annotation struct {
-	Name            string `json:"name"`
-	Datasource      source `json:"datasource"`
-	Enable          bool   `json:"enable"`
-	IconColor       string `json:"iconColor"`
-	Expr            string `json:"expr"`
-	Step            string `json:"step"`
-	TagKeys         string `json:"tagKeys"`
-	TitleFormat     string `json:"titleFormat"`
-	TextFormat      string `json:"textFormat"`
-	UseValueForTime bool   `json:"useValueForTime"` // the value is the event's time in ms
+	Name            string        `json:"name"`
+	Datasource      datasourceRef `json:"datasource"`
+	Enable          bool          `json:"enable"`
+	IconColor       string        `json:"iconColor"`
+	Expr            string        `json:"expr"`
+	Step            string        `json:"step"`
+	TagKeys         string        `json:"tagKeys"`
+	TitleFormat     string        `json:"titleFormat"`
+	TextFormat      string        `json:"textFormat"`
+	UseValueForTime bool          `json:"useValueForTime"` // the value is the event's time in ms
 }
 
 type variable struct {
 	Name       string         `json:"name"`
 	Label      string         `json:"label"`
 	Type       string         `json:"type"` // datasource or query
-	Datasource *source        `json:"datasource,omitempty"`
+	Datasource *datasourceRef `json:"datasource,omitempty"`
 	Query      any            `json:"query"`
 	Definition string         `json:"definition,omitempty"`
 	Regex      string         `json:"regex"`
@@ -93,13 +93,13 @@ type panel struct {
 	Title           string           `json:"title"`
 	Description     string           `json:"description,omitempty"`
 	GridPos         gridPos          `json:"gridPos"`
-	Datasource      *source          `json:"datasource,omitempty"`
+	Datasource      *datasourceRef   `json:"datasource,omitempty"`
 	Targets         []target         `json:"targets,omitempty"`
 	FieldConfig     *fieldConfig     `json:"fieldConfig,omitempty"`
 	Options         map[string]any   `json:"options,omitempty"`
 	Transformations []transformation `json:"transformations,omitempty"`
 	Links           []link           `json:"links,omitempty"`
-	Collapsed       *bool            `json:"collapsed,omitempty"` // rows only, as is Panels
+	Collapsed       *bool            `json:"collapsed,omitempty"` // Collapsed and Panels apply only to rows
 	Panels          []*panel         `json:"panels,omitzero"`
 
 	isDetail bool
@@ -113,13 +113,13 @@ type gridPos struct {
 }
 
 type target struct {
-	RefID        string `json:"refId"`
-	Datasource   source `json:"datasource"`
-	Expr         string `json:"expr"`
-	LegendFormat string `json:"legendFormat,omitempty"`
-	Format       string `json:"format"` // time_series, table or heatmap
-	Instant      bool   `json:"instant,omitempty"`
-	Range        bool   `json:"range"`
+	RefID        string        `json:"refId"`
+	Datasource   datasourceRef `json:"datasource"`
+	Expr         string        `json:"expr"`
+	LegendFormat string        `json:"legendFormat,omitempty"`
+	Format       string        `json:"format"` // time_series, table or heatmap
+	Instant      bool          `json:"instant,omitempty"`
+	Range        bool          `json:"range"`
 }
 
 type fieldConfig struct {
@@ -150,7 +150,7 @@ type mapping struct {
 	Options any    `json:"options"`
 }
 
-type result struct {
+type mappingResult struct {
 	Text  string `json:"text,omitempty"`
 	Color string `json:"color"`
 	Index int    `json:"index"`
@@ -162,7 +162,7 @@ type thresholds struct {
 }
 
 type step struct {
-	Value any    `json:"value"` // a number; null for the first
+	Value any    `json:"value"` // a number, or nil for the first step
 	Color string `json:"color"`
 }
 

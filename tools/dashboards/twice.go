@@ -5,107 +5,117 @@ import (
 	"strings"
 )
 
-// One member may be several targets: in two jobs, on two ports, or also behind the exporter. These queries
-// recognize it by its ID, without recording rules. Two clusters may have equal IDs, so the targets must
-// also have the same label cluster or, if one has none, the same host.
+// Prometheus may scrape one member as several targets: in two jobs, on two ports, or both directly and
+// through the exporter's proxy. The queries in this file deduplicate such targets by member ID, without
+// recording rules. IDs can repeat across clusters, so the targets must also have the same cluster label or,
+// if one of them has none, the same host.
 
 const (
-	identity  = "cluster, on_host, server_id"
-	inCluster = "cluster, server_id"
-	sameHost  = " on (on_host, server_id) "
+	memberIdentityLabels = "cluster, on_host, server_id"
+	perClusterMemberID   = "cluster, server_id"
+	sameHost             = " on (on_host, server_id) "
 )
 
-// withHost is part of almost every query, so it omits spaces and uses quotes that JSON does not escape.
+// withHost adds an on_host label, which is the instance without its port. It appears in almost every query,
+// so to save space it omits spaces and uses single quotes, which JSON does not escape.
 func withHost(query string) string {
 	return "label_replace(" + query + `,'on_host','${1}','instance','(.*?)(:[0-9]+)?')`
 }
 
-// identified gives IDs the other labels of identity.
-func identified(query string) string {
+// withIdentityLabels adds the on_host label to member ID series that have no cluster label, so that each series has
+// the labels that identify its member.
+func withIdentityLabels(query string) string {
 	return "label_replace(" + withHost(query) + `,'on_host','',"cluster",'.+')`
 }
 
-// oneOf keeps one result of each group. Among equal values, Prometheus takes the first that it has stored,
-// unless an operator in the query has shuffled them.
-func oneOf(by, query string) string { return "topk by (" + by + ") (1, " + query + ")" }
+// onePerGroup returns a query that keeps one result per group. If values are equal, Prometheus picks the series
+// that it stored first, unless an operator in the query has reordered the series.
+func onePerGroup(by, query string) string { return "topk by (" + by + ") (1, " + query + ")" }
 
-// namesakes has for each chosen member the target after which it is named, if possible one with a cluster.
-// It is for a join with series of instances.
-func namesakes(of, processOf func(scope) string) string {
-	return "(" + oneOf(inCluster, of(namedJoin)) + "\nor " + oneOf(identity, withHost(of(unnamedJoin))) +
-		"\nunless" + sameHost + withHost(of(named)) + exceptCopies(processOf) + ")"
+// representativeTargets returns a query for the one target that represents each selected member, preferring a target with
+// a cluster label. It must be joined with series from the instances scope.
+func representativeTargets(of, processOf func(scope) string) string {
+	return "(" + onePerGroup(perClusterMemberID, of(withClusterJoin)) + "\nor " + onePerGroup(memberIdentityLabels, withHost(of(withoutClusterJoin))) +
+		"\nunless" + sameHost + withHost(of(withClusterLabel)) + unlessDuplicateTarget(processOf) + ")"
 }
 
-// once turns results for each target, and for further labels, into results for each member. It reads
-// all targets, because one job may drop a metric that another keeps.
-func once(query string, labels ...string) string {
+// perMemberOnce merges the per-target results of query into one result per member, keeping any additional labels. It
+// considers all targets of a member, because one job may drop a metric that another keeps.
+func perMemberOnce(query string, labels ...string) string {
 	with := func(by string) string { return strings.Join(slices.Concat([]string{by}, labels), ", ") }
-	merged := most("max", with(identity),
-		"("+query+")\n*"+sameTarget+"group_left (on_host, server_id) "+oneOf(perInstance, identified(ids(lookup))))
+	merged := aggregate("max", with(memberIdentityLabels),
+		"("+query+")\n*"+sameTarget+"group_left (on_host, server_id) "+onePerGroup(perInstance, withIdentityLabels(memberIDs(jobOnly))))
 
-	return most("max", with(perInstance), merged+"\n* on ("+identity+") group_left (job, instance) "+namesakes(ids, process))
+	return aggregate("max", with(perInstance), merged+"\n* on ("+memberIdentityLabels+") group_left (job, instance) "+representativeTargets(memberIDs, processStartTimes))
 }
 
-// memberLines is a query over the time range that draws each member once.
+// memberLines returns a range query that draws each member once, even if it is scraped as several targets.
 func memberLines(legend, query string, labels ...string) target {
-	return q(legend, once(query, labels...))
+	return rangeQuery(legend, perMemberOnce(query, labels...))
 }
 
-// twoLines draws two lines for each member. They share a query, because most of its text identifies members.
+// twoLines returns a range query that draws two lines per member. Combining them saves space, because most of
+// the query text is there to deduplicate members.
 func twoLines(name, query, otherName, other string) target {
-	return memberLines("{{instance}} {{line}}", saying("line", name, query)+"\nor "+saying("line", otherName, other), "line")
+	return memberLines("{{instance}} {{line}}", withLabel("line", name, query)+"\nor "+withLabel("line", otherName, other), "line")
 }
 
-// unscraped is 1 for each member of which no target is up. If possible, it has the name that it had before.
-func unscraped() string {
+// unscrapedMembers returns a query that is 1 for each member whose targets are all down. If possible, the result
+// keeps the instance that represented the member while it was up.
+func unscrapedMembers() string {
 	down := func(recent, failing string) string {
-		return "(" + oneOf(identity, recent) + " and" + sameTarget + lookup.of("up") + " == 0" +
-			"\nor on (" + identity + ") " + oneOf(identity, failing) + ")"
+		return "(" + onePerGroup(memberIdentityLabels, recent) + " and" + sameTarget + jobOnly.selector("up") + " == 0" +
+			"\nor on (" + memberIdentityLabels + ") " + onePerGroup(memberIdentityLabels, failing) + ")"
 	}
-	withCluster := down(recentIDs(named), failingIDs(named)) + "\nunless on (" + inCluster + ") " + ids(named)
-	without := down(withHost(recentIDs(unnamed)), withHost(failingIDs(unnamed))) +
-		"\nunless" + sameHost + withHost(failingIDs(named)+" or "+ids(named)) + exceptCopies(lastProcess)
+	withCluster := down(recentIDs(withClusterLabel), downTargetIDs(withClusterLabel)) + "\nunless on (" + perClusterMemberID + ") " + memberIDs(withClusterLabel)
+	without := down(withHost(recentIDs(withoutClusterLabel)), withHost(downTargetIDs(withoutClusterLabel))) +
+		"\nunless" + sameHost + withHost(downTargetIDs(withClusterLabel)+" or "+memberIDs(withClusterLabel)) + unlessDuplicateTarget(lastProcessStartTimes)
 
-	// A target without a cluster can also answer for one that has a cluster.
-	return most("group", perInstance, withHost(withCluster+"\nor "+without)+
-		"\nunless"+sameHost+withHost(ids(unnamed))+
-		"\nunless on (cluster, instance) "+ids(instances))
+	// A member also counts as scraped if its only working target has no cluster label.
+	return aggregate("group", perInstance, withHost(withCluster+"\nor "+without)+
+		"\nunless"+sameHost+withHost(memberIDs(withoutClusterLabel))+
+		"\nunless on (cluster, instance) "+memberIDs(instances))
 }
 
-// exceptCopies is a clause that leaves out the targets whose process is also scraped with a cluster.
-// That finds a member without a cluster again behind the exporter, where its instance names no host.
-func exceptCopies(of func(scope) string) string {
-	return "\nunless" + sameTarget + of(lookup) + " == on (server_id) group_left " + most("max", "server_id", of(named))
+// unlessDuplicateTarget returns an unless clause that drops a target if another target with a cluster label
+// scrapes the same process. This catches a member that is scraped both directly and through the exporter's
+// proxy, whose instance label is not a host name.
+func unlessDuplicateTarget(of func(scope) string) string {
+	return "\nunless" + sameTarget + of(jobOnly) + " == on (server_id) group_left " + aggregate("max", "server_id", of(withClusterLabel))
 }
 
-// process has the ID of each target that is up, with the start time as its value.
-func process(s scope) string {
-	return ids(s) + " * ignoring (server_id) group_left " + lookup.of("process_start_time_seconds")
+// processStartTimes returns a query with one series per target that is up. The series has the member ID as a label and
+// the process start time as its value.
+func processStartTimes(s scope) string {
+	return memberIDs(s) + " * ignoring (server_id) group_left " + jobOnly.selector("process_start_time_seconds")
 }
 
-// lastProcess is like process, also for targets that are down. Their values differ from those that are up.
-func lastProcess(s scope) string {
-	started := most("max", perInstance, lookup.lately("process_start_time_seconds"))
-	return recentIDs(s) + " *" + sameTarget + "group_left () (" + started + " + " + lookup.gauge(perInstance, "up") + ")"
+// lastProcessStartTimes is like processStartTimes, but includes targets that are down. It adds the up metric to the
+// start time, so a target that is down never matches one that is up.
+func lastProcessStartTimes(s scope) string {
+	started := aggregate("max", perInstance, jobOnly.lastSeen("process_start_time_seconds"))
+	return recentIDs(s) + " *" + sameTarget + "group_left () (" + started + " + " + jobOnly.gauge(perInstance, "up") + ")"
 }
 
-// orJob names the cluster after the job if it has no name, as the native alerts do.
-func orJob(query string) string {
+// defaultClusterToJob sets the cluster label to the job for series that have no cluster label, as the native alerts do.
+func defaultClusterToJob(query string) string {
 	return "label_replace(label_join(" + query + `, 'either', ';', "cluster", 'job'), "cluster", '${1}', 'either', ';(.*)')`
 }
 
-// sumOfMembers adds up one target of each member of a cluster. Unlike once, it works for native histograms.
+// sumOfMembers returns a query that sums query over the members of a cluster, using one target per member.
+// Unlike perMemberOnce, it works with native histograms.
 func sumOfMembers(by, query string) string {
-	reporting := orJob(identified(chosenIDs() + " and" + sameTarget + query))
-	return most("sum", by, orJob(query)+"\nand"+sameTarget+oneOf(identity, reporting))
+	reporting := defaultClusterToJob(withIdentityLabels(selectedIDs() + " and" + sameTarget + query))
+	return aggregate("sum", by, defaultClusterToJob(query)+"\nand"+sameTarget+onePerGroup(memberIdentityLabels, reporting))
 }
 
-// clusterP99 is the 99th percentile of a histogram over the members of each cluster.
+// clusterP99 returns a query for the 99th percentile of a histogram across the members of each cluster.
 func clusterP99(by, metric string, matchers ...string) string {
 	const each = perInstance + ", grpc_service, grpc_method, type, success, le"
 	of := func(by, metric string) string {
-		// Two replicas of Prometheus may have stored a target, and native histograms have no maximum.
-		rates := most("avg", each, "rate("+instances.of(metric, matchers...)+"[$__rate_interval])")
+		// Two Prometheus replicas may both have stored a target. Merge them with avg, because max does not
+		// support native histograms.
+		rates := aggregate("avg", each, "rate("+instances.selector(metric, matchers...)+"[$__rate_interval])")
 		return "histogram_quantile(0.99, " + sumOfMembers(by, rates) + ")"
 	}
 	return positive(of(by+", le", metric+"_bucket") + "\nor\n" + of(by, metric))

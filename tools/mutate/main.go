@@ -1,15 +1,13 @@
-// Command mutate measures how good the tests of alerting rules are. It changes one
-// thing in a rule file (a number, a comparison, a duration, a matcher, a label or
-// operator of an aggregation, a set operator, a severity) and runs promtool's unit
-// tests on the result. A mutant that no test fails on survives, and shows
-// what is not tested.
+// Command mutate measures how thoroughly the alerting rules are tested. It makes one change to a rule file (a
+// number, a comparison, a duration, a matcher, a label or operator of an aggregation, a set operator or a
+// severity) and runs promtool's unit tests against the resulting mutant. If no test fails, the mutant
+// survives, which reveals a gap in the tests.
 //
 //	mutate rules/*.rules.yml
 //
-// The tests are those files in the directory tests next to the rules that load
-// the rule file. Mutants that mean the same as the original are listed in
-// tests/equivalent.txt, each with a reason. The exit code is 1 if too few mutants
-// are killed or if that list is not up to date.
+// It runs every file that loads the rule file and is in the tests directory next to it. Mutants that behave
+// the same as the original are listed in tests/equivalent.txt, each with a reason. The exit code is 1 if too
+// few mutants are killed or if that list is out of date.
 package main
 
 import (
@@ -28,12 +26,12 @@ import (
 )
 
 type options struct {
-	promtool string
-	want     float64 // minimum percentage of mutants killed
-	workers  int
-	only     *regexp.Regexp // names of rules
-	quick    bool           // skip tests that do not name a rule
-	files    []string
+	promtool         string
+	minKilledPercent float64 // minimum percentage of mutants killed
+	workers          int
+	only             *regexp.Regexp // mutate only rules whose names match
+	quick            bool           // skip tests that query alerts without naming them
+	files            []string
 }
 
 func main() {
@@ -43,7 +41,7 @@ func main() {
 	os.Exit(code)
 }
 
-// run is the whole program.
+// run executes the command and returns its exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o, err := parse(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
@@ -54,12 +52,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return 2
 	}
 	if o.promtool == "" {
-		if o.promtool, err = pinned(ctx, stderr); err != nil {
+		if o.promtool, err = pinnedPromtool(ctx, stderr); err != nil {
 			fmt.Fprintln(stderr, "mutate:", err)
 			return 1
 		}
 	}
-	ok, err := judge(ctx, o, stdout, stderr)
+	ok, err := testAllMutants(ctx, o, stdout, stderr)
 	if err != nil {
 		fmt.Fprintln(stderr, "mutate:", err)
 		return 1
@@ -75,7 +73,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	flags := flag.NewFlagSet("mutate", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.StringVar(&o.promtool, "promtool", "", "path of promtool; default: the pinned version")
-	flags.Float64Var(&o.want, "want", 95, "minimum percentage of mutants that the tests must kill")
+	flags.Float64Var(&o.minKilledPercent, "want", 95, "minimum percentage of mutants that the tests must kill")
 	flags.IntVar(&o.workers, "j", 2, "number of mutants to test concurrently")
 	only := flags.String("only", "", "mutate only rules whose names match this regular expression")
 	flags.BoolVar(&o.quick, "quick", false, "skip tests that query alerts without naming them: they are slow and kill few mutants; the score is then a lower bound")
@@ -95,9 +93,9 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, nil
 }
 
-// pinned returns the path of the promtool version that this repository uses.
-// Building it takes minutes the first time.
-func pinned(ctx context.Context, stderr io.Writer) (string, error) {
+// pinnedPromtool returns the path of the promtool version that this repository pins. The first call builds promtool,
+// which takes minutes.
+func pinnedPromtool(ctx context.Context, stderr io.Writer) (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err

@@ -1,6 +1,5 @@
-// Command run implements make run: it starts a small local etcd cluster and an exporter
-// that monitors it, prints what to look at and what to break, and cleans up when it is
-// interrupted.
+// Command run implements make run. It starts a small local etcd cluster and an exporter that monitors it,
+// prints the URLs to open and some faults to try, and cleans up when it is interrupted.
 package main
 
 import (
@@ -22,8 +21,8 @@ import (
 type options struct {
 	exporter string
 	ports    []int    // client ports, one per member; 0 means any free port
-	listen   string   // of the exporter, host:port
-	config   string   // the file to write for other commands; empty means none
+	listen   string   // the exporter's listen address, as host:port
+	config   string   // path of the configuration file to write for other commands; empty to write none
 	flags    []string // additional flags for the exporter
 }
 
@@ -63,20 +62,21 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, nil
 }
 
-// startLimit is the timeout for starting the members and the exporter. They usually need
+// startTimeout is the timeout for starting the members and the exporter. They usually need
 // two seconds.
-const startLimit = time.Minute
+const startTimeout = time.Minute
 
 func main() {
 	etcdtest.Main()
 	ctx, stop := signal.NotifyContext(context.Background(), stopSignals()...)
-	go withParent(stop)
+	go stopWhenParentExits(stop)
 	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
 }
 
-// stopSignals includes the signal of a closed terminal, unless nohup has turned it off.
+// stopSignals returns the signals that stop the program. They include SIGHUP, which is sent when the terminal
+// closes, unless it is being ignored, as under nohup.
 func stopSignals() []os.Signal {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
@@ -85,10 +85,9 @@ func stopSignals() []os.Signal {
 	return signals
 }
 
-// withParent calls stop when the parent process ends, if that is go run: on SIGTERM, it
-// ends without passing the signal on. If another parent ends, we keep running in the
-// background.
-func withParent(stop func()) {
+// stopWhenParentExits calls stop when the parent process exits, but only if the parent is go run, which exits on
+// SIGTERM without forwarding the signal. With any other parent, the program keeps running in the background.
+func stopWhenParentExits(stop func()) {
 	self, err := os.Executable()
 	if err != nil || !strings.Contains(self, "go-build") {
 		return
@@ -102,7 +101,7 @@ func withParent(stop func()) {
 	}
 }
 
-// run is the whole program. It shuts down gracefully when ctx ends.
+// run executes the command and returns its exit code. It shuts down gracefully when ctx is cancelled.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o, err := parse(args, stderr)
 	switch {
@@ -119,7 +118,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// serve runs the cluster and the exporter until ctx ends, which is not an error.
+// serve runs the cluster and the exporter until ctx is cancelled. Cancellation is not an error.
 func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error) {
 	if _, err := os.Stat(o.exporter); err != nil {
 		return fmt.Errorf("the exporter is missing (build it with make build): %w", err)
@@ -136,24 +135,24 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 
 	fmt.Fprintf(stdout, "starting %d etcd members and %s ...\n", len(ports), o.exporter)
-	starting, cancel := context.WithTimeout(ctx, startLimit)
+	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	cluster, err := etcdtest.Start(starting, etcdtest.Options{Members: len(ports), ClientPorts: ports, Fsync: true})
 	if err != nil {
-		return interrupted(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
 	leader, err := cluster.WaitLeader(starting)
 	if err != nil {
-		return interrupted(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 
-	members := shown(cluster, leader)
+	members := memberRows(cluster, leader)
 	if o.config != "" {
 		if err := writeConfig(o.config, members); err != nil {
 			return err
 		}
-		// Another etcd may get these ports later.
+		// Delete the file on exit, because another etcd may use these ports later.
 		defer func() { err = errors.Join(err, os.RemoveAll(o.config)) }()
 	}
 
@@ -166,10 +165,10 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 	defer e.Stop()
 	if err := e.AwaitReady(starting, local.URL(listen)+"/-/ready"); err != nil {
-		return interrupted(ctx, err)
+		return unlessInterrupted(ctx, err)
 	}
 
-	guide(stdout, local.URL(listen), members)
+	printGuide(stdout, local.URL(listen), members)
 	select {
 	case <-ctx.Done():
 		fmt.Fprintln(stdout, "stopping ...")
@@ -179,18 +178,18 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 }
 
-// interrupted returns err, or nil if ctx has ended.
-func interrupted(ctx context.Context, err error) error {
+// unlessInterrupted returns err, or nil if ctx has been cancelled.
+func unlessInterrupted(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil
 	}
 	return err
 }
 
-func shown(c *etcdtest.Cluster, leader int) []member {
+func memberRows(c *etcdtest.Cluster, leader int) []member {
 	var all []member
 	for i, m := range c.Members() {
-		all = append(all, member{name: m.Name(), url: m.ClientURL(), pid: m.PID(), leads: i == leader})
+		all = append(all, member{name: m.Name(), url: m.ClientURL(), pid: m.PID(), isLeader: i == leader})
 	}
 	return all
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// allowedSkip lets tests or their subtests be skipped for one reason.
+// allowedSkip allows the matching tests and their subtests to be skipped for one particular reason.
 type allowedSkip struct {
 	selector
-	reason string // a part of what the test gives as its reason
+	reason string // a substring of the test's skip message
 }
 
-// readSkips reads the skips that are allowed. Without a file, all are.
+// readSkips reads the list of allowed skips. If file is empty, every skip is allowed.
 func readSkips(file string) ([]allowedSkip, error) {
 	if file == "" {
 		return []allowedSkip{{selector: selector{directory: "*", tests: "*"}}}, nil
@@ -38,22 +38,22 @@ func (a allowedSkip) covers(t test, reason string) bool {
 	return a.matches(t) && strings.Contains(reason, a.reason)
 }
 
-var otherTier = regexp.MustCompile(suite.OtherTier + `(\w+)`)
+var otherTierPattern = regexp.MustCompile(suite.OtherTier + `(\w+)`)
 
-// wrongSkips returns an error for each skip that is not allowed, and for each test that is left to
-// a tier which would not run it.
-func wrongSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs []error) {
-	for _, t := range r.with(skipped) {
-		reason := r.of(t).reason
+// checkSkips returns an error for each skip that is not allowed, and for each test that was skipped because
+// it belongs to another tier but would not run in that tier either.
+func checkSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs []error) {
+	for _, t := range r.withOutcome(skipped) {
+		reason := r.resultOf(t).reason
 		if t.name != "" && !slices.ContainsFunc(allowed, func(a allowedSkip) bool { return a.covers(t, reason) }) {
 			errs = append(errs, fmt.Errorf("%s was skipped, and is not listed with this reason:\n%s", t, reason))
 		}
 	}
 
-	for _, t := range r.with(inOtherTier) {
-		tier := otherTier.FindStringSubmatch(r.of(t).reason)[1]
+	for _, t := range r.withOutcome(inOtherTier) {
+		tier := otherTierPattern.FindStringSubmatch(r.resultOf(t).reason)[1]
 		runsIt := func(p *testPackage) bool {
-			return p.ImportPath == t.pkg && slices.Contains(p.tiers[tier], t.top().name)
+			return p.ImportPath == t.pkg && slices.Contains(p.tiers[tier], t.topLevel().name)
 		}
 		switch {
 		case !slices.ContainsFunc(packages, runsIt):
@@ -65,7 +65,7 @@ func wrongSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs
 	return errs
 }
 
-// insideTier reports whether the test or one of its parents has named the tier of this run.
+// insideTier reports whether the test or one of its parents has declared the tier that is being run.
 func (r *report) insideTier(t test) bool {
 	for ; t.name != "."; t.name = path.Dir(t.name) {
 		if res := r.results[t]; res != nil && res.inTier {

@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// shell is the script that runs one command. Variables and functions outlast it in a file, as
-// they would in the operator's shell.
+// shell is the wrapper script that runs one command. It saves variables and functions to a file, so that they
+// persist between commands as they would in an operator's shell.
 const shell = `
 set -o pipefail
 [[ -e ~/.shell ]] && source ~/.shell
@@ -31,7 +31,7 @@ exit $status
 type Process struct {
 	site     *Site
 	command  string
-	terminal *os.File      // where the operator types
+	terminal *os.File      // keyboard end of the pseudo-terminal
 	ended    chan struct{} // closed when err is set
 	err      error
 
@@ -49,8 +49,8 @@ func (m *Machine) Start(command string) *Process {
 	etcdtest.OK(s.T, err)
 
 	p := &Process{site: s, command: m.adapt(command), terminal: keyboard, ended: make(chan struct{})}
-	ctx, cancel := context.WithTimeout(s.T.Context(), patience)
-	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(shell, standIns), "bash", p.command)
+	ctx, cancel := context.WithTimeout(s.T.Context(), waitTimeout)
+	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(shell, fakeCommands), "bash", p.command)
 	cmd.Dir, cmd.Env = s.Dir, append(s.systemd.env(m), s.env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = input, p, p
 	cmd.Cancel = func() error { return killGroup(cmd.Process) }
@@ -71,7 +71,7 @@ func (m *Machine) Start(command string) *Process {
 	return p
 }
 
-// Write records the output, and answers the questions in it.
+// Write records the command's output and answers any confirmation or password prompt in it.
 func (p *Process) Write(output []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -100,33 +100,33 @@ func (p *Process) Await(text string) string {
 	for !strings.Contains(p.Output(), text) {
 		select {
 		case <-p.ended:
-			p.site.Shows(p.Output(), text)
+			p.site.RequireOutput(p.Output(), text)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 	return p.Output()
 }
 
-// Wait waits until the command has succeeded, and returns its output.
+// Wait waits for the command to exit and returns its output. It fails the drill if the command fails.
 func (p *Process) Wait() string {
 	p.site.T.Helper()
 	output, err := p.result()
 	if err != nil {
-		p.site.skipIfIncomplete()
+		p.site.skipIfProgramMissing()
 		p.site.T.Fatalf("%s: %v\n%s", p.command, err, output)
 	}
 	return output
 }
 
 var (
-	// misuse is how programs reject a command line, whatever the state of the cluster.
-	misuse = regexp.MustCompile(`(?i)unknown (long |short |shorthand )?(flag|command|option)|(invalid|unrecognized|illegal) (option|argument)|^usage:|\nusage:|` +
+	// usageError matches the usage errors that indicate an invalid command line, regardless of the cluster's state.
+	usageError = regexp.MustCompile(`(?i)unknown (long |short |shorthand )?(flag|command|option)|(invalid|unrecognized|illegal) (option|argument)|^usage:|\nusage:|` +
 		`unexpected argument|expected command|try --help|command not found|syntax error|parse error|conflicting environment variable|curl: option|no stand-in`)
-	// missing matches the programs that a machine for development need not have.
-	missing = regexp.MustCompile(`\b(curl|jq|openssl|iostat|vmstat|pidstat|ionice|pidof|nc|ping|lsof|dmesg|zstd|ss): command not found`)
+	// missingTool matches the "command not found" error for tools that are optional on a development machine.
+	missingTool = regexp.MustCompile(`\b(curl|jq|openssl|iostat|vmstat|pidstat|ionice|pidof|nc|ping|lsof|dmesg|zstd|ss): command not found`)
 )
 
-// result waits for the end of the command. It fails the drill if the command was wrong in itself.
+// result waits for the command to exit. It fails the drill if the command line was invalid or the command timed out.
 func (p *Process) result() (string, error) {
 	t := p.site.T
 	t.Helper()
@@ -134,18 +134,18 @@ func (p *Process) result() (string, error) {
 	output := p.Output()
 	t.Logf("$ %s\n%s", p.command, output)
 
-	if absent := missing.FindStringSubmatch(output); absent != nil {
+	if absent := missingTool.FindStringSubmatch(output); absent != nil {
 		t.Logf("*** NOT RUN: %s is not installed ***", absent[1])
-		p.site.absent = absent[1]
+		p.site.missingProgram = absent[1]
 		return output, p.err
 	}
-	if misuse.MatchString(output) || errors.Is(p.err, context.DeadlineExceeded) {
+	if usageError.MatchString(output) || errors.Is(p.err, context.DeadlineExceeded) {
 		t.Fatalf("this command is wrong, or does not end: %s\n%s", p.command, output)
 	}
 	return output, p.err
 }
 
-// Run runs commands on this machine, and returns what they print. Each must succeed.
+// Run runs commands on this machine and returns their output. Every command must succeed.
 func (m *Machine) Run(commands ...string) string {
 	m.site.T.Helper()
 	var all strings.Builder
@@ -160,14 +160,14 @@ func (m *Machine) Try(commands ...string) string {
 	m.site.T.Helper()
 	var all strings.Builder
 	for _, command := range commands {
-		output, _ := m.Start(command).result() // the caller judges by the output
+		output, _ := m.Start(command).result() // the caller checks the output instead
 		all.WriteString(output)
 	}
 	return all.String()
 }
 
-// Refused runs a command that must fail, and returns what it prints.
-func (m *Machine) Refused(command string) string {
+// RunExpectingFailure runs a command that must fail and returns its output.
+func (m *Machine) RunExpectingFailure(command string) string {
 	m.site.T.Helper()
 	output, err := m.Start(command).result()
 	if err == nil {
@@ -176,23 +176,23 @@ func (m *Machine) Refused(command string) string {
 	return output
 }
 
-// Repeat runs a command until it succeeds, if the runbook says to do so, and returns the output
-// of the last run.
+// Repeat runs a command until it succeeds and returns the output of the last run. Use it only if the runbook
+// tells the reader to retry.
 func (m *Machine) Repeat(command string) (output string) {
 	m.site.T.Helper()
 	m.site.Eventually(command, func(context.Context) (err error) {
 		if output, err = m.Start(command).result(); err != nil {
-			m.site.skipIfIncomplete()
+			m.site.skipIfProgramMissing()
 		}
 		return err
 	})
 	return output
 }
 
-// skipIfIncomplete ends a drill that cannot succeed because a program is not installed.
-func (s *Site) skipIfIncomplete() {
+// skipIfProgramMissing skips the drill if one of its commands needed a program that is not installed.
+func (s *Site) skipIfProgramMissing() {
 	s.T.Helper()
-	if s.absent != "" {
-		s.T.Skipf("*** NOT TESTED: %s is not installed ***", s.absent)
+	if s.missingProgram != "" {
+		s.T.Skipf("*** NOT TESTED: %s is not installed ***", s.missingProgram)
 	}
 }

@@ -14,26 +14,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// patience limits every wait and every command. It is long, as the machine may be busy.
-const patience = 2 * time.Minute
+// waitTimeout is the timeout for every wait and every command. It is generous because the machine may be busy.
+const waitTimeout = 2 * time.Minute
 
-// Site is a cluster on machines of its own, and the shell of its operator. The members are called
-// m1, m2 and so on, learners last. The machines share a working directory and the shell's
-// variables. The cluster holds some keys, which [Site.Recovered] expects to find again.
+// Site is the environment of a drill: a cluster with one simulated machine per member, and an operator's
+// shell. The members are named m1, m2 and so on, with learners last. All machines share a working directory
+// and shell variables. The cluster contains test keys, which [Site.AwaitRecovery] expects to be intact.
 type Site struct {
 	T       testing.TB
 	Release string // such as "3.6"
 	Cluster *etcdtest.Cluster
 	Dir     string // the working directory
 
-	drill        Drill
-	env          []string
-	placeholders map[string]string
-	ran          map[string]bool // commands, as they were printed
-	systemd      *systemd
-	exporter     *Exporter // nil until it is needed
-	absent       string    // a program that a command needed, and that is not installed
-	prometheus   string    // its URL, once it is needed
+	drill          Drill
+	env            []string
+	placeholders   map[string]string
+	ran            map[string]bool // commands run so far, exactly as printed
+	systemd        *systemd
+	exporter       *Exporter // nil until it is needed
+	missingProgram string    // a required program that is not installed, or ""
+	prometheus     string    // URL of Prometheus; "" until it is started
 }
 
 func newSite(t testing.TB, d Drill, release string) *Site {
@@ -46,23 +46,23 @@ func newSite(t testing.TB, d Drill, release string) *Site {
 	s.Cluster = s.NewCluster()
 	s.systemd = newSystemd(s)
 	s.openShell()
-	s.fill()
+	s.writeTestKeys()
 	return s
 }
 
-// NewCluster starts another cluster like that of the site, without its keys.
+// NewCluster starts another cluster with the same options as the site's, but without the test keys.
 func (s *Site) NewCluster() *etcdtest.Cluster {
 	s.T.Helper()
 	o := s.drill.Options
 	o.Names = []string{"m1", "m2", "m3", "m4", "m5", "m6"}
-	if s.Release != "3.7" { // that one is linked into the test
+	if s.Release != "3.7" { // etcd 3.7 is linked into the test binary
 		o.Binary = etcdtest.Binary(s.T, s.Release)
 	}
 	return etcdtest.New(s.T, o)
 }
 
-// Move replaces all machines by empty ones with other addresses, on which etcd does not run.
-func (s *Site) Move() {
+// MoveToNewMachines replaces all machines with new ones that have different addresses, no data and no running etcd.
+func (s *Site) MoveToNewMachines() {
 	s.T.Helper()
 	old := s.Cluster
 	s.Cluster = s.NewCluster()
@@ -70,10 +70,10 @@ func (s *Site) Move() {
 		etcdtest.OK(s.T, member.Kill())
 		etcdtest.OK(s.T, os.RemoveAll(member.DataDir()))
 	}
-	s.connect()
+	s.exportClientEnv()
 }
 
-// openShell prepares the shell as the first page of the runbooks says.
+// openShell sets up the shell as described in the runbooks' README.
 func (s *Site) openShell() {
 	s.T.Helper()
 	release := max(s.Release, "3.5") // etcd 3.4 has no etcdutl.
@@ -84,12 +84,12 @@ func (s *Site) openShell() {
 
 	path := strings.Join([]string{exporter, clients, os.Getenv("PATH")}, string(os.PathListSeparator))
 	s.env = []string{"PATH=" + path, "HOME=" + s.Dir, "TMPDIR=" + os.TempDir(), "LC_ALL=C", "ETCD_MONITOR_PLATFORM=systemd"}
-	s.connect()
+	s.exportClientEnv()
 }
 
-// connect runs the first block of the runbooks' README, without the lines that it says to leave
-// out if the cluster has no TLS or no authentication.
-func (s *Site) connect() {
+// exportClientEnv runs the first command block in the runbooks' README. As the README instructs, it omits the TLS and
+// authentication lines if the cluster does not use them.
+func (s *Site) exportClientEnv() {
 	s.T.Helper()
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "runbooks", "README.md"))
 	etcdtest.OK(s.T, err)
@@ -113,11 +113,10 @@ func (s *Site) connect() {
 	}
 }
 
-// Set gives a placeholder of the commands, such as MEMBER_ID, its value.
+// Set sets the value that replaces a placeholder, such as MEMBER_ID, in commands.
 func (s *Site) Set(placeholder, value string) { s.placeholders[placeholder] = value }
 
-// InPlaceOf makes the commands about an example member, such as m3 at 10.0.0.3, apply to this
-// machine, until the returned function is called.
+// InPlaceOf substitutes this machine for an example member in commands, such as m3 at 10.0.0.3, until undo is called.
 func (m *Machine) InPlaceOf(example int) (undo func()) {
 	name, address := fmt.Sprintf("m%d", example), fmt.Sprintf("10.0.0.%d", example)
 	m.site.Set(name, m.Name())
@@ -138,18 +137,18 @@ func (s *Site) WriteFile(name, content string) string {
 	return path
 }
 
-// exporterDir holds etcd-monitor, which is built once for all drills. Cleanup removes it.
+// exporterDir contains the etcd-monitor binary, which is built once for all drills. Cleanup removes the directory.
 var exporterDir string
 
 var buildExporter = sync.OnceValues(func() (dir string, err error) {
 	if exporterDir, err = os.MkdirTemp("", "drill-"); err != nil {
 		return "", fmt.Errorf("create a directory for etcd-monitor: %w", err)
 	}
-	if err := installStandIns(exporterDir); err != nil {
+	if err := installFakeCommands(exporterDir); err != nil {
 		return "", err
 	}
 	return exporterDir, buildtest.Compile(context.Background(), buildtest.Exporter, filepath.Join(exporterDir, "etcd-monitor"))
 })
 
-// Cleanup removes what all drills of a test binary share.
+// Cleanup removes the temporary files shared by all drills in a test binary.
 func Cleanup() error { return os.RemoveAll(exporterDir) }

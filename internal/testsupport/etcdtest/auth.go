@@ -41,7 +41,7 @@ type Grant struct {
 
 func (a Auth) on() bool { return a.RootPassword != "" }
 
-// roles returns the roles that are defined, and those that are only mentioned.
+// roles returns the defined roles, the root role, and any role that a user refers to without defining it.
 func (a Auth) roles() []Role {
 	all := append(slices.Clone(a.Roles), Role{Name: rootUser})
 	for _, u := range a.Users {
@@ -57,7 +57,7 @@ func (a Auth) roles() []Role {
 // EnableAuth creates roles and users and turns authentication on. Clients of
 // this cluster that are created afterwards log in as root.
 func (c *Cluster) EnableAuth(ctx context.Context, a Auth) error {
-	err := c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+	err := c.withLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		if err := a.apply(ctx, cl); err != nil {
 			return err
 		}
@@ -70,18 +70,17 @@ func (c *Cluster) EnableAuth(ctx context.Context, a Auth) error {
 	c.mu.Lock()
 	c.password = a.RootPassword
 	c.mu.Unlock()
-	return each(c.Members(), func(m *Member) error { return m.await(ctx, m.serves) })
+	return each(c.Members(), func(m *Member) error { return m.await(ctx, m.checkServes) })
 }
 
-// callLearner is Member.call for a learner with authentication on. A learner
-// accepts no logins, but after a moment it knows the tokens issued by voting
-// members.
+// callLearner implements Member.call for a learner when authentication is enabled. A learner rejects logins,
+// but accepts a token issued by a voting member after a short delay.
 func (m *Member) callLearner(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
 	token, err := m.c.login(ctx)
 	if err != nil {
 		return err
 	}
-	cl, err := m.c.dial(ctx, "", []string{m.direct()})
+	cl, err := m.c.dial(ctx, "", []string{m.directURL()})
 	if err != nil {
 		return err
 	}
@@ -90,11 +89,11 @@ func (m *Member) callLearner(ctx context.Context, f func(context.Context, *clien
 	return retry(ctx, rpctypes.ErrInvalidAuthToken, func() error { return f(ctx, cl) })
 }
 
-// login returns a token of root.
+// login authenticates as root and returns the auth token.
 func (c *Cluster) login(ctx context.Context) (string, error) {
 	var endpoints []string
 	for _, m := range c.voters() {
-		endpoints = append(endpoints, m.direct())
+		endpoints = append(endpoints, m.directURL())
 	}
 	cl, err := c.dial(ctx, "", endpoints)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Metric returns the sum of a counter or gauge in the member's own /metrics,
-// bypassing proxies, over all series with these labels; 0 if there are none.
+// Metric scrapes the member's /metrics directly, bypassing proxies. It returns the sum of all series of the
+// named counter or gauge that have the given labels, or 0 if there are none.
 func (m *Member) Metric(ctx context.Context, name string, labels map[string]string) (float64, error) {
 	families, err := m.metrics(ctx, name)
 	if err != nil {
@@ -23,19 +23,19 @@ func (m *Member) Metric(ctx context.Context, name string, labels map[string]stri
 	}
 	var sum float64
 	for _, series := range families[name].GetMetric() {
-		if has(series, labels) {
+		if hasLabels(series, labels) {
 			sum += series.GetCounter().GetValue() + series.GetGauge().GetValue() + series.GetUntyped().GetValue()
 		}
 	}
 	return sum, nil
 }
 
-// metrics parses the lines that begin with prefix. All of them take seconds of a busy machine with
-// the race detector, while the member goes on counting.
+// metrics scrapes the member and parses only the lines that begin with prefix. Parsing everything takes
+// seconds on a busy machine with the race detector, by which time the values are stale.
 func (m *Member) metrics(ctx context.Context, prefix string) (map[string]*dto.MetricFamily, error) {
-	ctx, cancel := context.WithTimeout(ctx, startLimit) // nobody repeats this call
+	ctx, cancel := context.WithTimeout(ctx, startTimeout) // generous, because this call is not retried
 	defer cancel()
-	url := m.direct() + "/metrics"
+	url := m.directURL() + "/metrics"
 	if m.metricsAddr != "" {
 		url = m.MetricsURL()
 	}
@@ -82,8 +82,8 @@ func (c *Cluster) CPU(t testing.TB) time.Duration {
 	return sum
 }
 
-// has reports whether a series has all the labels.
-func has(series *dto.Metric, labels map[string]string) bool {
+// hasLabels reports whether a series has all the labels.
+func hasLabels(series *dto.Metric, labels map[string]string) bool {
 	found := 0
 	for _, l := range series.GetLabel() {
 		if want, ok := labels[l.GetName()]; ok && want == l.GetValue() {

@@ -13,8 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Prometheus is a server with its scrape interval, which Grafana has in the
-// data source's settings.
+// Prometheus is a data source: a server's URL and the scrape interval that Grafana is configured with.
 type Prometheus struct {
 	URL    string
 	Scrape time.Duration
@@ -52,7 +51,7 @@ func (p Prometheus) Instant(ctx context.Context, expr string, at time.Time) ([]S
 		return nil, err
 	}
 	value, warnings, _, err := server.Query(ctx, expr, at)
-	return series(value), problem(expr, warnings, err)
+	return series(value), queryError(expr, warnings, err)
 }
 
 // Range runs a query over a time range.
@@ -62,7 +61,7 @@ func (p Prometheus) Range(ctx context.Context, expr string, from, to time.Time, 
 		return nil, err
 	}
 	value, warnings, _, err := server.QueryRange(ctx, expr, v1.Range{Start: from, End: to, Step: step})
-	return series(value), problem(expr, warnings, err)
+	return series(value), queryError(expr, warnings, err)
 }
 
 // LabelValues lists the values of a label in the selected series.
@@ -76,7 +75,7 @@ func (p Prometheus) LabelValues(ctx context.Context, label, selector string, fro
 	for _, v := range values {
 		all = append(all, string(v))
 	}
-	return all, problem(selector, warnings, err)
+	return all, queryError(selector, warnings, err)
 }
 
 func (p Prometheus) connect() (v1.API, error) {
@@ -84,9 +83,9 @@ func (p Prometheus) connect() (v1.API, error) {
 	return v1.NewAPI(client), err
 }
 
-// problem returns why a result cannot be used. Warnings from Prometheus count as
-// errors, because they mean that the result may be wrong.
-func problem(query string, warnings v1.Warnings, err error) error {
+// queryError returns an error if a query failed or produced warnings. Warnings count as errors, because they
+// mean that the result may be wrong.
+func queryError(query string, warnings v1.Warnings, err error) error {
 	if err == nil && len(warnings) > 0 {
 		err = fmt.Errorf("warnings: %q", warnings)
 	}

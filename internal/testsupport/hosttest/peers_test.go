@@ -23,8 +23,9 @@ func oneOfThree(t *testing.T, l layout) *member {
 	return m
 }
 
-// TestAMemberOfThreeComesBack damages the data of a member whose peers have a quorum, and takes the printed steps.
-func TestAMemberOfThreeComesBack(t *testing.T) {
+// TestPrintedStepsReplaceCorruptMember corrupts the data of a member whose peers still have a quorum, and
+// follows the printed steps.
+func TestPrintedStepsReplaceCorruptMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, variables)
@@ -60,8 +61,8 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 	etcdtest.Eventually(t, time.Minute, "one is down", func() bool { return m.diagnose().first().ID == check.MemberDown })
 }
 
-// TestANamedLogDoesNotEndTheSearch damages a value, which only a search of all the data finds.
-func TestANamedLogDoesNotEndTheSearch(t *testing.T) {
+// TestCorruptWALIsFoundWithOrWithoutLogFlag corrupts a value in the WAL, which only a full scan of the data detects.
+func TestCorruptWALIsFoundWithOrWithoutLogFlag(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
@@ -93,8 +94,9 @@ func (m *member) joins() {
 	m.Run("rm /run/replace")
 }
 
-// TestTheLastMemberRecovers loses two members of three, and takes the printed steps on the host of the third.
-func TestTheLastMemberRecovers(t *testing.T) {
+// TestRepairQuorumRecoversLastSurvivor kills two of three members and follows the printed steps on the
+// survivor's host.
+func TestRepairQuorumRecoversLastSurvivor(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, configFile)
@@ -131,8 +133,8 @@ func jsonOf(t *testing.T, text string) string {
 	return string(converted)
 }
 
-// TestStoppedMembersOfTheDefaultCluster has all members on one host, as a first trial does.
-func TestStoppedMembersOfTheDefaultCluster(t *testing.T) {
+// TestDiagnoseStoppedMembersOfSingleHostCluster runs all members on one host, as a user who is trying out etcd might.
+func TestDiagnoseStoppedMembersOfSingleHostCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)

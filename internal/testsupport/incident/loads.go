@@ -12,28 +12,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Password is that of root in a cluster under a Load, which needs it for logins.
+// Password is the root password of clusters created by Load.Start. The login load needs it.
 const Password = "secret"
 
-// Load is work of clients that no cause describes, or that only resembles one.
+// Load is a client workload that matches no known cause of slowness, or only resembles one.
 type Load struct {
 	Name string
-	// Method is what the clients call most; "" if that does not show the load.
+	// Method is the gRPC method that the clients call most often, or "" if the call counts do not reveal the load.
 	Method string
-	// Writes: the clients write much, so that a flood of writes is a true cause.
-	Writes bool
+	// WriteHeavy is true if the load is write-heavy, so that a write flood is a correct diagnosis.
+	WriteHeavy bool
 
 	workers int
 	prepare func(testing.TB, *clientv3.Client) // may be nil
 	call    func(ctx context.Context, client *clientv3.Client, worker int) error
 }
 
-// Allows reports whether a cause can be true under the load. Any load can use up the CPU time.
+// Allows reports whether kind is an acceptable diagnosis for this load. Any load can exhaust the CPU.
 func (l Load) Allows(kind cause.Kind) bool {
-	return kind == cause.Unknown || kind == cause.CPU || (kind == cause.Writes && l.Writes)
+	return kind == cause.Unknown || kind == cause.CPU || (kind == cause.Writes && l.WriteHeavy)
 }
 
-// Loads keep one member busy. None of them reads more than one key.
+// Loads lists workloads that each keep one member busy. None of them reads more than one key.
 var Loads = []Load{
 	{Name: "logins", Method: "Auth/Authenticate", workers: 24, call: func(ctx context.Context, client *clientv3.Client, _ int) error {
 		_, err := client.Authenticate(ctx, "root", Password)
@@ -44,25 +44,26 @@ var Loads = []Load{
 		return err
 	}},
 	{Name: "watchers", workers: 4, prepare: openWatches, call: func(ctx context.Context, client *clientv3.Client, _ int) error {
-		_, err := client.Put(ctx, watched, strings.Repeat("v", 2<<10))
+		_, err := client.Put(ctx, watchedKey, strings.Repeat("v", 2<<10))
 		return err
 	}},
 	{Name: "replays", workers: 8, prepare: writeHistory, call: replayHistory},
-	{Name: "transactions", Writes: true, workers: 50, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
+	{Name: "transactions", WriteHeavy: true, workers: 50, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
 		var puts []clientv3.Op
 		for i := range 128 {
-			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%d/%d", Flooded, worker, i), "v"))
+			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%d/%d", FloodPrefix, worker, i), "v"))
 		}
 		_, err := client.Txn(ctx).Then(puts...).Commit()
 		return err
 	}},
-	{Name: "large-values", Writes: true, workers: 8, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
-		_, err := client.Put(ctx, fmt.Sprint(Flooded, worker), strings.Repeat("v", 1<<20), clientv3.WithPrevKV())
+	{Name: "large-values", WriteHeavy: true, workers: 8, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
+		_, err := client.Put(ctx, fmt.Sprint(FloodPrefix, worker), strings.Repeat("v", 1<<20), clientv3.WithPrevKV())
 		return err
 	}},
 }
 
-// Start returns a cluster of so many members, whose first one is about to get the load. begin starts it.
+// Start starts a cluster with the given number of members and prepares the load. Calling begin applies the
+// load to the first member.
 func (l Load) Start(t testing.TB, binary string, members int) (c *etcdtest.Cluster, begin func() (stop func())) {
 	t.Helper()
 	c = start(t, etcdtest.Options{Binary: binary, Members: members, Auth: etcdtest.Auth{RootPassword: Password}, ExtraFlags: []string{"--bcrypt-cost=10"}})
@@ -77,15 +78,15 @@ func (l Load) Start(t testing.TB, binary string, members int) (c *etcdtest.Clust
 }
 
 const (
-	watched   = "/app/config"
-	revisions = 200
+	watchedKey = "/app/config"
+	revisions  = 200
 )
 
 func openWatches(t testing.TB, client *clientv3.Client) {
 	for range 2000 {
-		responses := client.Watch(t.Context(), watched)
+		responses := client.Watch(t.Context(), watchedKey)
 		go func() {
-			for range responses { // The events only have to be received.
+			for range responses { // Drain and discard the events.
 			}
 		}()
 	}
@@ -93,18 +94,18 @@ func openWatches(t testing.TB, client *clientv3.Client) {
 
 func writeHistory(t testing.TB, client *clientv3.Client) {
 	for range revisions {
-		_, err := client.Put(t.Context(), watched, strings.Repeat("v", 100<<10))
+		_, err := client.Put(t.Context(), watchedKey, strings.Repeat("v", 100<<10))
 		etcdtest.OK(t, err)
 	}
 }
 
-// replayHistory watches from the first revision, until it has got all that writeHistory wrote.
+// replayHistory watches from the first revision until it has received every event that writeHistory produced.
 func replayHistory(ctx context.Context, client *clientv3.Client, _ int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
 	events := 0
-	for response := range client.Watch(ctx, watched, clientv3.WithRev(1)) {
+	for response := range client.Watch(ctx, watchedKey, clientv3.WithRev(1)) {
 		if events += len(response.Events); events >= revisions {
 			break
 		}

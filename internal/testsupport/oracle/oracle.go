@@ -1,7 +1,7 @@
-// Package oracle tells tests whether a cluster works, as an application would find out: it writes
-// through every member, reads through all of them, and remembers what was acknowledged.
+// Package oracle checks whether a cluster works from an application's point of view. It writes and
+// reads through every member, and remembers which writes were acknowledged.
 //
-// It imports nothing of etcd-monitor, so that it cannot share a mistake with what it judges.
+// It imports no other etcd-monitor package, so it cannot share a bug with the code under test.
 package oracle
 
 import (
@@ -20,34 +20,34 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Value begins each value that the oracle writes.
+// Value is the prefix of every value that the oracle writes.
 const Value = "acknowledged"
 
 const (
-	prefix = "/oracle/"
-	pause  = 500 * time.Millisecond // between two checks
-	// timeout limits a request. It is longer than an election, and than a hiccup of a busy machine.
+	prefix        = "/oracle/"
+	checkInterval = 500 * time.Millisecond // between two checks
+	// timeout is the request timeout. It is long enough to outlast an election or a brief stall on a busy machine.
 	timeout = 6 * time.Second
 )
 
-// ErrWrongData means that a member has answered, but without something that was acknowledged.
+// ErrWrongData means that a member's response lacked an acknowledged write.
 var ErrWrongData = errors.New("wrong data")
 
-// Oracle checks a cluster again and again, until the test ends.
+// Oracle checks a cluster repeatedly until the test ends.
 type Oracle struct {
 	t       testing.TB
 	members []*clientv3.Client
-	checks  int // that have begun
+	checks  int // number of checks started
 
 	mu           sync.Mutex
-	ended        *sync.Cond       // a check has ended, or the test
+	ended        *sync.Cond       // signalled when a check finishes or the test ends
 	acknowledged map[string]write // by key; no key is written twice
 	last         result
-	passed       time.Time // when the last successful check ended
-	wrongData    error     // the first one
+	lastSuccess  time.Time // when the last successful check ended
+	wrongData    error     // first error that wrapped ErrWrongData
 }
 
-// write is what the cluster has promised about a key.
+// write is the acknowledged value and revision of a key.
 type write struct {
 	value    string
 	revision int64
@@ -65,14 +65,14 @@ func Start(t testing.TB, endpoints []string) *Oracle {
 	o.ended = sync.NewCond(&o.mu)
 	for _, endpoint := range endpoints {
 		// By default, gRPC would wait for up to two minutes before it notices that a member is back.
-		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: pause, Multiplier: 1, MaxDelay: pause}, MinConnectTimeout: timeout}
+		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: checkInterval, Multiplier: 1, MaxDelay: checkInterval}, MinConnectTimeout: timeout}
 		c, err := clientv3.New(clientv3.Config{
 			Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithConnectParams(soon)},
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = c.Close() }) // it only reports that its context has ended
+		t.Cleanup(func() { _ = c.Close() }) // the only error is that the client's context was cancelled
 		o.members = append(o.members, c)
 	}
 
@@ -82,13 +82,13 @@ func Start(t testing.TB, endpoints []string) *Oracle {
 	return o
 }
 
-// FailedSince returns the error of the last check if none has succeeded since that time, and
-// nil otherwise. Before it returns an error, it waits for a check that begins after the call.
+// FailedSince returns nil if a check has succeeded since from, and otherwise the error of the latest check.
+// Before returning an error, it waits for the result of a fresh check.
 func (o *Oracle) FailedSince(from time.Time) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	for called := time.Now(); !o.passed.After(from); o.ended.Wait() {
+	for called := time.Now(); !o.lastSuccess.After(from); o.ended.Wait() {
 		if o.last.began.After(called) || o.t.Context().Err() != nil {
 			return o.last.err
 		}
@@ -107,14 +107,15 @@ func (o *Oracle) Check() error {
 	return o.last.err
 }
 
-// WrongData returns the first error with ErrWrongData that a check has had, or nil.
+// WrongData returns the first check error that wrapped ErrWrongData, or nil if there was none.
 func (o *Oracle) WrongData() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.wrongData
 }
 
-// Forget accepts that what was acknowledged so far is lost, as a user does who restores a backup.
+// Forget discards the record of acknowledged writes. Call it when data loss is expected, such as after
+// restoring a backup.
 func (o *Oracle) Forget() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -129,7 +130,7 @@ func (o *Oracle) run(ctx context.Context) {
 		o.mu.Lock()
 		o.last = result{began, err}
 		if err == nil {
-			o.passed = time.Now()
+			o.lastSuccess = time.Now()
 		}
 		if o.wrongData == nil && errors.Is(err, ErrWrongData) {
 			o.wrongData = err
@@ -141,14 +142,14 @@ func (o *Oracle) run(ctx context.Context) {
 			return
 		}
 		select {
-		case <-time.After(pause):
-		case <-ctx.Done(): // one more check fails at once, and wakes those who wait
+		case <-time.After(checkInterval):
+		case <-ctx.Done(): // the next check fails immediately and wakes any waiters
 		}
 	}
 }
 
-// check writes a new key through every member. Then each member that has answered must return all
-// keys that were ever acknowledged. One whose write has failed may or may not exist.
+// check writes a new key through every member. Each member that responded must then return every key that was
+// ever acknowledged. A key whose write failed may or may not exist.
 func (o *Oracle) check(ctx context.Context) error {
 	o.checks++
 	writes := o.each(ctx, func(ctx context.Context, i int) error {
@@ -170,7 +171,7 @@ func (o *Oracle) check(ctx context.Context) error {
 	o.mu.Unlock()
 	reads := o.each(ctx, func(ctx context.Context, i int) error {
 		if errors.Is(writes[i], context.DeadlineExceeded) {
-			return nil // the check has failed already, and would wait as long again
+			return nil // the check has already failed; avoid a second timeout
 		}
 		return readBack(ctx, o.members[i], expected)
 	})
