@@ -27,14 +27,14 @@ linters:
   settings:
     errcheck:
       exclude-functions:
-        # Output of a command: there is nowhere else to report the error.
+        # If a command cannot write its output, there is nowhere to report the error.
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
         - (*text/tabwriter.Writer).Flush
-        # The client has disconnected.
+        # An error means that the client has disconnected.
         - (net/http.ResponseWriter).Write
-        # Closing after reading only.
+        # An error from closing a reader loses no data.
         - (io.ReadCloser).Close
     misspell:
       # Allow both British and American spelling.
@@ -52,7 +52,7 @@ linters:
         - name: file-length-limit
           arguments: [{max: 500, skipComments: true, skipBlankLines: true}]
         - name: function-length
-          arguments: [50, 0] # statements, so that blank lines and comments cost nothing
+          arguments: [50, 0] # limits statements, so blank lines and comments do not count
         - name: indent-error-flow
         - name: package-comments
         - name: receiver-naming

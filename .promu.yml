@@ -1,7 +1,7 @@
 # For promu build, crossbuild and tarball. Releases are built with `make
 # release`, which sets the same variables. See docs/releasing.md before you use both.
 go:
-  # The same as in go.mod; a test compares them.
+  # This must match go.mod, which a test checks.
   version: 1.26
   cgo: false
 repository:

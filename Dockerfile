@@ -1,8 +1,8 @@
-# Compiles the image from the sources. make docker-build and releases use deploy/release.Dockerfile,
-# and a test keeps the two alike.
+# Builds the image from source. make docker-build and releases use deploy/release.Dockerfile, and a
+# test checks that the two files match.
 
-# Go compiles for other architectures without emulation. Docker's classic builder sets neither
-# BUILDPLATFORM nor TARGETARCH, and takes "linux" for the platform of this machine.
+# Go cross-compiles without emulation. Docker's classic builder sets neither BUILDPLATFORM nor
+# TARGETARCH, and interprets "linux" as the host's platform.
 ARG BUILDPLATFORM=linux
 
 # As in the workflows, the tag follows Go's patch releases.
@@ -33,7 +33,7 @@ COPY --from=build /src/.build/programs/etcd-monitor-operator /bin/etcd-monitor-o
 COPY --from=build /src/.build/licenses/LICENSE /LICENSE
 COPY --from=build /src/.build/licenses/${OS} /licenses
 
-# By number: Kubernetes' runAsNonRoot cannot check a name.
+# The user is numeric, because Kubernetes cannot verify runAsNonRoot for a user name.
 USER 65532:65532
 EXPOSE 8080
 ENTRYPOINT ["/bin/etcd-monitor"]

@@ -1,10 +1,10 @@
-# `make help` lists the targets. Only Go, make, bash and git are needed; tools
-# are built from the pins below tools/ into a cache outside the tree.
+# `make help` lists the targets. Only Go, make, bash and git are needed. Tools are built from the
+# versions pinned under tools/, into a cache outside the source tree.
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 
-# Go keeps its caches below HOME. A CI job may have none that it can write to.
+# Go keeps its caches under HOME, but a CI job may not have a writable home directory.
 ifneq ($(shell [ -d "$$HOME" ] && [ -w "$$HOME" ] && echo ok),ok)
 export HOME := $(shell mkdir -p .cache && cd .cache && pwd)
 # Otherwise the module cache is read-only, and the checkout cannot be deleted.
@@ -12,9 +12,10 @@ export GOFLAGS := $(strip $(GOFLAGS) -modcacherw)
 endif
 
 GO ?= go
-# Integration tests at a time. They mostly wait, but too many clusters make each other slow.
+# The number of integration tests that run in parallel. They mostly wait, but too many clusters slow
+# each other down.
 P ?= 4
-# For one process of tests.
+# The timeout for each test process.
 TIMEOUT ?= 30m
 PACKAGES ?= ./...
 # Unless PACKAGES is given, make test leaves these to make test-race: the operator, whose Kubernetes
@@ -25,13 +26,13 @@ NEWCOMER_PACKAGES = $$($(COMPILE) list -find ./... | grep -Ev '$(OPERATOR)|$(HAR
 BASIC_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(NEWCOMER_PACKAGES),$(PACKAGES))
 # A regular expression for the names of the tests that test-rules, test-integration and golden run.
 RUN ?=
-# A part in .ci/parts.txt, to which test-race, test-rules, test-integration and test-kubernetes are limited.
+# Limits test-race, test-rules, test-integration and test-kubernetes to one part in .ci/parts.txt.
 TEST_PART ?=
 FUZZTIME ?= 10s
 ARCH ?= $(shell $(GO) env GOARCH)
 
 VERSION := $(shell cat VERSION)
-# The commit's date, not today's: the same commit gives the same binary.
+# The build date is the commit date, so that the same commit produces the same binary.
 BUILD_DATE ?= $(shell git log -1 --format=%cd --date=format:%Y%m%d-%H:%M:%S 2>/dev/null || echo unknown)
 BUILD_USER ?= $(shell id -un)@$(shell uname -n)
 BRANCH = $(shell git rev-parse --abbrev-ref HEAD 2>/dev/null || echo unknown)
@@ -44,22 +45,23 @@ LDFLAGS = -s -w $(call stamp,Version,$(VERSION)) $(call stamp,BuildUser,$(BUILD_
 # The race detector needs cgo, a C compiler and its headers.
 RACE = $(shell [ "$$($(GO) env CGO_ENABLED)" = 1 ] && \
 	printf '\043include <stdlib.h>\n' | $$($(GO) env CC) -x c -fsyntax-only - 2>/dev/null && echo -race -trimpath -gcflags=all=-dwarf=false $(UNWATCHED))
-# The checks of pointers take most of the time of SQLite, which is translated C, and bcrypt shares
-# no memory. Leave no other package out: its copies of generic code would hide the locks of others.
+# Pointer checks take most of the run time of SQLite, which is translated from C, and bcrypt shares
+# no memory. Do not exclude any other package from race detection: its uninstrumented copies of
+# generic code would hide other packages' locks from the detector.
 UNWATCHED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=golang.org/x/crypto/blowfish=-race=false
-# The detector clears its memory for each large allocation. If it maps new pages for that, as it
-# would, the page faults take longer than the tests that cause them. It would also sleep for a
-# second at the end of each process.
+# The race detector clears its shadow memory for each large allocation. By default it maps new pages
+# to do so, and the page faults take longer than the tests themselves. By default it also sleeps for
+# a second when a process exits.
 export GORACE ?= clear_shadow_mmap_threshold=1073741824 atexit_sleep_ms=0
-# Without it the tests still run, except in CI.
+# If the race detector is unavailable, the tests run without it. In CI, that is an error.
 FIND_RACE = race='$(RACE)'; [ -n "$$race" ] || { echo "*** NO RACE DETECTOR: this machine has no working C compiler ***"; [ -z '$(CI)' ]; }
 
 COMPILE = GO='$(GO)' tools/compile.sh
 BUILD = $(COMPILE) -ldflags '$(LDFLAGS)'
 LINT = "$$(tools/build.sh golangci-lint)"
-# Without .cache and .git.
+# Searches the test files, skipping hidden directories such as .cache and .git.
 GREP_TESTS = grep -r --include='*_test.go' --exclude-dir='.?*'
-# The packages with something that released versions have promised.
+# The packages that test compatibility with released versions.
 PROMISES = $$($(GREP_TESTS) -l '^func TestPromise' . | xargs -n1 dirname | sort -u)
 
 .PHONY: help
@@ -71,7 +73,7 @@ build: ## build bin/etcd-monitor
 	@echo "building bin/etcd-monitor; the first build takes minutes"
 	@$(BUILD) -o bin/etcd-monitor ./cmd/etcd-monitor
 
-# Not with go run, which reports every Ctrl-C as an error. With the same flags as the
+# This avoids go run, which reports every Ctrl-C as an error. It builds with the same flags as the
 # exporter, so that nothing is compiled twice.
 .PHONY: run
 run: build ## run a local etcd cluster and an exporter that monitors it
@@ -85,14 +87,14 @@ demo: build ## run the whole system on this machine, with a menu of faults
 	@exec .build/demo --prometheus "$$(tools/build.sh prometheus)" \
 		--alertmanager "$$(tools/build.sh alertmanager)" --pushgateway "$$(tools/build.sh pushgateway)"
 
-# Each test names its own tier: see internal/testsupport/suite. Nothing may compute beside a real
-# cluster, so the tiers run one after another, also with make -j.
+# Each test declares its tier: see internal/testsupport/suite. CPU-heavy work must not run at the
+# same time as a real cluster, so the tiers run one after another, even with make -j.
 .NOTPARALLEL:
 .PHONY: test check test-race test-rules test-integration test-rest test-all
-# The compiler and the linker take a fifth less time if they collect their garbage less often.
+# Less frequent garbage collection cuts compile and link time by a fifth.
 test check test-race test-rules test-promtool lint: export GOGC ?= 400
 
-# These call go themselves. With the flags of tools/compile.sh, they reuse what it has compiled.
+# These targets run go directly. They use the flags of tools/compile.sh to share its build cache.
 test-rules test-kubernetes lint golden manifests: export CGO_ENABLED = 0
 test-rules test-kubernetes lint golden manifests: export GOFLAGS := $(strip $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
 
@@ -107,7 +109,7 @@ check: ## check formatting, then run vet and the basic tests of all packages wit
 
 TESTRUN = GO='$(GO)' ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
 	.build/testrun -timeout $(TIMEOUT) $(if $(CI),-skips .ci/skips.txt)
-# These take minutes. If they began late, a tier would end with idle processors.
+# These tests take minutes, so they start first. Otherwise a tier would end with idle CPUs.
 LONG = ^Test(Kubernetes|Node|SpoilOneThing|Recoveries|TwoSitesWithTheirLabels|WatchingCostsNoProposal|WitnessOnEtcd)$$
 in_part = -part '$(TEST_PART)' -results .build/tests-$(1)$(TEST_PART:%=-%).txt
 tier = $(TESTRUN) -tier $(1) $(call in_part,$(1)) -first '$(LONG)' -run '$(value RUN)'
@@ -142,10 +144,10 @@ test-programs:
 	$(COMPILE) -o .build/member ./tools/run
 	$(COMPILE) -o .build/etcd-monitor ./cmd/etcd-monitor
 
-# The Kubernetes for tests: a release to download, such as 1.34. By default, the
-# pinned one is built.
+# The Kubernetes release to download for tests, such as 1.34. By default, the pinned release is
+# built from source.
 KUBERNETES_RELEASE ?=
-# Without both paths, the tests of the chart are skipped.
+# The chart tests are skipped unless both paths are set.
 KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(tools/build.sh operator-crds); \
 	ETCD_MONITOR_KUBERNETES="$$kubernetes" ETCD_MONITOR_OPERATOR_CRDS="$$crds"
 
@@ -225,7 +227,7 @@ dashboard-pictures: ## draw the dashboard images from the recorded scenes (needs
 page-pictures: tools ## take status page screenshots from real data (a quarter of an hour; needs chromium)
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(COMPILE) test -vet off -count 1 -timeout 1h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
 
-# One package at a time, because it records the metrics of etcd, which needs an idle machine.
+# This runs one package at a time, because recording etcd's metrics needs an idle machine.
 golden: ## update golden files and generated documents; review the diff
 	$(COMPILE) run ./tools/testrun -update -timeout $(TIMEOUT) -run '$(value RUN)' $(PACKAGES) -- -vet off
 
@@ -233,7 +235,7 @@ golden: ## update golden files and generated documents; review the diff
 check-generated: golden ## fail if a generated file in the last commit is outdated
 	git diff --exit-code
 
-# Its name begins with the date, because releases are read in the order of their names.
+# A recorded release's name begins with the date, because releases are read in name order.
 RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
 record-release: ## record the interfaces that later versions must keep, in internal/testsupport/promise
 	@[ ! -e internal/testsupport/promise/released/$(RELEASE) ] || { echo "$(RELEASE) is recorded already, and never changes"; exit 1; }

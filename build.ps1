@@ -33,7 +33,7 @@ param(
 Set-StrictMode -Version Latest
 $ErrorActionPreference = 'Stop'
 
-# This cannot be the parameter's default, where Windows PowerShell does not always know the script's directory.
+# This cannot be the parameter's default, because Windows PowerShell does not always set $PSScriptRoot there.
 if (-not $Version) {
     $Version = Get-Content -LiteralPath (Join-Path $PSScriptRoot 'VERSION') -TotalCount 1
 }
@@ -56,7 +56,7 @@ function Test-Program([string]$Name) {
     [bool](Get-Command $Name -CommandType Application -ErrorAction Ignore)
 }
 
-# Invoke-Program ends the script with the exit code of a program if that is not 0.
+# Invoke-Program runs a program. If it fails, the script exits with the program's exit code.
 function Invoke-Program([string]$Name, [string[]]$Arguments) {
     # If the output is redirected, Windows PowerShell would treat any line on standard error as fatal.
     $ErrorActionPreference = 'Continue'
@@ -74,7 +74,8 @@ function Invoke-Go {
 function Read-Git {
     if (-not (Test-Program git)) { return 'unknown' }
 
-    # A source archive has no repository. Windows PowerShell would treat git's complaint as fatal.
+    # git fails in a source archive, which has no repository. Windows PowerShell would treat its
+    # error output as fatal.
     $ErrorActionPreference = 'Continue'
     $out = & git @args 2>$null
     if ($LASTEXITCODE -eq 0) { "$out" } else { 'unknown' }
@@ -117,7 +118,7 @@ function Invoke-Monitor([string[]]$Flags) {
     Invoke-Program "./$binary" (@("--endpoints=$list") + $Flags)
 }
 
-# A script shares the current directory with the prompt that calls it.
+# A script shares its working directory with the calling shell, so the directory is restored afterwards.
 Push-Location -LiteralPath $PSScriptRoot
 try {
     switch ($Command) {

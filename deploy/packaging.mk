@@ -1,7 +1,6 @@
 # Part of the Makefile: release archives, container images and installation.
 
-# A workflow's token can write only to the packages of its repository's owner, and the name of an
-# image must be in lower case.
+# A workflow's token can write only to the repository owner's packages, and image names must be lower case.
 REPOSITORY = $(or $(GITHUB_REPOSITORY),etcd-monitor/etcd-monitor)
 OWNER = $(shell dirname '$(REPOSITORY)' | LC_ALL=C tr A-Z a-z)
 IMAGE ?= ghcr.io/$(OWNER)/etcd-monitor
@@ -31,11 +30,11 @@ $(PREFIX)/etcd-monitor $(PREFIX)/etcd-monitor-operator:
 endif
 
 .PHONY: crossbuild linked-licenses tarballs release reproducible
-# The name of the builder and of the branch would make two builds of one commit differ.
+# The build user and branch are fixed, so that two builds of the same commit are identical.
 crossbuild: BUILD_USER = release
 crossbuild: BRANCH = HEAD
-# The image keeps the modes of these files, and runs as another user. The make of macOS ignores
-# .SHELLFLAGS, so the loop needs its own set -e.
+# The umask matters because the image keeps the modes of these files and runs as a different user.
+# On macOS, make ignores .SHELLFLAGS, so the loop needs its own set -e.
 crossbuild: ## build .build/OS-ARCH/etcd-monitor for each of PLATFORMS, plus the operator for Linux
 	@set -e; umask 022; for p in $(PLATFORMS); do os=$${p%/*} arch=$${p#*/} ext=; [ $$os != windows ] || ext=.exe; \
 		echo "$$os-$$arch"; rm -rf .build/$$os-$$arch; \
@@ -58,7 +57,7 @@ release: build crossbuild linked-licenses ## build all release files in .release
 	tools/release.sh chart .release
 	cd .release && export LC_ALL=C && sha256sum etcd-monitor* | tee sha256sums.txt
 
-# The second build has another directory, branch and umask, and an empty cache.
+# The second build uses a different directory, branch and umask, and an empty build cache.
 reproducible: PLATFORMS = linux/$(ARCH)
 reproducible: ## build the release of the last commit twice, for this architecture, and compare the checksums
 	@dir=$$(mktemp -d); trap 'chmod -R u+w "$$dir"; rm -rf "$$dir"' EXIT; \
@@ -67,7 +66,8 @@ reproducible: ## build the release of the last commit twice, for this architectu
 		GOCACHE="$$dir/cache" $(MAKE) -C "$$dir/again" release PLATFORMS='$(PLATFORMS)'; \
 		diff "$$dir"/{first,again}/.release/sha256sums.txt; echo "both builds have the same checksums"
 
-# Only root can start the systemd for the deb. sudo replaces PATH, in which the tests look for go.
+# Only root can start the systemd instance that tests the deb package. sudo resets PATH, which the
+# tests need to find go.
 AS_ROOT = $(if $(SUDO),-exec "$(SUDO) --preserve-env env 'PATH=$$PATH' 'HOME=$$HOME'")
 
 .PHONY: test-release
@@ -76,14 +76,14 @@ test-release: ## install the packages, an archive and the module outside the che
 	$(MAKE) release PLATFORMS='$(PLATFORMS)'
 	ETCD_MONITOR_RELEASE='$(CURDIR)/.release' $(ALL_TIERS) $(GO) test $(AS_ROOT) -count 1 -v -timeout 30m -run '^Test(Release|Systemd)' ./internal/deploytest
 
-# The workflow for a tag calls these. They need gh, docker and helm, and GH_TOKEN.
-# GitHub creates a package as a private one: after the first release, make the image and the chart public.
+# The release workflow calls the following targets. They need gh, docker, helm and GH_TOKEN. New
+# GitHub packages are private, so make the image and the chart public after the first release.
 TAG ?= v$(VERSION)
 CHARTS ?= oci://ghcr.io/$(OWNER)/charts
 REGISTRY = $(firstword $(subst /, ,$(IMAGE)))
 REGISTRY_USER ?= $(GITHUB_ACTOR)
 IMAGE_ARCHS = amd64 arm64
-# This takes an architecture and the flags for the tags.
+# pack_image builds the image. Its arguments are the architecture and the -t flags.
 pack_image = docker build -f deploy/release.Dockerfile --platform linux/$(1) --build-arg ARCH=$(1) \
 	--label org.opencontainers.image.source=https://github.com/$(REPOSITORY) $(2) .build
 
@@ -99,7 +99,8 @@ publish-files:
 		sed -E 's|\]\(([^):]+)\)|](https://github.com/$(REPOSITORY)/blob/v$(VERSION)/\1)|g' > .build/notes.md
 	gh release create 'v$(VERSION)' --verify-tag --title 'v$(VERSION)' --notes-file .build/notes.md .release/*
 
-# deploy/release.Dockerfile runs nothing, so no emulation is needed. The workflow attests the digest that this prints.
+# deploy/release.Dockerfile runs no commands, so no emulation is needed. The workflow attests the
+# digest that this target prints.
 publish-image:
 	echo "$$GH_TOKEN" | docker login $(REGISTRY) -u '$(REGISTRY_USER)' --password-stdin
 	set -e; for arch in $(IMAGE_ARCHS); do \
@@ -132,7 +133,7 @@ deps-update: ## update all modules to their latest versions; review the changes 
 # The quotes allow spaces. A leading ~/ stays outside them, because zsh and sh pass it on unexpanded.
 INSTALL_DIR = $(subst "~/,~/","$(DESTDIR)$(PREFIX)/bin")
 
-# The PATH of sudo often has no Go. Then the binary of an earlier make build is installed.
+# Under sudo, Go is often not in PATH. In that case, the binary from an earlier make build is installed.
 .PHONY: install uninstall
 install: $(if $(shell command -v $(GO) 2>/dev/null),build) ## copy the binary to PREFIX/bin (PREFIX=/usr/local)
 	@[ -f bin/etcd-monitor ] || { echo "bin/etcd-monitor is missing, and Go is not in PATH: run make build first, without sudo" >&2; exit 1; }
@@ -155,8 +156,9 @@ run-custom: build ## monitor ENDPOINTS on API_PORT with HEALTH_INTERVAL and METR
 benchmark: build ## benchmark ENDPOINTS with 10000 mixed operations
 	bin/etcd-monitor --endpoints=$(ENDPOINTS) --run-benchmark --benchmark-type=mixed --benchmark-ops=10000
 
-# GitHub sets GITHUB_REPOSITORY in every workflow, also in one that only builds these sources. So unless
-# IMAGE is given, the image also gets the name that the chart and the manual use.
+# GitHub sets GITHUB_REPOSITORY in every workflow, even one that only builds these sources. Unless
+# IMAGE is given, the image is therefore also tagged with the name that the chart and the manual
+# use.
 DOCUMENTED_IMAGE = ghcr.io/etcd-monitor/etcd-monitor
 BUILT_IMAGES = $(sort $(IMAGE) $(if $(filter file,$(origin IMAGE)),$(DOCUMENTED_IMAGE)))
 
@@ -179,7 +181,8 @@ docker-stop: ## stop and remove the container that docker-run started
 
 COMPOSE = ETCD_MONITOR_IMAGE=$(IMAGE) ETCD_MONITOR_VERSION=$(VERSION) docker compose -f deploy/compose.yaml
 
-# The containers read the mounted files as other users, which a checkout made with umask 077 forbids.
+# The containers run as other users, which cannot read the mounted files if the checkout was made
+# with umask 077.
 dev: docker-build ## start etcd, the exporter, Prometheus, Alertmanager and Grafana in Docker
 	find deploy/compose deploy/grafana dashboards rules/*.rules.yml ! -perm -044 -exec chmod go+rX {} +
 	$(COMPOSE) up -d

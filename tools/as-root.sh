@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Usage: as-root.sh COMMAND...
-# Runs a command as root with the caller's Go and caches, for the tests of the host and of the node.
+# Runs a command as root with the caller's Go and caches, for the host and node tests.
 set -euo pipefail
 
-# Later commands must be able to change what root has written.
+# give_back makes the caller the owner of the files that root wrote, so that later commands can change them.
 give_back() {
   local dir
   for dir in "$(dirname "${BASH_SOURCE[0]}")/.." "$(go env GOCACHE)" "$(go env GOMODCACHE)" \
@@ -13,5 +13,5 @@ give_back() {
 }
 trap give_back EXIT
 
-# sudo replaces these two even with --preserve-env.
+# sudo resets PATH and HOME even with --preserve-env.
 sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" "$@"

@@ -25,7 +25,7 @@ if [[ ! -f $script ]]; then
     exit 1
   }
   tar -xzf "axe-core-$version.tgz"
-  # The rename is atomic. It fails if a concurrent run was faster.
+  # The rename is atomic. It fails if a concurrent run finished first.
   mv -T package "${script%/*}" 2>/dev/null || [[ -f $script ]]
 fi
 echo "$script"

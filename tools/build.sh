@@ -5,7 +5,7 @@
 #   tools/build.sh -n NAME   never build: print the path, exit 1 if it is not there
 #
 # Versions are pinned in the go.mod files next to this script. The cache key
-# covers them, our own sources and the Go version.
+# covers those files, our own sources for the tool and the Go version.
 set -euo pipefail
 
 build=yes
@@ -17,18 +17,18 @@ name=${1:-}
 tools=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
 tags=
-unused='./replay/*' # sources that are no part of the tool
+unused='./replay/*' # sources that are not part of the tool
 case $name in
 golangci-lint) module=lint package=github.com/golangci/golangci-lint/v2/cmd/golangci-lint ;;
 actionlint) module=actionlint package=github.com/rhysd/actionlint/cmd/actionlint ;;
 go-licenses) module=licenses package=github.com/google/go-licenses/v2 ;;
 nfpm) module=packaging package=github.com/goreleaser/nfpm/v2/cmd/nfpm ;;
 cyclonedx-gomod) module=packaging package=github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod ;;
-# Without service discovery for clouds, whose modules some proxies do not have. We
-# need only static, file and HTTP discovery, which remain.
+# Built without cloud service discovery, whose modules are missing from some Go proxies. We need
+# only static, file and HTTP discovery, which remain.
 promtool | prometheus) module=prometheus package=github.com/prometheus/prometheus/cmd/$name tags=remove_all_sd ;;
 alertmanager | amtool) module=alertmanager package=github.com/prometheus/alertmanager/cmd/$name ;;
-# Their libraries on a simulated clock, for internal/faulttest.
+# The Prometheus and Alertmanager libraries running on a simulated clock, for internal/faulttest.
 prometheus-replay | alertmanager-replay) module=${name%-replay} package=./replay unused= ;;
 # The oldest version that supports the bundled configuration.
 alertmanager027) module=alertmanager027 package=github.com/prometheus/alertmanager/cmd/alertmanager ;;
@@ -39,7 +39,7 @@ versitygw) module=versitygw package=github.com/versity/versitygw/cmd/versitygw ;
 victoria-metrics | vmalert) module=victoriametrics package=github.com/VictoriaMetrics/VictoriaMetrics/app/$name ;;
 etcd-benchmark) module=etcdbench package=go.etcd.io/etcd/v3/tools/benchmark ;;
 dashboard-schema) module=grafana package=. ;;
-# API server, controllers, scheduler, kubectl and helm in one file.
+# API server, controllers, scheduler, kubectl and helm in one binary.
 kubernetes) module=kubernetes package=. ;;
 # Simulates nodes and pods.
 kwok) module=kubernetes package=sigs.k8s.io/kwok/cmd/kwok ;;
@@ -75,13 +75,13 @@ started=$SECONDS
 say "building, once for this pin (minutes with a cold Go cache)"
 stamp=
 if [[ $name == kubernetes ]]; then
-  # kubectl compares its own version with the server's, and both are in here.
+  # kubectl compares its version with the server's, and this binary contains both.
   stamp="-X k8s.io/component-base/version.gitVersion=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)"
 fi
 if [[ $name == alertmanager ]]; then
-  # The module lacks the web interface that the daemon embeds, and the module cache is read-only.
-  # So a copy with a placeholder page replaces it. Our pins still apply, so that the daemon shares
-  # its compiled packages with amtool.
+  # The module lacks the web interface that the daemon embeds, and the module cache is read-only, so
+  # the build uses a copy with a placeholder page. Our pinned versions still apply, so the daemon
+  # shares compiled packages with amtool.
   source=$(mktemp -d)
   trap 'rm -rf "$source"' EXIT
   go mod download github.com/prometheus/alertmanager >&2
@@ -102,12 +102,12 @@ mkdir -p "$(dirname "$binary")"
     /^[^ :#]+$/ { if (++n % 100 == 0) print "tools: " tool ": " n " of at most " total " packages"; next }
     { print }' >&2
 if [[ $name == operator-crds ]]; then
-  # Replace the generator that was built by its output.
+  # Replace the generator binary with its output.
   mv "$binary.$$" "$binary.generator"
   api=github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring
   "$binary.generator" crd "paths=$api/v1" "paths=$api/v1alpha1" output:stdout >"$binary.$$"
   rm "$binary.generator"
-  chmod +x "$binary.$$" # marks it as complete, see above
+  chmod +x "$binary.$$" # the cache check above accepts only executable files
 fi
 # The rename is atomic, so concurrent builds never return an incomplete binary.
 mv "$binary.$$" "$binary"

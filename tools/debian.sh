@@ -2,7 +2,7 @@
 # Unpacks Debian 12's Prometheus, Alertmanager and Pushgateway into a cache outside the tree,
 # and prints that directory. They are the oldest versions that the manual names. Nothing is installed.
 #
-# Needs apt-get, and on another system than Debian 12 also the package debian-archive-keyring.
+# Needs apt-get. Systems other than Debian 12 also need the debian-archive-keyring package.
 set -euo pipefail
 
 cache=${ETCD_MONITOR_TOOLS:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/etcd-monitor/tools}
@@ -18,11 +18,12 @@ download() {
     return
   fi
 
-  # The machine's package lists are missing, old or of another system. Private ones need no root.
+  # The machine's package lists are missing, outdated or for another distribution. Updating a
+  # private copy does not need root.
   apt+=(-o "Dir::State::Lists=$PWD/lists" -o "Dir::Cache=$PWD")
   rm -f ./*.deb
   mkdir -p lists/partial
-  "${apt[@]}" update || true # A source that fails may be one that has none of these packages.
+  "${apt[@]}" update || true # The source that failed may not be needed for these packages.
   "${apt[@]}" download "${packages[@]}"
 }
 
@@ -31,7 +32,7 @@ unpack() {
     dpkg-deb --extract "$file" root
   done
 
-  # Tests copy the directory over a system in which /lib is a link.
+  # Tests copy this directory over a system in which /lib is a symbolic link.
   cp -a root/lib root/usr
   rm -r root/lib
 }
@@ -47,7 +48,7 @@ if [[ ! -d $root ]]; then
     download
     unpack
   ) >&2
-  # The rename is atomic. It fails if a concurrent run was faster.
+  # The rename is atomic. It fails if a concurrent run finished first.
   mv -T "$work/root" "$root" 2>/dev/null || [[ -d $root ]]
 fi
 echo "$root"

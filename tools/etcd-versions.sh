@@ -4,10 +4,10 @@
 # standard error. With --clients, it installs etcdctl and etcdutl of 3.5, 3.6 or
 # 3.7 instead, and prints their directory.
 #
-# 3.5 and 3.6 are built from the versions that tools/etcd35 and tools/etcd36 pin.
-# 3.4 has no versions as a Go module. It comes from Debian 12, or else from
-# conda-forge, as on GitHub's runners. Without either, it is skipped with a
-# warning; in a GitHub workflow, that is an error.
+# 3.5 and 3.6 are built from the versions pinned in tools/etcd35 and tools/etcd36. 3.4 is not
+# published as a versioned Go module, so it comes from Debian 12 or, as on GitHub's runners, from
+# conda-forge. If neither is available, 3.4 is skipped with a warning. In a GitHub workflow, that is
+# an error.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -95,7 +95,7 @@ download() {
 	[[ -z ${GITHUB_ACTIONS:-} ]]
 }
 
-# These two put etcd into usr/bin, below the current directory. The caller checks its version.
+# from_debian and from_conda put etcd into ./usr/bin. The caller checks its version.
 from_debian() {
 	command -v apt-get >/dev/null || return 1
 	# Without package lists the first attempt fails.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# make fuzz: fuzzes every target for the given time, also after one has failed.
+# make fuzz: fuzzes every target for the given time, and continues after a failure.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -11,7 +11,7 @@ while IFS=: read -r file target; do
   echo "== $directory $target"
   "${GO:-go}" test -run '^$' -fuzz "^$target\$" -fuzztime "$length" "$directory" </dev/null && continue
 
-  # The files of a workflow are gone when it ends, so the input that failed goes into its log.
+  # A workflow's files are deleted when it ends, so print the failing input to the log.
   failed+=("$directory $target")
   for input in $(git ls-files --others "$directory/testdata/fuzz/$target"); do
     echo "-- $input"

@@ -54,13 +54,13 @@ if [[ ! -d $dir ]]; then
     done
   fi
   cp "$kwok" "$work/made"
-  # Without these, kwok changes nothing. They make nodes and pods ready, and delete pods.
+  # kwok does nothing without these stages. They make nodes and pods ready, and delete pods.
   (cd "$tools/kubernetes" && go mod download sigs.k8s.io/kwok)
   stages=$(cd "$tools/kubernetes" && go list -m -f '{{.Dir}}' sigs.k8s.io/kwok)/kustomize/stage
   for stage in node/fast/node-initialize node/heartbeat-with-lease/node-heartbeat-with-lease pod/fast/pod-{ready,complete,delete}; do
     echo ---
     cat "$stages/$stage.yaml"
   done >"$work/made/kwok.yaml"
-  [[ -d $dir ]] || mv "$work/made" "$dir" # unless a concurrent run was faster
+  [[ -d $dir ]] || mv "$work/made" "$dir" # unless a concurrent run finished first
 fi
 echo "$dir"

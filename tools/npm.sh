@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: npm.sh NAME
 # Installs the packages that tools/NAME/package-lock.json pins into a cache outside the tree, and runs
-# none of their scripts. Prints the directory for NODE_PATH, and then that of the program.
+# none of their scripts. Prints the directory for NODE_PATH, then the program's directory.
 set -euo pipefail
 
 source=$(cd "$(dirname "${BASH_SOURCE[0]}")/${1:?the name of a directory in tools}" && pwd)
@@ -15,7 +15,7 @@ if [[ ! -d $installed ]]; then
   trap 'rm -rf "$work"' EXIT
   cp "$source"/{package.json,package-lock.json,.npmrc} "$work"
   (cd "$work" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >&2)
-  # The rename is atomic. It fails if a concurrent run was faster, which the mv of macOS cannot do.
+  # The rename is atomic and fails if a concurrent run finished first. On macOS, mv has no such mode.
   node -e 'fs.renameSync(process.argv[1], process.argv[2])' "$work" "$installed" 2>/dev/null || [[ -d $installed ]]
 fi
 printf '%s\n' "$installed/node_modules" "$source"

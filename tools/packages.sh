@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that tests use and this machine lacks. Without apt-get, or without
-# the right to use it, those tests are skipped, and say so.
+# Installs any missing Debian packages that tests use. Without apt-get or permission to run it, the
+# affected tests are skipped with a message.
 set -euo pipefail
 
 command -v apt-get >/dev/null || exit 0

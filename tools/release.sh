@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
-# Packs what make has compiled into .build/OS-ARCH. The targets in deploy/packaging.mk call it.
+# Packages the binaries in .build/OS-ARCH. The targets in deploy/packaging.mk call it.
 #
-#   tools/release.sh licenses PLATFORM...       .build/licenses/OS, for what is linked on that system
-#   tools/release.sh archives DIR PLATFORM...   one archive for each
-#   tools/release.sh packages DIR PLATFORM...   a deb and an rpm for each of Linux
+#   tools/release.sh licenses PLATFORM...       .build/licenses/OS, for the modules linked on that OS
+#   tools/release.sh archives DIR PLATFORM...   one archive per platform
+#   tools/release.sh packages DIR PLATFORM...   a deb and an rpm per Linux platform
 #   tools/release.sh sboms DIR PLATFORM...      a bill of materials for each program
 #   tools/release.sh chart DIR
 #
-# The image needs only the licences, so that step also works on macOS and without .git. The others
-# need a clone and GNU's programs.
+# The image needs only the licences, so that step also works on macOS and without .git. The other
+# steps need a git clone and the GNU tools.
 #
-# A commit gives the same bytes on any machine with the same version of Go: files come from git's
-# list, in order, with the time of the commit and without the owner and the umask of the builder.
+# The output is reproducible: a commit produces the same bytes on any machine with the same Go
+# version. Files come from git ls-files, are sorted and get the commit's timestamp. The build user
+# and umask do not affect them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
@@ -21,8 +22,9 @@ export LC_ALL=C TZ=UTC
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# readdress PATH... makes files name the image, the chart and the repository of whoever publishes them,
-# with the defaults of deploy/packaging.mk. Links to the manual stay, to match those in the binary.
+# readdress PATH... rewrites references to the image, the chart and the repository so that they
+# point to the publisher's, with the same defaults as deploy/packaging.mk. Links to the manual are
+# not changed, so that they match the links in the binary.
 readdress() {
   local repository=${GITHUB_REPOSITORY:-etcd-monitor/etcd-monitor} owner
   owner=$(dirname "$repository" | tr A-Z a-z)
@@ -33,7 +35,7 @@ readdress() {
     -e "s#(https://github\.com/|--repo )etcd-monitor/etcd-monitor(/releases|]|\$)#\1$repository\2#g" {} +
 }
 
-# copy_tracked DIR PATH... copies what git knows of these paths, without the sources and data of tests.
+# copy_tracked DIR PATH... copies the files that git tracks under these paths, except sources and test data.
 copy_tracked() {
   mkdir -p "$1"
   git ls-files -z -- "${@:2}" | grep -zvE '\.go$|/testdata/|^rules/(tests|exporter|native)/|/\.helmignore$' | tar --null -T - -cf - | tar -C "$1" -xf -
@@ -46,7 +48,7 @@ normalize() {
   find "$1" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
 }
 
-# pack NAME FILE writes the directory NAME below $work to an archive.
+# pack NAME FILE archives the directory $work/NAME as FILE.
 pack() {
   normalize "$work/$1"
   tar --format=gnu --sort=name --owner=0 --group=0 --numeric-owner -C "$work" -cf - "$1" | gzip -n >"$2"
@@ -60,17 +62,17 @@ licenses() {
     dir=.build/licenses/$os
     rm -rf "$dir"
 
-    # It warns of every package with assembly, so its output is of interest only if it fails.
+    # go-licenses warns about every package that contains assembly, so its output is shown only if it fails.
     GOROOT=$(go env GOROOT) GOOS=$os GOARCH=amd64 CGO_ENABLED=0 "$tool" save ./cmd/... \
       --ignore github.com/etcd-monitor/etcd-monitor --save_path "$dir" 2>"$work/log" || { tail "$work/log" >&2 && exit 1; }
     cp internal/show/api/page/static/*.LICENSE.txt "$dir"
 
-    # The standard library has the same licence as this module. The file in GOROOT depends on how Go
-    # was installed: distributions move it, and on GitHub's runners it is executable.
+    # The standard library has the same licence as golang.org/x/sys. The copy in GOROOT depends on
+    # how Go was installed: distributions move it, and on GitHub's runners it is executable.
     cp "$(go list -m -f '{{.Dir}}' golang.org/x/sys)/LICENSE" "$dir/go.LICENSE.txt"
   done
 
-  # The image keeps the modes of its files, and those of the checkout depend on a umask.
+  # The image preserves file modes, which in a checkout depend on the umask.
   cp LICENSE .build/licenses
   chmod -R u=rwX,go=rX .build/licenses
 }
@@ -86,8 +88,9 @@ archives() {
   done
 }
 
-# unit NAME prints a unit of deploy/systemd as the packages install it: without the steps to install
-# it by hand, with their path and their user, and with their configuration unless ARGS is set.
+# unit NAME prints a unit from deploy/systemd, adapted for the packages. It omits the manual
+# installation steps and uses the packages' binary path, user and (unless ARGS is set) configuration
+# file.
 unit() {
   sed -e '1,/^\[Unit\]/{/^#/d}' -e 's|/usr/local/bin/|/usr/bin/|' \
     -e 's|^DynamicUser=yes|User=etcd-monitor\nGroup=etcd-monitor\nRemoveIPC=yes|' \
@@ -107,7 +110,8 @@ packages() {
   copy_tracked "$work/doc" LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md config.example.yaml rules dashboards docs deploy
   cp -r .build/licenses/linux "$work/doc/licenses"
 
-  # The program for this machine prints the same as those for the others.
+  # The completion scripts and the man page are the same on every platform, so the native binary
+  # generates them.
   bin/etcd-monitor --completion-script-bash >"$work/completion.bash"
   bin/etcd-monitor --completion-script-zsh >"$work/completion.zsh"
   bin/etcd-monitor --help-man | gzip -9n >"$work/etcd-monitor.1.gz"
@@ -122,8 +126,8 @@ packages() {
   done
 }
 
-# Each bill is read from the program itself, so it has exactly the modules that were linked. Only
-# the platform in their package URLs is taken from the environment.
+# Each SBOM is generated from the binary, so it lists exactly the linked modules. Only the platform
+# in the package URLs comes from the environment.
 sboms() {
   local tool platform program name
   tool=$(tools/build.sh cyclonedx-gomod)
@@ -135,7 +139,7 @@ sboms() {
   done
 }
 
-# The same as helm package, for a chart without dependencies. That would need helm, which takes minutes to build.
+# Equivalent to helm package for a chart without dependencies. This avoids helm, which takes minutes to build.
 chart() {
   copy_tracked "$work" deploy/helm/etcd-monitor
   mv "$work/deploy/helm/etcd-monitor" "$work"

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# make soak: runs the tests named TestSoak and all random tests, one at a time, with a new seed.
+# make soak: runs the tests named TestSoak and all randomised tests, one at a time, with a new seed.
 #
-#   SOAK=PATTERN           only those whose directory or name matches this extended regular expression
-#   PART=2/6               only every sixth, from the second on, so that six machines can share them
+#   SOAK=PATTERN           only tests whose directory or name matches this extended regular expression
+#   PART=2/6               every sixth run, starting with the second, to split the work across six machines
 #   ETCD_MONITOR_SEED=N    the seed of an earlier run
-#   ETCD_MONITOR_SOAK=2m   the length of those that run for a set time
+#   ETCD_MONITOR_SOAK=2m   the duration of tests that run for a set time
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -19,8 +19,8 @@ part=${BASH_REMATCH[1]} parts=${BASH_REMATCH[2]}
 
 search() { grep -r --include='*_test.go' --exclude-dir='.?*' --exclude-dir=testdata "$@" .; }
 
-# list prints a directory and a pattern for each run: every soak test alone, and together the other
-# tests of a file that takes a seed.
+# list prints a directory and a test name pattern for each run. Each soak test runs alone. In a file
+# that uses a seed, the other tests run together.
 list() {
   local file names
   search -Eo '^func TestSoak\w*' | sed -E 's|/[^/]*:func | |' | LC_ALL=C sort
@@ -39,7 +39,8 @@ fi
 failed=()
 while read -r directory names; do
   echo "== $directory $names (seed $ETCD_MONITOR_SEED, after $SECONDS s)"
-  # No race detector: the members of the current etcd run in the test binary, and would be ten times slower.
+  # The race detector is off: members of the current etcd version run inside the test binary, and
+  # would be ten times slower.
   "${GO:-go}" test -count 1 -v -timeout 3h -run "^($names)\$" "$directory" </dev/null || failed+=("$directory $names")
 done <<<"$runs"
 

@@ -2,9 +2,9 @@
 # Installs TimescaleDB for tests into a cache outside the tree. Prints the path of
 # server.mjs, and progress to standard error. Needs node and npm.
 #
-# This is not a build by its makers: neither Debian nor conda-forge has one, and
-# theirs needs a package source of its own. package-lock.json pins its checksum, no
-# install script runs, and only tests use it.
+# This is a third-party build: neither Debian nor conda-forge packages TimescaleDB, and the official
+# build needs its own package repository. package-lock.json pins the checksum, no install script
+# runs, and only tests use it.
 set -euo pipefail
 
 command -v node >/dev/null || { echo "tools: timescale: node is not installed" >&2 && exit 1; }
@@ -21,7 +21,7 @@ if [[ ! -f $server ]]; then
   mkdir "$work/made"
   cp "$tools"/timescale/* "$work/made"
   (cd "$work/made" && npm ci --silent --ignore-scripts --legacy-peer-deps >&2)
-  # The rename is atomic. It fails if a concurrent run was faster.
+  # The rename is atomic. It fails if a concurrent run finished first.
   mv -T "$work/made" "${server%/*}" 2>/dev/null || [[ -f $server ]]
 fi
 echo "$server"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: wine.sh COMMAND...
-# Runs a command for which "$WINE" starts Windows programs, in a new Wine prefix. It has only a loopback
-# network of its own, and all of Wine's processes end with it.
+# Runs a command that can start Windows programs with "$WINE", in a new Wine prefix. The command gets a private
+# network with only a loopback interface. All Wine processes are killed when it exits.
 #
 # It needs root, and on Debian or Ubuntu the packages wine, wine64 and binutils-mingw-w64-x86-64.
 set -euo pipefail
@@ -25,12 +25,13 @@ ip link set lo up
 # Without the overrides, Wine would offer to download .NET and a browser.
 export WINEDEBUG=-all WINEDLLOVERRIDES='mscoree,mshtml='
 
-# The server stays, because otherwise each program would wait for Wine to boot.
+# Keep wineserver running. Otherwise each program would wait for Wine to boot.
 wineserver --persistent
 "$WINE" wineboot --init
 "$WINE" winecfg -v win10
 
-# Go takes its random numbers from a library that Wine 8 lacks. An older function does the same.
+# Go gets random numbers from a DLL that Wine 8 lacks. This stub forwards the call to an older,
+# equivalent function.
 library=$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll
 if [[ ! -e $library ]]; then
   printf 'LIBRARY bcryptprimitives.dll\nEXPORTS\nProcessPrng=advapi32.SystemFunction036\n' >"$WINEPREFIX/random.def"

@@ -11,11 +11,11 @@ concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: true
 
-# go.mod names the oldest Go that builds the program. The tools need the latest patch release.
+# go.mod specifies the oldest Go version that builds the program, but the tools need the latest patch release.
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120 # without caches, the tools take as long as the tests
+    timeout-minutes: 120 # without caches, building the tools takes as long as the tests
     strategy:
       fail-fast: false
       matrix:
@@ -24,13 +24,13 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          fetch-depth: 0 # the tests of upgrades take earlier charts from the history
+          fetch-depth: 0 # the upgrade tests read earlier charts from the git history
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      # The tests of the host and of the node need root.
+      # The host and node tests need root.
       - run: tools/as-root.sh .ci/run ${{ matrix.part }}
 
   sources:
@@ -50,12 +50,12 @@ jobs:
 
   kubernetes:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60 # the first build of a control plane takes most of it
+    timeout-minutes: 60 # the first build of a control plane takes most of this time
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          fetch-depth: 0 # the tests of upgrades take earlier charts from the history
+          fetch-depth: 0 # the upgrade tests read earlier charts from the git history
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
           go-version: "1.26"
@@ -70,14 +70,14 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          fetch-depth: 0 # the test of go install uses this clone as the module's origin
+          fetch-depth: 0 # the go install test uses this clone as the module's origin
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
           go-version: "1.26"
           check-latest: true
       - run: make reproducible
       - run: make docker-test
-      # This comes last, because it leaves files of root in Go's caches.
+      # This comes last, because it leaves root-owned files in Go's caches.
       - run: make deps test-release
         env:
           SUDO: sudo

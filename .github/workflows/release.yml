@@ -7,7 +7,7 @@ permissions:
   contents: read
 
 jobs:
-  # The tests run programs of others, so they get no permission to publish.
+  # The tests run third-party programs, so they get no permission to publish.
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          fetch-depth: 0 # the tests of upgrades take earlier charts from the history
+          fetch-depth: 0 # the upgrade tests read earlier charts from the git history
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
           go-version: "1.26"
@@ -28,7 +28,7 @@ jobs:
       - run: make check-tag
         env:
           TAG: ${{ github.ref_name }}
-      # The tests of the host and of the node need root.
+      # The host and node tests need root.
       - run: tools/as-root.sh .ci/run ${{ matrix.part }}
 
   install:
@@ -38,7 +38,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          fetch-depth: 0 # the test of go install uses this clone as the module's origin
+          fetch-depth: 0 # the go install test uses this clone as the module's origin
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
           go-version: "1.26"
@@ -46,7 +46,7 @@ jobs:
           cache: false
       - run: make reproducible
       - run: make docker-test
-      # This comes last, because it leaves files of root in Go's caches.
+      # This comes last, because it leaves root-owned files in Go's caches.
       - run: make deps test-release
         env:
           SUDO: sudo
@@ -68,7 +68,7 @@ jobs:
         with:
           go-version: "1.26"
           check-latest: true
-          cache: false # a release is built from sources only
+          cache: false # a release is built entirely from source
       - run: make release
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
@@ -82,8 +82,8 @@ jobs:
           subject-name: ${{ steps.image.outputs.name }}
           subject-digest: ${{ steps.image.outputs.digest }}
           push-to-registry: true
-          create-storage-record: false # it would need another permission, and no verification reads it
-      # The release comes last, so that all to which it refers exists.
+          create-storage-record: false # the record needs another permission, and verification does not use it
+      # The GitHub release is created last, so that everything it refers to already exists.
       - run: make publish-chart publish-files
         env:
           GH_TOKEN: ${{ github.token }}

@@ -1,4 +1,4 @@
-# What takes too long for every change.
+# Tests that take too long to run on every change.
 name: Scheduled
 on:
   schedule:
@@ -9,8 +9,9 @@ permissions:
   contents: read
 
 jobs:
-  # GitHub ends a job after six hours (https://docs.github.com/en/actions/reference/actions-limits), and the
-  # soak tests together take longer. Many of them measure, so each part gets a machine of its own.
+  # GitHub cancels a job after six hours
+  # (https://docs.github.com/en/actions/reference/actions-limits), and the soak tests take longer in
+  # total. Many of them take measurements, so each part gets a dedicated runner.
   soak:
     runs-on: ubuntu-24.04
     timeout-minutes: 350
@@ -52,7 +53,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          fetch-depth: 0 # the tests of upgrades take earlier charts from the history
+          fetch-depth: 0 # the upgrade tests read earlier charts from the git history
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
           go-version: "1.26"

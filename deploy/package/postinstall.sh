@@ -1,9 +1,9 @@
 #!/bin/sh
-# A first installation starts nothing: the service does not know its cluster yet, and would open a port.
+# A fresh installation does not start the service, which has no cluster configured yet and would open a port.
 set -e
 
 for file in /usr/local/bin/etcd-monitor /etc/systemd/system/etcd-monitor.service /etc/systemd/system/etcd-backup.service; do
-  # A link is how systemd masks a unit.
+  # Ignore symbolic links, which systemd uses to mask units.
   if [ -f "$file" ] && [ ! -L "$file" ]; then
     echo "etcd-monitor: $file is used instead of the file of this package. Remove it, unless you want that." >&2
   fi
@@ -12,7 +12,8 @@ done
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
 
-  # The files are in place. To fail now would leave the package half installed, and hold up other upgrades.
+  # The files are already installed. Failing here would leave the package half installed and block
+  # other upgrades.
   if ! systemctl try-restart etcd-monitor.service; then
     echo "etcd-monitor: the service could not be restarted, see above." >&2
     exit 0

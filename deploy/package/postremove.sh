@@ -1,5 +1,5 @@
 #!/bin/sh
-# The history, the backups and the user that owns the history stay, even after a purge.
+# The history, the backups and the user that owns the history are kept, even after a purge.
 set -e
 
 if [ -d /run/systemd/system ]; then

@@ -1,10 +1,11 @@
 #!/bin/sh
-# The group must exist before the configuration file, which belongs to it, is unpacked. systemd
-# answers for a running service with DynamicUser=yes too, so only the files are asked.
+# The group owns the configuration file, so it must exist before that file is unpacked. The first
+# check reads /etc/group directly, because getent also returns the group of a running service with
+# DynamicUser=yes.
 set -e
 
 if ! grep -q '^etcd-monitor:' /etc/group; then
-  # useradd and groupadd refuse the name while systemd has lent it to a unit that was copied by hand.
+  # useradd and groupadd reject the name while a manually installed unit is using it as a dynamic user.
   if getent group etcd-monitor >/dev/null && [ -d /run/systemd/system ]; then
     echo "etcd-monitor: stopping the service, which has a temporary user of this name. Start it again afterwards." >&2
     systemctl stop etcd-monitor.service || true

@@ -1,5 +1,6 @@
 #!/bin/sh
-# An upgrade runs this too. For a removal, dpkg passes "remove", and rpm the number of versions left.
+# This script also runs on upgrades. On removal, dpkg passes "remove" and rpm passes 0, the number
+# of versions left.
 set -e
 
 case $1 in

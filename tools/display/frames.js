@@ -1,5 +1,5 @@
-// Takes the results of a panel's queries through Grafana's transformations and overrides. Only the
-// first step is ours, which in Grafana belongs to the data source: results become data frames.
+// Applies Grafana's transformations and overrides to a panel's query results. Only the first step,
+// converting the results to data frames, is our own code. In Grafana, the data source does that.
 const grafana = require('@grafana/data');
 
 const theme = grafana.createTheme();
@@ -52,7 +52,7 @@ function seriesFrame({ refId, range, legendFormat = '' }, { labels, times, value
   });
 }
 
-// A query without results has a frame too, so its column stays in the table.
+// A query without results still gets a frame, so that its column stays in the table.
 function tableFrame({ refId }, series, alone) {
   const labels = [...new Set(series.flatMap((s) => Object.keys(s.labels)))];
   const column = (name, type, of) => ({ name, type, values: series.map(of) });
@@ -66,7 +66,7 @@ function tableFrame({ refId }, series, alone) {
   });
 }
 
-// Fills in what a link takes from its series or its row.
+// Substitutes series labels and row values for the variables in a data link.
 function replaceVariables(text, scoped) {
   return text.replace(/\$\{__(field\.labels|data\.fields)\.(\w+)(:percentencode)?}/g, (_, source, name, encoded) => {
     const { frame, field, rowIndex } = scoped.__dataContext.value;
@@ -94,8 +94,8 @@ function tilesOf({ fieldConfig, options: { reduceOptions } }, data) {
   return grafana.getFieldDisplayValues({ data, fieldConfig, reduceOptions, replaceVariables, theme, timeZone: 'utc' });
 }
 
-// Returns the bars in one row of a timeline. Grafana's libraries do not have this panel, so a lint rule
-// of the dashboards allows only those options with which it draws each value as the field displays it.
+// Returns the bars in one row of a state timeline. Grafana's libraries do not include this panel,
+// so a dashboard lint rule allows only the options that draw each value as the field displays it.
 function statesOf({ fields: [time, field] }, { from, to, step }) {
   const states = [];
   for (let at = from; at <= to; at += step) {

@@ -4,7 +4,8 @@ const { json } = require('node:stream/consumers');
 const grafana = require('@grafana/data');
 const { theme, framesOf, tilesOf, statesOf, emptyText } = require('./frames');
 
-// Transformations and units look for these. Any earlier, the libraries would expect a whole browser.
+// Transformations and units need these globals. They are set after the imports, because the
+// libraries would otherwise expect a full browser.
 globalThis.window = {};
 globalThis.navigator ??= { languages: ['en-US'] };
 
@@ -54,7 +55,7 @@ function lines(panel, frames, page) {
   });
 }
 
-// Buckets are cumulative, so the largest has all samples of the last step.
+// Buckets are cumulative, so the largest bucket counts all samples in the last step.
 function heatmap(panel, frames) {
   const samples = Math.max(...frames.map((frame) => frame.fields[1].values.at(-1)));
   return [[{ text: `${frames.length} buckets, ${Math.round(samples)} samples` }]];
@@ -73,7 +74,7 @@ async function see(answered, page) {
 async function main() {
   const sights = [];
   for (const page of await json(process.stdin)) {
-    Date.now = () => page.to; // Texts such as "an hour ago" count from the time of the scene.
+    Date.now = () => page.to; // Times such as "an hour ago" are relative to the recorded scene.
     sights.push(await Promise.all(page.panels.map((answered) => see(answered, page))));
   }
   process.stdout.write(JSON.stringify(sights));

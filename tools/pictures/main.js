@@ -1,4 +1,5 @@
-// Reads pages by name as JSON, and prints one HTML document. It draws the page that its #fragment names.
+// Reads a JSON object of pages keyed by name, and prints one HTML document. The URL fragment
+// selects the page to draw.
 const { text } = require('node:stream/consumers');
 const esbuild = require('esbuild');
 

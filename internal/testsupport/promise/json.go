@@ -43,8 +43,8 @@ func (o Offer) addJSON(name string, t reflect.Type, within []reflect.Type) {
 	}
 }
 
-// inNamed reports whether a promoted field belongs to an embedded struct that is an
-// object of its own in JSON.
+// inNamed reports whether a promoted field belongs to an embedded struct with a json tag, which is
+// encoded as a nested object.
 func inNamed(t reflect.Type, f reflect.StructField) bool {
 	for i := 1; i < len(f.Index); i++ {
 		if t.FieldByIndex(f.Index[:i]).Tag.Get("json") != "" {
@@ -54,7 +54,7 @@ func inNamed(t reflect.Type, f reflect.StructField) bool {
 	return false
 }
 
-// jsonType returns the type that a value has in JSON.
+// jsonType returns the JSON type that values of type t are encoded as.
 func jsonType(t reflect.Type) string {
 	pointer := reflect.PointerTo(t)
 	switch {
@@ -79,9 +79,9 @@ func jsonType(t reflect.Type) string {
 	}
 }
 
-// AddPrinted adds the fields in a JSON text with their types, named as by AddJSON. It suits
-// output that has no Go type here. Fields that the offer has already are left as they are, with
-// everything below them. null has no type, and is left out.
+// AddPrinted adds the fields of a JSON document with their types, using the same names as AddJSON.
+// It is meant for output whose Go type is not available. Fields already in the offer are left
+// unchanged, including their nested fields. Null values have no type and are omitted.
 func (o Offer) AddPrinted(name string, text []byte) error {
 	var value any
 	if err := json.Unmarshal(text, &value); err != nil {
@@ -89,7 +89,7 @@ func (o Offer) AddPrinted(name string, text []byte) error {
 	}
 
 	if _, isMap := o[name+".*"]; isMap {
-		return nil // the keys are data
+		return nil // map keys are data, not field names
 	}
 	if object, ok := value.(map[string]any); ok {
 		maps.DeleteFunc(object, func(field string, _ any) bool { return o[name+"."+field] != "" })

@@ -33,7 +33,7 @@ func Samples(t *testing.T, name string, create func() []byte) []string {
 	return paths
 }
 
-// Zip compresses a sample that is larger than it has to be.
+// Zip compresses a large sample with gzip.
 func Zip(t *testing.T, data []byte) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -63,8 +63,8 @@ func Unzip(t *testing.T, sample string) (file string) {
 	return file
 }
 
-// Kept returns an error that names the first value of a JSON text that another one lacks
-// or changes. null is the same as nothing.
+// Kept compares two JSON documents and returns an error that names the first value in before that
+// is missing or different in after. A null value counts as absent.
 func Kept(before, after []byte) error {
 	var old, now any
 	if err := errors.Join(json.Unmarshal(before, &old), json.Unmarshal(after, &now)); err != nil {
@@ -76,7 +76,8 @@ func Kept(before, after []byte) error {
 	return nil
 }
 
-// missing returns the path of the first value that is lost, "" if there is none.
+// missing returns the path of the first value in old that is missing or different in now, or "" if
+// there is none.
 func missing(path string, old, now any) string {
 	switch old := old.(type) {
 	case nil:

@@ -1,4 +1,4 @@
-{{/* Changes the alerts in .groups so that the commands for the exporter's host run in a pod of this release. */}}
+{{/* Rewrites the alerts in .groups so that commands meant for the exporter's host run in a pod of this release. */}}
 {{- define "etcd-monitor.commandsInPods" -}}
 {{- $place := include "etcd-monitor.place" .root | fromYaml }}
 {{- $workload := print (ternary "deployment/" "daemonset/" (empty $place)) (include "etcd-monitor.name" .root) }}
@@ -9,12 +9,12 @@
 {{- end }}{{ end }}
 {{- end }}
 
-{{/* The pods know their configuration file from a variable. */}}
+{{/* Rewrites one alert's command. It drops --config.file, which the pods get from an environment variable. */}}
 {{- define "etcd-monitor.commandInPod" -}}
 {{- $command := .annotations.command | replace " --config.file=/etc/etcd-monitor/etcd-monitor.yml" "" }}
 {{- $kubectl := print "kubectl -n " .root.Release.Namespace }}
 {{- $place := "a machine whose kubectl reaches the exporter" }}
-{{- /* With the name of the workload, kubectl would choose one pod, and prefer a healthy one. */}}
+{{- /* Select pods by label. Given the workload's name, kubectl would choose one pod and prefer a healthy one. */}}
 {{- $pods := printf "app.kubernetes.io/name=%s,app.kubernetes.io/instance=%s" (include "etcd-monitor.application" .root) .root.Release.Name }}
 {{- $logs := print $kubectl " logs --prefix -l " $pods }}
 
@@ -24,12 +24,12 @@
 {{- /* The image has no curl, and the log has the same events. */}}
 {{- $command = print $logs " --tail=-1 | grep revision" }}
 {{- else if hasPrefix "df " $command }}
-{{- /* The image has no other program than ours. */}}
+{{- /* The image contains only our own programs, so it has no df. */}}
 {{- $command = print $kubectl " get persistentvolumeclaims" }}
 {{- else if hasPrefix "etcd-monitor check config " $command }}
 {{- $command = print $logs " --tail=-1 | grep -i config" }}
 {{- else }}
-{{- /* A repair asks before it acts, and a file in the pod would be lost with it. A second paste must not empty the first file. */}}
+{{- /* A repair prompts for confirmation, so it needs a terminal. A snapshot is saved locally, because a file in the pod would be lost with the pod. Its name has a timestamp, so that a second run does not truncate the first file. */}}
 {{- $exec := ternary " exec -it " " exec " (contains "repair nospace" $command) }}
 {{- $command = print $kubectl $exec .workload " -- " (regexReplaceAll `save etcd-backups/(.*)` $command "save -${1} > now-$$(date +%s).db") }}
 {{- if hasPrefix "daemonset/" .workload }}

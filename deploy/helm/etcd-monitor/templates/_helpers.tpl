@@ -1,4 +1,4 @@
-{{/* Helm removes values that are null. This adds the empty ones that templates need. */}}
+{{/* Helm removes null values. This restores the empty values that the templates need. */}}
 {{- define "etcd-monitor.defaults" -}}
 {{- $_ := fromYaml `
 access: {tls: false}
@@ -23,7 +23,7 @@ envFrom:
 {{- end }}
 {{- end }}
 
-{{/* The image. The registry of a parent chart replaces ours, but not one that the user chose. */}}
+{{/* The image reference. A parent chart's registry overrides the default registry, but not a repository that the user set. */}}
 {{- define "etcd-monitor.image" -}}
 {{- $repository := .Values.image.repository }}
 {{- if and .Values.global.imageRegistry (eq $repository "ghcr.io/etcd-monitor/etcd-monitor") }}
@@ -32,7 +32,7 @@ envFrom:
 {{- $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
-{{/* Our Secrets for the registry and those of a parent chart, which may be plain names. */}}
+{{/* The image pull secrets of this chart and of a parent chart. Entries may be plain names. */}}
 {{- define "etcd-monitor.pullSecrets" -}}
 {{- $secrets := list }}
 {{- range concat (.Values.imagePullSecrets | default list) (.Values.global.imagePullSecrets | default list) }}
@@ -41,7 +41,7 @@ envFrom:
 {{- with $secrets }}{{ uniq . | toYaml }}{{ end }}
 {{- end }}
 
-{{/* The user and groups of a pod. Takes the root and the user. Only root is not left to OpenShift. */}}
+{{/* A pod's user and groups. Takes the root context and the user ID. On OpenShift, the platform assigns them unless the ID is 0. */}}
 {{- define "etcd-monitor.user" -}}
 {{- $user := index . 1 }}
 {{- if and (include "etcd-monitor.openshift" (index . 0)) $user -}}
@@ -163,7 +163,7 @@ fsGroup: {{ $user }}
 {{- if or (eq $enabled "true") (and (eq $enabled "auto") (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1")) }}yes{{ end }}
 {{- end }}
 
-{{/* Metadata with the labels of a .selector in objects of a .kind, such as Prometheus. */}}
+{{/* Returns metadata with the labels that .selector requires in objects of .kind, such as Prometheus. */}}
 {{- define "etcd-monitor.selected" -}}
 {{- $labels := deepCopy .root.Values.prometheusOperator.labels }}
 {{- if not $labels }}
@@ -176,7 +176,7 @@ fsGroup: {{ $user }}
 {{- toYaml $metadata }}
 {{- end }}
 
-{{/* A matcher in the operator's format. */}}
+{{/* Converts a matcher to the Prometheus Operator's format. */}}
 {{- define "etcd-monitor.matcher" -}}
 {{- $form := `^(\w+)\s*(=~|!=|!~|=)\s*"(.*)"$` }}
 {{- dict "name" (regexReplaceAll $form . "${1}") "matchType" (regexReplaceAll $form . "${2}") "value" (regexReplaceAll $form . "${3}") | toJson }}
@@ -232,13 +232,13 @@ fsGroup: {{ $user }}
   hostPath: {path: /etc/hosts, type: File}
 {{- end }}
 {{- if .Values.backup.enabled }}
-{{- /* With an object store, it is the place where backups are tested. */}}
+{{- /* With an object store, this volume is where backups are tested. */}}
 {{- $volume := ternary (dict "emptyDir" (dict)) (dict "hostPath" (dict "path" "/var/lib/etcd-backup" "type" "DirectoryOrCreate")) (not (empty .Values.backup.address)) }}
 - {{ merge (dict "name" "backup") (.Values.backup.volume | default $volume) | toJson }}
 {{- end }}
 {{- end }}
 
-{{/* Fields of the containers with the operator, and their first arguments. */}}
+{{/* The common fields and first arguments of the containers that run the operator binary. */}}
 {{- define "etcd-monitor.sidecar" -}}
 image: {{ include "etcd-monitor.image" . }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}

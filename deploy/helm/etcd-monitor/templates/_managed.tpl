@@ -1,11 +1,11 @@
 {{/* Managed control planes, whose etcd is monitored through the API server. */}}
 
-{{/* "yes" unless the preset is managed. */}}
+{{/* Returns "yes" if the release runs an exporter, which it does for every preset except "managed". */}}
 {{- define "etcd-monitor.exporter" -}}
 {{- if ne (include "etcd-monitor.preset" .) "managed" }}yes{{ end }}
 {{- end }}
 
-{{/* apiServer.quota in bytes. The schema has checked its form. */}}
+{{/* Returns apiServer.quota in bytes. The schema has already validated its format. */}}
 {{- define "etcd-monitor.quota" -}}
 {{- $quota := .Values.apiServer.quota }}
 {{- $bytes := int64 $quota }}
@@ -17,7 +17,7 @@
 {{- $bytes }}
 {{- end }}
 
-{{/* Refuses values with which the preset managed would monitor less than they ask for. */}}
+{{/* Rejects values that ask for monitoring that the "managed" preset would not provide. */}}
 {{- define "etcd-monitor.managed.check" -}}
 {{- $v := .Values }}
 {{- if not $v.apiServer.quota }}

@@ -1,17 +1,17 @@
-{{/* Names and labels. Those of existing installations must not change: see internal/deploytest/names_test.go. */}}
+{{/* Names and labels. They must not change for existing installations: see internal/deploytest/names_test.go. */}}
 
-{{/* The label app.kubernetes.io/name. */}}
+{{/* The value of the app.kubernetes.io/name label. */}}
 {{- define "etcd-monitor.application" -}}
 {{- include "etcd-monitor.words" (.Values.nameOverride | default "etcd-monitor") }}
 {{- end }}
 
-{{/* Makes a text fit for a name: ordersEtcd becomes orders-etcd. */}}
+{{/* Converts a string to a valid name: ordersEtcd becomes orders-etcd. */}}
 {{- define "etcd-monitor.words" -}}
 {{- $words := regexReplaceAll "([a-z0-9])([A-Z])" . "${1}-${2}" | lower }}
 {{- include "etcd-monitor.fit" (list 63 (regexReplaceAll "[^a-z0-9]+" $words "-" | trimAll "-")) }}
 {{- end }}
 
-{{/* Shortens a name to a length. A hash keeps it apart from others that begin alike. */}}
+{{/* Truncates a name to a maximum length. A hash suffix distinguishes it from names with the same prefix. */}}
 {{- define "etcd-monitor.fit" -}}
 {{- $length := index . 0 }}
 {{- $name := index . 1 }}
@@ -20,14 +20,14 @@
 {{- end }}
 {{- end }}
 
-{{/* The name without an override. It has the whole name of the release, at most 53 characters. */}}
+{{/* The name when no override is set. It contains the whole release name, which is at most 53 characters long. */}}
 {{- define "etcd-monitor.name.plain" -}}
 {{- if contains "etcd-monitor" .Release.Name }}{{ .Release.Name }}
 {{- else }}{{ printf "%s-etcd-monitor" .Release.Name | trunc 63 | trimSuffix "-" }}
 {{- end }}
 {{- end }}
 
-{{/* The name of most objects, and the beginning of the others. */}}
+{{/* The name of most objects, and the name prefix of the rest. */}}
 {{- define "etcd-monitor.name" -}}
 {{- $application := include "etcd-monitor.application" . }}
 {{- if .Values.fullnameOverride }}{{ include "etcd-monitor.fit" (list 63 .Values.fullnameOverride) }}
@@ -37,7 +37,7 @@
 {{- end }}
 {{- end }}
 
-{{/* The name of a Service begins with a letter and has no dots. Newer Kubernetes allows a digit. */}}
+{{/* A Service name must begin with a letter and contain no dots. Newer Kubernetes versions allow a leading digit. */}}
 {{- define "etcd-monitor.name.service" -}}
 {{- $name := include "etcd-monitor.name" . }}
 {{- if or (regexMatch "^[a-z][^.]*$" $name) (include "etcd-monitor.owns" (list . "v1" "Service" $name)) }}{{ $name }}
@@ -47,7 +47,7 @@
 {{- end }}
 {{- end }}
 
-{{/* The name of a CronJob has at most 52 characters. It is simply cut if the name of the release stays whole. */}}
+{{/* A CronJob name is limited to 52 characters. It is truncated without a hash if the release name stays intact. */}}
 {{- define "etcd-monitor.name.backup" -}}
 {{- $name := include "etcd-monitor.name" . }}
 {{- $cut := print (trunc 45 $name | trimSuffix "-") "-backup" }}
@@ -57,7 +57,7 @@
 {{- end }}
 {{- end }}
 
-{{/* How the ConfigMaps of dashboards begin. The dashboard "cluster" of the name etcd must not take the name etcd-cluster. */}}
+{{/* The name prefix of the dashboard ConfigMaps. Under the name etcd, the "cluster" dashboard must not take the name etcd-cluster. */}}
 {{- define "etcd-monitor.name.dashboards" -}}
 {{- include "etcd-monitor.name" . }}{{ if ne (include "etcd-monitor.application" .) "etcd-monitor" }}-dashboard{{ end }}
 {{- end }}

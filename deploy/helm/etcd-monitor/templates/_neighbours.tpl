@@ -1,4 +1,4 @@
-{{/* What exists beside this chart: objects in the cluster, and other aliases in the release. */}}
+{{/* Helpers for coexisting with other objects in the cluster and with other aliases of this chart in the release. */}}
 
 {{/* "yes" if Helm has marked an object as part of this release. Takes the root and the object. */}}
 {{- define "etcd-monitor.ours" -}}
@@ -14,8 +14,8 @@
 {{- end }}
 
 {{/*
-Claims what a release can have only once, and returns the alias that was first, if it is another.
-Takes the root and a key. .Release is the only map that all charts of a release share.
+Claims a key that must be unique in a release. If another alias claimed it first, returns that alias. Takes the root
+and the key. Claims are stored in .Release, the only map that all charts in a release share.
 */}}
 {{- define "etcd-monitor.rival" -}}
 {{- $root := index . 0 }}
@@ -26,8 +26,8 @@ Takes the root and a key. .Release is the only map that all charts of a release 
 {{- end }}
 
 {{/*
-The values that give this alias a label and a name of its own. Takes the root, and whether its name is taken.
-nameOverride does not change the name beside a fullnameOverride, or if the name of the release contains it.
+Returns the values that give this alias a unique label and name. Takes the root and whether the name is taken.
+nameOverride does not change the name if fullnameOverride is set, or if the release name contains the override.
 */}}
 {{- define "etcd-monitor.overrides" -}}
 {{- $root := index . 0 }}
@@ -40,7 +40,7 @@ nameOverride does not change the name beside a fullnameOverride, or if the name 
 {{- end }}
 {{- end }}
 
-{{/* Refuses values with which this chart would replace another alias. It cannot know which of the two is new. */}}
+{{/* Rejects values that would make this chart overwrite another alias's objects. The chart cannot detect which alias is new. */}}
 {{- define "etcd-monitor.apart" -}}
 {{- if eq (toString .Values.enabled) "false" }}
 {{- fail (printf "\n\nenabled=false has no effect by itself: add \"condition: %s.enabled\" to the dependency in your Chart.yaml.\n" .Chart.Name) }}
@@ -57,7 +57,7 @@ nameOverride does not change the name beside a fullnameOverride, or if the name 
 {{- end }}
 {{- end }}
 
-{{/* Refuses a cluster's name or a node's port that another alias has. */}}
+{{/* Rejects a cluster name or a port on the node that another alias already uses. */}}
 {{- define "etcd-monitor.apart.exporter" -}}
 {{- $config := include "etcd-monitor.config" . | fromYaml }}
 {{- range $config.clusters | default (compact (list $config.etcd)) }}
@@ -74,7 +74,7 @@ nameOverride does not change the name beside a fullnameOverride, or if the name 
 {{- end }}
 {{- end }}
 
-{{/* "yes" if OpenShift chooses user and groups. A Deployment that has a user keeps it, because its files belong to it. */}}
+{{/* Returns "yes" if OpenShift assigns the user and groups. An existing Deployment keeps its runAsUser, because that user owns its files. */}}
 {{- define "etcd-monitor.openshift" -}}
 {{- $wish := toString .Values.openshift }}
 {{- if include "etcd-monitor.place" . | fromYaml }}
@@ -86,7 +86,7 @@ nameOverride does not change the name beside a fullnameOverride, or if the name 
 {{- end }}
 {{- end }}
 
-{{/* A comment if it is not known by which labels objects of a .kind, such as Prometheus, select ours. */}}
+{{/* Returns a YAML comment if the labels by which a .kind, such as Prometheus, selects our objects are unknown. */}}
 {{- define "etcd-monitor.unselected" -}}
 {{- if not (or .labels .root.Values.prometheusOperator.labels (lookup "monitoring.coreos.com/v1" .kind "" "").items) -}}
 # No {{ .kind }} was found, and helm template cannot look for one. If yours selects by label, it ignores this object: set {{ .value }}.

@@ -1,9 +1,10 @@
 {{/*
-The labels of a site. The rules, templates and dashboards in files/ are forms: PromQL's parser has put
-a slot wherever sites differ. This fills them as internal/base/promql/site.go does, and a test compares the two.
+Site-specific labels. The rules, templates and dashboards in files/ contain a placeholder (slot) wherever sites
+differ, inserted with the PromQL parser. These helpers fill the slots as internal/base/promql/site.go does, and a test
+compares the two.
 */}}
 
-{{/* config.prometheus with its defaults, as YAML. The schema has checked the names of its labels. */}}
+{{/* Returns config.prometheus with defaults applied, as YAML. The schema has already validated its label names. */}}
 {{- define "etcd-monitor.site" -}}
 {{- $section := .Values.config.prometheus | default dict }}
 {{- $site := dict "cluster" ($section.cluster_label | default "cluster") "keep" ($section.keep_labels | default list) "ofClusters" list }}
@@ -16,7 +17,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- if get (.labels | default dict) $label }}{{ $_ := set $site "ofClusters" (append $site.ofClusters $label | uniq) }}{{ end }}
 {{- end }}
 {{- end }}
-{{- /* The clusters of the operator are not known yet, and may have any label. */}}
+{{- /* The clusters that the operator will add are not known yet and may have any label. */}}
 {{- if .Values.operator.enabled }}{{ $_ := set $site "ofClusters" $site.keep }}{{ end }}
 
 {{- $selector := $section.etcd_selector | default "" | trim | trimPrefix "{" | trimSuffix "}" | trim | trimSuffix "," }}
@@ -26,7 +27,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- merge $site (dict "selector" $selector "limits" ($section.native_limits | default dict)) | toYaml }}
 {{- end }}
 
-{{/* A .file with its slots filled. With .json, they stand inside of JSON strings. */}}
+{{/* Returns .file with its slots filled. Set .json if the slots are inside JSON strings. */}}
 {{- define "etcd-monitor.fill" -}}
 {{- $site := include "etcd-monitor.site" .root | fromYaml }}
 {{- $selector := $site.selector | default "" }}
@@ -48,7 +49,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- $form }}
 {{- end }}
 
-{{/* A limit of the native rules as a number. Takes its name, its default, and the limits that are set. */}}
+{{/* Returns a limit of the native rules as a number. Takes its name, its default and the configured limits. */}}
 {{- define "etcd-monitor.limit" -}}
 {{- $name := index . 0 }}
 {{- $given := dig $name (index . 1) (index . 2) | toString }}
@@ -59,7 +60,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- if hasSuffix "ms" $given }}{{ divf $number 1000 }}{{ else }}{{ $number }}{{ end }}
 {{- end }}
 
-{{/* Labels for groupBy or equal, with the site's in place of cluster. Takes the root and the list. */}}
+{{/* Returns labels for groupBy or equal, replacing "cluster" with the site's labels. Takes the root and the list. */}}
 {{- define "etcd-monitor.identity" -}}
 {{- $site := include "etcd-monitor.site" (index . 0) | fromYaml }}
 {{- $labels := list }}
@@ -69,20 +70,20 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- toJson $labels }}
 {{- end }}
 
-{{/* Which alerts of severity none are installed: "true" for all, "watchdog" for only that one, or "false". */}}
+{{/* Returns which alerts of severity none to install: "true" for all, "watchdog" for only the watchdog, or "false". */}}
 {{- define "etcd-monitor.helperAlerts" -}}
 {{- $wanted := dig "helper_alerts" true (.Values.config.prometheus | default dict) | toString }}
 {{- $alerts := .Values.config.alerts | default dict }}
 {{- $receivers := .Values.alertmanager.receivers | default dict }}
 
-{{- /* "render alertmanager" always writes a route for the watchdog, which may lead to nobody. */}}
+{{- /* "render alertmanager" always writes a watchdog route, but its receiver may be "nobody". */}}
 {{- $file := .Values.alertmanager.config | default "" }}
 {{- $inFile := and (contains "EtcdMonitorWatchdog" $file) (not (regexMatch `EtcdMonitorWatchdog.*\s+receiver: (etcd-)?nobody\s` $file)) }}
 {{- $received := or $receivers.watchdog $inFile $alerts.watchdog_url_file (dig "webhook" "enabled" false $alerts) }}
 {{- if and (eq $wanted "false") $received }}watchdog{{ else }}{{ $wanted }}{{ end }}
 {{- end }}
 
-{{/* The groups of the rules in a .file, for a PrometheusRule. */}}
+{{/* Returns the rule groups in .file, for a PrometheusRule. */}}
 {{- define "etcd-monitor.groups" -}}
 {{- $values := .root.Values }}
 {{- $text := include "etcd-monitor.fill" . }}
@@ -93,7 +94,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- $text = replace "dashboard_url: /d/" (print "dashboard_url: " (trimSuffix "/" .) "/d/") $text }}
 {{- end }}
 
-{{- /* An AlertmanagerConfig applies only to alerts with its own namespace as a label. */}}
+{{- /* An AlertmanagerConfig applies only to alerts whose namespace label matches its own namespace. */}}
 {{- $labels := dict }}
 {{- $site := include "etcd-monitor.site" .root | fromYaml }}
 {{- if $values.alertmanager.receivers }}
@@ -107,7 +108,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- $rules := fromYaml $text }}
 {{- if $values.prometheusOperator.ownClustersOnly }}
 {{- $_ := set $labels "etcd_monitor_release" (include "etcd-monitor.release" .root) }}
-{{- /* kube-prometheus-stack groups and inhibits by namespace, and takes all alerts without one for neighbours. */}}
+{{- /* kube-prometheus-stack groups and inhibits by namespace, so it treats all alerts without that label as related. */}}
 {{- if not (has "namespace" (append $site.keep $site.cluster)) }}{{ $_ := set $labels "namespace" .root.Release.Namespace }}{{ end }}
 {{- if ne .file "files/etcd-apiserver.rules.yml" }}
 {{- include "etcd-monitor.scope" (dict "root" .root "groups" $rules.groups "native" (eq .file "files/etcd-native.rules.yml")) }}

@@ -1,6 +1,6 @@
 {{/* Warnings for NOTES.txt about the other rules in the cluster. */}}
 {{- define "etcd-monitor.warnings" -}}
-{{- /* Helm cannot ask whether it may list them, and a lookup that is forbidden fails the installation. */}}
+{{- /* This check is opt-in: Helm cannot test for permission to list PrometheusRules, and a forbidden lookup fails the installation. */}}
 {{- if .Values.prometheusOperator.checkOtherRules }}
 {{- range (lookup "monitoring.coreos.com/v1" "PrometheusRule" "" "").items | default list }}
 {{- if not (include "etcd-monitor.ours" (list $ .)) }}{{ include "etcd-monitor.warnings.about" (list $ .) }}{{ end }}
@@ -13,7 +13,7 @@ The chart has not looked for other rules. Set prometheusOperator.checkOtherRules
 {{- end }}
 {{- end }}
 
-{{/* Takes the root and a PrometheusRule that is not of this release. */}}
+{{/* Returns the warnings about a PrometheusRule outside this release. Takes the root and the PrometheusRule. */}}
 {{- define "etcd-monitor.warnings.about" -}}
 {{- $root := index . 0 }}
 {{- $other := index . 1 }}
@@ -27,7 +27,7 @@ The chart has not looked for other rules. Set prometheusOperator.checkOtherRules
 {{- if hasPrefix "Etcd" .alert }}{{ $_ := set $has (dig "labels" "origin" "" .) true }}{{ end }}
 {{- end }}{{ end }}{{ end }}
 
-{{- /* A release has several objects. Only the one with this page is reported. */}}
+{{- /* A release has several PrometheusRules. Only the one that contains EtcdQuorumLost is reported. */}}
 {{- if and $exporter $has.exporter $has.EtcdQuorumLost }}
 {{- $theirs := dig "metadata" "annotations" "etcd.clay.io/clusters" "[]" $other | fromJsonArray }}
 {{- if not (and $theirs $values.ownClustersOnly) }}

@@ -1,4 +1,4 @@
-{{- /* The rules that need only the API server's metrics. With the preset managed, there is no exporter. */ -}}
+{{- /* The rules that need only the API server's metrics. The "managed" preset runs no exporter. */ -}}
 {{- include "etcd-monitor.defaults" . -}}
 {{- if not (include "etcd-monitor.exporter" .) }}
 {{- include "etcd-monitor.managed.check" . }}

@@ -73,7 +73,7 @@ spec:
             {{- $cluster := .name | default "default" }}
             {{- $name := regexReplaceAll "[^a-z0-9]+" (lower $cluster) "-" | trunc 54 | trimAll "-" }}
             {{- if ne $name $cluster }}
-            {{- /* Other clusters may have the same letters and digits. */}}
+            {{- /* The hash prevents collisions, because different cluster names may be sanitised to the same string. */}}
             {{- $name = print $name "-" (sha256sum $cluster | trunc 8) | trimPrefix "-" }}
             {{- end }}
             - name: {{ toYaml $name }}

@@ -18,7 +18,7 @@ metadata:
 data:
   # The name must be unique: the sidecar writes all files to one directory.
   etcd-monitor-{{ $file }}: |
-    {{- /* With its indentation, a dashboard could be too large for kubectl apply. */}}
+    {{- /* The JSON is compacted, because an indented dashboard could be too large for kubectl apply. */}}
     {{- include "etcd-monitor.fill" (dict "root" $ "file" $path "json" true) | mustFromJson | toRawJson | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -8,10 +8,10 @@
 {{- $found := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $crd.metadata.name }}
 {{- if or (not $found) (include "etcd-monitor.ours" (list $ $found)) }}
 ---
-{{- /* Its removal would remove all its objects. */}}
+{{- /* Deleting a CRD would delete all its custom resources. */}}
 {{- $_ := set $crd.metadata.annotations "helm.sh/resource-policy" "keep" }}
 {{ toYaml $crd }}
-{{- /* Helm refuses an object of another release, also of an uninstalled one. An equal one is simply used. */}}
+{{- /* Helm rejects an object owned by another release, even an uninstalled one. An identical CRD is reused as it is. */}}
 {{- else if ne (toJson $found.spec.versions) (toJson $crd.spec.versions) }}
 {{- $both := "customresourcedefinitions etcdclusters.etcd.clay.io etcdinspections.etcd.clay.io" }}
 {{- fail (printf "\n\nThe CustomResourceDefinition %s differs from this chart's version and does not belong to this release.\nIf another installation keeps it up to date, set operator.crds=false. Otherwise, transfer it to this release and try again:\n\n  kubectl annotate --overwrite %s meta.helm.sh/release-name=%s meta.helm.sh/release-namespace=%s\n  kubectl label --overwrite %s app.kubernetes.io/managed-by=Helm\n" $crd.metadata.name $both $.Release.Name $.Release.Namespace $both) }}
@@ -27,7 +27,7 @@ automountServiceAccountToken: false
 {{- $everywhere := has "*" .Values.operator.namespaces }}
 {{- $scope := ternary "Cluster" "" $everywhere }}
 {{- range ternary (list "") (.Values.operator.namespaces | default (list .Release.Namespace)) $everywhere }}
-{{- /* Releases in several namespaces may have the same name. */}}
+{{- /* The name includes the namespace, because releases in different namespaces may have the same name. */}}
 {{- $metadata := dict "name" (print $name "-" $.Release.Namespace) "labels" $labels }}
 {{- with . }}{{ $_ := set $metadata "namespace" . }}{{ end }}
 ---

@@ -4,8 +4,8 @@
 {{- if $scoped }}{{ include "etcd-monitor.scope.check" . }}{{ end }}
 
 {{- /*
-One object would be too large for kubectl apply. The split is fixed, because a group that moves loses the state
-of its alerts. internal/alerting/rulefile/prometheusrule.go has the same list, and a test compares the two.
+A single PrometheusRule would be too large for kubectl apply. The split is fixed, because moving a group resets the
+state of its alerts. internal/alerting/rulefile/prometheusrule.go has the same list, and a test compares the two.
 */}}
 {{- $additional := list "backups" "benchmark" "causes" "duties" "growth" "input" "keys" "members" "raft" "resources" }}
 {{- $bySuffix := dict "" list "-additional" list }}

@@ -23,7 +23,7 @@ spec:
   endpoints:
     - port: http
       interval: {{ .Values.prometheusOperator.interval }}
-      {{- /* It must not exceed the interval. */}}
+      {{- /* The scrape timeout must not exceed the interval. */}}
       {{- if not (regexMatch "^([0-9]|[0-9]+m)s$" .Values.prometheusOperator.interval) }}
       scrapeTimeout: 10s
       {{- end }}

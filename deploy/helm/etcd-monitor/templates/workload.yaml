@@ -65,7 +65,7 @@ spec:
         {{- merge (dict) (.Values.podLabels | default dict) (dict "app.kubernetes.io/part-of" "etcd-monitor") | toYaml | nindent 8 }}
       {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
       {{- if $operator.enabled }}
-      {{- /* Otherwise kubectl exec names its choice on standard error, where "token" prints the line for the tokens file. */}}
+      {{- /* Without this, kubectl exec reports the chosen container on standard error, where "token" prints the line for the tokens file. */}}
       {{- $annotations = merge $annotations (dict "kubectl.kubernetes.io/default-container" "etcd-monitor") }}
       {{- end }}
       {{- if not $onNodes }}

@@ -7,7 +7,7 @@
   const connection = document.getElementById('connection')
   const charts = () => document.getElementById('charts')
   const typing = () => document.activeElement?.name === 'q'
-  // Browsers do not fetch relative addresses if that of the page has a password in it.
+  // Browsers reject a fetch of a relative URL if the page's URL contains a password.
   const here = path => new URL(path, location.origin + location.pathname + location.search)
   let stream, silence
 
@@ -22,7 +22,7 @@
     connection.parentElement.classList.toggle('lost', lost)
   }
 
-  // A server that hangs does not close the connection, so silence counts as a failure.
+  // A hung server does not close the connection, so ten seconds without an update count as a failure.
   function alive() {
     say('live,', false)
     clearTimeout(silence)
@@ -49,7 +49,8 @@
     })
   }
 
-  // If the page itself now redirects, it redirects to the login.
+  // A redirect of the page itself leads to the login page, so reload to follow it. Otherwise,
+  // reconnect later.
   async function refused() {
     try {
       const page = await fetch(here(''), { method: 'HEAD', redirect: 'manual', headers: { Accept: 'text/html' } })
@@ -63,12 +64,12 @@
   function reopen() { close(); if (!document.hidden) open() }
 
   open()
-  // A browser opens only six connections to a server, so hidden tabs give theirs up.
+  // A browser opens at most six connections per server, so hidden tabs close their streams.
   document.addEventListener('visibilitychange', reopen)
   window.addEventListener('pagehide', close)
   window.addEventListener('pageshow', e => { if (e.persisted) reopen() })
 
-  // The search limits what the server sends, and becomes part of the address.
+  // The server filters updates by the search query, which is also stored in the URL.
   let pause
   main.addEventListener('input', e => {
     if (e.target.name !== 'q') return
@@ -89,7 +90,7 @@
   async function call(id, path, request) {
     const form = document.getElementById(id)
     const say = form.querySelector('output')
-    say.textContent = 'Please wait.' // a member that hangs takes seconds
+    say.textContent = 'Please wait.' // the request takes seconds if a member hangs
     try {
       const answer = await fetch(here(form.dataset.api + path), request)
       say.textContent = answer.ok ? '' : (await answer.json()).error
@@ -153,7 +154,7 @@
     }
     const event = document.createElement('output')
 
-    // Drawn behind the lines: outages, and events.
+    // Draws outages and events behind the lines.
     const background = u => {
       const { left, top, width, height } = u.bbox
       const x = t => Math.min(Math.max(u.valToPos(t, 'x', true), left), left + width)
