@@ -110,7 +110,7 @@ check: ## check formatting, then run vet and the basic tests of all packages wit
 TESTRUN = GO='$(GO)' ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
 	.build/testrun -timeout $(TIMEOUT) $(if $(CI),-skips .ci/skips.txt)
 # These tests take minutes, so they start first. Otherwise a tier would end with idle CPUs.
-LONG = ^Test(Kubernetes|Node|SpoilOneThing|Recoveries|TwoSitesWithTheirLabels|WatchingCostsNoProposal|WitnessOnEtcd)$$
+LONG = ^Test(Kubernetes|PresetPodsRunOnRealNode|DiagnoseFindsSingleHostFaults|RepairQuorumAfterRandomDisasters|AlertsOfTwoSitesStaySeparate|MonitoringCausesNoRaftProposals|RealEtcdMetricsMatchIndependentClient)$$
 in_part = -part '$(TEST_PART)' -results .build/tests-$(1)$(TEST_PART:%=-%).txt
 tier = $(TESTRUN) -tier $(1) $(call in_part,$(1)) -first '$(LONG)' -run '$(value RUN)'
 PROCESSORS = "$$(getconf _NPROCESSORS_ONLN)"
@@ -214,7 +214,7 @@ fmt: ## format the Go code
 generate: ## generate the rule files, dashboards/*.json and their copies in the chart
 	$(COMPILE) run ./tools/rules
 	$(COMPILE) run ./tools/dashboards
-	$(COMPILE) test -vet off ./internal/deploytest -run '^TestChartHoldsWhatIsShipped$$' -update
+	$(COMPILE) test -vet off ./internal/deploytest -run '^TestChartCopiesMatchBundledFiles$$' -update
 
 scenes: ## record the series that the dashboard tests replay (twelve minutes)
 	$(ALL_TIERS) $(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
@@ -222,10 +222,10 @@ scenes: ## record the series that the dashboard tests replay (twelve minutes)
 pictures: dashboard-pictures page-pictures ## create docs/*.png
 
 dashboard-pictures: ## draw the dashboard images from the recorded scenes (needs chromium and npm)
-	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 ./dashboards -run '^TestPictures$$'
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 ./dashboards -run '^TestDrawDashboardPictures$$'
 
 page-pictures: tools ## take status page screenshots from real data (a quarter of an hour; needs chromium)
-	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(COMPILE) test -vet off -count 1 -timeout 1h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(COMPILE) test -vet off -count 1 -timeout 1h -parallel 3 -run '^(TestStatusPageFollowsFailingCluster|TestFleetPageShowsManyClusters)$$' ./internal/run/app
 
 # This runs one package at a time, because recording etcd's metrics needs an idle machine.
 golden: ## update golden files and generated documents; review the diff
@@ -258,7 +258,7 @@ bench-compare: build ## compare CPU use and throughput with etcd's own benchmark
 		$(GO) run ./tools/benchcompare -etcd-benchmark "$$theirs" -rounds $(ROUNDS) -members $(MEMBERS) -tls=$(if $(TLS),true,false) -dir "$$dir"
 
 loadtest: ## measure API latency with and without a quorum (one minute; needs an idle machine)
-	ETCD_MONITOR_LOAD=1 $(ALL_TIERS) $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/run/app
+	ETCD_MONITOR_LOAD=1 $(ALL_TIERS) $(GO) test -count 1 -v -run '^TestAPILatencyUnderLoad$$' ./internal/run/app
 
 drills: tools test-programs ## follow the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader selects a subset)
 	ETCD_MONITOR_DRILLS=all $(ALL_TIERS) $(TESTRUN) ./internal/testsupport/drill \
@@ -270,12 +270,12 @@ soak: tools ## run the soak tests and all randomised tests with a new seed (hour
 FAULTS ?= all
 faults: tools ## test the bundled alerts against real faults and write docs/fault-matrix.md (half an hour; FAULTS="a,b" selects a subset)
 	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./internal/faulttest -run '^Test(Faults|Messages)$$' -update -update-matrix
-	$(ALL_TIERS) $(GO) test -count 1 ./internal/faulttest -run '^TestSecondMessagesHaveReasons$$'
+	$(ALL_TIERS) $(GO) test -count 1 ./internal/faulttest -run '^TestEveryExtraAlertHasAReason$$'
 
 SCRAPES ?= .build/scrapes
 faults-record: ## record the faults missing from the SCRAPES directory, used to count notifications (needs an idle machine)
 	mkdir -p $(SCRAPES)
-	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./internal/faulttest -run '^TestRecord$$' -scrapes $(abspath $(SCRAPES))
+	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./internal/faulttest -run '^TestRecordFaultScenarios$$' -scrapes $(abspath $(SCRAPES))
 
 fuzz: ## fuzz every target for FUZZTIME (10s each)
 	@GO='$(GO)' tools/fuzz.sh $(FUZZTIME)

@@ -40,8 +40,8 @@ func forPictures(s *recordedSeries) bool {
 	return !omitted && s.Labels["job"] != "etcd-monitor-lab" && s.Labels["alertname"] != "EtcdMonitorDown"
 }
 
-// TestPictures draws the pictures of the manual from the recorded scenes.
-func TestPictures(t *testing.T) {
+// TestDrawDashboardPictures draws the pictures of the manual from the recorded scenes.
+func TestDrawDashboardPictures(t *testing.T) {
 	out := os.Getenv("ETCD_MONITOR_PICTURES")
 	if out == "" {
 		t.Skip("make dashboard-pictures runs it")

@@ -99,7 +99,7 @@ func TestDefaultRulesDoNotCollideAcrossTwoSites(t *testing.T) {
 }
 
 // Both sites follow what render all prints, and call their etcd cluster and its members alike.
-func TestTwoSitesWithTheirLabels(t *testing.T) {
+func TestAlertsOfTwoSitesStaySeparate(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const section = "prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: job='etcd'}\n"

@@ -189,7 +189,7 @@ func TestOriginalManifestKeepsSelectorAndSecretName(t *testing.T) {
 const chart = "helm/etcd-monitor"
 
 // A chart cannot read files outside its directory, so it contains copies.
-func TestChartHoldsWhatIsShipped(t *testing.T) {
+func TestChartCopiesMatchBundledFiles(t *testing.T) {
 	kept := map[string]bool{ // its own
 		"presets.yaml": true, "slack.yaml": true, "crds/etcd.clay.io_etcdclusters.yaml": true, "crds/etcd.clay.io_etcdinspections.yaml": true,
 	}

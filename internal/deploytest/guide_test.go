@@ -178,7 +178,7 @@ func decode(t *testing.T, text string) (o object) {
 }
 
 // followGuide runs the commands of the guide. There is no kubelet: the pod is a process, which needs no
-// image and is asked directly. TestNode runs an image, and asks through the API server.
+// image and is asked directly. TestPresetPodsRunOnRealNode runs an image, and asks through the API server.
 func (k *controlPlane) followGuide(t *testing.T, m *team) {
 	t.Helper()
 	m.slack = alerttest.NewSinks(t)

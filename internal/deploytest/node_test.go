@@ -30,9 +30,9 @@ func startNode(t *testing.T) *controlPlane {
 	return k
 }
 
-// TestNode runs the pods of every preset on a real node. The certificates are where the
+// TestPresetPodsRunOnRealNode runs the pods of every preset on a real node. The certificates are where the
 // distribution has them, with its owner and permissions.
-func TestNode(t *testing.T) {
+func TestPresetPodsRunOnRealNode(t *testing.T) {
 	suite.Kubernetes(t)
 	k := startNode(t)
 	k.kubectl(t, "label", "node", "cp-1", "node-role.kubernetes.io/control-plane=", "node-role.kubernetes.io/etcd=true")

@@ -61,8 +61,8 @@ func TestWineRunsBackupAndProcessTests(t *testing.T) {
 	suite.Alone(t)
 
 	// The tests that are left out need symbolic links or an fstab.
-	testInWine(t, "./internal/keep/backup", "-test.skip="+suite.Pattern("TestScanGivesReasonForEachExcludedFile", "TestKubernetesPrefixesAreInferredFromObjects", "TestScanReportsMissingMount"))
-	testInWine(t, "./internal/change/ops", "-test.run="+suite.Pattern("TestProcessRuns"))
+	testInWine(t, "./internal/keep/backup", "-test.skip="+suite.Pattern("TestScanGivesReasonForEachExcludedFile", "TestDirectoryListMatchesPathsAndPatterns", "TestScanReportsMissingMount"))
+	testInWine(t, "./internal/change/ops", "-test.run="+suite.Pattern("TestProcessRunsDetectsExitedProcess"))
 }
 
 func testInWine(t *testing.T, dir string, flags ...string) {

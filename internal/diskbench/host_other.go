@@ -9,8 +9,8 @@ import (
 
 func volumeOf(string) volume { return volume{} }
 
-func findMembers(string) neighbours {
-	return neighbours{unchecked: []string{"this check is supported only on Linux"}}
+func findMembers(string) nearbyMembers {
+	return nearbyMembers{unchecked: []string{"this check is supported only on Linux"}}
 }
 
 func createUnnamed(string) (*os.File, error) { return nil, errors.ErrUnsupported }

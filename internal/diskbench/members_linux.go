@@ -47,10 +47,10 @@ type lockedFile struct {
 	pid, path string
 }
 
-func findMembers(dir string) neighbours {
+func findMembers(dir string) nearbyMembers {
 	target, err := thisHost.mountOf(dir)
 	if err != nil {
-		return neighbours{unchecked: []string{err.Error()}}
+		return nearbyMembers{unchecked: []string{err.Error()}}
 	}
 	return thisHost.findMembers(target)
 }
@@ -58,7 +58,7 @@ func findMembers(dir string) neighbours {
 // findMembers finds the etcd members that use the same disks as the target mount. A process's open files
 // identify a member with certainty. For processes of other users or outside this container, it falls back on
 // the OFD locks in /proc/locks, which few programs other than etcd take.
-func (h host) findMembers(target mount) neighbours {
+func (h host) findMembers(target mount) nearbyMembers {
 	s := memberSearch{host: h, target: target, targetDisks: h.disks(target, maxLayers)}
 	listed, err := os.ReadFile(filepath.Join(h.proc, "locks"))
 	if err != nil {
@@ -89,7 +89,7 @@ func (h host) findMembers(target mount) neighbours {
 	if slices.Contains(sharedFileSystems, target.fileSystem) || strings.HasPrefix(target.fileSystem, "fuse.") {
 		s.unchecked = append(s.unchecked, "members on other hosts may use this "+target.fileSystem+" file system")
 	}
-	return s.neighbours
+	return s.nearbyMembers
 }
 
 // sharedFileSystems lists the file system types that several hosts can mount at once.
@@ -97,7 +97,7 @@ var sharedFileSystems = []string{"nfs", "nfs4", "cifs", "smb3", "ceph", "9p", "v
 
 // memberSearch holds the state of a search for members that share a disk with the target mount.
 type memberSearch struct {
-	neighbours
+	nearbyMembers
 
 	host        host
 	target      mount

@@ -68,7 +68,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	}
 
 	// The search has no time limit, because it takes seconds on a host with many open files.
-	found, err := textfile.Await(ctx, func() (neighbours, error) { return findMembers(c.Dir), nil })
+	found, err := textfile.Await(ctx, func() (nearbyMembers, error) { return findMembers(c.Dir), nil })
 	if err != nil {
 		return Report{}, err
 	}
@@ -125,15 +125,15 @@ func inspectDir(dir string) (volume, error) {
 	return volumeOf(dir), nil
 }
 
-// neighbours is the result of searching for running etcd members that use the benchmarked disk.
-type neighbours struct {
+// nearbyMembers is the result of searching for running etcd members that use the benchmarked disk.
+type nearbyMembers struct {
 	members      []string // descriptions of the members on the same disk
 	onOtherDisks []string // descriptions of this host's members on other disks
 	unchecked    []string // reasons why the search may have missed members
 }
 
 // checkSafeToRun returns the warnings to show before a run, or an error if the run could harm an etcd member.
-func (c Config) checkSafeToRun(target volume, found neighbours) ([]string, error) {
+func (c Config) checkSafeToRun(target volume, found nearbyMembers) ([]string, error) {
 	const risk = "The benchmark would slow the member down and could cause elections. " +
 		"Stop the member first, or add --force if it is not the leader and the other members are healthy"
 	warnings := []string{}

@@ -140,7 +140,7 @@ func TestHangingSyncIsReported(t *testing.T) {
 }
 
 func TestFailedMemberSearchBlocksRunOnlyInDataDir(t *testing.T) {
-	c, unchecked := configFor(t.TempDir()), neighbours{unchecked: []string{"no /proc"}}
+	c, unchecked := configFor(t.TempDir()), nearbyMembers{unchecked: []string{"no /proc"}}
 	c.Force = false
 	if warnings, err := c.checkSafeToRun(volume{}, unchecked); err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "no /proc") {
 		t.Errorf("%q, %v", warnings, err)

@@ -223,7 +223,7 @@ func (g *golden) body(s *scenario, list []string) string {
 
 // Every variant is in the golden file, no fault goes unreported, and each alert after the first has a reason.
 // All severities are sent by mail, so that is a second one on some channel.
-func TestSecondMessagesHaveReasons(t *testing.T) {
+func TestEveryExtraAlertHasAReason(t *testing.T) {
 	g := readGolden(t)
 	for _, s := range recorded() {
 		for _, v := range s.variants() {

@@ -80,9 +80,9 @@ func (r *rig) rebootLeaders(away time.Duration) {
 
 func (s *scenario) file(load string) string { return strings.ReplaceAll(s.name, " ", "-") + "." + load }
 
-// TestRecord makes the recordings that TestMessages replays. It keeps the whole scrapes, so that a rule
+// TestRecordFaultScenarios makes the recordings that TestMessages replays. It keeps the whole scrapes, so that a rule
 // that reads a further metric needs no new run.
-func TestRecord(t *testing.T) {
+func TestRecordFaultScenarios(t *testing.T) {
 	if *scrapesDir == "" {
 		t.Skip("takes five minutes for each fault: make faults-record runs it")
 	}

@@ -11,7 +11,7 @@ import (
 
 // Rename renames a file, replacing the destination if it exists. The caller must have closed both files.
 func Rename(from, to string) error {
-	err := whenClosed(func() error { return move(from, to) })
+	err := retryWhileOpen(func() error { return move(from, to) })
 	if err != nil {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
 	}
@@ -34,16 +34,16 @@ func move(from, to string) error {
 
 // Remove removes a file. The caller must have closed it.
 func Remove(name string) error {
-	return whenClosed(func() error { return os.Remove(name) })
+	return retryWhileOpen(func() error { return os.Remove(name) })
 }
 
-// readerLimit is how long a rename or removal waits for other programs to close the file.
-const readerLimit = 2 * time.Second
+// maxWaitForReaders is how long a rename or removal waits for other programs to close the file.
+const maxWaitForReaders = 2 * time.Second
 
-// whenClosed retries an operation that Windows rejects while the file is open. Virus scanners briefly open
+// retryWhileOpen retries an operation that Windows rejects while the file is open. Virus scanners briefly open
 // every new file, and so does an exporter that monitors the backups.
-func whenClosed(change func() error) error {
-	deadline := time.Now().Add(readerLimit)
+func retryWhileOpen(change func() error) error {
+	deadline := time.Now().Add(maxWaitForReaders)
 	for {
 		err := change()
 		open := errors.Is(err, windows.ERROR_SHARING_VIOLATION) || errors.Is(err, windows.ERROR_ACCESS_DENIED)

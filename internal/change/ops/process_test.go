@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestProcessRuns(t *testing.T) {
+func TestProcessRunsDetectsExitedProcess(t *testing.T) {
 	if !processRuns(os.Getpid()) {
 		t.Error("this process does not run")
 	}

@@ -116,7 +116,7 @@ func (m changesByName) byPrefix() changesByName {
 	return sums
 }
 
-// largePrefixes selects prefixes as [Census.Heavy] does, but uses weight as each directory's size.
+// largePrefixes selects prefixes as [Census.LargePrefixes] does, but uses weight as each directory's size.
 func (m changesByName) largePrefixes(weight func(Amount) int64) []Group {
 	var all Census
 	sorted := make([]directory, 0, len(m))

@@ -221,7 +221,7 @@ func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map
 	return groups, others
 }
 
-// busyPrefixes groups directories as [Census.Heavy] does: a directory with less than 2 % of the traffic is
+// busyPrefixes groups directories as [Census.LargePrefixes] does: a directory with less than 2 % of the traffic is
 // merged into its parent. It empties the map.
 func (c *LiveCounter) busyPrefixes(directories map[string]Traffic) (groups []LiveGroup) {
 	var byLength [maxNameLength + 1][]string

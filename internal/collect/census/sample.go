@@ -140,7 +140,7 @@ func (s *Sample) endOfStem(r keyRun) string {
 	return path + stem + afterDigits
 }
 
-// Skip extrapolates from read to the given number of unread keys, for a range that [Sample.Enough] has returned.
+// Skip extrapolates from read to the given number of unread keys, for a range that [Sample.SkippableRange] has returned.
 func (s *Sample) Skip(read Estimate, keys int64) {
 	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
 	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})

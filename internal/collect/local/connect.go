@@ -39,7 +39,7 @@ func (m *machine) findConnection(c *candidate, r networkInfo) {
 		authors = nil
 	}
 	c.mayRead = func(path string) bool {
-		return c.isSandboxed() || m.denialReason(authors, requiredAccess{path, toRead}) == ""
+		return c.isSandboxed() || m.denialReason(authors, requiredAccess{path, readAccess}) == ""
 	}
 	chain := c.certificates(certFile)
 
@@ -172,7 +172,7 @@ func guessClientURLs(s host.Settings, r networkInfo, encrypted bool) (urls []hos
 func (m *machine) dialURLs(c *candidate, r networkInfo, listen []host.URL) (urls []host.URL) {
 	var sockets []host.URL
 	for _, u := range listen {
-		if u.Unix() && !c.isSandboxed() && c.resolvePath(u.Host) != "" && m.mayAccessFor(c, c.resolvePath(u.Host), toChange) {
+		if u.Unix() && !c.isSandboxed() && c.resolvePath(u.Host) != "" && m.mayAccessFor(c, c.resolvePath(u.Host), writeAccess) {
 			sockets = append(sockets, host.URL{Scheme: u.Scheme, Host: c.resolvePath(u.Host)})
 		}
 

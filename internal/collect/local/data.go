@@ -56,7 +56,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	}
 
 	if c.Process == nil {
-		d.Elsewhere = findOtherDataDirs(ctx, &c.Member, func(dir string) bool { return m.mayAccessFor(c, dir+"/member", toChange|toEnter) })
+		d.Elsewhere = findOtherDataDirs(ctx, &c.Member, func(dir string) bool { return m.mayAccessFor(c, dir+"/member", writeAccess|searchAccess) })
 	}
 
 	// Intact data would look damaged if the WAL cannot be located.
@@ -73,14 +73,14 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 func dataDirPermissions(dir, walDir string, logs []string) (all []requiredAccess) {
 	for _, below := range []string{dir, dir + "/member", dir + "/member/snap", walDir} {
 		if info, err := os.Stat(below); err == nil && info.IsDir() {
-			all = append(all, requiredAccess{below, toChange | toEnter})
+			all = append(all, requiredAccess{below, writeAccess | searchAccess})
 		}
 	}
 
-	all = append(all, requiredAccess{dir + "/member/snap/db", toChange})
+	all = append(all, requiredAccess{dir + "/member/snap/db", writeAccess})
 	for i, log := range logs {
-		if all = append(all, requiredAccess{log, toRead}); i == len(logs)-1 {
-			all = append(all, requiredAccess{log, toChange})
+		if all = append(all, requiredAccess{log, readAccess}); i == len(logs)-1 {
+			all = append(all, requiredAccess{log, writeAccess})
 		}
 	}
 	return all

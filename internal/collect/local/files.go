@@ -68,7 +68,7 @@ func (m *machine) readDefinition(path string) (text string, ok bool) {
 // readCheckingSymlinks reads a file, but refuses to follow a user's symlink to a file which that user is not
 // allowed to read.
 func (m *machine) readCheckingSymlinks(path string) ([]byte, error) {
-	if why := m.denialReason(nil, requiredAccess{path, toRead}); why != "" {
+	if why := m.denialReason(nil, requiredAccess{path, readAccess}); why != "" {
 		return nil, errors.New(why)
 	}
 	return readFile(path)

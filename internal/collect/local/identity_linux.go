@@ -81,16 +81,16 @@ func enterRoot(root, dir string) error {
 	return unix.Chroot(root)
 }
 
-// The access modes that can be passed to mayUse.
+// The access modes that can be passed to checkAccess.
 const (
-	toRead   = unix.R_OK
-	toChange = unix.R_OK | unix.W_OK
-	toEnter  = unix.X_OK
+	readAccess   = unix.R_OK
+	writeAccess = unix.R_OK | unix.W_OK
+	searchAccess  = unix.X_OK
 )
 
-// mayUse returns an error unless the current thread's user has the given permissions on path. It does not
+// checkAccess returns an error unless the current thread's user has the given permissions on path. It does not
 // open the file.
-func mayUse(path string, permissions uint32) error { return unix.Access(path, permissions) }
+func checkAccess(path string, permissions uint32) error { return unix.Access(path, permissions) }
 
 // anchor returns a /proc/self/fd path that reaches a file or directory without traversing its parent
 // directories, as a bind mount would.

@@ -12,14 +12,14 @@ import (
 // These stubs are never called, because Look returns early on systems other than Linux.
 
 const (
-	toRead = 1 << iota
-	toChange
-	toEnter
+	readAccess = 1 << iota
+	writeAccess
+	searchAccess
 )
 
 func asUser(host.User, string, string, func()) error { return errors.ErrUnsupported }
 
-func mayUse(string, uint32) error { return errors.ErrUnsupported }
+func checkAccess(string, uint32) error { return errors.ErrUnsupported }
 
 func anchor(string) (string, func(), error) { return "", func() {}, errors.ErrUnsupported }
 

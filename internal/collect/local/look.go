@@ -175,7 +175,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		if !c.isSandboxed() {
 			look()
 			c.findVersion()
-			c.findLog(func(file string) bool { return m.mayAccessFor(&c, file, toRead) })
+			c.findLog(func(file string) bool { return m.mayAccessFor(&c, file, readAccess) })
 			c.findParkedPods()
 			return &c.Member, nil
 		}

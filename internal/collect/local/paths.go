@@ -82,7 +82,7 @@ func (m *machine) inspectPath(c *candidate, name string, created bool, needs fun
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		p.Missing = true
 		if above := nearestExistingPath(at); created && isUnder(above, v.onHost) {
-			needed = []requiredAccess{{above, toChange | toEnter}}
+			needed = []requiredAccess{{above, writeAccess | searchAccess}}
 		}
 	default:
 		p.Unchecked = textfile.Reason(err).Error()
@@ -127,7 +127,7 @@ func (m *machine) firstDeniedAccess(user host.User, base string, needed []requir
 	defer release()
 	denied := func(path string, permissions uint32) bool {
 		rest, _ := filepath.Rel(base, path) // Rel cannot fail, because both paths are absolute.
-		return errors.Is(mayUse(filepath.Join(start, rest), permissions), fs.ErrPermission)
+		return errors.Is(checkAccess(filepath.Join(start, rest), permissions), fs.ErrPermission)
 	}
 
 	refused, above := "", false
@@ -137,7 +137,7 @@ func (m *machine) firstDeniedAccess(user host.User, base string, needed []requir
 				continue
 			}
 			refused = n.path
-			for dir := filepath.Dir(n.path); len(dir) >= len(base) && dir != "/" && denied(dir, toEnter); dir = filepath.Dir(dir) {
+			for dir := filepath.Dir(n.path); len(dir) >= len(base) && dir != "/" && denied(dir, searchAccess); dir = filepath.Dir(dir) {
 				refused, above = dir, len(dir) < len(needed[0].path)
 			}
 			return
@@ -161,7 +161,7 @@ func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
 	if file, text, ok := m.addKeys(c, &c.Settings); ok {
 		c.Files["config-file"] = file
-		if !c.Generated && !c.isSandboxed() && host.CanAppendKeys(text) && m.mayAccessFor(c, file.OnHost, toChange) {
+		if !c.Generated && !c.isSandboxed() && host.CanAppendKeys(text) && m.mayAccessFor(c, file.OnHost, writeAccess) {
 			c.Site.ConfigFile = file.OnHost
 		}
 	}
@@ -207,7 +207,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content 
 
 // inspectFile checks a file that etcd reads and returns its contents, or nil if it cannot be read.
 func (m *machine) inspectFile(c *candidate, name string) (host.File, []byte) {
-	file := host.File{Path: m.inspectPath(c, name, false, func(path string) []requiredAccess { return []requiredAccess{{path, toRead}} })}
+	file := host.File{Path: m.inspectPath(c, name, false, func(path string) []requiredAccess { return []requiredAccess{{path, readAccess}} })}
 	if file.OnHost == "" || file.Missing || file.Unchecked != "" {
 		return file, nil
 	}

@@ -157,7 +157,7 @@ func (m *machine) namesForbiddenEnvFile(u *unit) bool {
 // unitDenialReason returns why root must not read a file that is named on a line of a unit, or "" if root may read it.
 func (m *machine) unitDenialReason(line host.Word, file string) (why string) {
 	in := m.accounts.controlOf(line.Origin.File, host.User{})
-	return m.denialReason(slices.Concat(in.symlinkOwners, in.authors), requiredAccess{file, toRead})
+	return m.denialReason(slices.Concat(in.symlinkOwners, in.authors), requiredAccess{file, readAccess})
 }
 
 // denialReason returns why root must not access these paths, or "" if it may. Access is denied if a user who

@@ -9,7 +9,7 @@ import (
 )
 
 // Kubernetes is recognised by the keys that its API servers write, unless we may not read them.
-func TestKubernetes(t *testing.T) {
+func TestKubernetesIsRecognisedByItsKeys(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})

@@ -70,7 +70,7 @@ func TestScanCountsAndDatesBackups(t *testing.T) {
 	}
 }
 
-func TestRecord(t *testing.T) {
+func TestBackupRecordIsWrittenAndRead(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
 	at, _ := Of(file)
 	if _, err := ReadRecord(t.Context(), at, File{Name: "a.db"}); !errors.Is(err, fs.ErrNotExist) {

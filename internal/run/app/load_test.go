@@ -20,9 +20,9 @@ var loadPaths = []string{
 	"events", "clusters", "thresholds", "version", "config", "performance/benchmark",
 }
 
-// TestLoad prints the response times of the API; make loadtest runs it. The target is 95 %
+// TestAPILatencyUnderLoad prints the response times of the API; make loadtest runs it. The target is 95 %
 // within 100 ms at 100 requests per second, also without a quorum.
-func TestLoad(t *testing.T) {
+func TestAPILatencyUnderLoad(t *testing.T) {
 	if os.Getenv("ETCD_MONITOR_LOAD") == "" {
 		t.Skip("needs an idle machine: make loadtest runs it")
 	}

@@ -18,9 +18,9 @@ import (
 // screen is how much of a page a picture in docs/ shows, in pixels.
 const screen = 900
 
-// TestPage checks the pages in a real browser while a real cluster fails. It loads the page of the
+// TestStatusPageFollowsFailingCluster checks the pages in a real browser while a real cluster fails. It loads the page of the
 // cluster once, so later changes must arrive as updates.
-func TestPage(t *testing.T) {
+func TestStatusPageFollowsFailingCluster(t *testing.T) {
 	suite.Alone(t) // The browser keeps the processors busy.
 	wanted := pictured(t)
 	b := openBrowser(t)
@@ -110,8 +110,8 @@ func TestPage(t *testing.T) {
 	b.accessible("a runbook")
 }
 
-// TestFleetPage checks the page of a hundred clusters, some of them with problems.
-func TestFleetPage(t *testing.T) {
+// TestFleetPageShowsManyClusters checks the page of a hundred clusters, some of them with problems.
+func TestFleetPageShowsManyClusters(t *testing.T) {
 	suite.Alone(t) // The browser keeps the processors busy.
 	pictured(t)
 	b := openBrowser(t)

@@ -31,7 +31,7 @@ var sweptElsewhere = []struct{ sites, dir, test string }{
 	{"internal/keep/backup/objectstore/", "internal/change/ctl", "TestSoakObjectStoreFaults"},
 	// Benchmarks and operations run on request, and a failed request is their result.
 	{"benchmark/", "benchmark", "TestRejectedRequestsAreCountedByCode"},
-	{"internal/change/ops/", "internal/change/ops", "TestRunAvoidsBusyPortsAndCleansUp"},
+	{"internal/change/ops/", "internal/change/ops", "TestRunHandlesFailuresAndLeaderChanges"},
 	{"internal/collect/etcd/changes.go", "internal/change/ctl", "TestLiveCensusFailsOnLeaderLoss"},
 	// These files carry the requests of others.
 	{"internal/base/webclient/", "internal/run/app", "TestSweep"},

@@ -114,8 +114,8 @@ func TestWriteAddsClustersAndCredentialsToBase(t *testing.T) {
 	}
 }
 
-// TestFaults: an object that is wrong has a fault, and all others are monitored.
-func TestFaults(t *testing.T) {
+// TestInvalidObjectDoesNotAffectOthers: an object that is wrong has a fault, and all others are monitored.
+func TestInvalidObjectDoesNotAffectOthers(t *testing.T) {
 	cert, key := pair(t)
 	other, _ := pair(t)
 	unreadable := named("x", nil, "a:1")

@@ -99,8 +99,8 @@ func (r *Receiver) Changes() []Alert {
 	return list
 }
 
-// Heard reports whether Alertmanager has sent at least one valid alert since the process started.
-func (r *Receiver) Heard() bool {
+// HasReceived reports whether Alertmanager has sent at least one valid alert since the process started.
+func (r *Receiver) HasReceived() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.notified

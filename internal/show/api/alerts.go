@@ -77,7 +77,7 @@ func (a *api) firingAlerts(ctx context.Context) (list []alertJSON, sources []ale
 		sources = append(sources, alertSource{Name: "alertmanager", Error: "no usable response; see the etcd-monitor log for the reason"})
 	}
 
-	hook := alertSource{Name: "webhook", OK: a.Alerts.Heard()}
+	hook := alertSource{Name: "webhook", OK: a.Alerts.HasReceived()}
 	if !hook.OK {
 		hook.Error = "Alertmanager has sent nothing since etcd-monitor started"
 	}

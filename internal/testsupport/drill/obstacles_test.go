@@ -12,7 +12,7 @@ import (
 )
 
 // In these drills, the careless operator meets what keeps a step from asking a member, or from writing.
-// Those that are not quick vary what [TestRecoveries] covers.
+// Those that are not quick vary what [TestRepairQuorumAfterRandomDisasters] covers.
 var obstacleDrills = []Drill{{
 	Name:    "obstacle: a plan from behind a partition is pasted on the majority",
 	Options: etcdtest.Options{Proxied: true, ClientProxied: true},

@@ -18,10 +18,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRecoveries gives repair quorum what a random disaster has left, and runs its steps, mostly
+// TestRepairQuorumAfterRandomDisasters gives repair quorum what a random disaster has left, and runs its steps, mostly
 // without care. Every write that a source held must be back, or the plan must have named it.
 // Each case also meets an [obstacle].
-func TestRecoveries(t *testing.T) {
+func TestRepairQuorumAfterRandomDisasters(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	recoveries(t, 4)

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSpoilOneThing tries each spoil on one of the layouts and of the versions that we pin, in turn.
-func TestSpoilOneThing(t *testing.T) {
+// TestDiagnoseFindsSingleHostFaults tries each spoil on one of the layouts and of the versions that we pin, in turn.
+func TestDiagnoseFindsSingleHostFaults(t *testing.T) {
 	suite.Integration(t)
 	spoilOneThing(t, host.Minors[1:], func(spoil, combination int) bool { return spoil%9 == combination })
 }

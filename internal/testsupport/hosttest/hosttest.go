@@ -3,7 +3,7 @@
 // what etcd-monitor reports about a host with how etcd actually behaves there.
 //
 // TestSoakDiagnoseSingleHostFaults injects one fault at a time into a working host, for etcd 3.4 to 3.7 and each of
-// three ways to configure it. Every finding must be consistent with the fault. TestSpoilOneThing tries each fault on
+// three ways to configure it. Every finding must be consistent with the fault. TestDiagnoseFindsSingleHostFaults tries each fault on
 // just one combination. TestValidConfigStylesCauseNoFindings writes one working setup in many ways, none of which may
 // produce a finding. TestSoakEtcdRejectsSettingsReportedAsFatal starts etcd with each value that the checks report as
 // fatal. Run the tests as root on Linux:

@@ -58,7 +58,7 @@ type Events interface {
 // Alerts provides the alerts that Alertmanager has sent to the webhook.
 // *alert.Receiver implements it.
 type Alerts interface {
-	Heard() bool
+	HasReceived() bool
 	Firing() []alert.Alert
 }
 

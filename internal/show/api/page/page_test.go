@@ -298,7 +298,7 @@ func TestBackupFact(t *testing.T) {
 // notified stands for the alerts that Alertmanager has sent.
 type notified []alert.Alert
 
-func (n notified) Heard() bool           { return true }
+func (n notified) HasReceived() bool           { return true }
 func (n notified) Firing() []alert.Alert { return n }
 
 // Without Alertmanager's API, an alert may have ended since it was sent.

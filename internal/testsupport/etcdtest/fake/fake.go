@@ -9,7 +9,7 @@
 //
 // SetScript and SetConnMode affect only what the clients of one member see. Kill,
 // Freeze and Isolate also trigger elections and can cause a loss of quorum.
-// TestScenarios in package observe compares this behaviour with real etcd.
+// TestFaultScenariosOnFakeCluster in package observe compares this behaviour with real etcd.
 //
 // Fake members store no keys; use package etcdtest for real etcd. Fakes are useful
 // for responses that etcd never sends, and for more members and rounds than real
