@@ -7,7 +7,7 @@
 //
 // Each log is read once, using a bounded amount of memory. Its lines feed three analyses: the
 // problems that etcd reports itself (problems.go), the timeline (timeline.go), and the symptoms of
-// slowness (signs.go), from which causes.go infers the causes.
+// slowness (symptoms.go), from which causes.go infers the causes.
 //
 // This package matches log messages and describes what it found. Package check explains what a
 // finding means for the cluster and what to do about it.
