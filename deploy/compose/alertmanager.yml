@@ -18,7 +18,7 @@ inhibit_rules:
     target_matchers: ['alertname =~ "Etcd.+"', 'kind != "warning_returned"', 'origin = "native"', 'severity =~ "warning|info"']
     equal: [cluster, kind]
 
-  # The same alert pages.
+  # The same alert is also firing as a page.
   - source_matchers: ['alertname =~ "Etcd.+"', 'severity = "critical"', 'origin =~ "exporter|native|apiserver"']
     target_matchers: ['origin =~ "exporter|native|apiserver"', 'severity =~ "warning|info"']
     equal: [alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage]
@@ -28,8 +28,8 @@ inhibit_rules:
     target_matchers: ['alertname = "EtcdNewConnectionsFailing"', 'origin = "exporter"', 'severity = "warning"']
     equal: [cluster]
 
-  # An outage covers the members, their speed and their errors. Perhaps only the observer is
-  # cut off, so this applies only to what comes the same way.
+  # An outage mutes warnings about members, latency and errors. It may be that only the observer
+  # is cut off, so this applies only to alerts with the same origin and scrape path (`via`).
   - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native"']
     target_matchers:
       - 'alertname =~ "Etcd.+"'
@@ -46,7 +46,7 @@ inhibit_rules:
     target_matchers: ['alertname = "EtcdMemberDown"', 'origin = "exporter"', 'severity = "warning"']
     equal: [cluster]
 
-  # A known cause covers slow and failing requests.
+  # A known cause mutes warnings about slow and failing requests.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow"'
@@ -57,7 +57,7 @@ inhibit_rules:
       - 'severity =~ "warning|info"'
     equal: [cluster]
 
-  # The percentile of a method that writes reports the same slow writes.
+  # The latency alert for a write method already reports the same slow writes.
   - source_matchers: ['alertname = "EtcdServerGRPCRequestsSlow"', 'method =~ "Put|DeleteRange|Txn"', 'origin = "native"']
     target_matchers: ['alertname =~ "Etcd(Server)?(WritesSlow)"', 'origin =~ "exporter|native"', 'severity =~ "warning|info"']
     equal: [cluster]
@@ -73,7 +73,7 @@ inhibit_rules:
       - 'severity =~ "warning|info"'
     equal: [cluster, member, instance, pod]
 
-  # The alert on a member says what one more failure would cost.
+  # The alert about the member already says what one more failure would mean.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "member_down|endpoint_down|member_unstarted|network_partition"'
@@ -96,7 +96,7 @@ inhibit_rules:
       - 'severity =~ "warning|info"'
     equal: [cluster]
 
-  # A page about the service as a whole covers slow and failing requests, and lagging members.
+  # A page about the whole service mutes warnings about slow or failing requests and lagging members.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "latency_slo_burn|grpc_error_budget_burn|split_brain|cluster_id_mismatch"'
@@ -114,8 +114,8 @@ inhibit_rules:
     target_matchers: ['alertname = "EtcdClusterNoLongerObserved"', 'instance != ""', 'origin = "exporter"', 'severity =~ "warning|info"']
     equal: [job, instance]
 
-  # Members that are scraped through it look down. Of its alerts, only that of severity none
-  # has a cluster.
+  # Members that are scraped through an exporter look down when it is down. Only the
+  # EtcdMonitorDown alert with severity none has a `cluster` label to match on.
   - source_matchers: ['alertname = "EtcdMonitorDown"', 'origin = "exporter"']
     target_matchers:
       - 'alertname =~ "Etcd(Server)?(MemberDown|MemberMissing)"'
