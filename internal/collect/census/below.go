@@ -6,8 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// sizeUnder returns the total size of the keys under prefix. If the census includes them only as part of a
-// shorter prefix, s is zero and unknown is an upper bound in bytes.
+// sizeUnder returns the total size of the keys under prefix. If the census lists those keys only as part of a
+// shorter prefix, their exact size is not known: s is then zero, and unknown is the most that they can
+// occupy, in bytes.
 func (c *Census) sizeUnder(prefix string) (s Size, unknown int64) {
 	if c.directories != nil && !c.Truncated {
 		at, _ := slices.BinarySearchFunc(c.directories, prefix, func(d directory, p string) int { return strings.Compare(d.path, p) })
@@ -40,7 +41,8 @@ func (c *Census) sizeUnder(prefix string) (s Size, unknown int64) {
 		return Size{}, unknown
 	}
 
-	// There is usually nothing outside the known control planes, so this bound can prove that a tenant is new.
+	// The prefix cannot hold more than the total minus the bytes that are known to be elsewhere. That bound
+	// is usually 0, which proves that a new control plane did not exist yet when this census was taken.
 	elsewhere := c.Unprefixed
 	if k := c.Kubernetes; k != nil && !overlaps(prefix, k.Prefixes) {
 		elsewhere += k.Stored()

@@ -69,7 +69,7 @@ type Size struct {
 	// OldRevisions and OldBytes count the overwritten values and tombstones that the next compaction can remove.
 	OldRevisions int64 `json:"old_revisions"`
 	OldBytes     int64 `json:"old_revision_bytes"`
-	// Managed is the part of Bytes that is used by Kubernetes managedFields.
+	// Managed is how many of Bytes are taken up by the metadata.managedFields of Kubernetes objects.
 	Managed int64 `json:"managed_fields_bytes,omitempty"`
 	// Encrypted is the number of keys whose values Kubernetes has encrypted.
 	Encrypted int64 `json:"encrypted_keys,omitempty"`
@@ -141,7 +141,7 @@ func Count(file string) (*Census, error) {
 		}
 	}
 
-	result := c.census(d) // Call this first, because every page that is read afterwards is counted as used again.
+	result := c.census(d) // Must precede minRevision, whose page reads would inflate the count of used pages.
 	least, err := r.minRevision()
 	if err != nil {
 		return nil, err

@@ -11,10 +11,10 @@ import (
 
 // Events counts the Kubernetes events that should have expired.
 type Events struct {
-	// Endless events have no lease, so that they never expire.
+	// Endless is the number of events that have no etcd lease and so never expire.
 	Endless int `json:"endless"`
-	// Overdue events last occurred more than twice their lease's TTL ago. This can happen because etcd renews
-	// all leases when the leader changes.
+	// Overdue is the number of events whose last occurrence is more than twice their lease's TTL ago. Events
+	// can outlive their TTL because etcd renews all leases when the leader changes.
 	Overdue int `json:"overdue"`
 }
 

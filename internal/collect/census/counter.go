@@ -43,7 +43,7 @@ func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 	k := c.getOrAdd(w.key)
 	k.revisions++
 	d := &c.directories[k.directory]
-	d.OldRevisions++ // corrected later for each key's latest revision
+	d.OldRevisions++ // Count every revision as old; each key's latest one is subtracted at the end.
 	d.OldBytes += w.size
 
 	o := kubernetes.Parse(w.value)
@@ -135,8 +135,8 @@ func (c *counter) largestValue() (size int64) {
 // maxTopKeys is the length of each list of top keys.
 const maxTopKeys = 20
 
-// topKeysBy returns the highest-ranked keys in descending order. The second result of rank breaks ties, and keys
-// whose first result is 0 are omitted.
+// topKeysBy returns the highest-ranked keys in descending order. rank returns a key's score and a
+// tie-breaker. Keys with a score of 0 are omitted.
 func (c *counter) topKeysBy(rank func(*key) (first, second uint32)) []Key {
 	compare := func(a, b *key) int {
 		a1, a2 := rank(a)

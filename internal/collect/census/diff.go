@@ -67,7 +67,7 @@ type Changes struct {
 	Rewritten Amount `json:"rewritten"`
 }
 
-// Amount is a number of keys, with their size in each backup.
+// Amount holds a count of keys and their total size in the old and the new backup.
 type Amount struct {
 	Keys     int64 `json:"keys"`
 	OldBytes int64 `json:"old_bytes"`
@@ -189,8 +189,8 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 	}
 	if listKeys {
 		r.Keys = keyDiffs(differing, r.ValuesOnly)
-		// Free the states first. Otherwise the GC would let the garbage from printing grow as large as the
-		// list and the states combined.
+		// Free the key states before the caller prints the list. The GC lets garbage grow in proportion to
+		// the live heap, so keeping them would raise peak memory use.
 		d.states = nil
 		runtime.GC()
 	}
@@ -305,8 +305,9 @@ func (r *Diff) compareClusters(diverged bool) {
 	}
 	r.ValuesOnly = diverged || r.Clusters == clustersDifferent
 
-	// Without a cluster ID, the date may only be when the file was copied. If the histories differ, only the
-	// dates can order the backups.
+	// A backup without a cluster ID has no metadata record, so its date may only be when the file was copied.
+	// Revisions are therefore the better way to order the backups, but they are comparable only within one
+	// history.
 	const swapped = "if the arguments are swapped, the keys shown as added were actually deleted"
 	higher := before.Revision > after.Revision
 	switch {

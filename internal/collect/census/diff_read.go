@@ -13,7 +13,7 @@ import (
 type Differ struct {
 	backups []DiffBackup
 	states  map[string]*keyStates
-	// tree holds the directories of both backups, so that a key falls into the same group in both.
+	// tree indexes the key directories of both backups together, so that a key is grouped the same way in each.
 	tree *keyIndex
 	// seed is random, so that hash collisions cannot be crafted.
 	seed maphash.Seed
@@ -27,7 +27,7 @@ type keyState struct {
 	revision  int64
 	created   int64 // the revision that created the key
 	lease     int64
-	hash      uint64 // of the value
+	hash      uint64 // hash of the value
 	position  uint32 // sub-revision within the transaction
 	size      uint32 // key plus value in bytes; 0 if the key does not exist
 	encrypted bool

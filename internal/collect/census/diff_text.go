@@ -99,7 +99,8 @@ func (t *textReport) diffGroups(r *Diff) {
 	t.diffTable("PREFIX", r.kinds(), r.Prefixes, longTableRows)
 }
 
-// diffTable prints the first groups as a table, and sums the remaining ones into a single row.
+// diffTable prints a table with a row for each of the leading groups, up to the limit rows, and one row that
+// sums the rest.
 func (t *textReport) diffTable(heading string, kinds []string, groups []GroupDiff, rows int) {
 	if len(groups) == 0 {
 		return
@@ -151,7 +152,7 @@ func writeKeyDiffs(w *bufio.Writer, keys []KeyDiff) {
 // displayName formats the results of jsonName for text output.
 func displayName(name, encoded string) string {
 	switch {
-	case encoded != "": // it is quoted already
+	case encoded != "": // jsonName has already quoted the name
 		return name
 	case name != strings.TrimSpace(name):
 		return strconv.Quote(name)

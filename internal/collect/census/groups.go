@@ -44,8 +44,8 @@ func (c *counter) prefixes(least int64) []Group {
 	return found
 }
 
-// collectPrefixes appends a group for prefix, which all the sorted directories share, and recurses into
-// longer prefixes. It skips prefixes that are smaller than the minimum size least, in bytes.
+// collectPrefixes appends a group for prefix to *to, and recurses into longer prefixes. sorted holds the
+// directories under prefix, in path order. Prefixes that hold fewer than least bytes are skipped.
 func collectPrefixes(sorted []directory, prefix string, least int64, to *[]Group) {
 	g := Group{Name: prefix}
 	for i := range sorted {
@@ -117,7 +117,7 @@ func (c *Census) LargePrefixes() []Group {
 	return found
 }
 
-// overlaps reports whether a key can have both this prefix and one of the others.
+// overlaps reports whether prefix contains, or is contained in, any of the other prefixes.
 func overlaps(prefix string, others []string) bool {
 	return slices.ContainsFunc(others, func(other string) bool {
 		return strings.HasPrefix(prefix, other) || strings.HasPrefix(other, prefix)

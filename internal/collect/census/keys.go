@@ -22,12 +22,12 @@ type keyIndex struct {
 type key struct {
 	revision     int64
 	lease        int64
-	name         string // excludes the directory; shares memory with the key in byName
+	name         string // the key after its directory's path; a substring of its key in byName
 	size         uint32 // bytes in the latest revision; 0 if that is a deletion
 	position     uint32 // sub-revision of the latest revision
 	managed      uint32
 	revisions    uint32 // number of revisions stored in the database
-	version      uint32 // number of writes since it was created
+	version      uint32 // number of writes since the key was created
 	lastOccurred uint32 // for a Kubernetes event, its last occurrence in Unix seconds
 	directory    uint32
 	encrypted    bool

@@ -43,7 +43,7 @@ func layoutOf(directories []directory) layout {
 		}
 		slices.Sort(found)
 		for _, prefix := range slices.Compact(found) {
-			if guess(prefix+"namespaces/") != "" { // a shorter prefix that was just added may already cover it
+			if guess(prefix+"namespaces/") != "" { // skip the prefix if a shorter one added by this loop covers it
 				l.add(prefix)
 				independent[prefix] = true
 			}
@@ -93,7 +93,7 @@ func (d *directory) prefix() (prefix string, own bool) {
 
 	if parent == d.group && isGroup(parent) {
 		_, last := cutLast(outer)
-		return outer, last != d.group // aggregated servers tend to have their group in the prefix too
+		return outer, last != d.group // an aggregated API server's prefix usually ends in its API group
 	}
 	if _, ok := kubernetes.BuiltIn(parent+"/"+resource, d.group); ok {
 		return outer, true
@@ -156,7 +156,7 @@ func (l layout) guessFromFirstSegment(path string) string {
 type location struct {
 	controlPlane string
 	prefix       string // the resource's key prefix; empty for non-Kubernetes keys
-	group        string // empty if it is not in the path
+	group        string // the API group; empty if the path omits it
 	directory    string // the resource's part of the path, such as pods or services/specs
 	namespace    string
 }

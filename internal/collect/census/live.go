@@ -96,8 +96,8 @@ type Writer struct {
 type HotKey struct {
 	Key string `json:"key"`
 	Traffic
-	// MissedChanges and MissedBytes are upper bounds on how much the counts are too low. They are 0 if the
-	// counts are exact.
+	// MissedChanges and MissedBytes are the most by which the key's changes and bytes may be undercounted.
+	// They are 0 if the counts are exact.
 	MissedChanges int64 `json:"max_missed_changes,omitempty"`
 	MissedBytes   int64 `json:"max_missed_bytes,omitempty"`
 	// Writer is the likely author of the last write.
@@ -107,7 +107,7 @@ type HotKey struct {
 // Space is a member's database size and quota at the start of the watch, in bytes.
 type Space struct {
 	Member string
-	InUse  cluster.Opt[int64] // without free pages
+	InUse  cluster.Opt[int64] // database size excluding free pages
 	Quota  float64            // 0 if it is unknown, +Inf if there is none
 	Alarm  bool               // NOSPACE is raised in the cluster
 }

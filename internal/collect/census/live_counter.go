@@ -15,7 +15,7 @@ import (
 // These limit the memory of a live census, together with maxHotKeys.
 const (
 	maxLiveDirectories = 1 << 15
-	maxLiveWriters     = 1 << 15 // pairs of a directory and a writer
+	maxLiveWriters     = 1 << 15 // distinct (directory, writer) pairs that are tracked
 	maxNameLength      = 512     // longest key name that is stored, in bytes
 )
 
@@ -81,7 +81,7 @@ func (c *LiveCounter) recordObject(at int, key []byte, o kubernetes.Object) {
 		c.encrypted++
 	}
 	if len(d.path) != bytes.LastIndexByte(key, '/')+1 {
-		return // the key was merged into a parent directory, whose type it does not indicate
+		return // the key is counted under an ancestor directory, which may hold other types
 	}
 
 	if o.Encrypted {
@@ -105,8 +105,9 @@ func (c *LiveCounter) countWriter(w directoryWriter, change Traffic) {
 	c.writers[w] = sum
 }
 
-// directory returns the index of a key's directory. If there are too many directories, it uses a shorter
-// prefix. Each depth has some reserved capacity, so that new resources can still be tracked separately.
+// directory returns the index of a key's directory, and adds the directory if it is new. Once
+// maxLiveDirectories is reached, the key is counted under an ancestor directory instead. Shallow directories
+// may exceed that limit by a margin, so that a new Kubernetes resource still gets its own entry.
 func (c *LiveCounter) directory(key []byte) int {
 	path := key[:bytes.LastIndexByte(key[:min(len(key), maxNameLength)], '/')+1]
 	room := maxLiveDirectories

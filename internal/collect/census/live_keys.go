@@ -58,7 +58,7 @@ func (h *hotKeys) upperQuartile(measure func(*HotKey) int64) int64 {
 	return values[len(values)*3/4]
 }
 
-// top returns the keys with the greatest measure, greatest first.
+// top returns the keys for which measure returns the highest values, in descending order.
 func (h *hotKeys) top(measure func(Traffic) int64, seconds float64) []HotKey {
 	sorted := slices.SortedFunc(maps.Values(h.byName), func(a, b *HotKey) int {
 		return cmp.Or(cmp.Compare(measure(b.Traffic), measure(a.Traffic)), cmp.Compare(b.Bytes, a.Bytes), strings.Compare(a.Key, b.Key))

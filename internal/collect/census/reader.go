@@ -145,7 +145,8 @@ func (r *Reader) Locate(visited Revision) StoredValue {
 		return v
 	}
 
-	// The value is a slice of the window, so their capacities end at the same byte.
+	// value is a subslice of the read buffer, so the difference between their capacities is its offset in
+	// that buffer.
 	v.from, v.at = r.file, r.database.windowOffset+int64(cap(r.database.window)-cap(value))
 	return v
 }

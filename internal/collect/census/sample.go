@@ -15,20 +15,20 @@ const minSamples = 50
 // stores no values.
 type Sample struct {
 	counter *LiveCounter     // tracks the directories and groups them
-	sums    map[int]Estimate // by directory index
-	stems   map[int]string   // the stem of the first key in each directory
-	mixed   map[int]bool     // directories with several stems, or skipped together with other directories
+	sums    map[int]Estimate // estimated totals, keyed by directory index
+	stems   map[int]string   // each directory's first key name, up to its first digit
+	mixed   map[int]bool     // directories that may hold several kinds of key; see Estimate.Mixed
 	last    string
-	// runs holds one range for each ancestor directory of the last key: the entries whose first byte matches
-	// that of the key's path segment. Skipping these ranges rather than whole directories avoids hiding other
-	// kinds of keys.
+	// runs holds the key ranges that contain the last key added, one per path segment. For "jobs/run-17",
+	// they are the prefixes "j" and "jobs/r". Skipping such a range, and not a whole directory, leaves
+	// differently named keys to be read.
 	runs []keyRun
 }
 
 // keyRun holds the totals for a range of keys, up to the last key that was added.
 type keyRun struct {
 	Estimate
-	entries int // keys and subdirectories
+	entries int // number of keys and immediate subdirectories seen in the range
 }
 
 // Estimate holds the estimated totals for all keys under a prefix.
@@ -126,9 +126,9 @@ func (s *Sample) SkippableRange() (read Estimate, end string, ok bool) {
 	return Estimate{}, "", false
 }
 
-// endOfStem returns the end of a run's numbered keys if their directory has had only one stem so far, and
-// otherwise "". The keys after that point must still be read, or the directory could wrongly appear to hold
-// only one kind of key.
+// endOfStem returns the end of the range of numbered keys in r, such as "run-:" for "run-17" (":" sorts just
+// after "9"). It returns "" unless all keys seen in their directory share that stem. Skipping must stop at
+// this point, or keys of another kind that sort later would go unnoticed.
 func (s *Sample) endOfStem(r keyRun) string {
 	const afterDigits = string('9' + 1)
 
@@ -140,7 +140,8 @@ func (s *Sample) endOfStem(r keyRun) string {
 	return path + stem + afterDigits
 }
 
-// Skip extrapolates from read to the given number of unread keys, for a range that [Sample.SkippableRange] has returned.
+// Skip accounts for the unread keys of a range that [Sample.SkippableRange] has returned. keys is their
+// number, and they are assumed to have the same average size and write count as the keys in read.
 func (s *Sample) Skip(read Estimate, keys int64) {
 	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
 	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
@@ -163,9 +164,9 @@ func (s *Sample) sumUnder(prefix string) Estimate {
 	return sum
 }
 
-// Result returns the Kubernetes resources and the largest other prefixes, largest first. Users may delete the
-// listed prefixes, so it omits any prefix that contains Kubernetes resources or gets most of its size from a
-// longer prefix.
+// Result returns estimates for the Kubernetes resources and the largest other prefixes, largest first. A user
+// may decide to delete a listed prefix, so a prefix is omitted if it contains Kubernetes resources or if most
+// of its size belongs to a longer prefix.
 func (s *Sample) Result() []Estimate {
 	var list []Estimate
 	var ofKubernetes []string

@@ -30,7 +30,7 @@ type Growth struct {
 	// Caveats explains what could not be compared, and why.
 	Caveats []string `json:"caveats,omitempty"`
 
-	// compared are the prefixes of the control planes that were compared, changed or not.
+	// compared lists the prefixes of the control planes that were compared, including unchanged ones.
 	compared []string
 	// multiplePlanes is true if the two censuses have more than one control plane between them.
 	multiplePlanes bool
@@ -147,7 +147,7 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 			if change != (Size{}) {
 				g.Prefixes = append(g.Prefixes, Group{Name: name, Size: change})
 			}
-		case !slices.Contains(g.compared, name): // otherwise, the control plane has the exact number
+		case !slices.Contains(g.compared, name): // a compared control plane already has an exact figure
 			g.Bounded = append(g.Bounded, Bounds{name, change.Stored() - wasUnknown, change.Stored() + isUnknown})
 		}
 	}
@@ -208,8 +208,8 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)
 }
 
-// regroupedPrefixes returns the first census's API server prefixes whose keys the second census may have
-// grouped differently.
+// regroupedPrefixes returns the API server prefixes of census one that cannot be compared, because census
+// other may have assigned their keys to different groups.
 func regroupedPrefixes(one, other *Census) (prefixes []string) {
 	if one.Kubernetes == nil {
 		return nil

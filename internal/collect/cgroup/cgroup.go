@@ -20,11 +20,12 @@ import (
 type Throttling struct {
 	root fs.FS
 	last map[string]time.Duration // the last reading of each file; empty until a file is found
-	skip int                      // the number of calls before the next search for files
+	skip int                      // calls left until the cpu.stat files are searched for again
 }
 
-// callsPerSearch is the number of calls between two searches for the files. The search is repeated because a
-// process can be moved, and because its group may get the CPU controller only together with a limit.
+// callsPerSearch is the number of SinceLastCall calls between two searches for the cpu.stat files. The search
+// is repeated because the process can move to another cgroup, and because the CPU controller may be enabled
+// only when a limit is set.
 const callsPerSearch = 30
 
 // NewThrottling returns a reader for the file system at root, which is normally os.DirFS("/").
@@ -57,7 +58,8 @@ func (t *Throttling) SinceLastCall() (throttled time.Duration, known bool) {
 func (t *Throttling) findCounters() map[string]time.Duration {
 	counters := map[string]time.Duration{}
 	for _, dir := range groupDirectories(t.readFile("proc/self/cgroup"), t.readFile("proc/self/mountinfo")) {
-		// This file also covers the ancestors that a container cannot see. Older kernels do not have it.
+		// cpu.stat.local includes throttling by ancestor cgroups, which a container cannot see. Older kernels
+		// lack this file.
 		local := path.Join(dir, "cpu.stat.local")
 		if total, readable := t.read(local); readable {
 			counters[local] = total

@@ -35,7 +35,7 @@ func view(file string, read func(tx *bbolt.Tx) error) (err error) {
 	if err != nil {
 		return err
 	}
-	if info.Size() == 0 { // bbolt would try to write to it.
+	if info.Size() == 0 { // bbolt would try to initialise an empty file.
 		return errEmpty
 	}
 

@@ -116,7 +116,8 @@ func (d *Database) recordMeta(key string, value []byte) {
 	case "consistent_index":
 		d.Applied = binary.BigEndian.Uint64(value)
 	case "scheduledCompactRev", "finishedCompactRev":
-		// A compaction can remove the last change, if that is a deletion.
+		// If the last change was a deletion, a compaction can remove it. The compacted revision is then
+		// higher than any stored one, so it is also a lower bound for Revision.
 		d.Compacted = max(d.Compacted, revisionOf(value))
 		d.Revision = max(d.Revision, d.Compacted)
 	}

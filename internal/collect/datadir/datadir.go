@@ -153,9 +153,9 @@ func resolveAbsolute(dir, below string) (string, error) {
 	return filepath.Join(dir, below), err
 }
 
-// needsDatabase reports whether etcd may start replaying after the first raft entry, and so cannot rebuild
-// the database from the log. It ignores .snap files, because etcd 3.7 does not need them and the version is
-// unknown without a database.
+// needsDatabase reports whether etcd needs the database to start. It does if replay may begin after the first
+// raft entry, because the log alone cannot then rebuild the data. Missing .snap files are not taken into
+// account: etcd 3.7 does not need them, and without a database the version is unknown.
 func (d *Directory) needsDatabase() bool {
 	return d.Log.First > 0 || slices.ContainsFunc(d.wal.snapshots, func(s raftSnapshot) bool { return s.index > 0 && s.index <= d.Log.Commit })
 }
@@ -183,7 +183,7 @@ func (d *Directory) snapshotDatabasePath() string {
 func (d *Directory) describeInconsistency(databaseErr error) (string, error) {
 	switch {
 	case errors.Is(databaseErr, fs.ErrNotExist), errors.Is(databaseErr, errEmpty):
-		if d.needsDatabase() { // Otherwise, etcd rebuilds it from the log.
+		if d.needsDatabase() { // If not, etcd rebuilds the database from the log.
 			return "member/snap/db is missing or empty", nil
 		}
 	case databaseErr != nil:
@@ -213,7 +213,8 @@ func (d *Directory) describeGap() (string, error) {
 		return "", nil
 	}
 
-	// etcd would replace the database with one that it has received from the leader.
+	// A database that is behind the snapshot is harmless if the leader's copy (the .snap.db file) exists,
+	// because etcd switches to that copy at startup.
 	_, err := os.Stat(d.snapshotDatabasePath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Sprintf("member/snap/db ends at raft entry %d, before the snapshot at entry %d", applied, d.Start), nil

@@ -24,8 +24,8 @@ func Difference(a, b *Database) (revision int64, err error) {
 	return revision, err
 }
 
-// firstMismatch returns the first revision in ours that should also be in theirs but is missing or different
-// there, or 0 if there is none.
+// firstMismatch returns the first revision in the database ours that is missing or different in the database
+// theirs, or 0 if there is none. It considers only revisions that theirs should still contain.
 func firstMismatch(ours, theirs *bbolt.Tx, other *Database) (revision int64, err error) {
 	changes := theirs.Bucket([]byte("key"))
 	if changes == nil {

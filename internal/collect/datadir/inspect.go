@@ -45,7 +45,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 	if err != nil || len(names) == 0 {
 		return stored, err
 	}
-	w := wal{applied: ^uint64(0)} // Do not collect any writes.
+	w := wal{applied: ^uint64(0)} // Treat every entry as applied, so that none is kept in Writes.
 	if depth == Identity {
 		err = w.readIDs(names[0])
 	} else {
@@ -71,7 +71,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 		stored.Gap, err = d.describeInconsistency(d.dropBlankDatabase(databaseErr))
 	}
 	if err == nil && (damaged || stored.Gap != "") {
-		_, stored.Replay, err = d.Repaired() // This never truncates the log, because no writes were collected to justify that.
+		_, stored.Replay, err = d.Repaired() // Only unapplied writes justify truncating the log; Writes is empty, so the repair is lossless.
 	}
 	return stored, err
 }

@@ -18,7 +18,7 @@ const (
 
 	pageHeader, pageElement = 16, 16
 	branchPage, leafPage    = 1, 2
-	metaLength              = 64 // with its checksum
+	metaLength              = 64 // bytes in a meta page's payload, including its checksum
 	bucketHeader            = 16
 
 	// maxTreeDepth stops the traversal if pages form a cycle. No real tree is nearly this deep.

@@ -28,7 +28,7 @@ const (
 	recordChecksum = 4 // the checksum at the end of the previous file
 	recordSnapshot = 5 // index and term of a snapshot
 	maxRecordSize  = 64 << 20
-	lengthBits     = 56 // the upper bits give the padding
+	lengthBits     = 56 // low bits of the length field that hold the length; the rest encode padding
 	sectorSize     = 512
 )
 
@@ -65,7 +65,7 @@ type wal struct {
 	checksum    uint32
 	snapshots   []raftSnapshot
 	terms       []raftTerm
-	replayFloor uint64 // Entries up to this one cannot be replayed.
+	replayFloor uint64 // highest raft index whose entry cannot be replayed from this log
 
 	names     []string
 	fileIndex int   // index in names of the file that was read last
@@ -202,7 +202,7 @@ func (w *wal) apply(record []byte) error {
 		return errors.New("unknown record type")
 	}
 
-	oldest := kind == recordChecksum && w.checksum == 0 // etcd has purged the earlier files
+	oldest := kind == recordChecksum && w.checksum == 0 // first record of the oldest file; its checksum covers purged files and cannot be verified
 	if !oldest && checksum != crc32.Update(w.checksum, castagnoli, data) {
 		return errChecksum
 	}

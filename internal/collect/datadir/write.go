@@ -9,9 +9,9 @@ import (
 // show whether etcd rejected the request, or which branch of a transaction it took.
 type Write struct {
 	Index uint64
-	Keys  []string // for a range, only the start key
-	// Member is the ID of the member that the entry adds, promotes or removes, or 0. Votes and Removed are
-	// both false if it adds a learner.
+	Keys  []string // the keys written; a range is represented by its start key
+	// Member is the ID of the member that the entry adds, promotes or removes, or 0. Votes is true if that
+	// member becomes a voter, and Removed if it is removed. Both are false if it is added as a learner.
 	Member         cluster.ID
 	Votes, Removed bool
 }

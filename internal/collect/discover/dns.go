@@ -76,6 +76,6 @@ func (s *Source) lookup(ctx context.Context, service, scheme string) ([]string, 
 	if err != nil {
 		return nil, fmt.Errorf("SRV records %s: %w", srvRecordName(service, s.cluster.DNSSRV), err)
 	}
-	slices.Sort(endpoints) // the order is random, and must not look like a change
+	slices.Sort(endpoints) // DNS returns records in random order, which must not look like a change
 	return endpoints, nil
 }

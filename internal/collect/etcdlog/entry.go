@@ -27,10 +27,10 @@ const (
 // is read.
 type Entry struct {
 	Source  []byte    // the host, pod or service in the prefix of the line; empty if it has none
-	Time    time.Time // falls back to the previous entry's time, then to zero
+	Time    time.Time // the line's timestamp, or else the previous entry's, or else zero
 	NoZone  bool      // the timestamp had no time zone and was interpreted as UTC
 	Level   Level
-	NoLevel bool // the line has no level, so Level is Info unless the message shows it
+	NoLevel bool // the line states no level; Level is inferred from the message, or Info
 	CutOff  bool // the end of the line is missing
 	Message []byte
 

@@ -42,14 +42,15 @@ func (r *reader) parseSegment(text []byte) {
 	}
 }
 
-// parseExportedLine parses a log line that was extracted from an export without its labels.
+// parseExportedLine parses a log line that was embedded in a JSON or CSV export. The export's labels, such as
+// the pod name, are not available for it.
 func (r *reader) parseExportedLine(text []byte) {
 	r.counts.Exported++
 	r.classifyAndCount(r.parseLine(text), text)
 }
 
-// classifyAndCount counts a line. A line that etcd did not write is first passed to the handleOther callback, because
-// it may still be about etcd.
+// classifyAndCount adds a line of kind o to the counts. A line that etcd did not write is first offered to
+// the handleOther callback, because it may still be about etcd.
 func (r *reader) classifyAndCount(o lineKind, text []byte) {
 	message := r.wrapper.message
 	if message == nil {
@@ -138,7 +139,9 @@ func (r *reader) extractEntries(line []byte) (found bool) {
 	}
 }
 
-// extractFields is like extract, for entries that can be recognised only after unquoting.
+// extractFields parses the entries in the quoted fields of an exported line, and reports whether it found
+// any. Unlike extractEntries, it unquotes every field first, which finds entries that cannot be recognised
+// while escaped.
 func (r *reader) extractFields(line []byte) (found bool) {
 	for field := range quotedFields(line) {
 		if containsEntry(field) {

@@ -63,9 +63,9 @@ type reader struct {
 	entry    Entry
 	wrapper  wrapper
 	lastTime time.Time
-	inTrace  bool // a stack trace or the usage text may follow
+	inTrace  bool // the next lines may be a stack trace or etcd's usage text
 
-	knownTime  time.Time // time of the last line with both a zoned and a syslog timestamp
+	knownTime  time.Time // last zoned time seen next to a syslog timestamp; used to infer syslog's zone and year
 	knownStamp []byte
 
 	parts        []byte // the fragments so far of a line that a container runtime has split

@@ -16,9 +16,9 @@ type shipperRecord struct {
 	nested bool // line came from a nested object
 }
 
-// sourceRanks ranks labels by how well they distinguish members; higher is better. The keys are the
-// normalised ends of label paths. Container and file names rank low, because they are the same for all
-// members.
+// sourceRanks ranks a log shipper's labels by how well they distinguish members; higher is better. Each key
+// is the end of a label's path, as returned by normaliseName. Container and file names rank low, because they
+// are the same for all members.
 var sourceRanks = map[string]int{
 	"pod": 5, "podname": 5,
 	"host": 4, "hostname": 4, "node": 4, "nodename": 4, "computer": 4, "instance": 4, "instanceid": 4, "instancename": 4,
@@ -100,7 +100,7 @@ func (r *reader) setSourceFromFields() {
 		case f.value[0] == '{':
 			found.search(f.value, string(name))
 		case string(name) == "host" && (bytes.Contains(r.entry.Message, []byte("host")) || bytes.Contains(r.entry.Message, []byte("Host"))):
-			// etcd itself uses this field for the addresses that it resolves.
+			// In messages about hosts, etcd's own "host" field is an address that it resolved, not the log's source.
 		case hasAnyPrefix(name, "host", "pod", "node", "k8s.", "kubernetes", "_HOSTNAME"):
 			found.addField("", string(name), f.value, false)
 		}

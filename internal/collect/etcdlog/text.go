@@ -23,7 +23,7 @@ func (r *reader) parseTextLine(line []byte, depth int) lineKind {
 		}
 		e.Level = level
 		if known := r.translate(message); !known && bytes.Contains(message, slowRequestMarker) {
-			return notUnderstood // An export has changed its quotes.
+			return notUnderstood // This slow request warning matched no pattern, because an export has altered its quotes.
 		}
 		return r.emit(at, false)
 	}
@@ -32,7 +32,7 @@ func (r *reader) parseTextLine(line []byte, depth int) lineKind {
 		return r.emit(at, false)
 	}
 
-	// An unknown collector may have put anything before a line.
+	// An unrecognised log collector may have added a prefix, so look for an entry later in the line.
 	if start := bytes.Index(line, entryStart); start > 0 && depth < maxWrappers {
 		r.setSourceFromPrefix(line[:start])
 		return r.unwrap(line[start:], maxWrappers)

@@ -13,11 +13,11 @@ type wrapper struct {
 	source, program []byte
 	isoTime         []byte
 	syslogTime      []byte
-	microseconds    []byte // since 1970
-	plainTime       []byte // without a zone
+	microseconds    []byte // Unix time in microseconds
+	plainTime       []byte // a date and time without a time zone
 
 	message        []byte // the text after the host and program prefix
-	unlabelled     bool   // a shipper added labels, which may identify the member in an unrecognised way
+	unlabelled     bool   // the line came with a log shipper's labels, which may name the member in an unknown field
 	prefixStripped bool   // an unknown prefix has been removed
 }
 
@@ -58,7 +58,7 @@ func (r *reader) unwrap(raw []byte, depth int) lineKind {
 		raw = ansiEscapes.ReplaceAll(raw, nil)
 	}
 	line := raw
-	for len(line) > 0 && (line[0] <= ' ' || line[0] == '>') { // A crash leaves zeros in a file, and mail quotes with >.
+	for len(line) > 0 && (line[0] <= ' ' || line[0] == '>') { // Skip NUL bytes left by a crash, and the > of a quoted email.
 		line = line[1:]
 	}
 
@@ -93,7 +93,7 @@ func (r *reader) unwrap(raw []byte, depth int) lineKind {
 // parseAfterTime parses the rest of a line that starts with an RFC 3339 timestamp. Such lines come from zap's
 // console format, the CRI, journalctl -o short-iso, rsyslog and kubectl logs --timestamps.
 func (r *reader) parseAfterTime(at, rest []byte, depth int) lineKind {
-	if bytes.HasPrefix(rest, []byte("fatal error: ")) { // Go's runtime prints this; it is neither a level nor a host.
+	if bytes.HasPrefix(rest, []byte("fatal error: ")) { // The Go runtime prints this prefix; "fatal" is not a log level or a host here.
 		r.wrapper.isoTime = at
 		return r.unwrap(rest, depth+1)
 	}

@@ -24,7 +24,8 @@ func (r *reader) readObject(object []byte) (complete bool) {
 		return false
 	}
 
-	// The decoder may invalidate what it has returned, so the fields point into the line instead.
+	// A value from the decoder is valid only until its next read, so next returns the same bytes as a slice
+	// of the input.
 	next := func() []byte {
 		value, err := d.ReadValue()
 		if err != nil {
@@ -44,7 +45,7 @@ func (r *reader) readObject(object []byte) (complete bool) {
 			return false
 		}
 		if isDigit(value[len(value)-1]) && int(d.InputOffset()) == len(object) {
-			return false // More digits may have followed.
+			return false // The input ends in a number, which may have been truncated.
 		}
 
 		r.entry.fields = append(r.entry.fields, field{name: name[1 : len(name)-1], value: value, isJSON: true})
@@ -60,7 +61,7 @@ func (r *reader) readObject(object []byte) (complete bool) {
 func (r *reader) keepTruncatedText(name, rest []byte) {
 	rest = bytes.TrimLeft(rest, ": ")
 	if (string(name) == "msg" || string(name) == "error") && len(rest) > 1 && rest[0] == '"' {
-		text, _ := jsontext.AppendUnquote(nil, rest) // It fails at the cut, and returns what precedes it.
+		text, _ := jsontext.AppendUnquote(nil, rest) // On a truncated string, this fails but returns the text so far.
 		r.entry.fields = append(r.entry.fields, field{name: name, value: text})
 	}
 }
@@ -80,7 +81,7 @@ func (r *reader) parseJSONLine(line []byte, depth int) lineKind {
 	}
 	e.Level, _ = parseLevel(level)
 	ofServer := e.Level == Fatal && bytes.Contains(e.Raw("stacktrace"), []byte("go.etcd.io/etcd/server/"))
-	ofServer = ofServer || e.Raw("local-member-id") != nil // An export may have left out the caller.
+	ofServer = ofServer || e.Raw("local-member-id") != nil // Only the server logs this field, which helps if an export has dropped the caller.
 	if !ofServer && !r.isFromEtcdServer(e.Text("logger"), e.Text("caller"), e.Message) {
 		return r.parseOtherProgramLine(line, e.Text("ts"))
 	}
