@@ -13,7 +13,7 @@ const OwnFDPrefix = "/proc/self/fd/"
 // IsSignedBy reports whether one of the authorities signed the first certificate in chain, directly or through
 // the intermediates that follow it. Validity dates are ignored.
 func IsSignedBy(chain, authorities []*x509.Certificate) bool {
-	const maxChain = 10 // Real chains have about three, and each is checked against every CA.
+	const maxChain = 10 // Bounds the work: each certificate is checked against every CA. Real chains have about three.
 	for i, c := range chain[:min(len(chain), maxChain)] {
 		vouches := func(a *x509.Certificate) bool { return a.Equal(c) || c.CheckSignatureFrom(a) == nil }
 		if slices.ContainsFunc(authorities, vouches) {

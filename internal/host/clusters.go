@@ -16,8 +16,8 @@ import (
 // DefaultSocket is the socket address of config.DefaultEndpoint.
 var DefaultSocket = netip.MustParseAddrPort("127.0.0.1:2379")
 
-// Clusters returns one copy of the host for each cluster that a user of this machine is likely to mean.
-// Members of the remaining clusters are placed in Others.
+// Clusters groups the local members by cluster, and returns one copy of the host for each cluster that the
+// user most likely wants to check. Members of the remaining clusters are placed in Others.
 func (h *Host) Clusters() (clusters []*Host) {
 	best := rankUnreachable
 	for _, m := range h.Members {
@@ -53,7 +53,7 @@ func (h *Host) With(member *Member) *Host {
 	return &chosen
 }
 
-// These ranks order members by how likely the user is to mean them, the most likely first.
+// These ranks order members by how likely it is that the user wants to check them, the most likely first.
 const (
 	rankOnHost = iota
 	rankInContainer
@@ -118,7 +118,7 @@ func inSameCluster(a, b *Member) bool {
 	return !a.Foreign && !b.Foreign && a.OwnNetwork == b.OwnNetwork && a.Name() != b.Name() && (lists(a, b) || lists(b, a))
 }
 
-// Running is like With, but moves the cluster's stopped members to Others.
+// Running is like [Host.WithClusterOf], but also moves the cluster's stopped members to Others.
 func (h *Host) Running(member *Member) *Host {
 	chosen := h.With(member)
 	for _, m := range slices.Clone(chosen.Members) {
@@ -129,8 +129,9 @@ func (h *Host) Running(member *Member) *Host {
 	return chosen
 }
 
-// Claim moves stopped members from Others to Members if the cluster lists them and they are not up. Without
-// the member list, a stopped member could be a leftover from an earlier cluster.
+// Claim moves a stopped member from Others to Members if the cluster's member list includes it and it is not
+// up. The member list is needed as proof, because a stopped member could be left over from an earlier
+// cluster.
 func (h *Host) Claim(v *cluster.Verdict) {
 	missed := func(m *Member) bool {
 		own := URLStrings(m.Settings.URLs("initial-advertise-peer-urls"))
@@ -192,8 +193,8 @@ func (h *Host) clusterConfig(c config.Cluster) config.Cluster {
 		}
 	}
 	if peers := lead.peerEndpoints(); lead.Process == nil && len(peers) > 0 {
-		// Use the advertised URL, by which the other members know this one. If nothing responds there, the
-		// member is down and not merely unreachable.
+		// For the stopped member, use its advertised client URLs, which the member list also contains. A
+		// failure there shows that the member is down and not merely unreachable.
 		endpoints = appendUnique(nil, slices.Concat(URLStrings(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
 	}
 

@@ -7,10 +7,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Doubt is a reason to suspect that the user means a different cluster from the one in Host.Members.
+// Doubt is a reason to suspect that the user wants to check a different cluster from the one in Host.Members.
 type Doubt struct {
 	Text    string
-	Stopped *Member // the stopped member that the user may mean; nil if none was found
+	Stopped *Member // a stopped member of that other cluster; nil if none was found
 }
 
 // Doubts returns the reasons to suspect that the cluster found is not the intended one, and that the intended

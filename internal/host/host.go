@@ -44,11 +44,11 @@ type Host struct {
 // Container is an etcd container with no running process. Its log is the only source of further details.
 type Container struct {
 	Name    string
-	State   string // a phrase to follow the container's name
+	State   string // what happened to the container, as a sentence without its subject
 	Log     Log
 	ShowLog string // the command that prints the log
-	// Member is the label of the missing member that this container corresponds to, or "" if the container is
-	// irrelevant. It is set by the code that reads the log.
+	// Member is the display name of the missing cluster member that ran in this container, or "" if the
+	// container is unrelated to the cluster. It is set by the code that reads the log.
 	Member string
 }
 
@@ -91,8 +91,9 @@ type Member struct {
 	// source of those settings has changed since the last start.
 	Generated, Outdated bool
 
-	// Foreign marks another user's process that no trusted file describes. Its settings must never cause us
-	// to produce a command, contact another host, or read a file that its user cannot read.
+	// Foreign is true for another user's process that no trusted unit or manifest defines. Its settings are
+	// untrusted: they must never cause us to suggest a command, contact another host, or read a file that its
+	// user cannot read.
 	Foreign bool
 	// Author is a system user, other than the member's own, who can modify the member's settings, or "" if
 	// there is none.
@@ -109,7 +110,7 @@ type Member struct {
 
 	// These fields describe leftovers from a disaster recovery.
 	Forced *Leftover // --force-new-cluster; nil unless the next start would use it
-	Resets []Setting // ClusterReset and ClusterResetPath
+	Resets []Setting // any --cluster-reset and --cluster-reset-restore-path options of k3s or RKE2
 	Parked []string  // manifests of related pods that were moved aside
 
 	Files      map[string]File // keyed by the flag that names the file
@@ -121,7 +122,7 @@ type Member struct {
 // Flaw is a fault in the definition of a member.
 type Flaw struct {
 	Origin Origin
-	Text   string // describes the fault, as a clause
+	Text   string // what is wrong, as a clause for use inside a sentence
 	Fatal  bool
 	Mend   string // how to fix it, as a sentence; if empty, the advice is to correct the line
 }
@@ -143,7 +144,8 @@ type Path struct {
 
 	Missing bool
 	Mode    fs.FileMode
-	// Refused identifies the permission that etcd's user lacks on the path, a parent or a file inside it, or is nil.
+	// Refused describes the permission that etcd's user lacks on the path, on a parent directory or on a file
+	// inside it. It is nil if access is allowed.
 	Refused  *Refusal
 	ReadOnly bool // its volume is read-only
 	// NoDirectory is true if the directory in which etcd would create the file does not exist.
@@ -182,10 +184,10 @@ type Data struct {
 	// NotMounted is a mount point from /etc/fstab that should contain the data directory but is not mounted.
 	NotMounted       string
 	HasMember, Empty bool // it contains "member"; it is empty apart from file system entries
-	HasLog           bool // it has a WAL, so etcd ignores its --initial-* flags
+	HasLog           bool // the directory has a WAL, so etcd ignores the --initial-* flags
 	LockedBy         int  // the PID of another process that has locked the database, or 0
 
-	Stored cluster.Opt[Stored] // for a running member, at most the IDs and the member list
+	Stored cluster.Opt[Stored] // what was read from the directory; for a running member, only the IDs and member list
 	// Elsewhere lists other directories that contain this member's data. It is set only if the member is not running.
 	Elsewhere []string
 }
@@ -260,13 +262,13 @@ func (m *Member) Describe() string {
 }
 
 // Quotable reports whether the member's settings may be quoted in a report. The settings of containers and of
-// other users' processes were not written by the administrator, so they are quoted only if they are
-// [Settings.Plain].
+// other users' processes are untrusted, so they are quoted only if [Settings.Plain] finds no free text in
+// them.
 func (m *Member) Quotable() bool { return !m.Foreign && !m.InContainer || m.Settings.Plain() }
 
 // GetsLogin reports whether the user's credentials and certificates may be sent to the endpoints in the
-// member's settings. The account that runs the member receives them anyway, but another user who can edit a
-// stopped member's settings could redirect them to a different server.
+// member's settings. They may not if the member is foreign, or if it is stopped and another user can edit its
+// settings, because that user could point the endpoints at a different server.
 func (m *Member) GetsLogin() bool { return !m.Foreign && (m.Author == "" || m.Process != nil) }
 
 // Paths returns the paths of the member's files and of its data directory.

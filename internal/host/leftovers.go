@@ -9,7 +9,7 @@ const (
 	ClusterResetPath = "cluster-reset-restore-path"
 )
 
-// Keeper identifies what carries a setting over to the next start.
+// Keeper identifies why a one-off setting will still apply at the member's next start.
 type Keeper int
 
 // The ways in which a setting can persist until the next start.

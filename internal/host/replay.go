@@ -30,8 +30,9 @@ type Replay struct {
 	Record []byte // a record to append to the WAL at End
 }
 
-// Hashed returns how many bytes of LastLog are hashed. The range extends past End to cover where etcd writes
-// as soon as it runs. The rest of the file is preallocated space.
+// Hashed returns how many leading bytes of LastLog the SHA256 field covers. The range extends past End, where
+// etcd appends as soon as it runs, so that the hash changes if etcd has run since the repair was planned. The
+// rest of the file is preallocated space.
 func (r *Replay) Hashed() int64 { return r.End + 4096 }
 
 // String describes the commands in a sentence or two.
@@ -65,8 +66,8 @@ func (r *Replay) Repair(site platform.Site) []string {
 	return platform.Script(slices.Concat(r.requireRoom(site), RepairLines(r, site))...)
 }
 
-// ReplayLines returns the lines of [Replay.Commands], with guard inserted before the member is stopped. If
-// the script is run a second time, it exits before stopping anything.
+// ReplayLines returns the script of [Replay.Commands] as separate lines, with the lines in guard inserted
+// before the member is stopped. If the script is run a second time, it exits before stopping anything.
 func ReplayLines(r *Replay, site platform.Site, guard []string) []string {
 	unused := []string{platform.Call("require_unused", site.Data())}
 	return slices.Concat(r.requireUnchanged(site), r.requireRoom(site), guard, site.Stop(), unused, RepairLines(r, site), site.Start())

@@ -103,7 +103,7 @@ func NewSettings(args, environment []Word) Settings {
 			if name == strings.ToUpper(name) {
 				name = strings.ToLower(name)
 			} else {
-				name = strings.ToUpper(name) // No flag has that name, and etcd ignores it.
+				name = strings.ToUpper(name) // etcd ignores a mixed-case variable, so give it a name that matches no flag.
 			}
 			name = strings.ReplaceAll(name, "_", "-")
 			given = append(given, Setting{Name: name, Written: variable, Value: v.Value(value), Form: Variable, Origin: v.Origin})
@@ -230,7 +230,7 @@ func (s Settings) Get(name string) Setting {
 		return given
 	}
 
-	form, _ := s.usualForm() // If there are no settings, either a flag or a variable will do.
+	form, _ := s.usualForm() // The form only affects how the default's name is spelt, so an unknown form is harmless.
 	fallback := Setting{Name: name, Written: form.Write(name, ""), Origin: Origin{File: Default}}
 	switch {
 	case s.Partial:

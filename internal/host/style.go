@@ -128,8 +128,8 @@ func (s Style) Mention(flag, value string) string {
 // flagInText matches either a command in backticks, or a flag together with its preceding character and its value.
 var flagInText = regexp.MustCompile("`[^`]*`" + `|(^|[ (])--([a-z][a-z0-9-]*)(?:=([\w-]+))?`)
 
-// alwaysFlags lists the flags that Rewrite leaves alone, because advice does not mention them as settings to
-// change. --snapshot is also a ctl flag.
+// alwaysFlags lists the flags that Rewrite never converts to variables or keys, because advice does not
+// mention them as settings to change. --snapshot is also a flag of etcd-monitor ctl.
 var alwaysFlags = []string{"config-file", ForceNewCluster, "snapshot", "config", "force", "version"}
 
 // Rewrite converts the etcd flags in a piece of advice to this style, except for commands in backticks.

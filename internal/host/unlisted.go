@@ -20,8 +20,8 @@ func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.Unlist
 
 		initial := m.InUse().InitialCluster()
 		for _, name := range slices.Sorted(maps.Keys(initial)) {
-			// A restore with another host's flags lists this member under that host's peer URL, so ignore
-			// this member's own entry.
+			// Skip this member's own entry in the list. If it was restored with another host's flags, that
+			// entry has the other host's peer URL and would hide that peer.
 			isMember := slices.ContainsFunc(list, func(l cluster.ListedMember) bool {
 				return l.Name == name || l.Name != m.Name() && slices.Contains(l.PeerURLs, initial[name][0])
 			})

@@ -46,7 +46,7 @@ func (m *machine) isContested(member *host.Member) bool {
 // dropTransientHolders drops the sockets and locks that have been released, or whose process has just started or is exiting.
 func (m *machine) dropTransientHolders(started []*process) {
 	passing := func(pid int) bool {
-		if pid == 0 { // The unknown holder may be one of the new processes.
+		if pid == 0 { // The holder's PID is unknown, so it could be any process that has just started.
 			return len(started) > 0
 		}
 		holder := &process{pid: pid}

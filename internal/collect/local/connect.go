@@ -33,7 +33,8 @@ func (m *machine) findConnection(c *candidate, r networkInfo) {
 		certFile = c.resolvePath(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
 	}
 
-	// A process running as root has already opened these files, so it does not matter who wrote its arguments.
+	// If the member runs as root, it has already opened the TLS files named in its arguments. Reading them
+	// gives nothing away, so the permissions of the users who wrote those arguments are not checked.
 	authors := c.authors
 	if _, fromFile := s.ConfigFile(); c.process != nil && c.process.user.ID == 0 && !fromFile {
 		authors = nil
@@ -85,7 +86,7 @@ func (c *candidate) findTLSFilesForPeers(certFile string, chain []*x509.Certific
 	if p, accepted := c.clientPair(certFile, c.certificates(trusted)); accepted {
 		c.Connection.Cert, c.Connection.Key = c.pin(p.cert), c.pin(p.key)
 	}
-	c.Connection.CA, c.Connection.Denied = c.pin(authority), "" // The member itself needs none of these files.
+	c.Connection.CA, c.Connection.Denied = c.pin(authority), "" // Clear Denied, because this member is reachable without TLS files.
 }
 
 // resolvePath translates a path in the member's settings into a path that this process can open. It returns "" if
@@ -137,9 +138,9 @@ func (m *machine) endpoint(c *candidate, r networkInfo, chain []*x509.Certificat
 		}
 	}
 
-	// The certificate may cover only an advertised name. Connecting to that name avoids a server name
-	// override, which would also apply to the other members. But if an untrusted user chose the name, it
-	// could point anywhere, so it is then used only for verification.
+	// The certificate may be valid only for an advertised host name. Prefer to connect to that name, because
+	// overriding the TLS server name would affect the other members too. A name chosen by an untrusted user
+	// could point anywhere, however, so it is used only as the TLS server name.
 	for _, u := range s.URLs("advertise-client-urls") {
 		if _, isAddress := u.Socket(); u.TLS() && covered(u) && (!isAddress || c.OwnNetwork) {
 			if c.isSandboxed() || c.Author != "" {
@@ -279,9 +280,9 @@ var pinned struct {
 	files []*os.File
 }
 
-// pin returns a safe path for opening a file later. For a sandboxed member, it opens the file and returns the
-// descriptor's path: the member's paths may not be valid on the host, and its user could later redirect them
-// to one of root's keys.
+// pin returns a path at which the same file can safely be opened later. For a sandboxed member, it opens the
+// file now and returns its /proc/self/fd path, because the original path may not be valid on the host, and
+// because the member's user could later replace it with a symlink to one of root's keys.
 func (c *candidate) pin(path string) string {
 	if !c.isSandboxed() || path == "" {
 		return path

@@ -130,7 +130,8 @@ func (c *dockerContainer) signal() int {
 	return 0
 }
 
-// describeExit describes how the container last exited, as a phrase to follow its name.
+// describeExit describes how the container last exited. The result is a sentence without its subject, which
+// is the container's name.
 func (c *dockerContainer) describeExit() string {
 	text := fmt.Sprintf("has stopped in Docker with exit code %d", c.State.ExitCode)
 	if c.State.Restarting {

@@ -158,7 +158,7 @@ func ReadMemberList(ctx context.Context, m *host.Member) {
 	copied := m.Data
 	read, err := runWithTimeout(ctx, stageTimeout, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Identity) })
 	if err != nil {
-		return // The list stays unknown. The report already explains why.
+		return // Not reported, because the member is already reported as unresponsive.
 	}
 	if s, known := read.Stored.Get(); known {
 		m.Data.Stored = cluster.Known(host.Stored{ID: s.ID, ClusterID: s.ClusterID, Members: s.Members})

@@ -96,7 +96,7 @@ type rancherServer struct {
 	environment variables
 
 	etcdArgs     map[string]host.Origin
-	lastSettings map[string]host.Setting // the last value of each option, to detect recovery leftovers
+	lastSettings map[string]host.Setting // each option's effective setting, used to find leftover recovery options
 	modTime      time.Time               // the latest modification time of its configuration files
 }
 
@@ -193,7 +193,7 @@ func (m *machine) findRancher(name platform.Name) {
 		c.Site.Unit = r.unit.name
 	}
 	c.Log.Unit = cmp.Or(c.Site.Unit, strings.Replace(string(name), "rke2", "rke2-server", 1))
-	if name == platform.K3s && exists("/var/log/k3s.log") { // under OpenRC
+	if name == platform.K3s && exists("/var/log/k3s.log") { // k3s logs to this file when OpenRC runs it.
 		c.Log.Files = []string{"/var/log/k3s.log"}
 	}
 
@@ -274,14 +274,14 @@ func (m *machine) findMicroK8s() {
 		return
 	}
 
-	// The snap lets the microk8s group edit the arguments, so that group can already run anything as root.
+	// Trust the microk8s group: the snap lets it edit these arguments, so it can already run anything as root.
 	if why := m.accounts.controlOf(file, host.User{Group: m.accounts.groups["microk8s"]}).untrustedReason; why != "" {
 		m.note("%s is not trusted because %s.", file, why)
 		return
 	}
 
 	var args []host.Word
-	revision, _ := filepath.EvalSymlinks(data) // A file under this path has just been read.
+	revision, _ := filepath.EvalSymlinks(data) // This cannot fail, because a file under the path has just been read.
 	snap := newEnvironment(variables{{Text: "SNAP_DATA=" + revision}, {Text: "SNAP_COMMON=" + common}, {Text: "SNAP=/snap/microk8s/current"}}...)
 	for lines := newScript(host.Word{Text: text, Origin: host.Origin{File: file, Line: 1}}, snap); lines.rest != ""; {
 		line, _ := lines.command()

@@ -30,8 +30,8 @@ func (v variables) value(name string) string {
 
 // environment holds the known environment variables of a command.
 type environment struct {
-	// incomplete is true if there may be more variables. presumed is true if the known variables may be
-	// overridden too.
+	// incomplete is true if the command may have variables that we do not know about. presumed is true if
+	// even the known variables may be overridden, so that their values are only a guess.
 	incomplete, presumed bool
 
 	assigned variables
@@ -79,9 +79,9 @@ func (e *environment) all() (all variables) {
 	return all
 }
 
-// reference returns the text to substitute for a variable. If certain is true and the environment is
-// complete, an unset variable expands to nothing. The total expansion is capped, because references can
-// multiply the size of a file.
+// reference returns the text to substitute for a variable. An unset variable expands to "" if certain is true
+// and all variables are known, and is unresolved otherwise. The total size of all substitutions is capped,
+// because repeated references can expand a small file enormously.
 func (e *environment) reference(name string, certain bool) host.Word {
 	i, ok := e.index[name]
 	if !ok && certain && !e.incomplete {
@@ -135,7 +135,7 @@ func (e *environment) settings(args []host.Word) host.Settings {
 
 	// A variable such as ETCD_HOME that the command uses is not a misspelt setting.
 	s.All = slices.DeleteFunc(s.All, func(given host.Setting) bool { return e.used[given.Written] && host.KindOf(given.Name) == "" })
-	if e.incomplete { // NO_PROXY may be one of the unknown variables.
+	if e.incomplete { // An unknown NO_PROXY could disable the proxies, so report none.
 		s.Proxies = nil
 	}
 	return s

@@ -23,8 +23,9 @@ func asUser(user host.User, root, dir string, do func()) error {
 	go func() {
 		runtime.LockOSThread() // Never unlocked, so no other goroutine can reuse this thread.
 		if unix.Gettid() == os.Getpid() {
-			// The main thread never exits and /proc/self reflects its state, so it must not be changed.
-			// Holding it forces the retry onto another thread.
+			// The main thread's credentials must not be changed, because it never exits and /proc/self
+			// reflects its state. Keep it locked during a recursive call, which therefore runs on another
+			// thread.
 			defer runtime.UnlockOSThread()
 			done <- asUser(user, root, dir, do)
 			return
@@ -59,8 +60,8 @@ func switchUser(user host.User, root, dir string) error {
 		return nil
 	}
 
-	// The wrappers in package syscall would change every thread. The saved ID is kept, so that the process
-	// still counts as root's.
+	// Use raw system calls, because the wrappers in package syscall change the IDs of every thread. Leave the
+	// saved UID and GID unchanged, so that the kernel still treats the process as owned by root.
 	const keep = ^uintptr(0)
 	err := unix.Setgroups(user.Groups)
 	_, _, groupErr := unix.RawSyscall(unix.SYS_SETRESGID, uintptr(user.Group), uintptr(user.Group), keep)
@@ -84,8 +85,8 @@ func enterRoot(root, dir string) error {
 // The access modes that can be passed to checkAccess.
 const (
 	readAccess   = unix.R_OK
-	writeAccess = unix.R_OK | unix.W_OK
-	searchAccess  = unix.X_OK
+	writeAccess  = unix.R_OK | unix.W_OK
+	searchAccess = unix.X_OK
 )
 
 // checkAccess returns an error unless the current thread's user has the given permissions on path. It does not

@@ -13,12 +13,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// detectForceNewCluster determines whether the member's next start will use --force-new-cluster. The flag on the running
-// process proves nothing, because that is normal after a recovery. defined holds the settings from the
-// member's definition, and inSystemd those that exist only in systemd's memory.
+// detectForceNewCluster determines whether the member's next start will use --force-new-cluster. It is not
+// enough that the running process has the flag, which is normal after a recovery. defined holds the settings
+// from the member's unit or manifest, and inSystemd those that exist only in systemd's memory.
 func (c *candidate) detectForceNewCluster(defined host.Settings, inSystemd systemdForceFlags) {
 	if c.Site.Name == platform.K3s || c.Site.Name == platform.RKE2 {
-		return // A reset leaves the key in etcd's file, but the server regenerates that file before each start.
+		return // --cluster-reset leaves force-new-cluster in etcd's config file, but that file is regenerated at each start.
 	}
 
 	_, fromFile := c.Settings.ConfigFile()
@@ -87,7 +87,7 @@ func (r *rancherServer) recordOption(s host.Setting) {
 		name, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		s.Name, s.Written, s.Value = name, name, host.Known(cmp.Or(value, "true"))
 	case host.ForceNewCluster:
-		return // This is valid only inside etcd-arg, not as a server option.
+		return // force-new-cluster has an effect only inside etcd-arg, not as a server option.
 	}
 	r.lastSettings[s.Name] = s
 }

@@ -25,8 +25,8 @@ type LogLimit struct {
 var (
 	// LastStart covers several failed starts with their stack traces, and takes about 0.1 s to read.
 	LastStart = LogLimit{lines: 1000, bytes: 1 << 20}
-	// LastMinutes suits a running member and takes about a second to read. Errors about failing peers can
-	// fill it within a minute.
+	// LastMinutes covers the last few minutes of a running member's log, and takes about a second to read. A
+	// member with failing peers can log this much within one minute.
 	LastMinutes = LogLimit{lines: 10_000, bytes: 4 << 20}
 	// Recent covers several hours of an unhealthy member's log.
 	Recent = LogLimit{lines: 100_000, bytes: 64 << 20}
@@ -163,7 +163,7 @@ func (l *tailBuffer) Write(p []byte) (int, error) {
 // unitStatus is the status of a unit as reported by systemd.
 type unitStatus struct {
 	text           string
-	startRequested bool // the unit was asked to start: it is not inactive
+	startRequested bool // systemd has been asked to start the unit, so its state is not "inactive"
 	active         bool
 	outdated       bool // the unit files have changed since systemd loaded them
 }

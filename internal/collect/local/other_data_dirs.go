@@ -24,7 +24,7 @@ func findOtherDataDirs(ctx context.Context, m *host.Member, mayUse func(dir stri
 	above := filepath.Dir(own)
 	near := slices.Concat([]string{above, platform.DefaultDataDir}, filesIn(own, ""), filesIn(platform.DefaultDataDir, ""))
 	for _, dir := range filesIn(above, "") {
-		if strings.Contains(dir, "etcd") { // Any other directory could be a hung mount.
+		if strings.Contains(dir, "etcd") { // Do not touch unrelated directories, which could be hung mounts.
 			near = append(near, dir)
 		}
 	}

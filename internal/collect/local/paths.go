@@ -103,7 +103,8 @@ func (m *machine) inspectPath(c *candidate, name string, created bool, needs fun
 		return p
 	}
 
-	// Omit OnHost, so that nothing reads the path and no suggested step mentions it.
+	// If root must not access the path, leave OnHost empty, so that nothing reads the path and no suggested
+	// command mentions it.
 	if why := m.denialReason(c.authors, needed...); why != "" {
 		return host.Path{Name: name, Unchecked: why, Refused: p.Refused}
 	}

@@ -245,7 +245,7 @@ func (c *candidate) findPodLog(namespace, pod, container string) {
 	var started, written time.Time
 	for _, file := range glob("/var/log/pods/" + namespace + "_" + pod + "-*/" + container + "/*.log") {
 		info, err := os.Stat(file)
-		if err != nil { // The kubelet has just removed it.
+		if err != nil { // The kubelet has just removed the file.
 			continue
 		}
 
@@ -264,7 +264,7 @@ func (c *candidate) findPodLog(namespace, pod, container string) {
 // findParkedManifest finds a kubeadm member that was stopped by moving its manifest out of the kubelet's directory.
 func (m *machine) findParkedManifest() {
 	const manifest = defaultManifestDir + "/etcd.yaml"
-	defined := func(c *candidate) bool { // A member with a different port and data directory is not a replacement.
+	defined := func(c *candidate) bool { // Only a member with kubeadm's port or data directory can have replaced the manifest.
 		return !c.isSandboxed() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.DefaultDataDir)
 	}
 	if slices.ContainsFunc(m.found, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {

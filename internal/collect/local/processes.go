@@ -90,7 +90,7 @@ func (p *process) readStatus(a accounts) (ok bool) {
 func (p *process) isNotSetuid() bool {
 	info, err := os.Stat(p.path("exe"))
 	if err != nil {
-		return os.Geteuid() != 0 // Unprivileged callers cannot check, but have no privileges to abuse.
+		return os.Geteuid() != 0 // If the file cannot be checked, fail only as root; otherwise we have no privileges to abuse.
 	}
 	return info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) == 0
 }
@@ -154,7 +154,7 @@ func (c *candidate) fillFromProcess() {
 	copied := *c.Process
 	c.Process = &copied
 
-	if c.Generated || c.Settings.Presumed { // Differences at the next start cannot be detected.
+	if c.Generated || c.Settings.Presumed { // The next start's settings are not reliably known, so assume that they stay the same.
 		c.Settings = c.Process.Settings
 	}
 	if dir, err := os.Readlink(c.process.path("cwd")); err == nil && c.dir == unresolved && c.volumes == nil {
@@ -281,7 +281,8 @@ func candidateFromProcess(p *process) *candidate {
 	c.Foreign, c.OwnNetwork = p.user.ID != 0 && p.user.ID != os.Geteuid(), !p.sharesNamespace("net")
 	c.InContainer = !p.sharesNamespace("mnt")
 
-	// Any other platform would have been found by its definition.
+	// Only RKE1 must be inferred from the process. Members of the other platforms are found by their unit or
+	// manifest.
 	if !c.Foreign && c.InContainer && platform.Infer(c.Settings.Value("cert-file")) == platform.RKE1 {
 		c.Site.Name = platform.RKE1
 	}

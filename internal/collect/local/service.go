@@ -117,7 +117,7 @@ func (s *service) readCommand(written []host.Word) {
 	program.Text = strings.TrimLeft(program.Text, "@-:+!|")
 	s.command, s.prefixes = []host.Word{program}, strings.TrimSuffix(written[0].Text, program.Text)
 
-	if strings.Contains(s.prefixes, "@") { // The first argument is the name of the process.
+	if strings.Contains(s.prefixes, "@") { // With "@", systemd passes the first argument as argv[0].
 		args = args[min(len(args), 1):]
 	}
 	s.env.presumed = s.env.presumed || strings.Contains(s.prefixes, "|") // With "|", the user's shell runs the command.

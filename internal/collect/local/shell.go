@@ -49,7 +49,7 @@ func etcdInScript(text host.Word, env *environment) (found etcdInvocation, ok bo
 			its.scripted = scripted
 			found, ok = its, true
 			launches++
-			env.presumed = true // applies to any later etcd command
+			env.presumed = true // The settings of any later etcd command are uncertain.
 			continue
 		}
 
@@ -273,7 +273,7 @@ func (s *script) substitute() {
 
 	isPattern := strings.ContainsAny(strings.ReplaceAll(value.Text, "://[", ""), "*?[")
 	switch {
-	case s.assigned[name]: // Whether the new value already applies depends on the command and the shell.
+	case s.assigned[name]: // Assigned earlier in this command; shells differ on whether the new value applies yet.
 		s.add(unresolved)
 	case s.quoted:
 		s.add(value.Text)

@@ -22,9 +22,9 @@ type pathControl struct {
 	// untrustedReason explains how an untrusted user could replace the file. It is "" if only system users and the
 	// member's own user can.
 	untrustedReason string
-	// symlinkOwners own the symlinks along the path, and authors can write the file itself. The owner of a parent
-	// directory is in neither list: a file that this user puts there belongs to the user, and a file owned by
-	// root still has root's contents.
+	// symlinkOwners are the owners of the symlinks along the path, and authors are the users who can write
+	// the file itself. Owners of parent directories need not be listed: if they replaced the file, they would
+	// own the new one and so be among the authors.
 	symlinkOwners, authors []host.User
 }
 
@@ -37,8 +37,8 @@ func (a accounts) controlOf(path string, own host.User) (in pathControl) {
 		at, rest = filepath.Join(at, rest[0]), rest[1:]
 		info, err := os.Lstat(at)
 		if err != nil {
-			if !errors.Is(err, fs.ErrPermission) { // With a permission error, the file was not read either.
-				in.untrustedReason = cmp.Or(in.untrustedReason, at+" no longer exists") // so its author is unknown
+			if !errors.Is(err, fs.ErrPermission) { // A permission error is harmless, because we could not read the file either.
+				in.untrustedReason = cmp.Or(in.untrustedReason, at+" no longer exists") // Its owner can no longer be checked.
 			}
 			return in
 		}
@@ -50,7 +50,7 @@ func (a accounts) controlOf(path string, own host.User) (in pathControl) {
 			continue
 		}
 
-		target, _ := os.Readlink(at) // If that fails, so does reading the file.
+		target, _ := os.Readlink(at) // If the link is unreadable, reading the file fails too.
 		if links++; filepath.IsAbs(target) {
 			at = "/"
 		} else {
@@ -170,12 +170,12 @@ func (m *machine) denialReason(authors []host.User, needed ...requiredAccess) (w
 	for _, n := range needed {
 		info, err := os.Stat(n.path)
 		if err != nil {
-			continue // There is nothing to use.
+			continue // A path that we cannot stat cannot be accessed through us either.
 		}
 
 		owner, _, _ := ownerOf(info)
 		for _, user := range slices.Concat(authors, m.accounts.controlOf(n.path, host.User{}).symlinkOwners) {
-			if user.ID == owner { // A pod reaches such a file through a mount, regardless of its parent directories.
+			if user.ID == owner { // Allow the file's owner, whose pod could mount it even if a parent directory denies access.
 				continue
 			}
 			if refused, err := m.firstDeniedAccess(user, "/", []requiredAccess{n}); refused != nil || err != nil {

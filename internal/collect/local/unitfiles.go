@@ -74,7 +74,7 @@ func (m *machine) readUnits() (units []*unit) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		target, _ := os.Readlink(files[name]) // Most units are not symlinks.
+		target, _ := os.Readlink(files[name]) // target is "" if the unit file is not a symlink.
 		alias := filepath.Base(target) != name && files[filepath.Base(target)] != "" && !strings.Contains(name, "@")
 		if target == os.DevNull && etcdProgram.MatchString(strings.TrimSuffix(name, ".service")) {
 			m.note("The unit %s is masked, so systemd does not start it.", name)

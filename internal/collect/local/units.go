@@ -105,7 +105,7 @@ func (c *candidate) markScriptUncertainty(u *unit, l etcdInvocation) {
 	if file, named := c.Settings.ConfigFile(); wrapped || (named && (l.scripted || u.mayWrite(file.Value.String()))) {
 		c.Settings.Partial, c.Settings.Presumed = true, true
 	}
-	if c.Settings.Presumed { // A script may read the lines that systemd ignores.
+	if c.Settings.Presumed { // A script may use the lines that systemd ignores, so keep only fatal flaws.
 		c.Flaws = slices.DeleteFunc(c.Flaws, func(f host.Flaw) bool { return !f.Fatal })
 	}
 }
@@ -140,7 +140,7 @@ func (m *machine) findUser(c *candidate, u *unit) {
 		}
 
 		switch {
-		case group < 0: // The group's permissions are unknown.
+		case group < 0: // The group was not found, so etcd may have access that we cannot see.
 			c.viewMayDiffer = true
 		case name.Origin == u.last("Group").Origin:
 			user.Group = group
