@@ -20,8 +20,9 @@ type backupFlags struct {
 	target  *target
 	workDir string
 	minFree int64
-	// readsSeveral is set by commands that read more than one backup. It suppresses the warning that --work-dir
-	// and --min-free have no effect, because only the command can tell whether any backup needed a copy.
+	// readsSeveral suppresses the automatic warning that --work-dir and --min-free have no effect. Commands
+	// that read more than one backup set it, because only they can tell whether any of their backups needed a
+	// temporary copy.
 	readsSeveral bool
 }
 

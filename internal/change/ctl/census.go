@@ -32,7 +32,7 @@ type censusCommand struct {
 	file  string
 	since string
 	push  bool
-	live  time.Duration // 0 without --live
+	live  time.Duration // how long to watch the cluster's writes; 0 if --live was not given
 }
 
 func addCensus(cmd *kingpin.CmdClause, t *target) cli.Action {

@@ -26,7 +26,7 @@ type command struct {
 	// causes a warning.
 	formats       []string // supported --write-out formats besides simple and json
 	hasTimeout    bool     // honours --command-timeout
-	printsMembers bool     // prints etcdctl's member list, which --hex affects
+	printsMembers bool     // prints a member list as etcdctl does, so --hex has an effect
 	offline       bool     // only reads a backup and does not connect to etcd
 	printsScript  bool     // prints shell commands, so warnings must be shell comments
 }
@@ -142,7 +142,7 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 			a = normalizeFlag(cmd, a)
 		}
 		if a == "--cluster" && c.name == "defrag" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
-			continue // etcdctl's bare --cluster selects all members, which is our default
+			continue // In etcdctl, --cluster without a value selects all members, which our defrag does by default.
 		}
 		line = append(line, a)
 	}

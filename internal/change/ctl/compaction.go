@@ -41,7 +41,7 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 		}
 
 		if keep > 0 {
-			if !change.dryRun && !change.yes && !t.canPrompt() { // fail before the wait, not after it
+			if !change.dryRun && !change.yes && !t.canPrompt() { // Report a missing confirmation now, rather than after a long wait.
 				return cli.UsageError(errors.New("--keep requires --yes if there is no terminal on which to ask for confirmation"))
 			}
 			if change.dryRun {
@@ -63,8 +63,9 @@ func addIgnoreWatchersFlag(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("ignore-watchers", "Proceed even if lagging watchers would miss events.").BoolVar(to)
 }
 
-// revisionBefore reads the current revision, waits for the duration keep, and then returns that revision. If
-// the compaction would be refused, it returns an error without waiting.
+// revisionBefore returns the revision to compact to in order to keep the given duration of history. It reads
+// the current revision, waits for that duration, and then returns the revision that it read. If the
+// compaction would be refused, it returns an error without waiting.
 func revisionBefore(ctx context.Context, t *target, o ops.CompactHistory, keep time.Duration, stderr io.Writer) (int64, error) {
 	c, f, err := t.open(ctx)
 	if err != nil {

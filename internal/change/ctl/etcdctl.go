@@ -83,8 +83,9 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
 }
 
-// suggestLocalForEtcdctl calls suggestLocalFlag before an etcdctl command that connects to etcd, unless etcdctl's flags
-// or environment variables specify the endpoints or ask for help.
+// suggestLocalForEtcdctl suggests --local, if appropriate, before an etcdctl command connects to etcd. It
+// does nothing if the user asked for help, or set the endpoints through etcdctl's flags or environment
+// variables.
 func (t *target) suggestLocalForEtcdctl(ctx context.Context, args []string) {
 	flags := flagsOverridingEnv(args)
 	given := func(names ...string) bool {
@@ -148,7 +149,7 @@ func (t *target) hasNoConfig(environ []string) bool {
 var needsTerminal = []string{"check", "elect", "lock"}
 
 // outputsFor returns the stdout and stderr to give an etcdctl command. etcdctl ignores write errors, so
-// output to a file is relayed through this process, as is output to a terminal.
+// output to a file or a terminal is relayed through this process, which does detect them.
 func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
 	command := ""
 	if _, words := splitFlags(args); len(words) > 0 {
@@ -158,7 +159,7 @@ func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
 	switch {
 	case slices.Contains(needsTerminal, command):
 		return cli.Direct(stdout), cli.Direct(stderr)
-	case !cli.IsFileOrDevice(stdout), command == "make-mirror": // make-mirror prints too rarely to notice that this process was killed
+	case !cli.IsFileOrDevice(stdout), command == "make-mirror": // A child notices our death only when it writes, which make-mirror rarely does.
 		return cli.Unchecked(stdout), stderr
 	case cli.SameFile(stdout, stderr): // sharing one pipe preserves the order of the lines
 		return stdout, stdout
@@ -177,7 +178,7 @@ func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, s
 	stdout, stderr = outputsFor(args, stdout, stderr)
 	args = append([]string{etcdctlName}, args...)
 	if runtime.GOOS != "windows" && stdin == os.Stdin && stdout == os.Stdout && stderr == os.Stderr {
-		signal.Reset() // a signal that arrives before etcdctl starts must not be lost
+		signal.Reset() // Restore default signal handling, so that a signal just before exec is not lost.
 		err = ctx.Err()
 		if err == nil {
 			err = syscall.Exec(self, args, env)
@@ -189,7 +190,7 @@ func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, s
 	defer cancel()
 	out, checked := stdout.(*cli.Output)
 	if checked {
-		defer out.OnError(cancel)() // otherwise a watch would keep running until its next event
+		defer out.OnError(cancel)() // Stop etcdctl on a write error, or a watch would run until its next event.
 	}
 	cmd := exec.CommandContext(ctx, self)
 	cmd.Args, cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = args, env, stdin, stdout, stderr
@@ -244,7 +245,7 @@ func etcdctlSettings(c config.Cluster) (map[string]string, error) {
 // whose variable is also set.
 func etcdctlEnv(environ []string, settings map[string]string, given []string) []string {
 	if slices.Contains(given, "user") {
-		delete(settings, "password") // the configured password belongs to the configured user
+		delete(settings, "password") // Do not send the configured user's password for the user named by --user.
 	}
 
 	var env, flags []string

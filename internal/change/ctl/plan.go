@@ -89,7 +89,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		}
 	}
 	ask := p.Allowed() && !f.dryRun && !f.yes
-	if ask && asJSON && f.target.canPrompt() { // the JSON plan is not printed until after the prompt
+	if ask && asJSON && f.target.canPrompt() { // The JSON comes only after the prompt, so first show the plan as text.
 		if err := printPlan(stderr, &p); err != nil {
 			return fmt.Errorf("cannot write to standard error: %w", err)
 		}
@@ -135,7 +135,7 @@ func (f *changeFlags) runPlan(
 ) (*ops.Result, error) {
 	asJSON := f.target.output == "json"
 	if asJSON && p.Keys != nil {
-		printResumeCommand(stderr, p.Keys) // A process that is killed prints no JSON.
+		printResumeCommand(stderr, p.Keys) // Print it now, because the final JSON never appears if we are killed.
 	}
 
 	printSteps, printProgress := stepPrinter(text), progressPrinter(stderr)

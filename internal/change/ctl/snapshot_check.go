@@ -26,8 +26,8 @@ type snapshotCheck struct {
 	noRecord bool
 
 	stdout, stderr io.Writer
-	warned         []string // warnings already printed; backups in one directory would repeat them
-	moved          int      // number of records that were moved
+	warned         []string // warnings already printed, so that each is shown only once
+	moved          int      // number of record files that moveUnsafeRecords has moved
 }
 
 func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -51,7 +51,7 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 			return errors.Join(append(errs, cli.Interrupted(ctx, errors.New("interrupted")))...)
 		}
 
-		// A shell glob such as etcd-snapshot-* also matches the record files.
+		// A shell glob such as etcd-snapshot-* matches the backups' record files too, so map a record to its backup.
 		described, isRecord := backup.DescribedBackup(file)
 		backend, name, err := s.target.backendOf(ctx, described)
 		if err != nil {
@@ -80,9 +80,9 @@ func (s *snapshotCheck) warn(text string) {
 	}
 }
 
-// moveUnsafeRecords moves record files written by earlier etcd-monitor versions to a place where the tool that owns
-// the backup does not see them. Failing to move a record is an error, because it could cause backups to be
-// lost.
+// moveUnsafeRecords moves record files that earlier etcd-monitor versions left among another tool's backups
+// to a place where that tool does not see them. Failing to move a record is an error, because the tool could
+// count it as a backup and prune a real one.
 func (s *snapshotCheck) moveUnsafeRecords(ctx context.Context, backend backup.Backend, name string) error {
 	hazards, err := backup.HazardsNear(ctx, backend, name)
 	if err != nil {
@@ -144,7 +144,7 @@ func (s *snapshotCheck) testRestore(ctx context.Context, file string) (backup.Re
 	defer done()
 
 	r, err := snapshot.Check(ctx, local, cmp.Or(s.workDir, backup.WorkDirectory(ctx, local)), s.minFree)
-	if err != nil && local != file { // the error names only the temporary copy, or no file at all
+	if err != nil && local != file { // Add the backup's address, as the error names at most its temporary copy.
 		err = fmt.Errorf("%s: %w", file, err)
 	}
 	return r, err

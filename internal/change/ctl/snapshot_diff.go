@@ -46,7 +46,7 @@ func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
 
 func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error {
 	s.target.Warn(stderr, unusedConfigFlags(s.files[:]...))
-	if file := s.files[1]; !config.IsObjectAddress(file) { // check NEW first, because reading OLD can take minutes
+	if file := s.files[1]; !config.IsObjectAddress(file) { // Detect a missing second file before spending minutes on the first.
 		if _, err := os.Stat(file); err != nil {
 			return fmt.Errorf("%s: %w", file, textfile.Reason(err))
 		}

@@ -61,8 +61,9 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return err
 	}
 
-	// Warn on stderr, because scripts written for etcdutl discard stdout and released versions guarantee exit
-	// code 0. The warning is a shell comment in case both streams are piped to a shell.
+	// A script written for etcdutl would assume that the restore has happened. It may discard stdout, and the
+	// exit code must stay 0 for compatibility, so warn on stderr. The warning is a shell comment in case both
+	// streams are piped to a shell.
 	defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
 
 	if s.target.output == "json" {
@@ -102,7 +103,7 @@ func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
 	}
 
 	c, err := t.configuredCluster(ctx)
-	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
+	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A broken configuration must not block a restore.
 		return ""
 	}
 	return CommandLine(t.file, c)
@@ -160,8 +161,8 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		restore.CopyTo, err = datadir.DirOutsideMember()
 	}
 
-	// Every attempt to start etcd modifies the database in its data directory. Skip the checksum for a single
-	// member, which has no peer to diverge from, so that such a change does not block the restore.
+	// A database inside a data directory changes whenever etcd tries to start, which would fail the checksum
+	// and block the restore. The checksum is skipped for a single member, which has no peer to diverge from.
 	mayChange := contents.Copied && restore.CopyTo != ""
 	if mayChange && len(r.Members) == 1 {
 		restore.SHA256 = ""

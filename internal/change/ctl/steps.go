@@ -174,13 +174,13 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 	if err != nil && t.local {
 		return platform.Site{}, err
 	}
-	if err != nil && t.platform == "" { // A restore barely needs the configuration, so only warn.
+	if err != nil && t.platform == "" { // Only warn, because a broken configuration must not block a restore.
 		fmt.Fprint(t.stderr, shellComment("etcd-monitor: warning: cannot read the platform from the configuration: "+err.Error()))
 	}
 
 	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)
 	site := c.Site
-	if t.output != "json" { // Scripts run the JSON commands unreviewed, so a guess must not change their data directory.
+	if t.output != "json" { // Do not guess the platform for JSON, whose commands scripts run unreviewed.
 		site = c.SiteOf(append(paths, dataDir(platform.Site{}), t.cacert, t.cert)...)
 	}
 	site.DataDir, site.PlanID = dataDir(site), newPlanID()

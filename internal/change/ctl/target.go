@@ -34,7 +34,7 @@ type target struct {
 
 	endpoints             []string
 	srvDomain, srvService string // --discovery-srv and --discovery-srv-name, which replace the endpoints
-	discoverInsecure      bool   // if false, the SRV records are not trusted
+	discoverInsecure      bool   // --insecure-discovery; if false, discovered endpoints must use TLS
 	cacert, cert, key     string
 	user, password, token string
 	skipVerify            bool
@@ -172,7 +172,7 @@ func (t *target) warnUnusedSettings(file *config.File, c config.Cluster) {
 		Flags: "login",
 		Why:   "no operations credentials are configured for the cluster",
 	})
-	if len(t.endpoints) == 0 && t.srvDomain == "" && !t.hasOwnEndpoints { // the keys may have an effect with endpoints from flags
+	if len(t.endpoints) == 0 && t.srvDomain == "" && !t.hasOwnEndpoints { // Endpoint flags could make unused settings relevant.
 		i := slices.IndexFunc(file.Clusters(), func(other config.Cluster) bool { return other.Name == c.Name })
 		t.WarnUnusedKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
 	}
@@ -295,7 +295,7 @@ func schemelessUseTLS(first string, secure bool) bool {
 // prefix contains the configuration file and the flags that override it, or all connection settings if there
 // is no file or --local was given. It never contains the password.
 func (t *target) commandPrefix(c config.Cluster) string {
-	bare := t.file == "" || t.local // The printed steps may remove the member that --local found.
+	bare := t.file == "" || t.local // Avoid --local, because the printed steps may remove the local member.
 	words := []string{"etcd-monitor", "ctl"}
 	for _, f := range []struct {
 		name, value string
@@ -343,7 +343,7 @@ func (t *target) auth() (config.Auth, error) {
 
 	name, password, _ := strings.Cut(t.user, ":")
 	password = cmp.Or(t.password, password, os.Getenv("ETCDCTL_PASSWORD"))
-	// Printed commands pass only the user name, so look for that user's password in ETCDCTL_USER.
+	// The commands that we print contain --user without a password, so look for the password in ETCDCTL_USER.
 	if user, its, _ := strings.Cut(os.Getenv("ETCDCTL_USER"), ":"); user == name {
 		password = cmp.Or(password, its)
 	}

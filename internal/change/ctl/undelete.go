@@ -39,7 +39,7 @@ var undeleteSelections = []struct {
 
 func selectByKey(cmd *kingpin.CmdClause) selection {
 	var keys undelete.ByKey
-	given := false // Tracked separately, because an empty KEY with --prefix selects all keys.
+	given := false // whether KEY was given; an empty KEY is valid with --prefix and selects all keys
 	cmd.Arg("KEY", "Key to restore, or a key prefix if --prefix is given.").
 		Action(func(*kingpin.ParseContext) error { given = true; return nil }).StringVar(&keys.Key)
 	cmd.Flag("prefix", "Select all keys that begin with KEY.").BoolVar(&keys.Prefix)
@@ -96,7 +96,7 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, "+
 		"and for a copy of a backup that is compressed, in an archive file or in an object store. "+
 		"Default: the system's temporary directory, or the backup's own directory for a compressed backup or an archive file.")
-	u.readsSeveral = true // The cluster snapshot always uses --work-dir and --min-free.
+	u.readsSeveral = true // Never warn that --work-dir or --min-free is unused: the snapshot needs them.
 	return u.run
 }
 

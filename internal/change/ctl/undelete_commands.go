@@ -54,9 +54,9 @@ func (repeatableBoolFlag) IsBoolFlag() bool { return true }
 // IsCumulative returns true so that kingpin allows the flag to be repeated.
 func (repeatableBoolFlag) IsCumulative() bool { return true }
 
-// addCommands adds to p the command line that runs the plan and one command line for each alternative. If it
-// is unclear which deletion is meant, the plan is refused when --yes was given or there is nothing to
-// restore. Otherwise the ambiguity is noted in the plan's advice.
+// addCommands adds to p the command line that runs the plan, and one command line for each alternative. If
+// several deletions could be meant, it refuses the plan when --yes was given or there is nothing to restore,
+// and otherwise mentions the ambiguity in the plan's advice.
 func (u *undeleteCommand) addCommands(p *undelete.Prepared) {
 	for _, o := range p.Options {
 		p.Keys.Choices = append(p.Keys.Choices, ops.KeyChoice{Text: o.Text, Command: u.commandForDeletion(o.Span)})

@@ -39,7 +39,7 @@ type clusterClient interface {
 	compare(context.Context, *Facts)
 	// lock takes the cluster lock, which prevents other operations from changing the cluster; see lock.go.
 	lock(ctx context.Context, operation string) (heldLock, error)
-	// attempts returns the remedy history, oldest first, and saveAttempts overwrites it.
+	// attempts returns the stored history of remedy runs, oldest first. saveAttempts overwrites that history.
 	attempts(context.Context) ([]Attempt, error)
 	saveAttempts(context.Context, []Attempt) error
 	// startClients starts simulated clients that measure read latency until they are stopped.
@@ -67,8 +67,8 @@ type heldLock interface {
 	// checkHeld returns an error if we no longer hold the lock.
 	checkHeld(context.Context) error
 	release(context.Context) error
-	// leftovers describes any notes (see notes.go) that the operation has left in the cluster after releasing
-	// the lock, and how to delete them.
+	// leftovers describes the bookkeeping keys and roles (see notes.go) that are still in the cluster after
+	// the lock was released, and how to delete them.
 	leftovers(context.Context) ([]string, error)
 }
 
@@ -255,8 +255,8 @@ func transferLeadership(ctx context.Context, c clusterClient, f *Facts, s *Step)
 	return c.moveLeader(ctx, s.member, transferee.ID)
 }
 
-// promote promotes the step's learner. If no endpoint reaches the learner, it may be dead, so promote uses a
-// short timeout because a step cannot be interrupted.
+// promote promotes the step's learner. A learner that no endpoint reaches may be dead. In that case promote
+// uses a short timeout, because the operator cannot interrupt a running step.
 func promote(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	if s.unreached {
 		var cancel context.CancelFunc

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// The remedy history is stored in the cluster as a note (see notes.go), like the lock. Only the lock holder
-// changes it.
+// The history of remedy runs is stored in the cluster, in a key or else in the name of a role (see notes.go).
+// Only the holder of the cluster lock changes it.
 const (
 	attemptsKey  = "/etcd-monitor/remedies"
 	attemptsRole = "etcd-monitor-remedies "
@@ -26,7 +26,7 @@ const (
 type Attempt struct {
 	Policy string    `json:"policy"`
 	Begun  time.Time `json:"begun"`
-	Helped bool      `json:"helped"` // also false while running, or if the process was killed
+	Helped bool      `json:"helped"` // whether the remedy fixed the problem; false if it has not finished
 
 	// Release 0.1.0 did not record the fields below.
 	Ended   time.Time `json:"ended,omitzero"`

@@ -19,7 +19,7 @@ type simulatedClients struct {
 	all    sync.WaitGroup
 
 	ids    []cluster.ID
-	waited []time.Duration // the longest read per member of ids; owned by its goroutine until stop
+	waited []time.Duration // longest read latency for each member in ids; safe to read only after stop
 }
 
 // newSimulatedClients starts a simulated client for each member. read must perform a single read and return when the
@@ -40,8 +40,8 @@ func newSimulatedClients(ids []cluster.ID, read func(context.Context, cluster.ID
 	return c
 }
 
-// stop stops the clients. It returns the longest read through the member own and the longest read through any
-// other member, in seconds. Reads that were still in flight are included.
+// stop stops the clients. It returns the longest read latency through the given member and the longest
+// through any other member, in seconds. Reads that were still in flight are included.
 func (c *simulatedClients) stop(own cluster.ID) (through, others float64) {
 	c.cancel()
 	c.all.Wait()

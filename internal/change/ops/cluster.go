@@ -32,7 +32,7 @@ const (
 	maintenanceTimeout = 2 * time.Hour
 	// discoveryTimeout is how long to wait for the discovery of members that no configured endpoint reaches.
 	discoveryTimeout = 5 * time.Second
-	// maxMetricsAge is the maximum age of the members' own metrics.
+	// maxMetricsAge is how long the metrics scraped from a member are reused before they are scraped again.
 	maxMetricsAge = 5 * time.Second
 )
 
@@ -41,7 +41,7 @@ type Options struct {
 	Cluster  config.Cluster // must contain the operations credentials
 	By       string         // the user who started the operation, recorded in the lock
 	Logger   *slog.Logger
-	Timeouts Timeouts // default DefaultTimeouts
+	Timeouts Timeouts // the zero value means DefaultTimeouts
 	// Ctl, Trust and Local are passed on to the [Facts].
 	Ctl   func(endpoints []string) string
 	Trust string
@@ -58,8 +58,8 @@ type Cluster struct {
 	conns          map[string]*etcd.Conn
 	last           Facts
 	kubernetes     cluster.Opt[bool]
-	names          map[cluster.ID]string // see addedNames
-	undeletedNames []cluster.ID          // see deleteStaleNames
+	names          map[cluster.ID]string // cached names of members that were added but have not started
+	undeletedNames []cluster.ID          // members whose stored names could not be deleted yet
 	comparison     *Comparison           // the latest comparison; nil if there has been none
 }
 
@@ -172,7 +172,7 @@ func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete fun
 // running, and [Refused] if the cluster's state no longer allows the plan. If ctx is cancelled, Run stops
 // between two steps.
 func (c *Cluster) Run(ctx context.Context, o Operation, p Plan, onProgress func(Result)) (Result, error) {
-	if _, err := c.Observe(ctx); err != nil { // the lock needs to know the members
+	if _, err := c.Observe(ctx); err != nil { // Discover the members, through which the lock is taken.
 		return Result{Operation: p.Operation, Cluster: p.Cluster, State: Failed, Error: err.Error(), Started: time.Now().UTC(), Steps: []StepResult{}}, err
 	}
 	r := runner{client: c, timeouts: c.opts.Timeouts, onProgress: onProgress}
@@ -268,14 +268,14 @@ const proposalDropped = "raft proposal dropped"
 
 // retryable reports whether a failed call may succeed if it is repeated.
 func retryable(err error) bool {
-	etcdErr := rpctypes.Error(err) // matches on the error text
+	etcdErr := rpctypes.Error(err) // converts a gRPC error to etcd's typed error by its message
 	if errors.Is(etcdErr, rpctypes.ErrAuthOldRevision) || errors.Is(etcdErr, rpctypes.ErrTooManyRequests) {
 		return true // ErrTooManyRequests occurs while a member is catching up
 	}
 	switch status.Code(err) {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Aborted:
 		return true
-	case codes.Unknown: // 3.4 and early 3.5 releases return some timeouts like this
+	case codes.Unknown: // etcd 3.4 and early 3.5 releases report some timeouts with this code.
 		text := status.Convert(err).Message()
 		return etcd.LeaderChanged(text) || text == context.DeadlineExceeded.Error() || text == proposalDropped
 	}

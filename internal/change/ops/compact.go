@@ -102,7 +102,7 @@ func (f *Facts) Revision() int64 {
 }
 
 // compactedByKubernetes reports whether Kubernetes uses the cluster and is still compacting it. If the
-// members' metrics do not cover compactions, it assumes that Kubernetes is.
+// members' metrics say nothing about compactions, it assumes that Kubernetes does compact the cluster.
 func (f *Facts) compactedByKubernetes() bool {
 	c, known := cluster.CompactionOf(slices.Collect(maps.Values(f.Digests))).Get()
 	return f.Kubernetes && (!known || !c.Last.IsZero() && !c.Stopped(f.Now))
@@ -127,7 +127,8 @@ func (f *Facts) checkWatchers(accepted bool) error {
 	return nil
 }
 
-// minStablePolls is how many consecutive checks must find that no more space became free.
+// minStablePolls is how many consecutive polls must find no further space freed before a compaction counts as
+// finished.
 const minStablePolls = 5
 
 // checkCompactionDone returns an error while members may still be removing old revisions. It considers the
@@ -136,7 +137,7 @@ func checkCompactionDone(f *Facts, s *Step) error {
 	var used int64
 	for _, m := range f.Members {
 		if m.Status != nil {
-			used += m.Status.DBInUse.Or(0) // A missing size only prolongs the wait.
+			used += m.Status.DBInUse.Or(0) // An unknown size counts as 0, which at worst prolongs the wait.
 		}
 	}
 	if used < s.sizeBefore || s.sizeBefore == 0 {

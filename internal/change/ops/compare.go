@@ -43,7 +43,7 @@ func needsComparison(o Operation) bool {
 // compare implements clusterClient.
 func (c *Cluster) compare(ctx context.Context, f *Facts) {
 	if f.checkOperable() != nil {
-		return // Every operation is refused anyway.
+		return // Hashing is pointless, because the operation will be refused.
 	}
 
 	// Hashing puts load on a member, so the members are hashed one at a time, with the leader last.
@@ -63,8 +63,8 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 			break
 		}
 
-		// Only errConcurrentWrite indicates writes. Differing compaction revisions do not, because they persist
-		// between members that have diverged.
+		// Treat the cluster as receiving writes only after errConcurrentWrite. Differing compaction revisions
+		// are no evidence of writes, because diverged members show them permanently.
 		for _, err := range f.Data.Failed {
 			written = written || errors.Is(err, errConcurrentWrite)
 		}
@@ -131,8 +131,9 @@ func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []clust
 	return steady && len(compacted) <= 1
 }
 
-// majorityRevisions returns the highest revision that a majority had reached in the first pass, and the
-// lowest revision that a majority had not exceeded in the second. Neither map may be empty.
+// majorityRevisions takes two consecutive readings of the members' revisions. It returns the highest revision
+// that a majority had reached in the first reading, and the lowest revision that a majority had not exceeded
+// in the second. Neither map may be empty.
 func majorityRevisions(first, second map[cluster.ID]int64) (reached, notPassed int64) {
 	before, after := slices.Sorted(maps.Values(first)), slices.Sorted(maps.Values(second))
 	return before[len(before)-cluster.QuorumSize(len(before))], after[cluster.QuorumSize(len(after))-1]

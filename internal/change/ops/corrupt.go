@@ -198,7 +198,7 @@ func (f *Facts) requireCorrectLeader() (membersByData, error) {
 	}
 	way := "stop it"
 	if endpoint := f.Endpoints[leader.ID]; endpoint != "" && unhealthyReason(leader) == "" {
-		// etcdctl sends the request only to the leader, and fails if any of its endpoints is down.
+		// Give only the leader's endpoint: move-leader needs no other, and fails if any of its endpoints is down.
 		way = fmt.Sprintf("transfer leadership to %s with `%s move-leader %s`", s.correct[0].Label, f.ctl(endpoint), s.correct[0].ID)
 	}
 	return s, fmt.Errorf("%s. That member is the leader, so a new member would copy its data: %s, then repeat the command", why, way)
@@ -239,7 +239,7 @@ func (f *Facts) replaceCommand(m *cluster.Member) string {
 // checkDispensable returns an error if the members' data differs and m's copy is not known to be safe to discard.
 func (f *Facts) checkDispensable(m *cluster.Member) error {
 	if !f.dataDiffers() || m.Learner || !m.Started {
-		return nil // A learner or unstarted member is not part of any majority.
+		return nil // The data of a learner or an unstarted member never counts towards the majority.
 	}
 
 	s, err := f.requireCorrectLeader()
@@ -264,8 +264,8 @@ func (f *Facts) checkLeaderData() error {
 	return err
 }
 
-// checkAllAgree returns an error unless every member's data is known to be correct. It ignores the member
-// gone, which an earlier step removes; 0 means no such member.
+// checkAllAgree returns an error unless every member's data is known to be correct. gone is a member to
+// ignore because an earlier step removes it, or 0.
 func (f *Facts) checkAllAgree(gone cluster.ID) error {
 	s, err := f.requireCorrectLeader()
 	if err != nil {

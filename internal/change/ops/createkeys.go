@@ -38,7 +38,7 @@ type keyCreation struct {
 	waiting      []NewKey
 	space        int64 // bytes that the waiting keys need; see spaceOf
 	withoutLease bool
-	pause        time.Duration // the remainder of [KeyStage.Pause]
+	pause        time.Duration // time left to wait before the first key is written
 	// maxKeys and maxBytes limit the size of a transaction. etcd does not report its own limits, so these are
 	// lowered whenever it rejects a transaction as too large.
 	maxKeys, maxBytes int
@@ -92,7 +92,7 @@ type keyWriter struct {
 
 	client         clusterClient
 	counts         *KeyCounts
-	compareCommand string // the command that compares the members
+	compareCommand string // ctl command line that compares the members' data, for error messages
 }
 
 // nextBatch dequeues the keys for the next transaction and loads their values.
@@ -201,8 +201,9 @@ func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64
 	return nil
 }
 
-// create implements clusterClient. One nested transaction per key would avoid a retry when some keys exist,
-// but etcd checks nested writes against neither the quota nor the NOSPACE alarm.
+// create implements clusterClient. It uses a flat transaction, which must be retried if some of the keys
+// exist. One nested transaction per key would avoid the retry, but etcd checks nested writes against neither
+// the quota nor the NOSPACE alarm.
 func (c *Cluster) create(ctx context.Context, batch []keyValue) (revision int64, existing map[string]bool, err error) {
 	txn := &pb.TxnRequest{}
 	for _, kv := range batch {

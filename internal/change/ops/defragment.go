@@ -120,7 +120,7 @@ func (d Defragment) addSteps(p *Plan, f *Facts) (needsOutage bool) {
 // failedVoterAdvice returns advice for each removable voter that is down or has never started.
 func (f *Facts) failedVoterAdvice() (advice []string) {
 	if f.checkChangeable() != nil {
-		return nil // No member can be removed.
+		return nil // Do not suggest a removal while the cluster's state rules out changes.
 	}
 	for i := range f.Members {
 		m := &f.Members[i]

@@ -31,12 +31,13 @@ type Facts struct {
 	// AddedNames maps members that have never started to the names they were added with. etcd does not store
 	// these names, so they are unknown for members that were added with etcdctl.
 	AddedNames map[cluster.ID]string
-	// KeyGroups and Prefixes are as in [Plan]. Only some operations need them.
+	// KeyGroups and Prefixes summarise which keys use the most space; see [Plan]. They are filled in only for
+	// operations that need them.
 	KeyGroups, Prefixes []Prefix
 	// Data is the last comparison of the members' data, or nil. Only some operations need one.
 	Data *Comparison
-	// Findings are the findings about revisions. The diagnose command uses the same findings to report
-	// members with different data.
+	// Findings lists the detected anomalies in the members' revisions. The diagnose command uses the same
+	// findings to report members with different data.
 	Findings []cluster.RevisionFinding
 	// Trust names the member whose data is taken to be correct if no majority of members has the same data.
 	// It is empty if the operator named no member.
@@ -166,8 +167,8 @@ func (f *Facts) checkOperable() error {
 	return nil
 }
 
-// voters returns the number of voting members, or 0 if it is unknown. No decision depends on that 0, because
-// checkOperable refuses every plan and step in that case.
+// voters returns the number of voting members, or 0 if it is unknown. Callers need not handle the unknown
+// case, because checkOperable then refuses every plan and step.
 func (f *Facts) voters() int { return f.Voters.Or(0) }
 
 // quorum returns the quorum size, or 0 if it is unknown; see [Facts.voters].
@@ -180,8 +181,8 @@ func (f *Facts) CannotConnect() bool {
 	return !f.Up || !f.HasQuorum.OK && rejected
 }
 
-// PrependFailures prefixes the message consequence with the connection and login failures. The failures come
-// first because they are what the user has to fix.
+// PrependFailures returns the connection and login failures, followed by the given message about their
+// consequence. The failures come first because they are what the user has to fix.
 func (f *Facts) PrependFailures(consequence string) string {
 	return strings.Join(append(cluster.DescribeFailures(&f.Verdict), consequence), "; ")
 }

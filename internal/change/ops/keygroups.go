@@ -20,7 +20,7 @@ import (
 const (
 	// sampleKeys is how many keys one request reads.
 	sampleKeys = 50
-	// maxSamples and prefixTimeout bound the whole search.
+	// maxSamples and prefixTimeout limit the number of requests and the time spent on finding the largest key groups.
 	maxSamples    = 1000
 	prefixTimeout = 20 * time.Second
 )

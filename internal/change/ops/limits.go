@@ -65,9 +65,9 @@ func (f *Facts) learnerLimits() (l learnerLimits, version string) {
 }
 
 // checkAddable returns an error if etcd would reject a new learner, or if a voting member was added but has
-// not started yet. gone is a member that an earlier step removes, or 0. After such a removal, it must be
-// certain that etcd accepts the learner. Without a removal, uncertain cases are left to etcd, because a
-// rejected request changes nothing.
+// not started yet. gone is a member that an earlier step removes, or 0. If a member is removed first, the
+// check fails unless etcd is certain to accept the learner. Otherwise, uncertain cases are left to etcd,
+// because a rejected request changes nothing.
 func (f *Facts) checkAddable(gone cluster.ID) error {
 	l, version := f.learnerLimits()
 	voters, absent, learners := 0, []string{}, []string{}
@@ -131,7 +131,7 @@ func (f *Facts) describeBlocker(m *cluster.Member) string {
 		return f.describe(m) + ", which the quorum needs: choose another name and peer URL"
 	case why == "": // a healthy voter
 		return f.describe(m) + ", which is healthy: choose another name and peer URL, or stop that member and replace it"
-	case (m.Unreached || !m.Up.OK) && f.checkRemovable(m.ID) == nil: // why already explains how to reach the member.
+	case (m.Unreached || !m.Up.OK) && f.checkRemovable(m.ID) == nil: // The reason already says how to reach the member.
 		help = "if it is lost, " + remove
 	case m.Unreached || !m.Up.OK:
 		return f.describe(m) + ": " + why

@@ -99,8 +99,8 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 
-	// The cleanup also verifies that etcd accepts our requests. If it fails, no lock has been created, so
-	// there is nothing to release.
+	// Deleting the remains of earlier locks also verifies that etcd accepts our requests. If this fails, our
+	// lock has not been created yet, so there is nothing to release.
 	err = c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) error { return sweepTombstones(ctx, conn, lockKey) })
 	if err != nil {
 		return nil, c.explainReadError(err)
@@ -112,7 +112,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 	}
 
 	_, err = c.storeNote(ctx, l.put, lockRole+l.text)
-	if errors.Is(err, rpctypes.ErrPermissionDenied) { // so there is no lock to release
+	if errors.Is(err, rpctypes.ErrPermissionDenied) { // The write was rejected, so there is no lock to release.
 		return nil, errNeedsRoot
 	}
 	if err == nil {
@@ -125,7 +125,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 	if _, taken := errors.AsType[Locked](err); !taken {
 		err = fmt.Errorf("acquire the cluster lock: %w", err)
 	}
-	// The lock may exist even though there was no response.
+	// Release the lock, because the write may have succeeded despite the error.
 	return nil, errors.Join(err, l.release(context.WithoutCancel(ctx)))
 }
 
@@ -156,7 +156,7 @@ func (l *lock) put(ctx context.Context, c *etcd.Conn) error {
 	_, err := c.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)).
 		Then(clientv3.OpPut(lockKey, l.text)).
-		Commit() // checkHeld finds out who owns the key
+		Commit() // The response is ignored, because checkHeld later determines who owns the key.
 	return err
 }
 

@@ -50,7 +50,7 @@ func (f *Facts) checkCaughtUp(id cluster.ID) error {
 	if lag, known := m.Lag.Get(); known && lag > cluster.MaxCaughtUpLag {
 		return fmt.Errorf("it is %d raft entries behind", lag)
 	}
-	return nil // if the member is unreachable from here, the leader decides at promotion
+	return nil // If we cannot measure the lag, the leader checks it during the promotion.
 }
 
 // checkPromotable returns an error if a learner must not be promoted.
@@ -239,7 +239,7 @@ func (a AddToCluster) addSteps(p *Plan, f *Facts, gone cluster.ID) {
 		if l.ID == gone {
 			continue
 		}
-		for _, u := range l.PeerURLs { // include unstarted members, because etcd compares the lists
+		for _, u := range l.PeerURLs { // Include unstarted members: --initial-cluster must match the member list.
 			initial = append(initial, cmp.Or(l.Name, f.AddedNames[l.ID], l.ID.String())+"="+u)
 		}
 	}
@@ -281,7 +281,8 @@ func (o Promote) Plan(f Facts) Plan {
 			"remove the learner with " + f.memberCommand("remove", memberArg(m)) + ", and add it again once the cluster is repaired")
 	}
 	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {
-		// On an idle cluster, etcd considers even a dead learner to have caught up.
+		// etcd's own check is not enough, because on an idle cluster it considers even a dead learner to have
+		// caught up.
 		err = errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
 	}
 	if err != nil {

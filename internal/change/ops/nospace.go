@@ -18,8 +18,8 @@ import (
 // between members, because clients cannot write until the repair is complete.
 type RepairNoSpace struct {
 	Keep           int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
-	Outage         bool  // see Defragment
-	IgnoreWatchers bool  // see CompactHistory
+	Outage         bool  // allows blocking all clients; see Defragment
+	IgnoreWatchers bool  // allows lagging watchers to lose events; see CompactHistory
 }
 
 // Name implements Operation.
@@ -117,7 +117,7 @@ func (f *Facts) predictProblems() (advice []string) {
 		return nil
 	}
 
-	var keys float64 // The groups may be incomplete, so a low sum proves nothing.
+	var keys float64 // a lower bound for the size of the live keys, as KeyGroups may be incomplete
 	for _, p := range f.KeyGroups {
 		contains := func(other Prefix) bool { return other.Prefix != p.Prefix && strings.HasPrefix(p.Prefix, other.Prefix) }
 		if !slices.ContainsFunc(f.KeyGroups, contains) {
@@ -211,7 +211,7 @@ func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	}
 
 	for _, d := range survey.Databases {
-		var was int64 // 0 if unknown, so the file does not count as having shrunk
+		var was int64 // the earlier file size; if unknown it is 0, so the file never counts as smaller
 		if m := earlier.Member(d.ID); m != nil {
 			was = m.DBSize().Or(0)
 		}

@@ -58,8 +58,8 @@ func putKey(key, text string) func(context.Context, *etcd.Conn) error {
 	}
 }
 
-// readNotes returns the notes stored in the given key and in the roles whose names have the prefix role. It
-// ignores a key that has a tombstone.
+// readNotes returns the notes stored in the given key and in the roles whose names start with the given
+// prefix. It ignores a key that has a tombstone.
 func (c *Cluster) readNotes(ctx context.Context, key, role string) (texts []string, err error) {
 	err = c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		texts = nil
@@ -92,7 +92,7 @@ func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string
 
 	same := clientv3.Compare(clientv3.Value(key), "=", text)
 	_, err := conn.Txn(ctx).If(same).Then(clientv3.OpDelete(key)).Commit()
-	if errors.Is(err, rpctypes.ErrNoSpace) { // The real quota is lower than the configured one.
+	if errors.Is(err, rpctypes.ErrNoSpace) { // The cluster is full after all, so its configured quota is too high.
 		return dropKeyAtQuota(ctx, conn, key, text)
 	}
 	if !errors.Is(err, rpctypes.ErrCorrupt) {
@@ -156,7 +156,7 @@ func addRole(name string) func(context.Context, *etcd.Conn) error {
 	}
 }
 
-// dropRoles deletes every role for whose name ours returns true.
+// dropRoles deletes every role whose name satisfies the given predicate.
 func dropRoles(ctx context.Context, conn *etcd.Conn, ours func(name string) bool) error {
 	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
 	for _, name := range roles.GetRoles() {

@@ -106,8 +106,8 @@ func (f *Facts) checkNewPeerURLs(urls []string, own cluster.ID) (advice []string
 	return advice, nil
 }
 
-// otherScheme returns one of the other members' peer URLs if they all use TLS and peerURL does not, or vice
-// versa. Otherwise, it returns "".
+// otherScheme detects a peer URL that uses TLS when all the other members' URLs do not, or vice versa. It
+// returns one of the other URLs as an example, or "" if there is no such mismatch.
 func otherScheme(peerURL string, others []cluster.ListedMember) (other string) {
 	for _, l := range others {
 		for _, u := range l.PeerURLs {

@@ -71,15 +71,15 @@ type Step struct {
 	transferee   cluster.ID // the next leader, for MoveLeader; 0 for the best member
 	hours        config.Hours
 	release      cluster.Release // minor version, for EnableDowngrade
-	minGain      int64           // see config.Defragment; in bytes
+	minGain      int64           // for Defrag: skip the step if it would free fewer bytes than this
 	riskAccepted bool            // the operator accepted an outage (Defrag) or lost watch events (Compact)
 	unreached    bool            // for PromoteMember: no endpoint leads to the learner, which may be dead
 	sizeBefore   int64           // the earlier file size (Defrag) or space in use (Compact), in bytes
-	repair       RepairNoSpace   // for Disarm: the repair, used to print the command that repeats it
+	repair       RepairNoSpace   // for Disarm: the repair's options, for printing the command to repeat it
 	initialFacts *Facts          // for Disarm: the initial facts, if the alarm was raised mid-operation
-	stablePolls  int             // consecutive checks without a change
-	warning      string          // see StepResult.Warning
-	creation     keyCreation     // for CreateKeys
+	stablePolls  int             // for Compact: consecutive polls in which no more space became free
+	warning      string          // a non-fatal problem, reported as StepResult.Warning
+	creation     keyCreation     // for CreateKeys: the remaining keys and the transaction limits
 }
 
 // LeftOut is a member that an operation does not change.

@@ -28,7 +28,8 @@ type Prefix struct {
 	// Writes is the average number of times that a sampled key has been written since it was created. A high
 	// value indicates a long history, which a compaction can remove.
 	Writes float64 `json:"writes_per_key"`
-	// Resource and Mixed are as in census.Estimate. They are set only for a prefix that is a key group.
+	// Resource is the keys' Kubernetes resource, if any, and Mixed is true if the keys may be of several
+	// kinds. Both are set only for a prefix that is a key group.
 	Resource string `json:"resource,omitempty"`
 	Mixed    bool   `json:"mixed,omitempty"`
 }
@@ -36,9 +37,10 @@ type Prefix struct {
 // rangeReader sends a range request to the cluster.
 type rangeReader func(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error)
 
-// narrowPrefixes returns the prefixes for a plan's JSON, largest first. Scripts delete these prefixes, so none may
-// be wider than [prefixOf] makes it. Key groups that are deep enough meet this condition and are used as they are.
-// All other keys are measured under their prefix. If narrowPrefixes returns an error, the list is incomplete.
+// narrowPrefixes returns the prefixes for a plan's JSON, largest first. Scripts delete all keys under these
+// prefixes, so no prefix may be shorter than the one that [prefixOf] returns. A key group whose prefix is
+// long enough is used as it is, and all other keys are measured under their own prefixes. If narrowPrefixes
+// returns an error, the list is incomplete.
 func narrowPrefixes(ctx context.Context, read rangeReader, groups []Prefix) ([]Prefix, error) {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()

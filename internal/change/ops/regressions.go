@@ -11,10 +11,12 @@ import (
 // beforeAndAfter is the state of the cluster before an operation and after it.
 type beforeAndAfter struct {
 	before, after Facts
-	// steps lists the steps that were started. If there are none, the operation wrote only its notes, so the
-	// only possible regressions are a NOSPACE alarm and leftover notes.
+	// steps lists the steps that were started. If there are none, the operation wrote only its own
+	// bookkeeping, such as the lock. It can then only have raised a NOSPACE alarm or left that bookkeeping
+	// behind.
 	steps []StepResult
-	// notes describes the operation's leftover notes. If they could not be checked, notesErr holds the reason.
+	// notes describes the bookkeeping keys and roles that the operation left in the cluster. If they could
+	// not be checked, notesErr holds the reason.
 	notes    []string
 	notesErr error
 }
@@ -22,7 +24,8 @@ type beforeAndAfter struct {
 // regression is one way in which a cluster is worse than before.
 type regression struct {
 	text string // a description, including what to do
-	// permanent is true if the problem will not resolve by itself, as an election would.
+	// permanent is true if the problem will not resolve by itself. A missing leader during an election, for
+	// example, is not permanent.
 	permanent bool
 }
 

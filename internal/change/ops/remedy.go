@@ -17,7 +17,7 @@ type Remedy struct {
 	Operation
 
 	Policy string
-	By     string // the policy itself, or the user who approved it
+	By     string // who started the remedy: the policy, or the user who approved it
 	// Wanted returns an error if the remedy is unnecessary or not allowed, given the past attempts. It is
 	// called with the lock held, before anything is changed.
 	Wanted func(ctx context.Context, past []Attempt) error
@@ -84,8 +84,8 @@ func recordTime() time.Time {
 	return time.Now().UTC().Add(time.Millisecond).Truncate(time.Millisecond)
 }
 
-// maxFailureLength is the length, in bytes, to which a failure message is truncated in the remedy history. While
-// the NOSPACE alarm is active, the whole history is stored in a role name.
+// maxFailureLength is the length, in bytes, to which a failure message is truncated in the remedy history.
+// The history must stay small, because it is stored in a role name while the NOSPACE alarm is active.
 const maxFailureLength = 600
 
 // FailureMessage returns the failure message that the remedy history stores for err, or "" if err is nil.

@@ -38,7 +38,7 @@ func (r Replace) Plan(f Facts) Plan {
 	}
 
 	gone := cluster.ID(0)
-	if unhealthyReason(old) != "" || old.Learner || f.dataDiffers() { // its name and addresses become available
+	if unhealthyReason(old) != "" || old.Learner || f.dataDiffers() { // Remove the old member first, freeing its name and URLs.
 		gone = old.ID
 		f.planRemoval(&p, old)
 	} else {
@@ -68,9 +68,9 @@ func (r Replace) Plan(f Facts) Plan {
 	return p
 }
 
-// planAfterRemoval plans the rest of a replacement whose old member is not in the member list. The name could
-// simply be a typo, so the plan is refused unless the CORRUPT alarm is active and either the alarm names the
-// old member or the new member has the same name.
+// planAfterRemoval plans the rest of a replacement whose old member is no longer in the member list. The name
+// could simply be a typo, so the plan is allowed only during a CORRUPT alarm, and only if the alarm names the
+// old member or the new member reuses its name.
 func (r Replace) planAfterRemoval(f Facts, p Plan, missing error) Plan {
 	named := slices.ContainsFunc(f.alarms(cluster.Corrupt), func(a cluster.Alarm) bool { return a.Member.String() == r.Member })
 	if meant := named || f.corrupt() && r.Member == r.By.Member; !meant {

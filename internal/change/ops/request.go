@@ -34,7 +34,7 @@ func (r *Request) Membership() bool { return strings.HasSuffix(r.Operation, "_me
 func (r *Request) Parse(defaults config.Defragment) (Operation, error) {
 	keep := int64(DefaultKeepRevisions)
 	if r.Operation == "repair_nospace" {
-		keep = 0 // a few large revisions may be what fills the quota
+		keep = 0 // Keep no history, because even a few large revisions can fill the quota.
 	}
 	if r.Keep != nil {
 		keep = *r.Keep

@@ -54,9 +54,9 @@ type Result struct {
 
 // Timeouts set how long an operation waits for the cluster.
 type Timeouts struct {
-	Check  time.Duration // until a step is allowed; an election takes seconds
-	Settle time.Duration // until the cluster has recovered after a step
-	Start  time.Duration // until the operator has started a new member
+	Check  time.Duration // wait for a step's checks to pass; must allow for an election
+	Settle time.Duration // wait for the cluster to recover after a step
+	Start  time.Duration // wait for the operator to start a new member
 }
 
 // DefaultTimeouts suit clusters of any size.
@@ -195,7 +195,7 @@ func (r *runner) runPlan(ctx context.Context, p Plan) error {
 
 // runSteps runs the plan's steps in order and stops at the first error.
 func (r *runner) runSteps(ctx context.Context, p Plan) error {
-	var added Step // the AddLearner step, which has the ID that the plan could not know
+	var added Step // the completed AddLearner step, which gives later steps the new member's ID
 	for i, s := range p.Steps {
 		if i > 0 && p.Steps[i-1].Action == Defrag && s.Action != Disarm {
 			if !background.Sleep(ctx, p.pause) {
@@ -246,7 +246,7 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	handler := stepHandlers[s.Action]
 	f, err := r.awaitAllowed(ctx, handler, &s)
 	if _, final := errors.AsType[finalError](err); final {
-		return err // The message needs no context.
+		return err // The message is complete, so do not prefix it with the step.
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Text, err)
@@ -425,7 +425,7 @@ func (r *runner) awaitUnblocked(ctx context.Context, s *Step, cause error) error
 		} else {
 			unblockedPolls = 0
 		}
-		if unblockedPolls == 5 { // poll several times, as the request may still have been queued
+		if unblockedPolls == 5 { // Poll several times, as the defragmentation may have been queued and start late.
 			return cause
 		}
 	}

@@ -21,10 +21,10 @@ func (f *Facts) CheckSnapshotSpace() error {
 	}
 	for _, m := range f.Members {
 		if m.Status == nil {
-			continue // it cannot serve a snapshot
+			continue // A member that does not respond cannot serve the snapshot.
 		}
 		used, known := m.Status.DBInUse.Get()
-		if !known { // At worst, all of the file is in use.
+		if !known { // Assume the worst case, that the whole file is in use.
 			used, known = m.Status.DBSize.Get()
 		}
 		if !known {

@@ -119,7 +119,7 @@ func dialVoter(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (*e
 // txn builds the etcd transaction for the swap. An existing key keeps its lease.
 func (s Swap) txn(t clientv3.Txn) clientv3.Txn {
 	unchanged := clientv3.Compare(clientv3.Value(s.Key), "=", s.Old)
-	if s.Absent || s.Revision > 0 { // an absent key has revision 0
+	if s.Absent || s.Revision > 0 { // Absent compares with revision 0, which is that of a missing key.
 		unchanged = clientv3.Compare(clientv3.ModRevision(s.Key), "=", s.Revision)
 	}
 	var options []clientv3.OpOption

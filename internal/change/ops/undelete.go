@@ -196,7 +196,7 @@ func (f *Facts) checkQuotaHeadroom(space int64) error {
 
 	for _, m := range f.Members {
 		if m.Status == nil {
-			continue // Assume that it stores the same as the other members.
+			continue // Assume that an unresponsive member stores as much as the others.
 		}
 		size, known := m.Status.DBSize.Get()
 		if !known {
@@ -204,8 +204,8 @@ func (f *Facts) checkQuotaHeadroom(space int64) error {
 		}
 
 		// Free pages may be too fragmented for large values, so the file must also have room to grow until
-		// the next check. Allow for two rounds, because the reported size can lag behind the writes by a
-		// round.
+		// the next check. Allow for two rounds of transactions, because the reported size can be one round
+		// out of date.
 		needed := max(m.Status.DBInUse.Or(size)+space, size+min(space, 2*maxRoundBytes))
 		quota := f.Quotas[m.ID].Bytes
 		switch {
@@ -222,7 +222,7 @@ func (f *Facts) checkQuotaHeadroom(space int64) error {
 	return nil
 }
 
-// guardInterval is how often the size of the databases is read during a guarded snapshot.
+// guardInterval is how often the database sizes are polled while [Cluster.GuardSnapshot] takes a snapshot.
 const guardInterval = 50 * time.Millisecond
 
 // GuardSnapshot calls take, which must take a snapshot. If the snapshot could fill a database (see

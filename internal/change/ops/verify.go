@@ -29,10 +29,10 @@ func (e regressionError) Error() string {
 
 func (e regressionError) Unwrap() error { return e.blocked }
 
-// disarmNewNoSpace disarms a NOSPACE alarm that was raised during the operation, provided that the steps have freed
-// enough space. Writing our own notes can raise the alarm despite the precautions, because a file may grow
-// after the last observation or the configured quota may be wrong. If the alarm stays active, verify reports
-// it.
+// disarmNewNoSpace disarms a NOSPACE alarm that was raised during the operation, provided that the steps have
+// freed enough space. Writing the lock or the remedy history can itself raise the alarm, because a database
+// may grow after the last observation or the configured quota may be wrong. If the alarm stays active, verify
+// reports it.
 func (r *runner) disarmNewNoSpace(ctx context.Context) error {
 	defragmented := func(s StepResult) bool { return s.Action == Defrag && s.State == Done }
 	if r.before.NoSpace() || !slices.ContainsFunc(r.result.Steps, defragmented) {
@@ -57,10 +57,10 @@ func (r *runner) verify(ctx context.Context, released heldLock, err error) error
 	var worse regressionError
 	timeout := r.timeouts.Check
 	if err != nil && !errors.Is(err, context.Canceled) {
-		timeout /= 3 // The failed step has already waited, so report the failure promptly.
+		timeout /= 3 // Shorten the wait, because the failed step has already waited for the cluster.
 	}
 	if blocked, ok := errors.AsType[blockedError](err); ok {
-		worse.blocked, released, timeout = blocked, nil, 0 // The step has already waited for the member.
+		worse.blocked, released, timeout = blocked, nil, 0 // Do not wait for the blocked member again.
 	}
 
 	previous, verified := errors.AsType[regressionError](err)

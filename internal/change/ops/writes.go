@@ -50,7 +50,7 @@ type Watched struct {
 	Member  string
 	Cluster cluster.ID
 	Started time.Time
-	// Duration is the time in which the delivered changes were made.
+	// Duration is the length of the period that the delivered changes cover.
 	Duration time.Duration
 	// All changes after the revision From were delivered, up to and including To. After an
 	// error, a part of the next revision may have been delivered too.
@@ -144,8 +144,8 @@ type writeWatcher struct {
 	failures  chan error
 
 	pending []revisionSample // samples that the watch has not reached yet, oldest first
-	latest  int64            // the last event's revision, of which more events may follow
-	end     revisionSample   // the first final sample; zero until the duration has elapsed
+	latest  int64            // revision of the last event; more events with this revision may follow
+	end     revisionSample   // the first sample taken after the watch duration elapsed; zero until then
 }
 
 func (w *writeWatcher) receive(ctx context.Context, changes *etcd.Changes) error {
@@ -208,7 +208,8 @@ func (w *writeWatcher) run(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 
-		// If this process was suspended, the member may hold a backlog that no sample shows yet.
+		// Measure the lag from the previous iteration at the latest. If this process was suspended since
+		// then, the member may have a backlog of events that no sample shows yet.
 		now, current := time.Now(), awake
 		w.pending = slices.DeleteFunc(w.pending, func(s revisionSample) bool { return s.revision <= w.To })
 		if len(w.pending) > 0 && w.pending[0].at.Before(current) {
@@ -248,9 +249,9 @@ func (w *writeWatcher) deliver(resp *pb.WatchResponse) error {
 	for _, e := range resp.GetEvents() {
 		revision := e.GetKv().GetModRevision()
 		switch {
-		case revision <= w.From: // etcd starts the watch before it reads the first header's revision
+		case revision <= w.From: // Skip events from just before From, as etcd starts the watch slightly earlier.
 			continue
-		case revision > max(w.latest, w.From)+1: // every revision changes a key
+		case revision > max(w.latest, w.From)+1: // Every revision changes a key, so a gap means lost events.
 			return fmt.Errorf("%s did not send the watch events for revision %d", w.Member, max(w.latest, w.From)+1)
 		case w.end.final && revision > w.end.revision:
 			w.To = w.end.revision

@@ -39,7 +39,7 @@ func historyConflict(chosen, other *Source, difference Difference) string {
 		return why
 	}
 
-	// A restore restarts the raft log but keeps the revisions.
+	// Detect a restore between the two sources. A restore resets the raft index but keeps the revision.
 	if hasImpossibleRevision(chosen, other) || hasImpossibleRevision(other, chosen) {
 		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
 			"the cluster was restored or recreated in between, or one of them has lost data",
@@ -48,7 +48,8 @@ func historyConflict(chosen, other *Source, difference Difference) string {
 
 	switch revision, err := difference(chosen, other); {
 	case err != nil && chosen.id != 0 && chosen.id == other.id && *chosen.Revision == *other.Revision:
-		// These are a running member and its own directory, and the operator may lack permission to read the keys.
+		// Ignore the error: this is a running member and its own directory at the same revision, and the
+		// operator may simply lack permission to read the keys.
 	case err != nil:
 		return fmt.Sprintf("the keys of %v cannot be compared with those of %v: %v", other, chosen, err)
 	case revision != 0:

@@ -30,7 +30,7 @@ func (p *planner) forceNewCluster(check platform.ManualStep) {
 		"true in that file for this one start, unless the commands add it. Remove the flag even if the start fails: " +
 		"at a later start, it would split the cluster."
 
-	// The own_state check is a fallback for machines without etcd-monitor.
+	// Fall back to the shell function own_state on machines where etcd-monitor is not installed.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
 	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
 	p.Steps = append(p.Steps, p.survivorStep("copies the data, forces a new cluster of one member", text, place, start), check)

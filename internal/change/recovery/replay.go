@@ -64,7 +64,8 @@ func (p *planner) preferNormalStart() {
 		return
 	}
 
-	// The log contains the names of only the cluster's initial members.
+	// Use the log's member list only if every voter in it has a name. The log has names only for the
+	// cluster's initial members.
 	unnamed := func(m cluster.ListedMember) bool { return m.Name == "" && !m.IsLearner }
 	if p.members() == nil && !slices.ContainsFunc(s.dir.Log.Members, unnamed) {
 		s.members = s.dir.Log.Members
@@ -80,7 +81,7 @@ func (p *planner) replaysRestoreQuorum() bool {
 	switch voters := len(intact) + len(others); {
 	case p.Use != "", len(p.Members) > 0, len(p.sourcesToReplay()) == 0:
 		return false
-	case voters == 1 && (p.chosenIsOutsideDataDir() || p.chosen.replay == nil): // The regular recovery steps move a copy into place.
+	case voters == 1 && (p.chosenIsOutsideDataDir() || p.chosen.replay == nil): // The regular steps handle this, as they can move a copy into place.
 		return false
 	default:
 		return len(intact) >= cluster.QuorumSize(voters) && p.votersAreCurrent()

@@ -144,7 +144,7 @@ func directorySource(name string, d *datadir.Directory) *Source {
 func (s *Source) isSoleVoter() bool {
 	otherVoter := func(m cluster.ListedMember) bool { return !m.IsLearner && m.ID != s.id }
 	members, settled := s.members, s.applied
-	if s.applied == 0 { // The log is replayed from its first entry.
+	if s.applied == 0 { // The database has applied nothing, so take the members from the log.
 		members, settled = s.dir.Log.Members, s.dir.Log.Commit
 	}
 

@@ -152,7 +152,7 @@ func (p *planner) rebuildFromSurvivor() {
 	default:
 		self.Name = cmp.Or(self.Name, s.Member)
 		p.restoreNewCluster(self, check)
-		member = display.ShellQuote(self.Name) // A restore changes the ID.
+		member = display.ShellQuote(self.Name) // Identify the member by name, because a restore changes its ID.
 	}
 
 	p.updatePeerURLs(ctl, member, self)

@@ -28,7 +28,7 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 		return r, err
 	}
 
-	for r.Replaces != nil && r.SHA256 != c.SHA256 { // earlier saves died before replacing the file
+	for r.Replaces != nil && r.SHA256 != c.SHA256 { // A save died before replacing the file, so use the previous record.
 		r = *r.Replaces
 		proven, r.ProvenAt = r.ProvenAt, time.Time{}
 	}
@@ -46,7 +46,7 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 		err = testRestore(&r, database, work, minFree)
 	}
 	if disk.Full(err) {
-		r.ProvenAt = proven // there was no new test, and the backup is the same
+		r.ProvenAt = proven // No space for a new test, so keep the earlier result for this unchanged backup.
 	}
 	return r, err
 }

@@ -23,7 +23,7 @@ type Contents struct {
 	// file has no hash, so damage may go unnoticed.
 	Copied bool
 
-	tail           string // see [backup.Record]
+	tail           string // the last 32 bytes of the file, in hexadecimal
 	unpacked       int64  // size of the database with its hash
 	unpackedSHA256 string
 }
@@ -91,7 +91,7 @@ func read(file string, w io.Writer) (Contents, error) {
 	switch {
 	case d.size < database.Size:
 		return c, fmt.Errorf("the file was truncated: it contains only %d of the database's %d bytes", d.size, database.Size)
-	case errors.Is(err, ErrNoHash) && d.size%sectorSize != 0: // a copied database would consist of whole pages
+	case errors.Is(err, ErrNoHash) && d.size%sectorSize != 0: // Not a copied database, which has only whole pages.
 		whole := database.Size + backup.HashSize
 		if d.size < whole {
 			return c, fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)

@@ -106,9 +106,9 @@ func (s source) hash(ctx context.Context) (cluster.Fingerprint, error) {
 	return cluster.Fingerprint{Sum: r.GetHash(), Revision: r.GetHeader().GetRevision(), Compacted: r.GetCompactRevision()}, err
 }
 
-// staysBelow reports whether the member's linearizable reads keep returning a revision lower than confirmed,
-// which another member had already confirmed. It reads twice, because some etcd releases return one stale
-// read after a pause.
+// staysBelow reports whether the member's linearizable reads keep returning a revision lower than one that
+// another member has already confirmed. It reads twice, because some etcd releases return one stale read
+// after a pause.
 func (s source) staysBelow(ctx context.Context, confirmed int64) (revision int64, below bool) {
 	if s.revision == 0 || s.revision >= confirmed {
 		return s.revision, false

@@ -62,7 +62,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 			return nil, fmt.Errorf("no old backup was removed: %w", err)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			notice(f.Name + " was neither counted nor removed, because its record cannot be read: " + err.Error())
-		case err != nil || r.Cluster != latest.Cluster: // not ours, or changed since
+		case err != nil || r.Cluster != latest.Cluster: // The record is missing or belongs to another cluster.
 		case r.ClusterID == "" || r.ClusterID != latest.ClusterID:
 			others++
 		case r.Doubt != "":
@@ -76,7 +76,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 			others, latest.Cluster))
 	}
 
-	slices.SortFunc(ours, func(a, b backup.Found) int { // newest first; names have milliseconds
+	slices.SortFunc(ours, func(a, b backup.Found) int { // newest first; ties are broken by the milliseconds in the names
 		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(b.Name, a.Name))
 	})
 	if doubt := historyConflict(ours); doubt != "" {

@@ -113,8 +113,8 @@ func (r Restore) requireBackup(site platform.Site) []string { return r.backupAt(
 func (r Restore) copyStep(outside string) platform.ManualStep {
 	const text = "Copy the database out of the data directory, which a later step moves away."
 
-	// Check that the source exists, so that a second run does not delete the copy after the original has been
-	// moved away.
+	// Check that the original exists. Otherwise, repeating this step after the original was moved away would
+	// delete the copy.
 	isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
 	return platform.Manual("this machine: copies the database to "+r.CopyTo, text, func(site platform.Site) []string {
 		return slices.Concat([]string{isThere}, r.requireBackup(site), r.guardedWrite(outside, platform.Call("cp", r.File, outside)))
@@ -363,7 +363,7 @@ func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpa
 	}
 
 	unpacked = strings.TrimSuffix(backup.Stem(file), Extension) + "-unpacked" + Extension // avoid overwriting another backup
-	if backup.ToolOf(ctx, file) != "" {                                                   // that tool would count the copy as a backup and prune a real one
+	if backup.ToolOf(ctx, file) != "" {                                                   // Avoid the owning tool's naming scheme, or it might prune a real backup.
 		unpacked = "unpacked-" + strings.TrimSuffix(backup.Stem(filepath.Base(file)), Extension) + Extension
 	}
 	return strings.Join(steps, " | ") + " > " + display.ShellQuote(unpacked), unpacked

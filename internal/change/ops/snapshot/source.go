@@ -67,7 +67,7 @@ func probe(ctx context.Context, dialer *etcd.Dialer, url string) (source, error)
 	read := make(chan cluster.Read, 1)
 	go func() { read <- conn.ConfirmingRead(reading) }()
 	status, failure := conn.Status(ctx)
-	if failure != nil { // a member that hangs would not answer the read either
+	if failure != nil { // Do not wait for the read, which a hung member would not answer either.
 		cancel()
 	}
 
@@ -146,7 +146,8 @@ func (s source) download(ctx context.Context, w io.Writer) error {
 				return err
 			}
 
-			// A slow destination, such as a pipe, is not the member's fault.
+			// Pause the stall timer while writing, because a slow destination, such as a pipe, is not the
+			// member's fault.
 			stalled.Stop()
 			if _, err := w.Write(part.GetBlob()); err != nil {
 				return writeError{err}

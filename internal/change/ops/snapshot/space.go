@@ -18,7 +18,7 @@ const walFileSize = 64 << 20
 func checkFreeSpace(dir string, n, minFree int64) error {
 	space, ok := disk.Of(dir)
 	if !ok || minFree < 0 {
-		return nil // writing fails by itself if the disk is full
+		return nil // Skip the check. If the disk is full, the write itself will fail.
 	}
 	minFree = cmp.Or(minFree, space.Reserve())
 	if space.Free-n >= minFree {
