@@ -64,7 +64,7 @@ var jsonCommands = []jsonCommand{
 	{name: "lease revoke", args: "$LEASE"},
 	{name: "lock", args: "/lock", endless: true},
 	{name: "elect", args: "/election me", endless: true},
-	{name: "cas", args: "--absent /a/c 1", ours: ops.Swapped{}},
+	{name: "cas", args: "--absent /a/c 1", ours: ops.SwapResult{}},
 	{name: "batch", stdin: "get /a/c\n", ours: ctl.BatchLine{}},
 
 	{name: "role add", args: "r"},
@@ -101,7 +101,7 @@ var jsonCommands = []jsonCommand{
 	{name: "defrag", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair nospace", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair quorum", ours: recovery.Recovery{}, code: cli.ExitFailed}, // the cluster has one
-	{name: "unlock", ours: ctl.Unlocked{}},
+	{name: "unlock", ours: ctl.UnlockResult{}},
 
 	{name: "member list"},
 	{name: "member update", args: "$M1 --peer-urls=$PEER1,http://127.0.0.1:1", ours: ctl.Outcome{}},

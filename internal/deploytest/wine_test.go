@@ -62,7 +62,7 @@ func TestWineRunsBackupAndProcessTests(t *testing.T) {
 
 	// The tests that are left out need symbolic links or an fstab.
 	testInWine(t, "./internal/keep/backup", "-test.skip="+suite.Pattern("TestScanGivesReasonForEachExcludedFile", "TestDirectoryListMatchesPathsAndPatterns", "TestScanReportsMissingMount"))
-	testInWine(t, "./internal/change/ops", "-test.run="+suite.Pattern("TestProcessRunsDetectsExitedProcess"))
+	testInWine(t, "./internal/change/ops", "-test.run="+suite.Pattern("TestExitedProcessIsNotReportedAsRunning"))
 }
 
 func testInWine(t *testing.T, dir string, flags ...string) {

@@ -20,10 +20,10 @@ type backupFlags struct {
 	target  *target
 	workDir string
 	minFree int64
-	// readsSeveral suppresses the automatic warning that --work-dir and --min-free have no effect. Commands
+	// readsSeveralBackups suppresses the automatic warning that --work-dir and --min-free have no effect. Commands
 	// that read more than one backup set it, because only they can tell whether any of their backups needed a
 	// temporary copy.
-	readsSeveral bool
+	readsSeveralBackups bool
 }
 
 func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupFlags {
@@ -37,9 +37,9 @@ func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupF
 	return b
 }
 
-// options returns the options for taking a new snapshot of c.
-func (b *backupFlags) options(c config.Cluster, skipTest bool, stderr io.Writer) snapshot.Options {
-	return snapshot.Options{Cluster: c, Work: b.workDir, MinFree: b.minFree, SkipTestRestore: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
+// snapshotOptions returns the options for taking a new snapshot of c.
+func (b *backupFlags) snapshotOptions(c config.Cluster, skipTest bool, stderr io.Writer) snapshot.Options {
+	return snapshot.Options{Cluster: c, WorkDir: b.workDir, MinFree: b.minFree, SkipTestRestore: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
 }
 
 // localFile returns the path of a backup on local disk. A backup in an object store is downloaded to a
@@ -78,7 +78,7 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 	defer removeUnpacked()
 
 	b.target.Warn(stderr, cli.NoEffect{
-		When:  database == file && !b.readsSeveral,
+		When:  database == file && !b.readsSeveralBackups,
 		Flags: "work-dir min-free",
 		Why:   "a local, uncompressed backup needs no temporary copy",
 	})

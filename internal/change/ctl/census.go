@@ -29,10 +29,10 @@ const maxCensusBytes = 64 << 20
 
 type censusCommand struct {
 	*backupFlags
-	file  string
-	since string
-	push  bool
-	live  time.Duration // how long to watch the cluster's writes; 0 if --live was not given
+	file              string
+	earlierCensusFile string
+	push              bool
+	watchDuration     time.Duration // how long to watch the cluster's writes; 0 if --live was not given
 }
 
 func addCensus(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -41,18 +41,18 @@ func addCensus(cmd *kingpin.CmdClause, t *target) cli.Action {
 		"s3://bucket/name. Default: a new snapshot of the cluster, which is removed afterwards. "+
 		"The command refuses to take a snapshot if doing so could fill the database.").StringVar(&c.file)
 	cmd.Flag("since", "Also show what has grown since an earlier census that was saved to this "+
-		"file with -w json.").PlaceHolder("FILE").StringVar(&c.since)
+		"file with -w json.").PlaceHolder("FILE").StringVar(&c.earlierCensusFile)
 	c.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy, if no backup is given or the backup is compressed, "+
 		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
 	cmd.Flag("push", "Also push the sizes of the largest resources to the configured Pushgateway (benchmark.pushgateway).").BoolVar(&c.push)
-	cli.SetFlag(cmd, &c.live, "live", "", "Watch the cluster for this long, such as 30s, "+
+	cli.SetFlag(cmd, &c.watchDuration, "live", "", "Watch the cluster for this long, such as 30s, "+
 		"and count the writes during that time instead of the stored data. No snapshot is taken. The user must be allowed to read all keys.",
 		cli.Duration(time.Second)).PlaceHolder("DURATION")
 	return c.run
 }
 
 func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
-	if c.live > 0 {
+	if c.watchDuration > 0 {
 		return c.runLive(ctx, stdout, stderr)
 	}
 
@@ -62,13 +62,13 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	}
 
 	var earlier *census.Census
-	if c.since != "" {
-		text, err := textfile.Await(ctx, func() ([]byte, error) { return textfile.Read(c.since, maxCensusBytes) })
+	if c.earlierCensusFile != "" {
+		text, err := textfile.Await(ctx, func() ([]byte, error) { return textfile.Read(c.earlierCensusFile, maxCensusBytes) })
 		if err != nil {
 			return err
 		}
 		if earlier, err = census.Parse(text); err != nil {
-			return fmt.Errorf("%s: %w", c.since, err)
+			return fmt.Errorf("%s: %w", c.earlierCensusFile, err)
 		}
 	}
 
@@ -86,7 +86,7 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	}
 	if earlier != nil {
 		if err := result.Compare(earlier); err != nil {
-			return fmt.Errorf("%s: %w", c.since, err)
+			return fmt.Errorf("%s: %w", c.earlierCensusFile, err)
 		}
 	}
 
@@ -137,7 +137,7 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	defer done()
 
 	file := filepath.Join(directory, "db")
-	r, err := snapshot.Save(ctx, c.options(cluster.Settings(), true, stderr), file)
+	r, err := snapshot.Save(ctx, c.snapshotOptions(cluster.Settings(), true, stderr), file)
 	if err != nil {
 		return nil, snapshotError("take a snapshot", err)
 	}

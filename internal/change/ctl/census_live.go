@@ -30,9 +30,9 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 
 	counter := census.NewLiveCounter()
 	watched, err := cluster.WatchWrites(ctx, &facts, ops.WatchOptions{
-		Duration: c.live, Count: counter.Count,
+		Duration: c.watchDuration, Count: counter.Count,
 		Started: func(member string) {
-			fmt.Fprintf(stderr, "etcd-monitor: watching all keys on %s for %s; Ctrl-C prints the result so far\n", member, config.FormatDuration(c.live))
+			fmt.Fprintf(stderr, "etcd-monitor: watching all keys on %s for %s; Ctrl-C prints the result so far\n", member, config.FormatDuration(c.watchDuration))
 		},
 	})
 	if err != nil && ctx.Err() != nil {

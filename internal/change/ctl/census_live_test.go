@@ -44,7 +44,7 @@ func liveCensus(ctx context.Context, t *testing.T, c *etcdtest.Cluster, duration
 	return code, l
 }
 
-func TestLiveCensus(t *testing.T) {
+func TestLiveCensusCountsClusterWrites(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, ExtraFlags: []string{"--max-request-bytes=10485760"}})
 	client, err := clientv3.New(clientv3.Config{Endpoints: c.Endpoints(), MaxCallSendMsgSize: 10 << 20})

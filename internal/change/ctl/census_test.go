@@ -19,8 +19,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestCensusOfBackupFiles counts backups of a real cluster: plain, packed, and with an earlier census.
-func TestCensusOfBackupFiles(t *testing.T) {
+// TestCensusReadsPlainAndPackedBackups counts backups of a real cluster: plain, packed, and with an earlier census.
+func TestCensusReadsPlainAndPackedBackups(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	client, endpoints := c.Client(t), "--endpoints="+strings.Join(c.Endpoints(), ",")

@@ -47,7 +47,7 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 			if change.dryRun {
 				keep = 0
 			}
-			revision, err := revisionBefore(ctx, t, c, keep, stderr)
+			revision, err := awaitCompactionRevision(ctx, t, c, keep, stderr)
 			if err != nil {
 				return cli.Interrupted(ctx, err)
 			}
@@ -63,10 +63,10 @@ func addIgnoreWatchersFlag(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("ignore-watchers", "Proceed even if lagging watchers would miss events.").BoolVar(to)
 }
 
-// revisionBefore returns the revision to compact to in order to keep the given duration of history. It reads
+// awaitCompactionRevision returns the revision to compact to in order to keep the given duration of history. It reads
 // the current revision, waits for that duration, and then returns the revision that it read. If the
 // compaction would be refused, it returns an error without waiting.
-func revisionBefore(ctx context.Context, t *target, o ops.CompactHistory, keep time.Duration, stderr io.Writer) (int64, error) {
+func awaitCompactionRevision(ctx context.Context, t *target, o ops.CompactHistory, keep time.Duration, stderr io.Writer) (int64, error) {
 	c, f, err := t.open(ctx)
 	if err != nil {
 		return 0, err

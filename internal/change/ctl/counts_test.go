@@ -73,7 +73,7 @@ func compareCounts(t *testing.T, c *etcdtest.Cluster, when string) string {
 }
 
 // A backup's time and cluster are reported as facts only if they come from the backup's own record.
-func TestBackupOriginRequiresMatchingRecord(t *testing.T) {
+func TestBackupTimeAndClusterComeOnlyFromOwnRecord(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	file, other := filepath.Join(savedBackup(t), "a.db"), filepath.Join(savedBackup(t), "a.db")

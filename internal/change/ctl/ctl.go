@@ -70,7 +70,7 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 
 	_, more := splitFlags(words[1:])
 	if len(more) == 0 {
-		_, _ = io.WriteString(stdout, builtinCommandsHelp(fullName("", words[0])+" "))
+		_, _ = io.WriteString(stdout, builtinCommandsHelp(expandCommandName("", words[0])+" "))
 	}
 	if isBuiltinOnlyGroup(words[0]) {
 		switch {
@@ -82,7 +82,7 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 		return cli.Fail(stderr, fmt.Errorf("ctl %s requires a subcommand", words[0]))
 	}
 
-	if fullName("", words[0]) == "make-mirror" {
+	if expandCommandName("", words[0]) == "make-mirror" {
 		args = withMirrorDestPrefix(args)
 	}
 	return t.runInEtcdctl(ctx, args, stdout, stderr)
@@ -99,7 +99,7 @@ func (t *target) help(ctx context.Context, topic []string, stdout, stderr io.Wri
 	}
 
 	if len(topic) == 1 || isBuiltinOnlyGroup(topic[0]) {
-		_, _ = io.WriteString(stdout, builtinCommandsHelp(fullName("", topic[0])+" "))
+		_, _ = io.WriteString(stdout, builtinCommandsHelp(expandCommandName("", topic[0])+" "))
 	}
 	if isBuiltinOnlyGroup(topic[0]) {
 		return cli.ExitOK
@@ -114,7 +114,7 @@ func (t *target) help(ctx context.Context, topic []string, stdout, stderr io.Wri
 
 // isGroup reports whether word is a command that has subcommands.
 func isGroup(word string) bool {
-	return isBuiltinOnlyGroup(word) || len(nextWords(fullName("", word)+" ", etcdctlCommands())) > 0
+	return isBuiltinOnlyGroup(word) || len(nextWords(expandCommandName("", word)+" ", etcdctlCommands())) > 0
 }
 
 // isBuiltinOnlyGroup reports whether word is a group of commands that etcdctl does not have, such as "repair".

@@ -9,7 +9,7 @@ import (
 const downgradeHelp = "Prepare the members for a restart with the previous minor version of etcd, if the cluster is ready. " +
 	"Waits until the members can be restarted, then prints the next steps. Like etcdctl, it does not ask for confirmation."
 
-func enableDowngrade(cmd *kingpin.CmdClause, a *ops.AllowDowngrade) {
+func declareDowngradeArgs(cmd *kingpin.CmdClause, a *ops.AllowDowngrade) {
 	defaultToYes(cmd)
 	cmd.Arg("version", "The previous minor version, such as 3.5.").Required().StringVar(&a.To)
 }

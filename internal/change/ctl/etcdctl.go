@@ -61,13 +61,13 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
 	}
 
-	t.hasOwnEndpoints = slices.Contains(flags, "endpoints")
+	t.hasEtcdctlEndpoints = slices.Contains(flags, "endpoints")
 	c, err := t.configuredCluster(ctx)
 	if err != nil {
 		return cli.Fail(stderr, err)
 	}
 	t.suggestLocalForEtcdctl(ctx, args)
-	if !t.hasOwnEndpoints {
+	if !t.hasEtcdctlEndpoints {
 		if c, err = cli.WithEndpoints(ctx, c); err != nil {
 			return cli.Fail(stderr, err)
 		}
@@ -144,20 +144,20 @@ func (t *target) hasNoConfig(environ []string) bool {
 	return t.batchCluster == nil && t.file == "" && t.name == "" && !t.local && !slices.ContainsFunc(environ, ours)
 }
 
-// needsTerminal lists the etcdctl commands that need direct access to the terminal, because they draw a
+// terminalCommands lists the etcdctl commands that need direct access to the terminal, because they draw a
 // progress bar or run a program while holding a lock.
-var needsTerminal = []string{"check", "elect", "lock"}
+var terminalCommands = []string{"check", "elect", "lock"}
 
 // outputsFor returns the stdout and stderr to give an etcdctl command. etcdctl ignores write errors, so
 // output to a file or a terminal is relayed through this process, which does detect them.
 func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
 	command := ""
 	if _, words := splitFlags(args); len(words) > 0 {
-		command = fullName("", words[0])
+		command = expandCommandName("", words[0])
 	}
 
 	switch {
-	case slices.Contains(needsTerminal, command):
+	case slices.Contains(terminalCommands, command):
 		return cli.Direct(stdout), cli.Direct(stderr)
 	case !cli.IsFileOrDevice(stdout), command == "make-mirror": // A child notices our death only when it writes, which make-mirror rarely does.
 		return cli.Unchecked(stdout), stderr

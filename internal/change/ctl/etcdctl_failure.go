@@ -53,8 +53,8 @@ type connectionCheck struct {
 	proxied []string
 }
 
-// reasons returns the explanations for a request that timed out with the given gRPC error message.
-func (c connectionCheck) reasons(message string) []string {
+// timeoutReasons returns the explanations for a request that timed out with the given gRPC error message.
+func (c connectionCheck) timeoutReasons(message string) []string {
 	neverConnected := strings.Contains(message, "connection")
 	if len(c.proxied) == 0 || !neverConnected {
 		return c.failures
@@ -97,7 +97,7 @@ func (e *failureExplainer) Write(line []byte) (int, error) {
 	case isAuthError(message):
 		e.explain(cluster.ReasonAuth.Short() + ": " + etcd.Plain("", message))
 	case code == "DeadlineExceeded":
-		e.explain(e.check().reasons(message)...)
+		e.explain(e.check().timeoutReasons(message)...)
 	}
 	return e.stderr.Write(line)
 }

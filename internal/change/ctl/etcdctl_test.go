@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-func TestMirrorKeepsPrefix(t *testing.T) {
+func TestMakeMirrorKeepsSourcePrefix(t *testing.T) {
 	const added = " --dest-prefix=/a/"
 	for args, want := range map[string]string{
 		"make-mirror --prefix=/a/ --rev=9 b:1":                      added,
@@ -26,7 +26,7 @@ func TestMirrorKeepsPrefix(t *testing.T) {
 	}
 }
 
-func TestEtcdctlEnvironment(t *testing.T) {
+func TestEtcdctlReceivesConfiguredSettings(t *testing.T) {
 	password := filepath.Join(t.TempDir(), "password")
 	if err := os.WriteFile(password, []byte("hunter2\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -24,9 +24,9 @@ func storedPod() string {
 	return "k8s\x00" + field(1, field(1, "v1")+field(2, "Pod")) + field(2, field(1, field(1, "p")+field(3, "a")))
 }
 
-// TestCensusAndRestoreAgreeOnKubernetes passes the same databases to census and restore. They come from
+// TestCensusAndRestoreDetectKubernetesAlike passes the same databases to census and restore. They come from
 // one member, so that the free pages of each still contain the keys of the one before.
-func TestCensusAndRestoreAgreeOnKubernetes(t *testing.T) {
+func TestCensusAndRestoreDetectKubernetesAlike(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const (

@@ -15,41 +15,43 @@ func addMemberArg(cmd *kingpin.CmdClause, to *string) {
 
 const memberAddHelp = "Add a member as a learner, which has no vote and cannot endanger the quorum. Prints the settings to start it with."
 
-func addMember(cmd *kingpin.CmdClause, a *ops.AddToCluster) {
+func declareMemberAddArgs(cmd *kingpin.CmdClause, a *ops.AddToCluster) {
 	cmd.Arg("name", "The --name that the member will be started with.").Required().StringVar(&a.Member)
-	addPeerURLs(cmd, &a.PeerURLs)
+	addPeerURLsFlag(cmd, &a.PeerURLs)
 	cmd.Flag("promote", "Wait until the new member has been started and has caught up, then promote it to a voting member.").BoolVar(&a.Promote)
 	cmd.Flag("learner", "Accepted for compatibility with etcdctl. New members are always added as learners.").Hidden().Bool()
 }
 
 const memberPromoteHelp = "Promote a learner to a voting member if it has caught up and the cluster would keep its quorum."
 
-func promoteMember(cmd *kingpin.CmdClause, p *ops.Promote) { addMemberArg(cmd, &p.Member) }
+func declareMemberPromoteArgs(cmd *kingpin.CmdClause, p *ops.Promote) { addMemberArg(cmd, &p.Member) }
 
 const memberRemoveHelp = "Remove a member, unless that would leave the cluster without a quorum. " +
 	"In that case, the command lists the members that can be removed."
 
-func removeMember(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) { addMemberArg(cmd, &r.Member) }
+func declareMemberRemoveArgs(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) {
+	addMemberArg(cmd, &r.Member)
+}
 
 const memberReplaceHelp = "Replace a member with a new one. A working member is removed after its replacement has joined; " +
 	"a failed or corrupt member is removed first. Waits until you have started the new member."
 
-func replaceMember(cmd *kingpin.CmdClause, r *ops.Replace) {
+func declareMemberReplaceArgs(cmd *kingpin.CmdClause, r *ops.Replace) {
 	addMemberArg(cmd, &r.Member)
 	cmd.Arg("name", "The --name that the new member will be started with.").Required().StringVar(&r.By.Member)
-	addPeerURLs(cmd, &r.By.PeerURLs)
+	addPeerURLsFlag(cmd, &r.By.PeerURLs)
 }
 
 const memberUpdateHelp = "Change a member's peer URLs, unless that would put the quorum at risk. " +
 	"Like etcdctl, it does not ask for confirmation."
 
-func updateMember(cmd *kingpin.CmdClause, u *ops.UpdatePeerURLs) {
+func declareMemberUpdateArgs(cmd *kingpin.CmdClause, u *ops.UpdatePeerURLs) {
 	defaultToYes(cmd)
 	addMemberArg(cmd, &u.Member)
-	addPeerURLs(cmd, &u.PeerURLs)
+	addPeerURLsFlag(cmd, &u.PeerURLs)
 }
 
-func addPeerURLs(cmd *kingpin.CmdClause, to *[]string) {
+func addPeerURLsFlag(cmd *kingpin.CmdClause, to *[]string) {
 	cli.SetFlag(cmd, to, "peer-urls", "", "Comma-separated list of the member's peer URLs, such as https://10.0.0.4:2380.", parsePeerURLs).
 		PlaceHolder("URLS").Required()
 }

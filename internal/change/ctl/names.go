@@ -41,14 +41,14 @@ func checkCommandName(words []string) error {
 		return fmt.Errorf("unknown command %q: use %s", words[0], name)
 	}
 
-	group := fullName("", words[0]) + " "
+	group := expandCommandName("", words[0]) + " "
 	names := slices.Clone(etcdctlCommands())
 	for _, c := range commands() {
 		names = append(names, c.name)
 	}
 	subcommands := nextWords(group, names)
 	_, more := splitFlags(words[1:])
-	if len(subcommands) == 0 || len(more) == 0 || more[0] == "help" || slices.Contains(names, fullName(group, more[0])) {
+	if len(subcommands) == 0 || len(more) == 0 || more[0] == "help" || slices.Contains(names, expandCommandName(group, more[0])) {
 		return nil
 	}
 
@@ -65,11 +65,11 @@ func findCommand(words []string) (*command, []string) {
 		return nil, nil
 	}
 
-	first := fullName("", words[0])
+	first := expandCommandName("", words[0])
 	flags, more := splitFlags(words[1:])
 	second := ""
 	if len(more) > 0 {
-		second = fullName(first+" ", more[0])
+		second = expandCommandName(first+" ", more[0])
 	}
 
 	for _, c := range commands() {
@@ -83,9 +83,9 @@ func findCommand(words []string) (*command, []string) {
 	return nil, nil
 }
 
-// fullName expands an abbreviated command name. etcdctl accepts any unambiguous abbreviation, so "defr" must
+// expandCommandName expands an abbreviated command name. etcdctl accepts any unambiguous abbreviation, so "defr" must
 // also run the built-in "defrag". For a subcommand, prefix is the parent command followed by a space.
-func fullName(prefix, word string) string {
+func expandCommandName(prefix, word string) string {
 	found := slices.DeleteFunc(nextWords(prefix, etcdctlCommands()), func(name string) bool { return !strings.HasPrefix(name, word) })
 	if len(found) == 1 {
 		return prefix + found[0]

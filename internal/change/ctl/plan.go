@@ -47,12 +47,12 @@ func plannedCommand[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(
 	}
 }
 
-// withTrust adds the --trust flag to a command that compares the members' data.
-func withTrust(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
+// withTrustFlag adds the --trust flag to a command that compares the members' data.
+func withTrustFlag(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
 	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
 		cmd.Flag("trust", "Treat this member's data as correct if no majority of members has identical data. "+
 			"Data that exists only on other members will be lost.").
-			PlaceHolder("MEMBER").StringVar(&t.trust)
+			PlaceHolder("MEMBER").StringVar(&t.trustedMember)
 		return add(cmd, t)
 	}
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// withQuota adds --db-quota-bytes to a command that needs the members' quota.
-func withQuota(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
+// withQuotaFlag adds --db-quota-bytes to a command that needs the members' quota.
+func withQuotaFlag(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
 	const help = "Assume this --quota-backend-bytes, such as 8GiB, for members that do not report theirs. " +
 		"Default: db_quota_bytes in the configuration."
 
 	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
-		cli.SetFlag(cmd, &t.quota, "db-quota-bytes", "", help, parseQuota).PlaceHolder("SIZE")
+		cli.SetFlag(cmd, &t.quotaBytes, "db-quota-bytes", "", help, parseQuota).PlaceHolder("SIZE")
 		return add(cmd, t)
 	}
 }
@@ -32,7 +32,7 @@ func parseQuota(text string) (int64, error) {
 
 // warnIfQuotaUnused warns if --db-quota-bytes applies to no member.
 func (t *target) warnIfQuotaUnused(f *ops.Facts) {
-	if t.quota == 0 || t.stderr == nil {
+	if t.quotaBytes == 0 || t.stderr == nil {
 		return
 	}
 	t.Warn(t.stderr, cli.NoEffect{

@@ -14,7 +14,7 @@ import (
 const repairCorruptHelp = "Compare the members' data and disarm the CORRUPT alarm if the data matches. " +
 	"Otherwise, print which member differs from the majority and the command to replace it."
 
-func repairCorrupt(*kingpin.CmdClause, *ops.RepairCorrupt) {}
+func declareRepairCorruptArgs(*kingpin.CmdClause, *ops.RepairCorrupt) {}
 
 const repairNoSpaceHelp = "Repair a cluster that is rejecting writes because its database has reached the quota. " +
 	"Shows which keys are using the space, then compacts, defragments and disarms the alarm."

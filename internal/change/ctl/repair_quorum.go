@@ -37,8 +37,8 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 		PlaceHolder("FILE").StringsVar(&q.backups)
 	cmd.Flag("use", "Running member, data directory or backup to recover from. Default: the source that loses the least data.").
 		PlaceHolder("SOURCE").StringVar(&q.use)
-	dataDir := addDataDir(cmd, "member-data-dir", "Path to etcd's data directory on the members, used in the printed commands.")
-	addInitialCluster(cmd, &q.initialCluster)
+	dataDir := addDataDirFlag(cmd, "member-data-dir", "Path to etcd's data directory on the members, used in the printed commands.")
+	addInitialClusterFlag(cmd, &q.initialCluster)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		if _, err := t.config(ctx); err != nil {
 			return err
@@ -114,8 +114,8 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 	}
 	defer c.Close()
 
-	request.Facts, request.Files, request.Difference = facts, files.Sources, recovery.DifferenceIn(ctx, c)
-	request.Use, request.Command = q.use, q.command(facts.Ctl(nil))
+	request.Facts, request.Files, request.Difference = facts, files.Sources, recovery.NewDifferenceFunc(ctx, c)
+	request.Use, request.Command = q.use, q.commandLine(facts.Ctl(nil))
 	if e := c.Settings().Endpoints; len(e) != 1 || !cluster.SameEndpoint(e[0], config.DefaultEndpoint) {
 		request.Endpoints = e
 	}
@@ -141,8 +141,8 @@ func (q *repairQuorum) fetchBackups(ctx context.Context, stderr io.Writer) (err 
 	return nil
 }
 
-// command reconstructs the current command line, omitting --use.
-func (q *repairQuorum) command(ctl string) string {
+// commandLine reconstructs the current command line, omitting --use.
+func (q *repairQuorum) commandLine(ctl string) string {
 	words := []string{ctl, "repair quorum"}
 	add := func(flag string, values ...string) {
 		for _, value := range values {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// splitter splits a command into words.
-type splitter struct {
+// wordSplitter splits a command into words.
+type wordSplitter struct {
 	rest   string // input that has not been consumed yet
 	words  []string
 	word   strings.Builder
@@ -20,7 +20,7 @@ type splitter struct {
 // break is part of the word. Nothing is expanded, and words need not be valid UTF-8. On error, length is the
 // offset of the invalid construct.
 func SplitWords(text string) (words []string, length int, err error) {
-	s := splitter{rest: text}
+	s := wordSplitter{rest: text}
 	for s.rest != "" && !s.skip("\n", "\r\n") {
 		start := len(text) - len(s.rest)
 		switch {
@@ -52,7 +52,7 @@ func SplitWords(text string) (words []string, length int, err error) {
 }
 
 // skip consumes the first of the prefixes that matches the remaining input, and reports whether any matched.
-func (s *splitter) skip(prefixes ...string) bool {
+func (s *wordSplitter) skip(prefixes ...string) bool {
 	for _, p := range prefixes {
 		if rest, found := strings.CutPrefix(s.rest, p); found {
 			s.rest = rest
@@ -63,13 +63,13 @@ func (s *splitter) skip(prefixes ...string) bool {
 }
 
 // takeByte moves the next input byte into the current word.
-func (s *splitter) takeByte() {
+func (s *wordSplitter) takeByte() {
 	s.word.WriteByte(s.rest[0])
 	s.rest, s.inWord = s.rest[1:], true
 }
 
 // endWord finishes the current word, if there is one.
-func (s *splitter) endWord() {
+func (s *wordSplitter) endWord() {
 	if s.inWord {
 		s.words = append(s.words, s.word.String())
 	}
@@ -79,7 +79,7 @@ func (s *splitter) endWord() {
 
 // readQuoted reads the rest of a '...' or "..." string. A backslash is literal in single quotes, and escapes only
 // a few characters in double quotes.
-func (s *splitter) readQuoted(quote string) error {
+func (s *wordSplitter) readQuoted(quote string) error {
 	s.inWord = true
 	for s.rest != "" {
 		switch {
@@ -100,7 +100,7 @@ func (s *splitter) readQuoted(quote string) error {
 
 // readANSIQuoted reads the rest of a $'...' string, decoding escape sequences such as \n. `printf %q` produces this
 // form of quoting.
-func (s *splitter) readANSIQuoted() error {
+func (s *wordSplitter) readANSIQuoted() error {
 	s.inWord = true
 	for s.rest != "" {
 		switch {

@@ -25,9 +25,9 @@ type snapshotCheck struct {
 	files    []string
 	noRecord bool
 
-	stdout, stderr io.Writer
-	warned         []string // warnings already printed, so that each is shown only once
-	moved          int      // number of record files that moveUnsafeRecords has moved
+	stdout, stderr   io.Writer
+	printedWarnings  []string // warnings already printed, so that each is shown only once
+	movedRecordCount int      // number of record files that moveUnsafeRecords has moved
 }
 
 func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -67,15 +67,15 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 		checked++
 	}
 
-	if err := errors.Join(errs...); err != nil || checked+s.moved > 0 {
+	if err := errors.Join(errs...); err != nil || checked+s.movedRecordCount > 0 {
 		return err
 	}
 	return errors.New("no backup was checked")
 }
 
 func (s *snapshotCheck) warn(text string) {
-	if !slices.Contains(s.warned, text) {
-		s.warned = append(s.warned, text)
+	if !slices.Contains(s.printedWarnings, text) {
+		s.printedWarnings = append(s.printedWarnings, text)
 		fmt.Fprintln(s.stderr, "etcd-monitor: "+textfile.Visible(text))
 	}
 }
@@ -96,7 +96,7 @@ func (s *snapshotCheck) moveUnsafeRecords(ctx context.Context, backend backup.Ba
 			continue
 		}
 		moved, err := h.Move(ctx, backend)
-		s.moved += moved
+		s.movedRecordCount += moved
 		s.warn(fmt.Sprintf("%s: %d of them were moved to a safe place", h.Text, moved))
 		errs = append(errs, err)
 	}

@@ -40,7 +40,7 @@ func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Flag("prefix", "Compare only the keys with this prefix.").PlaceHolder("PREFIX").StringVar(&s.prefix)
 	s.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy of one backup at a time, if it is compressed, "+
 		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
-	s.readsSeveral = true
+	s.readsSeveralBackups = true
 	return s.run
 }
 
@@ -78,16 +78,16 @@ func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error 
 func (s *snapshotDiff) readInto(ctx context.Context, differ *census.Differ, file string, stderr io.Writer) error {
 	return s.read(ctx, file, stderr, func(local, database string) error {
 		s.madeCopy = s.madeCopy || database != file
-		if err := differ.Read(ctx, database, s.describe(ctx, file, local)); err != nil {
+		if err := differ.Read(ctx, database, s.backupOrigin(ctx, file, local)); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 		return nil
 	})
 }
 
-// describe returns a backup's cluster and creation time, as stored in its record. The record is ignored if
+// backupOrigin returns a backup's cluster and creation time, as stored in its record. The record is ignored if
 // the backup file has since been overwritten, because it may then name the wrong cluster.
-func (s *snapshotDiff) describe(ctx context.Context, file, local string) census.DiffBackup {
+func (s *snapshotDiff) backupOrigin(ctx context.Context, file, local string) census.DiffBackup {
 	var r backup.Record
 	info, err := os.Stat(local)
 	if err == nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSnapshotDiff compares backups of real clusters: plain, packed, in an object store and damaged.
-func TestSnapshotDiff(t *testing.T) {
+// TestSnapshotDiffComparesRealBackups compares backups of real clusters: plain, packed, in an object store and damaged.
+func TestSnapshotDiffComparesRealBackups(t *testing.T) {
 	suite.Integration(t)
 	east, west := etcdtest.New(t, etcdtest.Options{Members: 1}), etcdtest.New(t, etcdtest.Options{Members: 1})
 	server := httptest.NewServer(s3test.NewMemory(nil))

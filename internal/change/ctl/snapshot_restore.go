@@ -35,8 +35,8 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotRestore{target: t}
 	cmd.Arg("FILE", "Backup file. A backup in an object store (s3://bucket/name) is downloaded to the "+
 		"current directory.").Required().StringVar(&s.file)
-	dataDir := addDataDir(cmd, "data-dir", "Path to etcd's data directory on the members.")
-	addInitialCluster(cmd, &s.initialCluster)
+	dataDir := addDataDirFlag(cmd, "data-dir", "Path to etcd's data directory on the members.")
+	addInitialClusterFlag(cmd, &s.initialCluster)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
 	cmd.Flag("kubernetes", "Whether Kubernetes uses the cluster: yes, no, or auto to detect this from the keys. "+
 		"Kubernetes clients must be made aware of the restore.").
@@ -74,8 +74,8 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		byMember := map[string]string{}
 		for i, m := range r.Members {
 			command := commands[i]
-			if r.Unpack != "" {
-				command = r.Unpack + " && " + command
+			if r.UnpackCommand != "" {
+				command = r.UnpackCommand + " && " + command
 			}
 			byMember[m.Name] = display.OneLine(command)
 		}
@@ -154,8 +154,8 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	s.token = cmp.Or(s.token, "etcd-cluster-"+time.Now().UTC().Format("20060102T150405Z"))
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
-		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
+		BumpRevision: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.DirOutsideMember()

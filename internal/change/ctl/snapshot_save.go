@@ -64,7 +64,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		ctx, cancel = context.WithTimeout(ctx, s.target.commandTimeout)
 		defer cancel()
 	}
-	o := s.options(c, s.skipTest, stderr)
+	o := s.snapshotOptions(c, s.skipTest, stderr)
 
 	if s.file == "-" && s.keep != 0 {
 		return cli.UsageError(errors.New("--keep requires FILE to be a directory"))
@@ -77,7 +77,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	var counted *census.Census
 	var failure error
 	if s.census {
-		o.Saved = func(file string) { counted, failure = census.Count(file) }
+		o.OnSaved = func(file string) { counted, failure = census.Count(file) }
 	}
 
 	if s.file == "-" {

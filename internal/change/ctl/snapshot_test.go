@@ -93,7 +93,7 @@ func TestRestoreOnlyPrintsCommands(t *testing.T) {
 	}
 }
 
-func TestRestorePlanVerifiesConfiguredCluster(t *testing.T) {
+func TestRestoreStepsCountKeysOfConfiguredCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	dir := savedBackup(t)

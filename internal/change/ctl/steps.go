@@ -48,7 +48,7 @@ func asOperand(file string) string {
 	return file
 }
 
-func addInitialCluster(cmd *kingpin.CmdClause, list *string) {
+func addInitialClusterFlag(cmd *kingpin.CmdClause, list *string) {
 	cmd.Flag("initial-cluster", "Members of the new cluster, in etcd's format: m1=https://10.0.0.1:2380,m2=...").
 		PlaceHolder("LIST").StringVar(list)
 }
@@ -98,9 +98,9 @@ func restoreSteps(site platform.Site, r snapshot.Restore) ([]display.Step, error
 	return stepsForSite(site, steps), err
 }
 
-// allowComments enables comments in an interactive zsh, which would otherwise run them as commands. It must
+// enableZshComments enables comments in an interactive zsh, which would otherwise run them as commands. It must
 // be printed before the first comment.
-const allowComments = `[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments`
+const enableZshComments = `[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments`
 
 // formatSteps formats an outline, the summary and the steps as text that can be pasted into a shell.
 // Everything that is not a command is a shell comment.
@@ -110,7 +110,7 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step)
 	}
 
 	var b strings.Builder
-	b.WriteString(allowComments + "\n" + formatOutline(lost, steps) + "\n" + summary + "\n" + formatPreparation(site))
+	b.WriteString(enableZshComments + "\n" + formatOutline(lost, steps) + "\n" + summary + "\n" + formatPreparation(site))
 
 	follows := false
 	for i, s := range steps {
@@ -218,9 +218,9 @@ func resolvePath(dir string) string {
 	return dir
 }
 
-// addDataDir adds the flag for the members' data directory. The returned function returns the flag's value,
+// addDataDirFlag adds the flag for the members' data directory. The returned function returns the flag's value,
 // or the site's data directory if the flag was not given.
-func addDataDir(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) string {
+func addDataDirFlag(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) string {
 	given := false
 	typed := cmd.Flag(flag, help+" With --local or --platform, the default is the member's or the platform's data directory.").
 		Default(defaultDataDir).IsSetByUser(&given).String()

@@ -185,7 +185,7 @@ func (l storeLab) restore(ctx context.Context, t *testing.T, url string, _ *s3te
 }
 
 // The commands' messages must match how the object store actually behaves.
-func TestObjectStoreMessagesAreAccurate(t *testing.T) {
+func TestBackupMessagesMatchObjectStoreBehaviour(t *testing.T) {
 	suite.Integration(t)
 	l := newStoreLab(t)
 	store := s3test.NewMemory(l.objects)

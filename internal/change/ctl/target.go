@@ -46,12 +46,12 @@ type target struct {
 	output string
 	hex    bool // --hex: print member IDs in hexadecimal in JSON
 
-	trust string // --trust, for commands that compare the members' data
-	quota int64  // --db-quota-bytes; 0 if it was not set
+	trustedMember string // --trust, for commands that compare the members' data
+	quotaBytes    int64  // --db-quota-bytes; 0 if it was not set
 
-	hasOwnEndpoints  bool // whether an etcdctl command was given --endpoints
-	localHintChecked bool // whether suggestLocalFlag has already run
-	cannotConnect    bool // set by open if connecting or logging in failed
+	hasEtcdctlEndpoints bool // whether an etcdctl command was given --endpoints
+	localHintChecked    bool // whether suggestLocalFlag has already run
+	cannotConnect       bool // set by open if connecting or logging in failed
 
 	stderr       io.Writer       // receives warnings; nil suppresses them
 	stdin        io.Reader       // nil if the command must not read it
@@ -115,7 +115,7 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 	t.loadedConfig, _, err = cli.LoadConfig(ctx, config.Load, t.file, config.Overrides{LookupEnv: t.lookupEnv})
 	switch {
 	case err != nil || !t.local:
-	case len(t.endpoints) > 0 || t.srvDomain != "" || t.hasOwnEndpoints:
+	case len(t.endpoints) > 0 || t.srvDomain != "" || t.hasEtcdctlEndpoints:
 		return nil, cli.UsageError(errors.New("--local cannot be combined with --endpoints or --discovery-srv"))
 	default:
 		var found string
@@ -172,7 +172,7 @@ func (t *target) warnUnusedSettings(file *config.File, c config.Cluster) {
 		Flags: "login",
 		Why:   "no operations credentials are configured for the cluster",
 	})
-	if len(t.endpoints) == 0 && t.srvDomain == "" && !t.hasOwnEndpoints { // Endpoint flags could make unused settings relevant.
+	if len(t.endpoints) == 0 && t.srvDomain == "" && !t.hasEtcdctlEndpoints { // Endpoint flags could make unused settings relevant.
 		i := slices.IndexFunc(file.Clusters(), func(other config.Cluster) bool { return other.Name == c.Name })
 		t.WarnUnusedKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
 	}
@@ -243,7 +243,7 @@ func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
 	c.TLS.Enabled = c.TLS.Enabled || cmp.Or(t.cacert, t.cert, t.key) != "" || t.skipVerify || !t.insecure
 	c.TLS.InsecureSkipVerify = c.TLS.InsecureSkipVerify || t.skipVerify
 
-	c.QuotaBytes, c.Site.Name = cmp.Or(t.quota, c.QuotaBytes), cmp.Or(platform.Name(t.platform), c.Site.Name)
+	c.QuotaBytes, c.Site.Name = cmp.Or(t.quotaBytes, c.QuotaBytes), cmp.Or(platform.Name(t.platform), c.Site.Name)
 	if t.dialTimeout > 0 {
 		c.DialTimeout = t.dialTimeout
 	}
@@ -377,7 +377,7 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if u, err := user.Current(); err == nil {
 		by = u.Username
 	}
-	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandPrefixFunc(settings), Trust: t.trust, Local: t.localMembers[settings.Name]})
+	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandPrefixFunc(settings), TrustedMember: t.trustedMember, Local: t.localMembers[settings.Name]})
 	if err != nil {
 		return nil, ops.Facts{}, err
 	}

@@ -26,18 +26,18 @@ const undeleteHelp = "Restore deleted keys from the cluster's history or from a 
 	"The command fails if any keys are still missing at the end. It never changes an existing key and never prints values."
 
 // A selection builds a Chooser from one group of flags and arguments. It returns nil if none of them was given.
-type selection func() (undelete.Chooser, error)
+type chooserFactory func() (undelete.Chooser, error)
 
 // undeleteSelections lists the ways to select the keys to restore. A command line must use exactly one of them.
 var undeleteSelections = []struct {
 	usage   string
-	declare func(*kingpin.CmdClause) selection
+	declare func(*kingpin.CmdClause) chooserFactory
 }{
 	{usage: "KEY", declare: selectByKey},
 	{usage: "--namespace, --resource and --name", declare: selectByObject},
 }
 
-func selectByKey(cmd *kingpin.CmdClause) selection {
+func selectByKey(cmd *kingpin.CmdClause) chooserFactory {
 	var keys undelete.ByKey
 	given := false // whether KEY was given; an empty KEY is valid with --prefix and selects all keys
 	cmd.Arg("KEY", "Key to restore, or a key prefix if --prefix is given.").
@@ -62,7 +62,7 @@ func selectByKey(cmd *kingpin.CmdClause) selection {
 type undeleteCommand struct {
 	*backupFlags
 	change     *changeFlags
-	selections []selection
+	selections []chooserFactory
 	from       string
 	request    undelete.Request
 
@@ -96,7 +96,7 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, "+
 		"and for a copy of a backup that is compressed, in an archive file or in an object store. "+
 		"Default: the system's temporary directory, or the backup's own directory for a compressed backup or an archive file.")
-	u.readsSeveral = true // Never warn that --work-dir or --min-free is unused: the snapshot needs them.
+	u.readsSeveralBackups = true // Never warn that --work-dir or --min-free is unused: the snapshot needs them.
 	return u.run
 }
 
@@ -182,7 +182,7 @@ func (u *undeleteCommand) undelete(ctx context.Context, from *openBackup, stdout
 
 	var inBackups []string
 	if prepared.NeedsBackup {
-		inBackups = u.findBackup(ctx, prepared, stderr)
+		inBackups = u.suggestBackup(ctx, prepared, stderr)
 		prepared.Advice = append(prepared.Advice, inBackups...)
 	}
 	u.change.countKeys = func(finished bool) *ops.KeyResult { return u.countMissing(ctx, &prepared, inBackups, finished) }
@@ -215,7 +215,7 @@ func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *un
 
 	file := filepath.Join(directory, "db")
 	err = u.cluster.GuardSnapshot(ctx, &u.facts, func(ctx context.Context) error {
-		_, err := snapshot.Save(ctx, u.options(u.cluster.Settings(), true, stderr), file)
+		_, err := snapshot.Save(ctx, u.snapshotOptions(u.cluster.Settings(), true, stderr), file)
 		return err
 	})
 	if err != nil {

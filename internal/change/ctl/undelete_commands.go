@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
 )
 
-// command returns a shell-quoted undelete command line for the same cluster and key selection. from, revision
+// commandLine returns a shell-quoted undelete command line for the same cluster and key selection. from, revision
 // and deletion are omitted if they have their zero values.
-func (u *undeleteCommand) command(from string, revision int64, deletion undelete.Span, flags ...string) string {
+func (u *undeleteCommand) commandLine(from string, revision int64, deletion undelete.Span, flags ...string) string {
 	words := []string{u.request.Ctl, "undelete"}
 	for _, f := range []struct {
 		text   string
@@ -39,9 +39,9 @@ func (u *undeleteCommand) command(from string, revision int64, deletion undelete
 // the current command has --yes and is not a dry run.
 func (u *undeleteCommand) commandForDeletion(deletion undelete.Span) string {
 	if u.change.yes && !u.change.dryRun {
-		return u.command(u.from, u.request.Revision, deletion, "--yes")
+		return u.commandLine(u.from, u.request.Revision, deletion, "--yes")
 	}
-	return u.command(u.from, u.request.Revision, deletion)
+	return u.commandLine(u.from, u.request.Revision, deletion)
 }
 
 // repeatableBoolFlag is a boolean flag that may be repeated, so that a script can append --yes to a printed

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-func selectByObject(cmd *kingpin.CmdClause) selection {
+func selectByObject(cmd *kingpin.CmdClause) chooserFactory {
 	var objects undelete.ByObject
 	cli.SetFlag(cmd, &objects.Namespace, "namespace", "", "Select this Kubernetes namespace and its contents. "+
 		"With --resource, select only that resource's objects in this namespace.",

@@ -27,7 +27,7 @@ import (
 // fewTxnOps makes a run take many transactions, so that it can be disturbed between them.
 const fewTxnOps = "--max-txn-ops=5"
 
-func TestUndeleteAgainstModel(t *testing.T) {
+func TestUndeleteMatchesReferenceModel(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	walkUndelete(t, etcdtest.Options{Members: 1, ExtraFlags: []string{fewTxnOps}}, 5)

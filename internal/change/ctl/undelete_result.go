@@ -50,7 +50,7 @@ func (u *undeleteCommand) countMissing(
 	case again > 0:
 		result.Advice = append(result.Advice, fmt.Sprintf("Another client has deleted %s again. "+
 			"Stop it, and then find its deletions with: %s",
-			display.Count(again, "key"), u.command("", 0, undelete.Span{}, "--dry-run")))
+			display.Count(again, "key"), u.commandLine("", 0, undelete.Span{}, "--dry-run")))
 	}
 	return result
 }

@@ -19,14 +19,14 @@ import (
 // maxSearchedBackups limits how many backups are searched for missing keys, because each backup must be read in full.
 const maxSearchedBackups = 10
 
-// findBackup searches the configured backups for keys that the plan cannot restore, and returns advice naming
+// suggestBackup searches the configured backups for keys that the plan cannot restore, and returns advice naming
 // the newest backup that contains some. The suggested commands omit --yes, because the operator has not seen
 // their plans.
-func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepared, stderr io.Writer) (advice []string) {
+func (u *undeleteCommand) suggestBackup(ctx context.Context, lacking undelete.Prepared, stderr io.Writer) (advice []string) {
 	r := u.request
 	r.Deletion = cmp.Or(lacking.Search, lacking.Span, r.Deletion)
-	howToLook := "To see what a backup would restore: " + u.command("BACKUP", r.Revision, r.Deletion, "--dry-run")
-	names, err := u.backups(ctx)
+	howToLook := "To see what a backup would restore: " + u.commandLine("BACKUP", r.Revision, r.Deletion, "--dry-run")
+	names, err := u.listBackups(ctx)
 	if err != nil {
 		return []string{"No backup was searched: " + textfile.Visible(err.Error()) + ".", howToLook}
 	}
@@ -49,7 +49,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 		if len(p.Options) > 1 || (len(p.Options) == 1 && found == 0) {
 			deletion = r.Deletion
 		}
-		command := u.command(name, r.Revision, deletion)
+		command := u.commandLine(name, r.Revision, deletion)
 
 		switch {
 		case ctx.Err() != nil:
@@ -79,8 +79,8 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 	return advice
 }
 
-// backups returns the paths or addresses of the cluster's backups in the configured location, newest first.
-func (u *undeleteCommand) backups(ctx context.Context) ([]string, error) {
+// listBackups returns the paths or addresses of the cluster's backups in the configured location, newest first.
+func (u *undeleteCommand) listBackups(ctx context.Context) ([]string, error) {
 	settings := u.cluster.Settings()
 	if settings.Backups.Place == "" {
 		return nil, errors.New("no backup location is configured (backup.directory)")

@@ -198,7 +198,7 @@ func TestUndeleteShowsWhereOverwrittenValuesAre(t *testing.T) {
 	l.expect(cli.ExitOK, []string{"undelete", "/routes/", "--prefix", "--dry-run", "--from=" + backup}, named, "is in the backup")
 }
 
-func TestUndeleteWhileKeysAndLeasesChange(t *testing.T) {
+func TestUndeleteHandlesConcurrentKeyAndLeaseChanges(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})

@@ -15,8 +15,8 @@ import (
 const unlockHelp = "Release the lock left behind by a crashed operation. The lock prevents concurrent operations on the same cluster. " +
 	"The lock's owner is printed first; make sure that its operation is no longer running."
 
-// Unlocked is the JSON output of the unlock command.
-type Unlocked struct {
+// UnlockResult is the JSON output of the unlock command.
+type UnlockResult struct {
 	Holders  []ops.Holder `json:"holders"`
 	Released bool         `json:"released"`
 }
@@ -35,16 +35,16 @@ func addUnlock(cmd *kingpin.CmdClause, t *target) cli.Action {
 		}
 
 		if t.output != "json" {
-			_, err := change.release(ctx, c, holders, stdout, stderr)
+			_, err := change.releaseLock(ctx, c, holders, stdout, stderr)
 			return err
 		}
-		released, err := change.release(ctx, c, holders, stderr, stderr)
-		return errors.Join(err, printJSON(stdout, Unlocked{append([]ops.Holder{}, holders...), released}))
+		released, err := change.releaseLock(ctx, c, holders, stderr, stderr)
+		return errors.Join(err, printJSON(stdout, UnlockResult{append([]ops.Holder{}, holders...), released}))
 	}
 }
 
-// release prints the lock's holders to the writer text, and releases the lock if the user confirms.
-func (f *changeFlags) release(ctx context.Context, c *ops.Cluster, holders []ops.Holder, text, stderr io.Writer) (released bool, err error) {
+// releaseLock prints the lock's holders to the writer text, and releases the lock if the user confirms.
+func (f *changeFlags) releaseLock(ctx context.Context, c *ops.Cluster, holders []ops.Holder, text, stderr io.Writer) (released bool, err error) {
 	for _, h := range holders {
 		_, _ = fmt.Fprintf(text, "The lock is held by %s.\n", h)
 	}

@@ -66,7 +66,7 @@ type clusterClient interface {
 type heldLock interface {
 	// checkHeld returns an error if we no longer hold the lock.
 	checkHeld(context.Context) error
-	release(context.Context) error
+	targetRelease(context.Context) error
 	// leftovers describes the bookkeeping keys and roles (see notes.go) that are still in the cluster after
 	// the lock was released, and how to delete them.
 	leftovers(context.Context) ([]string, error)
@@ -124,13 +124,15 @@ var stepHandlers = map[Action]stepHandler{
 	},
 	DisarmCorrupt: {
 		check:     noCheck,
-		skippable: func(f *Facts, _ *Step) bool { return !f.corrupt() },
+		skippable: func(f *Facts, _ *Step) bool { return !f.hasCorruptAlarm() },
 		do:        disarmCorrupt,
-		pending:   func(f *Facts, _ *Step) error { return errorIf(f.corrupt(), "the CORRUPT alarm is still active") },
+		pending: func(f *Facts, _ *Step) error {
+			return errorIf(f.hasCorruptAlarm(), "the CORRUPT alarm is still active")
+		},
 	},
 	RemoveMember: {
 		check: func(f *Facts, s *Step) error {
-			return cmp.Or(f.checkDispensable(f.Member(s.member)), f.checkRemovable(s.member))
+			return cmp.Or(f.checkDataCanBeDiscarded(f.Member(s.member)), f.checkRemovable(s.member))
 		},
 		skippable: func(f *Facts, s *Step) bool { m := f.Member(s.member); return m == nil || !m.Listed },
 		do: func(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
@@ -176,7 +178,7 @@ var stepHandlers = map[Action]stepHandler{
 			if m == nil {
 				return fmt.Errorf("%s is no longer in the cluster", s.Member)
 			}
-			return f.checkMovable(m)
+			return f.checkPeerURLUpdate(m)
 		},
 		skippable: func(f *Facts, s *Step) bool { return f.hasPeerURLs(s.member, s.PeerURLs) },
 		do: func(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
@@ -194,9 +196,9 @@ var stepHandlers = map[Action]stepHandler{
 		pending: func(f *Facts, s *Step) error { return f.checkStorageVersion(s.release) },
 	},
 	CreateKeys: {
-		check:      func(f *Facts, s *Step) error { return f.checkQuotaHeadroom(s.creation.space) },
+		check:      func(f *Facts, s *Step) error { return f.checkQuotaHeadroom(s.creation.neededBytes) },
 		do:         createKeys,
-		unfinished: func(s *Step) bool { return len(s.creation.waiting) > 0 },
+		unfinished: func(s *Step) bool { return len(s.creation.pendingKeys) > 0 },
 		pending:    noCheck,
 	},
 }
@@ -239,7 +241,7 @@ func (f *Facts) checkTransfer(s *Step) error {
 	if f.transfereeOf(s) == nil {
 		return errNoTransferee
 	}
-	if len(f.healthyVoters()) < f.quorum() {
+	if len(f.healthyVoters()) < f.quorumSize() {
 		return errors.New(f.describeUnhealthy(0))
 	}
 	return nil

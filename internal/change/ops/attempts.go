@@ -18,8 +18,8 @@ import (
 // The history of remedy runs is stored in the cluster, in a key or else in the name of a role (see notes.go).
 // Only the holder of the cluster lock changes it.
 const (
-	attemptsKey  = "/etcd-monitor/remedies"
-	attemptsRole = "etcd-monitor-remedies "
+	attemptsKey        = "/etcd-monitor/remedies"
+	attemptsRolePrefix = "etcd-monitor-remedies "
 )
 
 // Attempt is one run of a remedy, as stored in the cluster's remedy history.
@@ -72,7 +72,7 @@ func (j *Jobs) Record(ctx context.Context, settings config.Cluster) (r Record, e
 	}
 	defer c.Close()
 
-	c.last = Facts{Verdict: c.observer.Observe(ctx).Verdict} // c is not shared, so no locking is needed.
+	c.lastFacts = Facts{Verdict: c.observer.Observe(ctx).Verdict} // c is not shared, so no locking is needed.
 	r, err = readRecord(ctx, c.attempts, c.Holders)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
 		err = errNeedsRoot
@@ -110,19 +110,19 @@ func (c *Cluster) Forget(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, lock.release(context.WithoutCancel(ctx))) }()
+	defer func() { err = errors.Join(err, lock.targetRelease(context.WithoutCancel(ctx))) }()
 
 	return c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		if _, err := conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(attemptsKey)}); err != nil {
 			return err
 		}
-		return dropRoles(ctx, conn, func(name string) bool { return strings.HasPrefix(name, attemptsRole) })
+		return dropRoles(ctx, conn, func(name string) bool { return strings.HasPrefix(name, attemptsRolePrefix) })
 	})
 }
 
 // attempts implements clusterClient.
 func (c *Cluster) attempts(ctx context.Context) ([]Attempt, error) {
-	texts, err := c.readNotes(ctx, attemptsKey, attemptsRole)
+	texts, err := c.readNotes(ctx, attemptsKey, attemptsRolePrefix)
 	if err != nil {
 		return nil, err
 	}
@@ -159,13 +159,15 @@ func (c *Cluster) saveAttempts(ctx context.Context, list []Attempt) error {
 
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
-	role := attemptsRole + string(text)
+	role := attemptsRolePrefix + string(text)
 	inRole, err := c.storeNote(ctx, putKey(attemptsKey, string(text)), role)
 	if err != nil {
 		return err
 	}
 
 	return c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) error {
-		return dropRoles(ctx, conn, func(name string) bool { return strings.HasPrefix(name, attemptsRole) && (!inRole || name != role) })
+		return dropRoles(ctx, conn, func(name string) bool {
+			return strings.HasPrefix(name, attemptsRolePrefix) && (!inRole || name != role)
+		})
 	})
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // A plan claims only what follows from the facts.
-func TestPlansClaimOnlyWhatFactsSupport(t *testing.T) {
+func TestPlanTextOmitsClaimsWithoutEvidence(t *testing.T) {
 	nested := func(f *Facts) {
 		f.KeyGroups = []Prefix{{Prefix: "/jobs/a", Bytes: 151 << 20}, {Prefix: "/jobs/a/", Bytes: 150 << 20}}
 	}

@@ -43,9 +43,9 @@ type Options struct {
 	Logger   *slog.Logger
 	Timeouts Timeouts // the zero value means DefaultTimeouts
 	// Ctl, Trust and Local are passed on to the [Facts].
-	Ctl   func(endpoints []string) string
-	Trust string
-	Local *host.Member
+	Ctl           func(endpoints []string) string
+	TrustedMember string
+	Local         *host.Member
 }
 
 // Cluster is a cluster that operations can change. It is safe for concurrent use.
@@ -54,13 +54,13 @@ type Cluster struct {
 	observer *observe.Observer
 	metrics  *membermetrics.Reader
 
-	mu             sync.Mutex // guards the fields below
-	conns          map[string]*etcd.Conn
-	last           Facts
-	kubernetes     cluster.Opt[bool]
-	names          map[cluster.ID]string // cached names of members that were added but have not started
-	undeletedNames []cluster.ID          // members whose stored names could not be deleted yet
-	comparison     *Comparison           // the latest comparison; nil if there has been none
+	mu           sync.Mutex // guards the fields below
+	conns        map[string]*etcd.Conn
+	lastFacts    Facts
+	kubernetes   cluster.Opt[bool]
+	names        map[cluster.ID]string // cached names of members that were added but have not started
+	staleNameIDs []cluster.ID          // members whose stored names could not be deleted yet
+	comparison   *Comparison           // the latest comparison; nil if there has been none
 }
 
 // Open returns a Cluster. It is not an error if the cluster cannot be reached.
@@ -131,14 +131,14 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	}
 	f.Local = c.opts.Local
 	f.Findings = c.observer.Mark().At(f.Now).Findings
-	f.Connection, f.Ctl, f.Trust, f.Endpoints = c.opts.Cluster, c.opts.Ctl, c.opts.Trust, map[cluster.ID]string{}
+	f.Connection, f.Ctl, f.TrustedMember, f.Endpoints = c.opts.Cluster, c.opts.Ctl, c.opts.TrustedMember, map[cluster.ID]string{}
 	for _, e := range c.observer.Members() {
 		f.Endpoints[e.Member] = cmp.Or(f.Endpoints[e.Member], e.URL)
 	}
 
 	c.mu.Lock()
 	f.Data = c.comparison
-	c.last = f
+	c.lastFacts = f
 	usedByKubernetes := c.kubernetes
 	c.mu.Unlock()
 
@@ -286,7 +286,7 @@ func retryable(err error) bool {
 // healthy in the last observation, then the unhealthy ones.
 func (c *Cluster) voters() []cluster.ID {
 	c.mu.Lock()
-	f := c.last
+	f := c.lastFacts
 	c.mu.Unlock()
 
 	var healthy, others []cluster.ID

@@ -85,7 +85,7 @@ func (c CompactHistory) addStep(p *Plan, f *Facts) {
 	if now > to {
 		text += fmt.Sprintf(", and keep the last %d", now-to)
 	}
-	s := p.step(Compact, nil, text)
+	s := p.addStep(Compact, nil, text)
 	s.Revision, s.riskAccepted = to, c.IgnoreWatchers
 }
 

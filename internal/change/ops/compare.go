@@ -57,8 +57,8 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 
 	written := false
 	for range maxCompareAttempts {
-		f.Data = &Comparison{Fingerprints: map[cluster.ID]cluster.Fingerprint{}, Failed: map[cluster.ID]error{}, Alarm: f.corrupt()}
-		steady := c.fingerprints(ctx, f.Data, order, written && !f.corrupt())
+		f.Data = &Comparison{Fingerprints: map[cluster.ID]cluster.Fingerprint{}, Failed: map[cluster.ID]error{}, Alarm: f.hasCorruptAlarm()}
+		steady := c.hashMembers(ctx, f.Data, order, written && !f.hasCorruptAlarm())
 		if steady {
 			break
 		}
@@ -78,11 +78,11 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 // errConcurrentWrite means that a member's revision changed between reading the revision and hashing the data.
 var errConcurrentWrite = errors.New("the member received a write during the comparison")
 
-// fingerprints hashes the members at the same point in their history and stores the results in d. It returns
+// hashMembers hashes the members at the same point in their history and stores the results in d. It returns
 // false if a write or a compaction may have interfered. busy means that concurrent writes are expected.
-func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []cluster.ID, busy bool) (steady bool) {
-	first := c.revisions(ctx, d, order)
-	second := c.revisions(ctx, d, order)
+func (c *Cluster) hashMembers(ctx context.Context, d *Comparison, order []cluster.ID, busy bool) (steady bool) {
+	first := c.readRevisions(ctx, d, order)
+	second := c.readRevisions(ctx, d, order)
 	if len(second) == 0 {
 		return true
 	}
@@ -139,9 +139,9 @@ func majorityRevisions(first, second map[cluster.ID]int64) (reached, notPassed i
 	return before[len(before)-cluster.QuorumSize(len(before))], after[cluster.QuorumSize(len(after))-1]
 }
 
-// revisions returns each member's revision according to a linearizable read. It skips members that are
+// readRevisions returns each member's revision according to a linearizable read. It skips members that are
 // already in d.Failed, and adds members whose read fails to d.Failed.
-func (c *Cluster) revisions(ctx context.Context, d *Comparison, order []cluster.ID) map[cluster.ID]int64 {
+func (c *Cluster) readRevisions(ctx context.Context, d *Comparison, order []cluster.ID) map[cluster.ID]int64 {
 	found := map[cluster.ID]int64{}
 	for _, id := range order {
 		if d.Failed[id] != nil {

@@ -20,8 +20,8 @@ import (
 
 const corruptRunbook = "`etcd-monitor render runbook EtcdDataInconsistent`"
 
-// corrupt reports whether the CORRUPT alarm is active.
-func (f *Facts) corrupt() bool { return len(f.alarms(cluster.Corrupt)) > 0 }
+// hasCorruptAlarm reports whether the CORRUPT alarm is active.
+func (f *Facts) hasCorruptAlarm() bool { return len(f.alarms(cluster.Corrupt)) > 0 }
 
 // fingerprints returns the fingerprints of the members that are still in the cluster.
 func (f *Facts) fingerprints() map[cluster.ID]cluster.Fingerprint {
@@ -38,7 +38,7 @@ func (f *Facts) fingerprints() map[cluster.ID]cluster.Fingerprint {
 }
 
 // dataDiffers reports whether etcd or the comparison has found that members have different data.
-func (f *Facts) dataDiffers() bool { return f.corrupt() || len(f.groupsByData()) > 1 }
+func (f *Facts) dataDiffers() bool { return f.hasCorruptAlarm() || len(f.groupsByData()) > 1 }
 
 // groupsByData returns the members that were compared, grouped by their data.
 func (f *Facts) groupsByData() (groups [][]*cluster.Member) {
@@ -105,23 +105,23 @@ func (f *Facts) classifyByData() (s membersByData, err error) {
 // correctFingerprint returns the fingerprint of the correct data. This is the majority's fingerprint or, if there is
 // no majority, the fingerprint of the member named by --trust.
 func (f *Facts) correctFingerprint() (cluster.Fingerprint, error) {
-	if f.Data == nil || f.corrupt() && !f.Data.Alarm {
+	if f.Data == nil || f.hasCorruptAlarm() && !f.Data.Alarm {
 		return cluster.Fingerprint{}, errors.New("the CORRUPT alarm was raised, and the members' data has not been compared since; run " +
 			f.quotedCommand("repair corrupt") + " to compare it")
 	}
 
 	// A single member trivially agrees with itself, which does not disprove the alarm.
 	fingerprints := f.fingerprints()
-	common, exists := cluster.MajorityFingerprint(fingerprints, f.voters())
+	common, exists := cluster.MajorityFingerprint(fingerprints, f.voterCount())
 	exists = exists && len(fingerprints) > 1
-	if f.Trust == "" && exists {
+	if f.TrustedMember == "" && exists {
 		return common, nil
 	}
-	if f.Trust == "" {
+	if f.TrustedMember == "" {
 		return common, f.noMajorityError()
 	}
 
-	m, err := f.findMember(f.Trust)
+	m, err := f.findMember(f.TrustedMember)
 	if err != nil {
 		return common, fmt.Errorf("--trust: %w", err)
 	}
@@ -141,7 +141,7 @@ func (f *Facts) correctFingerprint() (cluster.Fingerprint, error) {
 // of the data and explains how to choose one.
 func (f *Facts) noMajorityError() error {
 	text := "found no majority of voting members with identical data"
-	if f.voters() == 1 {
+	if f.voterCount() == 1 {
 		text = "there is only one voting member, so its data cannot be compared"
 	}
 	if groups := f.groupsByData(); len(groups) > 1 {
@@ -236,8 +236,8 @@ func (f *Facts) replaceCommand(m *cluster.Member) string {
 	return f.memberCommand("replace", memberArg(m), display.ShellQuote(cmp.Or(l.Name, m.Label)), peerURLsFlag(l.PeerURLs))
 }
 
-// checkDispensable returns an error if the members' data differs and m's copy is not known to be safe to discard.
-func (f *Facts) checkDispensable(m *cluster.Member) error {
+// checkDataCanBeDiscarded returns an error if the members' data differs and m's copy is not known to be safe to discard.
+func (f *Facts) checkDataCanBeDiscarded(m *cluster.Member) error {
 	if !f.dataDiffers() || m.Learner || !m.Started {
 		return nil // The data of a learner or an unstarted member never counts towards the majority.
 	}
@@ -249,7 +249,7 @@ func (f *Facts) checkDispensable(m *cluster.Member) error {
 	if err := f.checkSuspectMembers(s); err != nil {
 		return fmt.Errorf("it has the right data, which the cluster still needs (a CORRUPT alarm can name a healthy member); %w", err)
 	}
-	if f.corrupt() {
+	if f.hasCorruptAlarm() {
 		return errors.New("all members have the same data, despite the CORRUPT alarm: disarm it with " + f.quotedCommand("repair corrupt"))
 	}
 	return nil
@@ -288,17 +288,17 @@ func (f *Facts) planCorruptAlarm(p *Plan, gone cluster.ID) {
 
 	err := f.checkAllAgree(gone)
 	switch {
-	case err != nil && f.corrupt():
+	case err != nil && f.hasCorruptAlarm():
 		p.advise("The CORRUPT alarm stays active and the cluster will keep rejecting writes, because " + err.Error() + ".")
 	case err != nil:
 		p.advise("Afterwards, " + err.Error() + ".")
-	case f.corrupt():
-		p.step(DisarmCorrupt, nil, "compare the members' data again, and disarm the CORRUPT alarm if it matches")
+	case f.hasCorruptAlarm():
+		p.addStep(DisarmCorrupt, nil, "compare the members' data again, and disarm the CORRUPT alarm if it matches")
 	}
 }
 
 func (f *Facts) warnOfUncompared(p *Plan) {
-	if f.Trust != "" {
+	if f.TrustedMember != "" {
 		p.advise("--trust has no effect, because no members were found to have different data.")
 	}
 	for i := range f.Members {
@@ -336,7 +336,7 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 	switch {
 	case len(p.Refusals) > 0:
 		p.advise("The CORRUPT alarm is not active, but it is unknown whether all members have the same data.")
-		if found := f.divergence(); found != "" {
+		if found := f.describeDivergence(); found != "" {
 			p.advise(found + ".")
 		}
 		return p
@@ -364,7 +364,7 @@ func (f *Facts) checkAllCompared() error {
 		case known || !m.Listed || !m.Started:
 		case m.Learner:
 			missing = append(missing, f.describeUncompared(m)+". Repeat the command when it has been promoted or removed")
-		case f.voters() > 1:
+		case f.voterCount() > 1:
 			missing = append(missing, f.checkSuspectMembers(membersByData{unknown: []*cluster.Member{m}}).Error())
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // must be the last change.
 func hashed(letters string) change {
 	return func(f *Facts) {
-		f.Data = &Comparison{Fingerprints: map[cluster.ID]cluster.Fingerprint{}, Alarm: f.corrupt()}
+		f.Data = &Comparison{Fingerprints: map[cluster.ID]cluster.Fingerprint{}, Alarm: f.hasCorruptAlarm()}
 		f.Endpoints = map[cluster.ID]string{1: "at-m1"}
 		for i, letter := range letters {
 			if letter != '-' {
@@ -28,7 +28,7 @@ func hashed(letters string) change {
 	}
 }
 
-func trust(member string) change { return func(f *Facts) { f.Trust = member } }
+func trust(member string) change { return func(f *Facts) { f.TrustedMember = member } }
 
 func unreached(id cluster.ID) change {
 	return func(f *Facts) {
@@ -133,8 +133,8 @@ func TestPlanWarnsAboutUncomparedMember(t *testing.T) {
 	}
 }
 
-// TestCompareAndLockOnCorruptCluster compares real members, and locks them under the alarm.
-func TestCompareAndLockOnCorruptCluster(t *testing.T) {
+// TestHashingAndLockingWorkDuringCorruptAlarm compares real members, and locks them under the alarm.
+func TestHashingAndLockingWorkDuringCorruptAlarm(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ctx, c := t.Context(), etcdtest.New(t, etcdtest.Options{})
@@ -169,7 +169,7 @@ func TestCompareAndLockOnCorruptCluster(t *testing.T) {
 	before, err := ours.lock(ctx, "defragment")
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, c.RaiseAlarm(ctx, pb.AlarmType_CORRUPT, 0))
-	etcdtest.OK(t, before.release(ctx))
+	etcdtest.OK(t, before.targetRelease(ctx))
 	done(t, ours, RepairCorrupt{}, compared(t, ours, RepairCorrupt{}))
 	etcdtest.OK(t, clean(ctx, ours))
 

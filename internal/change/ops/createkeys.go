@@ -35,8 +35,8 @@ const (
 
 // keyCreation is the state of a step that creates keys.
 type keyCreation struct {
-	waiting      []NewKey
-	space        int64 // bytes that the waiting keys need; see spaceOf
+	pendingKeys  []NewKey
+	neededBytes  int64 // bytes that the waiting keys need; see estimateSpace
 	withoutLease bool
 	pause        time.Duration // time left to wait before the first key is written
 	// maxKeys and maxBytes limit the size of a transaction. etcd does not report its own limits, so these are
@@ -68,8 +68,8 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	s.Keys = &counts
 	w := keyWriter{client: c, keyCreation: &s.creation, counts: &counts, compareCommand: f.quotedCommand("endpoint hashkv --cluster")}
 
-	end, floor := time.Now().Add(maxRoundTime), w.space-maxRoundBytes
-	for len(w.waiting) > 0 && w.space > floor && time.Now().Before(end) {
+	end, floor := time.Now().Add(maxRoundTime), w.neededBytes-maxRoundBytes
+	for len(w.pendingKeys) > 0 && w.neededBytes > floor && time.Now().Before(end) {
 		batch, err := w.nextBatch()
 		if err != nil {
 			return err
@@ -79,9 +79,9 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 		}
 	}
 
-	if len(w.waiting) == 0 && counts.TooLarge > 0 {
+	if len(w.pendingKeys) == 0 && counts.TooLarge > 0 {
 		return fmt.Errorf("etcd rejected %s as too large (for example %s): raise etcd's %s",
-			display.Count(counts.TooLarge, "key"), FormatKey(w.firstTooLarge), f.style().Mention("max-request-bytes", ""))
+			display.Count(counts.TooLarge, "key"), FormatKey(w.firstTooLarge), f.settingsStyle().Mention("max-request-bytes", ""))
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ type keyWriter struct {
 func (w *keyWriter) nextBatch() ([]keyValue, error) {
 	var batch []keyValue
 	size := 0
-	for _, k := range w.waiting {
+	for _, k := range w.pendingKeys {
 		size += requestSize(len(k.Key), k.Size)
 		if len(batch) == w.maxKeys || len(batch) > 0 && size > w.maxBytes {
 			break
@@ -111,8 +111,8 @@ func (w *keyWriter) nextBatch() ([]keyValue, error) {
 		batch = append(batch, keyValue{key: []byte(k.Key), value: value, lease: k.Lease})
 	}
 
-	w.space -= spaceOf(w.waiting[:len(batch)])
-	w.waiting = w.waiting[len(batch):]
+	w.neededBytes -= estimateSpace(w.pendingKeys[:len(batch)])
+	w.pendingKeys = w.pendingKeys[len(batch):]
 	return batch, nil
 }
 

@@ -14,20 +14,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// defragmentRate is the assumed defragmentation speed, in bytes of live data per second, for a member without
+// defragBytesPerSecond is the assumed defragmentation speed, in bytes of live data per second, for a member without
 // earlier runs. Even small machines with slow disks reach this speed.
-const defragmentRate = 50 << 20
+const defragBytesPerSecond = 50 << 20
 
-// transferThreshold is the expected downtime, in seconds, at or above which a leader transfers leadership
+// leaderTransferSeconds is the expected downtime, in seconds, at or above which a leader transfers leadership
 // before it is defragmented. A transfer has a cost: for a few milliseconds, etcd drops the writes that other
 // members forward to the leader, and their clients time out after seven seconds. Without a transfer, writes
 // through the other members continue while the leader is blocked, but leases are not renewed. Three seconds
 // is safe for leases with a TTL of at least five seconds, which clients renew after a third of the TTL.
-const transferThreshold = 3
+const leaderTransferSeconds = 3
 
-// livenessThreshold is the expected downtime, in seconds, at or above which a liveness probe may get a member
+// livenessRiskSeconds is the expected downtime, in seconds, at or above which a liveness probe may get a member
 // killed. kubeadm's probe reads a key, which blocks during a defragmentation.
-const livenessThreshold = 60
+const livenessRiskSeconds = 60
 
 // Defragment releases the unused space in the members' database files, one member
 // after the other, the leader last.
@@ -60,7 +60,7 @@ func (d Defragment) Plan(f Facts) Plan {
 		f.refuseUnmeasured(&p)
 	}
 
-	for _, db := range f.survey().Databases {
+	for _, db := range f.spaceSurvey().Databases {
 		skipped := func(l LeftOut) bool { return l.Member == db.Label }
 		sizes, known := databaseSizesOf(db.Member)
 		if db.Learner && slices.ContainsFunc(p.LeftOut, skipped) && (db.Full() || known && sizes.gain() >= d.MinGain) {
@@ -109,7 +109,7 @@ func (d Defragment) addSteps(p *Plan, f *Facts) (needsOutage bool) {
 		d.addMemberSteps(p, f, m)
 	}
 
-	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= livenessThreshold }
+	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= livenessRiskSeconds }
 	if (f.Kubernetes || f.KubernetesUnknown) && slices.ContainsFunc(p.Steps, long) {
 		p.advise("If etcd runs as a static pod, the kubelet restarts it after 8 failed liveness probes, which takes about 80 seconds: " +
 			"increase failureThreshold in etcd's manifest first.")
@@ -142,7 +142,7 @@ func defragment(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	}
 
 	need := "its data"
-	if data, known := f.survey().Data().Get(); known {
+	if data, known := f.spaceSurvey().Data().Get(); known {
 		need += ", up to " + display.Bytes(data)
 	}
 	return fmt.Errorf("%w. The disk of %s has no space for a copy of %s; a larger quota does not help. "+
@@ -164,14 +164,14 @@ func (d Defragment) addMemberSteps(p *Plan, f *Facts, m *cluster.Member) {
 	gain := db.gain()
 	standstill, basis := f.estimateDowntime(m.ID, db)
 
-	if m.ID == f.Leader.Leader && f.voters() > 1 && standstill >= transferThreshold {
+	if m.ID == f.Leader.Leader && f.voterCount() > 1 && standstill >= leaderTransferSeconds {
 		if transferee := f.bestTransferee(m.ID); transferee != nil {
-			s := p.step(MoveLeader, m, fmt.Sprintf("%s transfers leadership to %s, so that leases can be renewed", m.Label, transferee.Label))
+			s := p.addStep(MoveLeader, m, fmt.Sprintf("%s transfers leadership to %s, so that leases can be renewed", m.Label, transferee.Label))
 			s.hours, s.minGain = d.Hours, d.MinGain
 		}
 	}
 
-	s := p.step(Defrag, m, fmt.Sprintf("%s frees at least %s of %s, and does not respond for about %s (%s)",
+	s := p.addStep(Defrag, m, fmt.Sprintf("%s frees at least %s of %s, and does not respond for about %s (%s)",
 		m.Label, display.Bytes(float64(gain)), display.Bytes(float64(db.size)), display.Seconds(standstill), basis))
 	s.Gain, s.Standstill, s.riskAccepted = &gain, &standstill, d.Outage
 	s.hours, s.minGain = d.Hours, d.MinGain
@@ -230,7 +230,7 @@ func (d databaseSizes) gain() int64 { return max(d.size-d.used, 0) }
 // estimateDowntime estimates for how many seconds a member will be unresponsive while it is being defragmented. It
 // also returns a phrase that gives the basis of the estimate.
 func (f *Facts) estimateDowntime(id cluster.ID, db databaseSizes) (seconds float64, basis string) {
-	bySize := math.Max(float64(db.used)/defragmentRate, 0.1)
+	bySize := math.Max(float64(db.used)/defragBytesPerSecond, 0.1)
 	earlier := f.Digests[id].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
 	// Ignore the earlier runs if their mean is far below the size-based estimate, because the member must
 	// have had less data then.

@@ -19,7 +19,7 @@ const maxRevisionRechecks = 3
 // confirmRevisions observes again while the revisions of the voters differ for an unknown reason.
 func (c *Cluster) confirmRevisions(ctx context.Context, f Facts) (_ Facts, err error) {
 	for range maxRevisionRechecks {
-		if err != nil || f.divergence() != "" || f.lowestRevision() == f.Revision() {
+		if err != nil || f.describeDivergence() != "" || f.lowestRevision() == f.Revision() {
 			break
 		}
 		f, err = c.observe(ctx)
@@ -27,9 +27,9 @@ func (c *Cluster) confirmRevisions(ctx context.Context, f Facts) (_ Facts, err e
 	return f, err
 }
 
-// divergence describes the members whose revisions show that their data differs. The text has no final full
+// describeDivergence describes the members whose revisions show that their data differs. The text has no final full
 // stop, and is empty if no such member was found.
-func (f *Facts) divergence() string {
+func (f *Facts) describeDivergence() string {
 	var found []string
 	for _, finding := range f.Findings {
 		if m := f.Member(finding.Member); finding.Member != 0 && m != nil && m.Listed {
@@ -42,7 +42,7 @@ func (f *Facts) divergence() string {
 // checkSameRevisions returns an error if the members' revisions have diverged. The error includes the command
 // to run next.
 func (f *Facts) checkSameRevisions() error {
-	found := f.divergence()
+	found := f.describeDivergence()
 	if found == "" {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (f *Facts) checkSameRevisions() error {
 
 // compactableRevision returns the highest revision that every healthy voter can compact to, or 0 if it is unknown.
 func (f *Facts) compactableRevision() int64 {
-	if f.divergence() == "" {
+	if f.describeDivergence() == "" {
 		return f.Revision() // Members with a lower revision are only lagging.
 	}
 	return f.lowestRevision()

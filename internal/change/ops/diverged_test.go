@@ -58,7 +58,7 @@ func compactedAt(id cluster.ID, revision float64) change {
 }
 
 // A plan without steps or refusals says that there is nothing to do, and its command succeeds.
-func TestPlanIsNotEmptyWhenStateIsUnknown(t *testing.T) {
+func TestUnknownStateIsNotReportedAsNothingToDo(t *testing.T) {
 	failed := func(f *Facts) { f.Data.Failed = map[cluster.ID]error{3: errors.New("timeout")} }
 	unsized := func(f *Facts) { f.Member(3).Status.DBInUse = cluster.Opt[int64]{} }
 	third, byQuota := Defragment{Members: []string{"m3"}}, Defragment{}
@@ -87,7 +87,7 @@ func TestPlanIsNotEmptyWhenStateIsUnknown(t *testing.T) {
 }
 
 // Waiting does not shrink a healthy member that stores more than the others.
-func TestCheckSpaceSuggestsComparingLargerMember(t *testing.T) {
+func TestOversizedMemberPromptsDataComparison(t *testing.T) {
 	f := healthy(3, sized(8, 8, 1), sized(399, 399, 2, 3))
 	if got := f.checkSpace(RepairNoSpace{}).Error(); strings.Contains(got, "Wait") || !strings.Contains(got, "`ctl repair corrupt`") {
 		t.Error(got)

@@ -26,7 +26,7 @@ func (AllowDowngrade) Name() string { return "enable downgrade" }
 // Plan implements Operation.
 func (o AllowDowngrade) Plan(f Facts) Plan {
 	p := newPlan(o, &f)
-	to, ok := o.release()
+	to, ok := o.targetRelease()
 	if !ok {
 		p.refuse(fmt.Errorf("%q is not a version such as 3.5", o.To))
 	} else if len(p.Refusals) == 0 {
@@ -37,9 +37,9 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 	}
 
 	if f.downgradeTarget() != to {
-		p.step(EnableDowngrade, nil, fmt.Sprintf("switch the cluster to etcd %s and convert the members' data, "+
+		p.addStep(EnableDowngrade, nil, fmt.Sprintf("switch the cluster to etcd %s and convert the members' data, "+
 			"so that they can be restarted with that version",
-			minor(to))).release = to
+			formatMinorVersion(to))).release = to
 		p.advise("Before you restart a member, take a backup with " + f.quotedCommand("snapshot save FILE") +
 			", and remove the flags that the older version lacks: " + check.DowngradeGuide)
 	} else if err := f.checkStorageVersion(to); err != nil {
@@ -49,13 +49,13 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 
 	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. "+
 		"The downgrade completes automatically after the last restart.",
-		minor(to)))
+		formatMinorVersion(to)))
 	p.advise("Until then, no newer member can join. To cancel the downgrade: " + f.quotedCommand("downgrade cancel") + ".")
 	return p
 }
 
-// release returns the minor version to downgrade to, and false if To is not a version.
-func (o AllowDowngrade) release() (cluster.Release, bool) {
+// targetRelease returns the minor version to downgrade to, and false if To is not a version.
+func (o AllowDowngrade) targetRelease() (cluster.Release, bool) {
 	to, ok := cluster.ParseRelease(o.To)
 	if !ok {
 		to, ok = cluster.ParseRelease(o.To + ".0")
@@ -63,8 +63,8 @@ func (o AllowDowngrade) release() (cluster.Release, bool) {
 	return to.Minor(), ok
 }
 
-// minor returns the minor version of a release, such as "3.5".
-func minor(r cluster.Release) string { return fmt.Sprintf("%d.%d", r[0], r[1]) }
+// formatMinorVersion returns the minor version of a release, such as "3.5".
+func formatMinorVersion(r cluster.Release) string { return fmt.Sprintf("%d.%d", r[0], r[1]) }
 
 // downgradeTarget returns the target minor version of the enabled downgrade, or 0.0.0 if no downgrade is enabled.
 // Members older than 3.6 do not report a downgrade.
@@ -84,7 +84,7 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 		return nil
 	} else if open != (cluster.Release{}) {
 		return fmt.Errorf("a downgrade to etcd %s is enabled: complete it, or cancel it with %s",
-			minor(open), f.quotedCommand("downgrade cancel"))
+			formatMinorVersion(open), f.quotedCommand("downgrade cancel"))
 	}
 
 	if list := f.describeLearners(); len(list) > 0 {
@@ -103,13 +103,13 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 	case oldest.Minor() != newest.Minor():
 		return fmt.Errorf("the members run different versions (etcd %s to %s): complete the upgrade, "+
 			"or restart the newer members with %s (no downgrade is needed for that)",
-			oldest, newest, minor(oldest))
+			oldest, newest, formatMinorVersion(oldest))
 	case newest.Compare(cluster.Release{3, 6}) < 0:
 		return fmt.Errorf("the members run etcd %s: before 3.6, a member that restarts while a downgrade is enabled fails to start. "+
 			"Follow the manual procedure instead (%s)",
 			newest, check.DowngradeGuide)
 	case to != previous:
-		return fmt.Errorf("the members run etcd %s, which can only be downgraded to %s", newest, minor(previous))
+		return fmt.Errorf("the members run etcd %s, which can only be downgraded to %s", newest, formatMinorVersion(previous))
 	}
 
 	if err := f.checkStorageVersion(newest.Minor()); err != nil {
@@ -139,7 +139,7 @@ func (f *Facts) checkStorageVersion(to cluster.Release) (err error) {
 			has = releaseOf(&m) // 3.5 does not report the format
 		}
 		if has.Minor() != to {
-			err = fmt.Errorf("%s still uses the storage format of etcd %s", m.Label, minor(has))
+			err = fmt.Errorf("%s still uses the storage format of etcd %s", m.Label, formatMinorVersion(has))
 		}
 	}
 	return err
@@ -147,7 +147,7 @@ func (f *Facts) checkStorageVersion(to cluster.Release) (err error) {
 
 func (c *Cluster) enableDowngrade(ctx context.Context, to cluster.Release) error {
 	err := c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
-		_, err := conn.Maintenance.Downgrade(ctx, &pb.DowngradeRequest{Action: pb.DowngradeRequest_ENABLE, Version: minor(to)})
+		_, err := conn.Maintenance.Downgrade(ctx, &pb.DowngradeRequest{Action: pb.DowngradeRequest_ENABLE, Version: formatMinorVersion(to)})
 		return err
 	})
 	if errors.Is(err, rpctypes.ErrDowngradeInProcess) { // enabled by an earlier attempt whose response was lost

@@ -31,7 +31,7 @@ func stored(version string) change {
 	return func(f *Facts) { f.Members[0].Status.StorageVersion = version }
 }
 
-func TestAllowDowngradePlan(t *testing.T) {
+func TestDowngradePlanChecksTargetVersion(t *testing.T) {
 	for _, c := range []struct {
 		name, to string
 		facts    Facts

@@ -39,9 +39,9 @@ type Facts struct {
 	// Findings lists the detected anomalies in the members' revisions. The diagnose command uses the same
 	// findings to report members with different data.
 	Findings []cluster.RevisionFinding
-	// Trust names the member whose data is taken to be correct if no majority of members has the same data.
+	// TrustedMember names the member whose data is taken to be correct if no majority of members has the same data.
 	// It is empty if the operator named no member.
-	Trust string
+	TrustedMember string
 	// Endpoints maps each member to the URL at which it was reached.
 	Endpoints map[cluster.ID]string
 	// Connection holds the connection settings, which are needed to generate the advice for findings.
@@ -129,7 +129,7 @@ func (f *Facts) NoSpace() bool { return len(f.alarms("NOSPACE")) > 0 }
 // out every change that does not help to repair the data.
 func (f *Facts) checkChangeable() error {
 	err := f.checkOperable()
-	if err == nil && f.corrupt() {
+	if err == nil && f.hasCorruptAlarm() {
 		return f.refusedFor(check.AlarmActive, "the CORRUPT alarm is active: at least one member may have wrong data")
 	}
 	return err
@@ -167,12 +167,12 @@ func (f *Facts) checkOperable() error {
 	return nil
 }
 
-// voters returns the number of voting members, or 0 if it is unknown. Callers need not handle the unknown
+// voterCount returns the number of voting members, or 0 if it is unknown. Callers need not handle the unknown
 // case, because checkOperable then refuses every plan and step.
-func (f *Facts) voters() int { return f.Voters.Or(0) }
+func (f *Facts) voterCount() int { return f.Voters.Or(0) }
 
-// quorum returns the quorum size, or 0 if it is unknown; see [Facts.voters].
-func (f *Facts) quorum() int { return f.QuorumSize.Or(0) }
+// quorumSize returns the quorum size, or 0 if it is unknown; see [Facts.voters].
+func (f *Facts) quorumSize() int { return f.QuorumSize.Or(0) }
 
 // CannotConnect reports whether the state of the cluster is unknown because connections or logins failed.
 // Every operation is then refused.
@@ -207,16 +207,16 @@ func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
 	if defragmentingMember := f.defragmentingMember(); defragmentingMember != "" && defragmentingMember != f.LabelOf(id) {
 		return fmt.Errorf("%s is being defragmented", defragmentingMember)
 	}
-	if len(f.healthyVoters(id)) >= f.quorum() || outage && f.NoSpace() && len(f.healthyVoters()) >= f.quorum() {
+	if len(f.healthyVoters(id)) >= f.quorumSize() || outage && f.NoSpace() && len(f.healthyVoters()) >= f.quorumSize() {
 		return nil
 	}
-	if f.voters() > 2 {
+	if f.voterCount() > 2 {
 		return fmt.Errorf("the cluster would lose its quorum without %s: %s", f.LabelOf(id), f.describeUnhealthy(id))
 	}
 	if !outage {
-		return fmt.Errorf("with only %s, all clients have to wait while %s is being defragmented", display.Count(f.voters(), "voting member"), f.LabelOf(id))
+		return fmt.Errorf("with only %s, all clients have to wait while %s is being defragmented", display.Count(f.voterCount(), "voting member"), f.LabelOf(id))
 	}
-	if len(f.healthyVoters()) < f.voters() {
+	if len(f.healthyVoters()) < f.voterCount() {
 		return errors.New(f.describeUnhealthy(id))
 	}
 	return nil

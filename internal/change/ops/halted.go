@@ -55,7 +55,7 @@ func (f *Facts) describeProgress(steps []Step) string {
 			old = s.member
 			add(cluster.FindMember(f.List, s.member).ID == 0, s.Member+" was removed", f.memberCommand("remove", s.Member))
 		case DisarmCorrupt:
-			add(!f.corrupt(), "the CORRUPT alarm was disarmed", f.quotedCommand("repair corrupt"))
+			add(!f.hasCorruptAlarm(), "the CORRUPT alarm was disarmed", f.quotedCommand("repair corrupt"))
 		case AddLearner:
 			added = f.memberWithPeerURLs(s.PeerURLs, old)
 			add(added != nil, s.Member+" was added as a learner", f.memberCommand("add", s.Member, urls))

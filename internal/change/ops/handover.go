@@ -43,6 +43,6 @@ func (o HandOver) Plan(f Facts) Plan {
 		return p
 	}
 
-	p.step(MoveLeader, leader, leader.Label+" transfers leadership to "+transferee.Label).transferee = transferee.ID
+	p.addStep(MoveLeader, leader, leader.Label+" transfers leadership to "+transferee.Label).transferee = transferee.ID
 	return p
 }

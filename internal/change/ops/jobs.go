@@ -51,10 +51,10 @@ var (
 // safe for concurrent use. The lock in the cluster prevents them from running at
 // the same time as other operations or each other.
 type Jobs struct {
-	log    *slog.Logger
-	base   context.Context // the parent context of all running jobs
-	cancel context.CancelFunc
-	all    sync.WaitGroup
+	log         *slog.Logger
+	baseCtx     context.Context // the parent context of all running jobs
+	cancel      context.CancelFunc
+	runningJobs sync.WaitGroup
 
 	mu   sync.Mutex // guards jobs and the cancellation of base, after which no job starts
 	jobs []*Job     // oldest first
@@ -63,7 +63,7 @@ type Jobs struct {
 // NewJobs returns an empty Jobs.
 func NewJobs(log *slog.Logger) *Jobs {
 	j := &Jobs{log: log}
-	j.base, j.cancel = context.WithCancel(context.Background())
+	j.baseCtx, j.cancel = context.WithCancel(context.Background())
 	return j
 }
 
@@ -72,7 +72,7 @@ func (j *Jobs) Stop() {
 	j.mu.Lock()
 	j.cancel()
 	j.mu.Unlock()
-	j.all.Wait()
+	j.runningJobs.Wait()
 }
 
 // Plan plans an operation for the current state of a cluster.
@@ -133,7 +133,7 @@ func (j *Jobs) StartThen(c config.Cluster, id, by string, onDone func(error)) (J
 	switch {
 	case job == nil || job.Cluster != c.Name:
 		return Job{}, ErrNoJob
-	case j.base.Err() != nil:
+	case j.baseCtx.Err() != nil:
 		return Job{}, ErrStopping
 	case job.State != Planned:
 		return Job{}, ErrAlreadyStarted
@@ -148,9 +148,9 @@ func (j *Jobs) StartThen(c config.Cluster, id, by string, onDone func(error)) (J
 		return Job{}, err
 	}
 
-	ctx, cancel := context.WithCancel(j.base)
+	ctx, cancel := context.WithCancel(j.baseCtx)
 	job.State, job.By, job.cancel = Running, by, cancel
-	j.all.Go(func() {
+	j.runningJobs.Go(func() {
 		defer cancel()
 		defer cluster.Close()
 

@@ -13,9 +13,9 @@ import (
 
 // PastKey is a key as it was at some revision.
 type PastKey struct {
-	Compacted bool  // The member no longer has that revision.
-	Modified  int64 // the revision of its last write; 0 if it did not exist
-	Value     []byte
+	Compacted   bool  // The member no longer has that revision.
+	ModRevision int64 // the revision of its last write; 0 if it did not exist
+	Value       []byte
 }
 
 // KeyAt reads a key at the given revision from one member's local data. The read is serializable, so it needs
@@ -24,7 +24,7 @@ func (c *Cluster) KeyAt(ctx context.Context, member cluster.ID, key []byte, revi
 	err = c.callMember(ctx, member, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		r, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: key, Revision: revision, Serializable: true})
 		for _, kv := range r.GetKvs() {
-			k.Modified, k.Value = kv.ModRevision, kv.Value
+			k.ModRevision, k.Value = kv.ModRevision, kv.Value
 		}
 		return err
 	})

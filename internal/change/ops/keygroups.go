@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// sampleKeys is how many keys one request reads.
-	sampleKeys = 50
+	// keysPerSample is how many keys one request reads.
+	keysPerSample = 50
 	// maxSamples and prefixTimeout limit the number of requests and the time spent on finding the largest key groups.
 	maxSamples    = 1000
 	prefixTimeout = 20 * time.Second
@@ -62,7 +62,7 @@ func groupsOf(sample *census.Sample) []Prefix {
 // only counts the remaining keys in that range.
 func takeSample(ctx context.Context, read rangeReader, sample *census.Sample) error {
 	unbounded := []byte{0}
-	from, limit := unbounded, int64(sampleKeys)
+	from, limit := unbounded, int64(keysPerSample)
 	for range maxSamples {
 		page, err := read(ctx, &pb.RangeRequest{Key: from, RangeEnd: unbounded, Limit: limit, Serializable: true})
 		if tooLarge := status.Code(err) == codes.ResourceExhausted; tooLarge && limit > 1 {
@@ -72,7 +72,7 @@ func takeSample(ctx context.Context, read rangeReader, sample *census.Sample) er
 		if err != nil {
 			return err
 		}
-		limit = min(2*limit, sampleKeys)
+		limit = min(2*limit, keysPerSample)
 
 		for _, kv := range page.GetKvs() {
 			sample.Add(kv.GetKey(), kv.GetValue(), kv.GetVersion())

@@ -36,7 +36,7 @@ func readerOf(values map[string]string) (read rangeReader, returned *int) {
 	}, returned
 }
 
-func TestLargestPrefixExcludesOtherKeysOrIsMixed(t *testing.T) {
+func TestPrefixWithUnrelatedKeysIsMarkedMixed(t *testing.T) {
 	const group, count = "/registry/guard.example.io/", 3000
 	plain := func(string) string { return strings.Repeat("x", 200) }
 	encrypted := func(key string) string { return "k8s:enc:aescbc:v1:key1:" + plain(key) }

@@ -127,19 +127,19 @@ func (f *Facts) describeBlocker(m *cluster.Member) string {
 		why, help = "it is a learner that no endpoint reaches", remove+" or, if it is running, promote it with "+f.memberCommand("promote", memberArg(m))
 	case m.Learner:
 		why, help = "it is a learner", "promote it with "+f.memberCommand("promote", memberArg(m))+", or "+remove
-	case why == "" && len(f.healthyVoters(m.ID)) < f.quorum():
-		return f.describe(m) + ", which the quorum needs: choose another name and peer URL"
+	case why == "" && len(f.healthyVoters(m.ID)) < f.quorumSize():
+		return f.describeMember(m) + ", which the quorum needs: choose another name and peer URL"
 	case why == "": // a healthy voter
-		return f.describe(m) + ", which is healthy: choose another name and peer URL, or stop that member and replace it"
+		return f.describeMember(m) + ", which is healthy: choose another name and peer URL, or stop that member and replace it"
 	case (m.Unreached || !m.Up.OK) && f.checkRemovable(m.ID) == nil: // The reason already says how to reach the member.
 		help = "if it is lost, " + remove
 	case m.Unreached || !m.Up.OK:
-		return f.describe(m) + ": " + why
+		return f.describeMember(m) + ": " + why
 	case f.checkRemovable(m.ID) == nil:
 		help = "repair it, or " + remove
 	}
 
-	return f.describe(m) + ": " + why + "; " + help
+	return f.describeMember(m) + ": " + why + "; " + help
 }
 
 // describeBlockingVoters describes the unhealthy voters and how to repair or remove each of them.

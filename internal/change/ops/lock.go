@@ -24,8 +24,8 @@ import (
 // The lock is stored as a note; see notes.go. An operation first creates its own lock and then checks whether
 // another lock exists. If two operations start at the same time, at most one of them continues.
 const (
-	lockKey  = "/etcd-monitor/operation"
-	lockRole = "etcd-monitor-operation "
+	lockKey        = "/etcd-monitor/operation"
+	lockRolePrefix = "etcd-monitor-operation "
 )
 
 // lockTimeout is the timeout for taking or releasing the lock. It allows for
@@ -111,7 +111,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 		}
 	}
 
-	_, err = c.storeNote(ctx, l.put, lockRole+l.text)
+	_, err = c.storeNote(ctx, l.put, lockRolePrefix+l.text)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) { // The write was rejected, so there is no lock to release.
 		return nil, errNeedsRoot
 	}
@@ -126,7 +126,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 		err = fmt.Errorf("acquire the cluster lock: %w", err)
 	}
 	// Release the lock, because the write may have succeeded despite the error.
-	return nil, errors.Join(err, l.release(context.WithoutCancel(ctx)))
+	return nil, errors.Join(err, l.targetRelease(context.WithoutCancel(ctx)))
 }
 
 // unlockKilledUndelete releases a lock left by an undelete whose process on this host has exited. Unlike
@@ -168,7 +168,7 @@ func (l *lock) checkHeld(ctx context.Context) error {
 	}
 	for _, text := range all {
 		if text != l.text {
-			return Locked{holderOf(text), l.c.quotedCommand("unlock")}
+			return Locked{parseHolder(text), l.c.quotedCommand("unlock")}
 		}
 	}
 	if len(all) == 0 {
@@ -178,7 +178,7 @@ func (l *lock) checkHeld(ctx context.Context) error {
 }
 
 // release implements heldLock. It never removes another operation's lock.
-func (l *lock) release(ctx context.Context) error {
+func (l *lock) targetRelease(ctx context.Context) error {
 	if err := l.c.unlock(ctx, l.text); err != nil {
 		return releaseError{fmt.Errorf("release the cluster lock: %w; the lock may still be held: "+
 			"once the cluster has a quorum, release it with %s",
@@ -204,7 +204,7 @@ func (l *lock) leftovers(ctx context.Context) ([]string, error) {
 // holders returns the JSON text of every lock in the cluster. There may briefly be more than one, until the
 // operation that lost the race has removed its lock.
 func (c *Cluster) holders(ctx context.Context) ([]string, error) {
-	return c.readNotes(ctx, lockKey, lockRole)
+	return c.readNotes(ctx, lockKey, lockRolePrefix)
 }
 
 // unlock removes the lock with the given text, whether it is stored as a key or as a role.
@@ -213,7 +213,7 @@ func (c *Cluster) unlock(ctx context.Context, text string) error {
 		if err := c.dropKey(ctx, conn, lockKey, text); err != nil {
 			return err
 		}
-		if err := dropRoles(ctx, conn, func(name string) bool { return name == lockRole+text }); err != nil {
+		if err := dropRoles(ctx, conn, func(name string) bool { return name == lockRolePrefix+text }); err != nil {
 			return err
 		}
 		return sweepTombstones(ctx, conn, lockKey)
@@ -227,7 +227,7 @@ func (c *Cluster) explainReadError(err error) error {
 	}
 
 	c.mu.Lock()
-	f := c.last
+	f := c.lastFacts
 	c.mu.Unlock()
 
 	why := f.checkOperable()
@@ -253,7 +253,7 @@ func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
 	}
 	var list []Holder
 	for _, text := range texts {
-		list = append(list, holderOf(text))
+		list = append(list, parseHolder(text))
 	}
 	return list, nil
 }
@@ -268,7 +268,7 @@ func (c *Cluster) Unlock(ctx context.Context, dead []Holder) error {
 		return err
 	}
 	for _, text := range texts {
-		if !slices.Contains(dead, holderOf(text)) {
+		if !slices.Contains(dead, parseHolder(text)) {
 			continue
 		}
 		if err := c.unlock(ctx, text); err != nil {
@@ -278,8 +278,8 @@ func (c *Cluster) Unlock(ctx context.Context, dead []Holder) error {
 	return nil
 }
 
-// holderOf parses the text of a lock, which is untrusted input. It returns the zero Holder if the text is invalid.
-func holderOf(text string) Holder {
+// parseHolder parses the text of a lock, which is untrusted input. It returns the zero Holder if the text is invalid.
+func parseHolder(text string) Holder {
 	var h Holder
 	if json.Unmarshal([]byte(text), &h) != nil {
 		return Holder{}

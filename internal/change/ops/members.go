@@ -20,17 +20,17 @@ func (f *Facts) checkRemovable(id cluster.ID) error {
 	if m.Learner {
 		return nil
 	}
-	if f.voters() == 1 {
+	if f.voterCount() == 1 {
 		return errors.New("it is the only voting member")
 	}
-	left, need := len(f.healthyVoters(id)), cluster.QuorumSize(f.voters()-1)
+	left, need := len(f.healthyVoters(id)), cluster.QuorumSize(f.voterCount()-1)
 	if left < need {
 		verb := "are"
 		if left == 1 {
 			verb = "is"
 		}
 		return fmt.Errorf("without it, the quorum would be %d of %d voting members, but only %d %s healthy: %s",
-			need, f.voters()-1, left, verb, f.describeUnhealthy(id))
+			need, f.voterCount()-1, left, verb, f.describeUnhealthy(id))
 	}
 	return nil
 }
@@ -71,7 +71,7 @@ func (f *Facts) checkPromotable(id cluster.ID) error {
 // checkExtraVoter returns an error if too few members would be healthy to form a quorum once another voter is
 // added. gone is a member that an earlier step removes, or 0.
 func (f *Facts) checkExtraVoter(gone cluster.ID) error {
-	voters := f.voters() + 1
+	voters := f.voterCount() + 1
 	if m := f.Member(gone); m != nil && m.Listed && !m.Learner {
 		voters--
 	}
@@ -99,14 +99,14 @@ func (r RemoveFromCluster) Plan(f Facts) Plan {
 	m, err := f.findMember(r.Member)
 	if err != nil {
 		p.refuse(err)
-		if f.corrupt() {
+		if f.hasCorruptAlarm() {
 			p.advise("If it was already removed, disarm the CORRUPT alarm with " + f.quotedCommand("repair corrupt") + ".")
 		}
 		return p
 	}
 
 	f.planRemoval(&p, m)
-	if after := f.voters() - 1; p.Allowed() && !m.Learner && len(f.healthyVoters(m.ID)) == cluster.QuorumSize(after) {
+	if after := f.voterCount() - 1; p.Allowed() && !m.Learner && len(f.healthyVoters(m.ID)) == cluster.QuorumSize(after) {
 		p.advise(fmt.Sprintf("Afterwards, the cluster will lose its quorum if any voting member fails (%d remaining).", after))
 	}
 	return p
@@ -114,20 +114,20 @@ func (r RemoveFromCluster) Plan(f Facts) Plan {
 
 // planRemoval adds the steps that remove a member, or refuses the plan and advises what to do first.
 func (f *Facts) planRemoval(p *Plan, m *cluster.Member) {
-	if err := f.checkDispensable(m); err != nil {
-		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describe(m), err))
+	if err := f.checkDataCanBeDiscarded(m); err != nil {
+		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describeMember(m), err))
 		return
 	}
 	if err := f.checkRemovable(m.ID); err != nil {
-		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describe(m), err))
+		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describeMember(m), err))
 		f.adviseRemoval(p, m)
 		return
 	}
 
 	if m.ID == f.Leader.Leader {
-		p.step(MoveLeader, m, m.Label+" transfers leadership so that writes continue")
+		p.addStep(MoveLeader, m, m.Label+" transfers leadership so that writes continue")
 	}
-	p.step(RemoveMember, m, "remove "+f.describe(m)+" from the cluster")
+	p.addStep(RemoveMember, m, "remove "+f.describeMember(m)+" from the cluster")
 	f.planCorruptAlarm(p, m.ID)
 	if f.NoSpace() {
 		p.advise("The NOSPACE alarm stays active, even if it names " + m.Label + ": clear it afterwards with " + f.quotedCommand("repair nospace") + ".")
@@ -139,7 +139,7 @@ func (f *Facts) planRemoval(p *Plan, m *cluster.Member) {
 func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 	var safe []string
 	for i := range f.Members {
-		if o := &f.Members[i]; o.Listed && f.checkRemovable(o.ID) == nil && f.checkDispensable(o) == nil {
+		if o := &f.Members[i]; o.Listed && f.checkRemovable(o.ID) == nil && f.checkDataCanBeDiscarded(o) == nil {
 			safe = append(safe, o.Label)
 		}
 	}
@@ -150,7 +150,7 @@ func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 	switch {
 	case !m.Listed:
 		p.advise("It is no longer a member: stop its process, and take it out of the endpoints.")
-	case f.voters() == 1:
+	case f.voterCount() == 1:
 		p.advise("To move the cluster to another machine, use " + f.memberCommand("replace", memberArg(m), "NAME", "--peer-urls=URL") + ".")
 	default:
 		p.advise("First, " + f.describeBlockingVoters() + ".")
@@ -247,13 +247,13 @@ func (a AddToCluster) addSteps(p *Plan, f *Facts, gone cluster.ID) {
 		initial = append(initial, a.Member+"="+u)
 	}
 
-	s := p.step(AddLearner, nil, "add "+a.Member+" as a learner, which has no vote yet")
+	s := p.addStep(AddLearner, nil, "add "+a.Member+" as a learner, which has no vote yet")
 	s.Member, s.PeerURLs = a.Member, a.PeerURLs
 	f.adviseStart(p, a, initial)
 
 	if a.Promote {
-		p.step(AwaitMember, nil, "wait until you have started "+a.Member+" and it has caught up").Member = a.Member
-		p.step(PromoteMember, nil, "give "+a.Member+" its vote").Member = a.Member
+		p.addStep(AwaitMember, nil, "wait until you have started "+a.Member+" and it has caught up").Member = a.Member
+		p.addStep(PromoteMember, nil, "give "+a.Member+" its vote").Member = a.Member
 	}
 }
 
@@ -280,17 +280,17 @@ func (o Promote) Plan(f Facts) Plan {
 		err = errors.New("the learner may have copied corrupt data, because the members have different data or the CORRUPT alarm is active: " +
 			"remove the learner with " + f.memberCommand("remove", memberArg(m)) + ", and add it again once the cluster is repaired")
 	}
-	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {
+	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voterCount()+1) {
 		// etcd's own check is not enough, because on an idle cluster it considers even a dead learner to have
 		// caught up.
 		err = errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
 	}
 	if err != nil {
-		p.refuse(fmt.Errorf("%s cannot be promoted: %w", f.describe(m), err))
+		p.refuse(fmt.Errorf("%s cannot be promoted: %w", f.describeMember(m), err))
 		return p
 	}
 
 	f.warnOfUncompared(&p)
-	p.step(PromoteMember, m, "give "+m.Label+" its vote").unreached = m.Unreached
+	p.addStep(PromoteMember, m, "give "+m.Label+" its vote").unreached = m.Unreached
 	return p
 }

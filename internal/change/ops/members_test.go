@@ -306,7 +306,7 @@ func TestAddMemberWarnsIfNameCannotBeStored(t *testing.T) {
 }
 
 // During a rolling upgrade from 3.5 to 3.6, one release may be stricter about voters and the other about learners.
-func TestLearnerLimitsCombineAllReleases(t *testing.T) {
+func TestMixedVersionsUseStrictestLearnerLimits(t *testing.T) {
 	want := learnerLimits{needsAllVoters: true, maxLearners: 1}
 	for _, versions := range [][]string{{"3.5.30", "3.6.10", "3.6.10"}, {"3.6.10", "3.5.30", "3.5.30"}, {"3.6.11", "3.6.10", "3.5.30"}} {
 		f := healthy(3)

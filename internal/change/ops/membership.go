@@ -136,7 +136,7 @@ func (c *Cluster) forgetName(ctx context.Context, id cluster.ID) {
 	defer c.mu.Unlock()
 	c.names[id] = ""
 	if err != nil {
-		c.undeletedNames = append(c.undeletedNames, id)
+		c.staleNameIDs = append(c.staleNameIDs, id)
 	}
 }
 
@@ -155,7 +155,7 @@ func (c *Cluster) dropName(ctx context.Context, id cluster.ID) error {
 // operation that repairs the corruption.
 func (c *Cluster) deleteStaleNames(ctx context.Context) (left []string) {
 	c.mu.Lock()
-	stale := c.undeletedNames
+	stale := c.staleNameIDs
 	c.mu.Unlock()
 
 	var remain []cluster.ID
@@ -170,7 +170,7 @@ func (c *Cluster) deleteStaleNames(ctx context.Context) (left []string) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.undeletedNames = remain
+	c.staleNameIDs = remain
 	return left
 }
 

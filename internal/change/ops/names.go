@@ -31,8 +31,8 @@ func (f *Facts) quotedCommand(words ...string) string {
 // memberCommand formats a "ctl member" command in backticks. It carries over the operator's --trust flag if the
 // command needs it.
 func (f *Facts) memberCommand(verb, member string, more ...string) string {
-	if f.Trust != "" && f.dataDiffers() && verb != "promote" && verb != "update" {
-		more = append(slices.Clone(more), "--trust="+display.ShellQuote(f.Trust))
+	if f.TrustedMember != "" && f.dataDiffers() && verb != "promote" && verb != "update" {
+		more = append(slices.Clone(more), "--trust="+display.ShellQuote(f.TrustedMember))
 	}
 	return f.quotedCommand(append([]string{"member", verb, display.ShellQuote(member)}, more...)...)
 }
@@ -50,9 +50,9 @@ func memberArg(m *cluster.Member) string {
 	return m.Label
 }
 
-// describe returns a member's label. For a member that has never started, it returns the ID, followed by the
+// describeMember returns a member's label. For a member that has never started, it returns the ID, followed by the
 // name it was added with and its peer URLs.
-func (f *Facts) describe(m *cluster.Member) string {
+func (f *Facts) describeMember(m *cluster.Member) string {
 	if m.Started {
 		return m.Label
 	}
@@ -90,7 +90,7 @@ func (f *Facts) findMember(name string) (*cluster.Member, error) {
 
 	var list []string
 	for _, m := range candidates {
-		one := f.describe(m)
+		one := f.describeMember(m)
 		if len(found) > 0 && m.Started {
 			one = m.ID.String() + " (" + m.Label + ")"
 		}

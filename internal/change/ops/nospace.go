@@ -61,7 +61,7 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 		return p
 	}
 
-	survey := f.survey()
+	survey := f.spaceSurvey()
 	if survey.Ample() {
 		p.advise("No running member uses more than half of its quota, so the history is kept.")
 		if len(survey.Down) == 0 {
@@ -79,7 +79,7 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 	}
 	p.advise(f.adviceToPreventNoSpace())
 
-	p.step(Disarm, nil, "disarm the NOSPACE alarm, if every database is well below its quota by then").repair = r
+	p.addStep(Disarm, nil, "disarm the NOSPACE alarm, if every database is well below its quota by then").repair = r
 	return p
 }
 
@@ -108,11 +108,11 @@ func (r RepairNoSpace) command(f *Facts, more ...string) string {
 	return f.quotedCommand(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
 }
 
-func (f *Facts) survey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
+func (f *Facts) spaceSurvey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
 
 // predictProblems returns warnings about foreseeable problems that the repair will probably not solve.
 func (f *Facts) predictProblems() (advice []string) {
-	survey := f.survey()
+	survey := f.spaceSurvey()
 	if len(survey.Databases) == 0 {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (f *Facts) predictProblems() (advice []string) {
 		}
 		if d.Quota > 0 && !d.Ample() && d.Quota < largest.Quota {
 			advice = append(advice, fmt.Sprintf("%s has a smaller quota than %s. Give all members the same %s: the smallest limits the whole cluster.",
-				d.Label, largest.Label, f.style().Mention("quota-backend-bytes", "")))
+				d.Label, largest.Label, f.settingsStyle().Mention("quota-backend-bytes", "")))
 		}
 	}
 	return advice
@@ -159,14 +159,14 @@ func (finalError) Advises() {}
 // is unknown. The error explains what to do next. A member that is down does not prevent disarming the alarm;
 // the plan's advice explains what happens when that member returns.
 func (f *Facts) checkSpace(r RepairNoSpace) error {
-	survey := f.survey()
+	survey := f.spaceSurvey()
 	var advice []string
 	for _, d := range survey.Databases {
 		if !d.Full() {
 			continue
 		}
 		advice = append(advice, f.adviceToFree(survey, d, r))
-		if cause := survey.Cause(d); cause == space.Data || cause == space.FreePages && !d.Learner && f.divergence() != "" {
+		if cause := survey.Cause(d); cause == space.Data || cause == space.FreePages && !d.Learner && f.describeDivergence() != "" {
 			break // The advice is the same for all members.
 		}
 	}
@@ -205,7 +205,7 @@ func checkQuotasKnown(survey space.Survey) error {
 // The earlier size is therefore used as the quota of any member whose quota is unknown, and of any member
 // that raised the alarm, regardless of its configured quota.
 func (f *Facts) checkSpaceFreed(earlier *Facts) error {
-	survey := f.survey()
+	survey := f.spaceSurvey()
 	if len(survey.Unknown) > 0 {
 		return fmt.Errorf("the database size of %s is unknown", survey.Unknown[0].Label)
 	}
@@ -228,10 +228,10 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	cause := survey.Cause(d)
 	switch {
 	case cause == space.SmallQuota:
-		return f.style().Rewrite(survey.RaiseQuota(d, f.Connection.SiteOf(), f.style()).String())
+		return f.settingsStyle().Rewrite(survey.RaiseQuota(d, f.Connection.SiteOf(), f.settingsStyle()).String())
 	case cause == space.FreePages && d.Learner:
 		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quotedCommand("member remove", display.ShellQuote(memberArg(d.Member))) + "."
-	case cause == space.FreePages && f.divergence() != "":
+	case cause == space.FreePages && f.describeDivergence() != "":
 		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
 	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:
 		return d.Usage() + ", and it stores more than another member: " +
@@ -243,7 +243,7 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 		return fmt.Sprintf("%s. That includes the last %d revisions, which may be what fills it. Compact those too.", d.Usage(), r.Keep)
 	}
 	return d.Usage() + " even after compaction and defragmentation, so the current keys fill it. " +
-		"Restart the members one at a time with a larger " + f.style().Mention("quota-backend-bytes", "") + ". " + f.style().Where() +
+		"Restart the members one at a time with a larger " + f.settingsStyle().Mention("quota-backend-bytes", "") + ". " + f.settingsStyle().Where() +
 		" " + f.adviceToDelete()
 }
 

@@ -70,7 +70,7 @@ func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
 }
 
 // If a plan is refused or skips a member, its advice explains what to do next.
-func TestPlanAdviceGivesNextStep(t *testing.T) {
+func TestRefusedOrPartialPlanAdvisesWhatToDo(t *testing.T) {
 	night, err := config.ParseHours("22:00-05:30")
 	if err != nil {
 		t.Fatal(err)

@@ -23,19 +23,19 @@ import (
 //
 // While CORRUPT is active, a key cannot even be deleted. A role whose name contains the hash of the key's
 // value then serves as a tombstone until the key can be deleted.
-const tombstoneRole = "etcd-monitor-void "
+const tombstoneRolePrefix = "etcd-monitor-void "
 
 // tombstone returns the name of the role that marks a key with this text as deleted.
 func tombstone(key, text string) string {
-	return fmt.Sprintf("%s%s %x", tombstoneRole, key, sha256.Sum256([]byte(text)))
+	return fmt.Sprintf("%s%s %x", tombstoneRolePrefix, key, sha256.Sum256([]byte(text)))
 }
 
 // nearQuota reports whether a write might raise the NOSPACE alarm, according to the last observation.
 func (c *Cluster) nearQuota() bool {
 	c.mu.Lock()
-	f := c.last
+	f := c.lastFacts
 	c.mu.Unlock()
-	return f.survey().MayBeNearQuota()
+	return f.spaceSurvey().MayBeNearQuota()
 }
 
 // storeNote stores a note as a key by calling put. If the cluster is near its quota or an alarm blocks the
@@ -124,7 +124,7 @@ func dropKeyAtQuota(ctx context.Context, conn *etcd.Conn, key, text string) erro
 func sweepTombstones(ctx context.Context, conn *etcd.Conn, key string) error {
 	// Read the roles before the key, so that the tombstone of a key written later is never deleted.
 	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
-	marks := slices.DeleteFunc(roles.GetRoles(), func(name string) bool { return !strings.HasPrefix(name, tombstoneRole+key+" ") })
+	marks := slices.DeleteFunc(roles.GetRoles(), func(name string) bool { return !strings.HasPrefix(name, tombstoneRolePrefix+key+" ") })
 	if len(marks) == 0 {
 		return err
 	}

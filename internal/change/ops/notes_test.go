@@ -51,9 +51,9 @@ func overfill(t *testing.T, e *etcdtest.Cluster, client *clientv3.Client) {
 	etcdtest.OK(t, err)
 }
 
-// TestLockAndHistoryAvoidRaisingNoSpace: no note raises NOSPACE. If the configured quota is wrong, so that the lock
+// TestLockAndRemedyHistoryDoNotRaiseNoSpace: no note raises NOSPACE. If the configured quota is wrong, so that the lock
 // does, an operation either ends the alarm or fails.
-func TestLockAndHistoryAvoidRaisingNoSpace(t *testing.T) {
+func TestLockAndRemedyHistoryDoNotRaiseNoSpace(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {

@@ -66,9 +66,9 @@ func done(t testing.TB, c *Cluster, o Operation, p Plan) Result {
 	return r
 }
 
-// TestOperationsOnRealCluster takes one cluster through the operations, up to its quota and
+// TestOperationsRecoverRealClusterFromFullQuota takes one cluster through the operations, up to its quota and
 // back.
-func TestOperationsOnRealCluster(t *testing.T) {
+func TestOperationsRecoverRealClusterFromFullQuota(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20})
@@ -207,9 +207,9 @@ func testLock(t *testing.T, one, two *Cluster) {
 	}
 	again, err := two.lock(t.Context(), "compact")
 	etcdtest.OK(t, err)
-	etcdtest.OK(t, first.release(t.Context())) // this must not release another operation's lock
+	etcdtest.OK(t, first.targetRelease(t.Context())) // this must not release another operation's lock
 	etcdtest.OK(t, again.checkHeld(t.Context()))
-	etcdtest.OK(t, again.release(t.Context()))
+	etcdtest.OK(t, again.targetRelease(t.Context()))
 	etcdtest.OK(t, clean(t.Context(), one))
 }
 

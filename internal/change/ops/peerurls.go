@@ -99,16 +99,16 @@ func (f *Facts) checkNewPeerURLs(urls []string, own cluster.ID) (advice []string
 		}
 	}
 
-	if other := otherScheme(urls[0], others); other != "" {
+	if other := findSchemeMismatch(urls[0], others); other != "" {
 		advice = append(advice, fmt.Sprintf("The other members have peer URLs like %s: check whether this one should use the same scheme.",
 			cluster.SafeEndpoint(other)))
 	}
 	return advice, nil
 }
 
-// otherScheme detects a peer URL that uses TLS when all the other members' URLs do not, or vice versa. It
+// findSchemeMismatch detects a peer URL that uses TLS when all the other members' URLs do not, or vice versa. It
 // returns one of the other URLs as an example, or "" if there is no such mismatch.
-func otherScheme(peerURL string, others []cluster.ListedMember) (other string) {
+func findSchemeMismatch(peerURL string, others []cluster.ListedMember) (other string) {
 	for _, l := range others {
 		for _, u := range l.PeerURLs {
 			if etcd.Secure(u) == etcd.Secure(peerURL) {
@@ -152,7 +152,7 @@ func (f *Facts) checkLoopbackPeers(urls []string, gone cluster.ID) error {
 		}
 		return fmt.Errorf("%s has the peer URL %s, which other machines cannot reach, so members on other machines cannot join. "+
 			"Restart that member with a reachable address in %s, then run %s",
-			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.style().Rewrite(display.List(flags)),
+			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.settingsStyle().Rewrite(display.List(flags)),
 			f.memberCommand("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
 	}
 	return nil

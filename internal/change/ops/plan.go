@@ -116,8 +116,8 @@ func (p *Plan) refuse(why error) {
 
 func (p *Plan) advise(what string) { p.Advice = append(p.Advice, what) }
 
-// step adds a step for a member; m may be nil.
-func (p *Plan) step(a Action, m *cluster.Member, text string) *Step {
+// addStep adds a step for a member; m may be nil.
+func (p *Plan) addStep(a Action, m *cluster.Member, text string) *Step {
 	s := Step{Action: a, Text: text}
 	if m != nil {
 		s.Member, s.ID, s.member = m.Label, m.ID.String(), m.ID

@@ -96,7 +96,7 @@ func in(p Plan) string {
 	return strings.Join(steps, ", ")
 }
 
-func TestOperationPlanStepsAndRefusals(t *testing.T) {
+func TestOperationsPlanExpectedStepsOrRefuse(t *testing.T) {
 	night, err := config.ParseHours("22:00-05:30")
 	if err != nil {
 		t.Fatal(err)
@@ -172,8 +172,8 @@ func TestOperationPlanStepsAndRefusals(t *testing.T) {
 	}
 }
 
-// TestDisarmRequiresSpace: an alarm is disarmed only if every member that may be running is known to have space.
-func TestDisarmRequiresSpace(t *testing.T) {
+// TestNoSpaceIsDisarmedOnlyIfMembersHaveRoom: an alarm is disarmed only if every member that may be running is known to have space.
+func TestNoSpaceIsDisarmedOnlyIfMembersHaveRoom(t *testing.T) {
 	for name, c := range map[string]struct {
 		change change
 		want   string // part of the error; empty for none

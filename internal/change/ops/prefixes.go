@@ -94,7 +94,7 @@ func measurePrefix(ctx context.Context, read rangeReader, prefix string) (Prefix
 	}
 	p.Keys = count.GetCount()
 
-	sample, err := read(ctx, &pb.RangeRequest{Key: from, RangeEnd: end, Limit: sampleKeys, Serializable: true})
+	sample, err := read(ctx, &pb.RangeRequest{Key: from, RangeEnd: end, Limit: keysPerSample, Serializable: true})
 	if tooLarge := status.Code(err) == codes.ResourceExhausted; tooLarge {
 		sample, err = read(ctx, &pb.RangeRequest{Key: from, RangeEnd: end, Limit: 2, Serializable: true})
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // A script that deletes the first prefix of a plan must not delete more than it did with version 1.4.0.
-func TestPrefixesForScriptsAreNeverWidened(t *testing.T) {
+func TestJSONPlanKeepsKeyPrefixesNarrow(t *testing.T) {
 	const group, count = "/registry/guard.example.io/", 3000
 
 	for name, c := range map[string]struct{ many, other, want string }{

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestProcessRunsDetectsExitedProcess(t *testing.T) {
+func TestExitedProcessIsNotReportedAsRunning(t *testing.T) {
 	if !processRuns(os.Getpid()) {
 		t.Error("this process does not run")
 	}

@@ -15,11 +15,11 @@ import (
 func TestPromiseLockAndHistoryFormatIsStable(t *testing.T) {
 	notes := promise.Offer{}
 	notes.Add("key of the lock", lockKey)
-	notes.Add("role of the lock", lockRole+"JSON")
+	notes.Add("role of the lock", lockRolePrefix+"JSON")
 	notes.AddJSON("lock", storedHolder{})
 
 	notes.Add("key of the remedies", attemptsKey)
-	notes.Add("role of the remedies", attemptsRole+"JSON")
+	notes.Add("role of the remedies", attemptsRolePrefix+"JSON")
 	promise.Check(t, "notes", notes)
 }
 

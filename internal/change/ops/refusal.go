@@ -19,14 +19,14 @@ type refusal struct {
 // Error returns the reason, the finding's ID and its recommended steps, followed by the same details for the
 // cause, if there is one.
 func (r refusal) Error() string {
-	text := withSteps(r.why, r.finding)
+	text := withFindingSteps(r.why, r.finding)
 	if r.cause != nil {
-		text += ". " + withSteps("The cause: "+strings.TrimSuffix(r.cause.Text, "."), *r.cause)
+		text += ". " + withFindingSteps("The cause: "+strings.TrimSuffix(r.cause.Text, "."), *r.cause)
 	}
 	return text
 }
 
-func withSteps(text string, f check.Finding) string {
+func withFindingSteps(text string, f check.Finding) string {
 	parts := []string{text + " [" + string(f.ID) + "]."}
 	for _, s := range f.Steps {
 		parts = append(parts, s.String())

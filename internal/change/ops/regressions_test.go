@@ -17,7 +17,7 @@ func without(id cluster.ID) change {
 	}
 }
 
-func TestRegressionsListOnlyNewProblems(t *testing.T) {
+func TestOnlyNewProblemsCountAsRegressions(t *testing.T) {
 	defragmented := []StepResult{{Step: Step{Action: Defrag, member: 3}}}
 	removed := []StepResult{{Step: Step{Action: RemoveMember, member: 3}}}
 	well := healthy(3)
@@ -134,7 +134,7 @@ func TestRunFailsIfClusterEndsUpWorse(t *testing.T) {
 }
 
 // In every case, the database files were 300 MiB when the alarm was raised.
-func TestCheckSpaceFreedRequiresSmallerFiles(t *testing.T) {
+func TestNewNoSpaceAlarmStaysUnlessFilesShrank(t *testing.T) {
 	sizes := func(mib ...int64) change {
 		return func(f *Facts) {
 			for i, size := range mib {

@@ -9,7 +9,7 @@ import (
 )
 
 // The record keeps all that the daily limit and the limit on failures need, and no more.
-func TestWithAttemptPrunesOldAttempts(t *testing.T) {
+func TestRemedyHistoryDropsOldAttempts(t *testing.T) {
 	now := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 	var past []Attempt
 	for hour := range 100 {
@@ -27,7 +27,7 @@ func TestWithAttemptPrunesOldAttempts(t *testing.T) {
 }
 
 // A record of release 0.1.0 is read. Of two records of one attempt, that with the result counts.
-func TestNewestHistoryPrefersFinishedAttempt(t *testing.T) {
+func TestDuplicateHistoriesPreferFinishedAttempt(t *testing.T) {
 	const open, ended = `[{"policy":"x","begun":"2026-01-02T12:00:00Z","helped":false}]`, `[{"policy":"x","begun":"2026-01-02T12:00:00Z","helped":true}]`
 	for _, texts := range [][]string{{open, ended}, {ended, open}} {
 		if list, err := newestHistory(texts); err != nil || len(list) != 1 || list[0].Open() {

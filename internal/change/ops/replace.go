@@ -51,7 +51,7 @@ func (r Replace) Plan(f Facts) Plan {
 	advice, err := r.By.validate(&f, gone)
 	if err != nil {
 		p.Steps, p.Advice = []Step{}, []string{}
-		p.refuse(fmt.Errorf("%s cannot be replaced because %s would be unable to join: %w", f.describe(old), r.By.Member, err))
+		p.refuse(fmt.Errorf("%s cannot be replaced because %s would be unable to join: %w", f.describeMember(old), r.By.Member, err))
 		return p
 	}
 
@@ -62,9 +62,9 @@ func (r Replace) Plan(f Facts) Plan {
 	}
 
 	if old.ID == f.Leader.Leader {
-		p.step(MoveLeader, old, old.Label+" transfers leadership so that writes continue")
+		p.addStep(MoveLeader, old, old.Label+" transfers leadership so that writes continue")
 	}
-	p.step(RemoveMember, old, "remove "+old.Label+" from the cluster")
+	p.addStep(RemoveMember, old, "remove "+old.Label+" from the cluster")
 	return p
 }
 
@@ -73,7 +73,7 @@ func (r Replace) Plan(f Facts) Plan {
 // old member or the new member reuses its name.
 func (r Replace) planAfterRemoval(f Facts, p Plan, missing error) Plan {
 	named := slices.ContainsFunc(f.alarms(cluster.Corrupt), func(a cluster.Alarm) bool { return a.Member.String() == r.Member })
-	if meant := named || f.corrupt() && r.Member == r.By.Member; !meant {
+	if meant := named || f.hasCorruptAlarm() && r.Member == r.By.Member; !meant {
 		p.refuse(missing)
 		p.advise("If it was already removed, add the new member with " + f.memberCommand("add", r.By.Member, peerURLsFlag(r.By.PeerURLs), "--promote") + ".")
 		return p

@@ -42,7 +42,7 @@ func HasResponse(o Operation) bool {
 // succeeded.
 func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 	c.mu.Lock()
-	f := c.last
+	f := c.lastFacts
 	c.mu.Unlock()
 
 	term := f.Term.Or(0) // In etcd's protobuf messages, 0 means unset.
@@ -75,8 +75,8 @@ func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 		}
 		r.message = &pb.MemberAddResponse{Header: header, Member: r.Member, Members: r.Members}
 	case AllowDowngrade:
-		to, _ := o.release() // already validated by Plan
-		header.Revision, r.Members, r.Version = f.Revision(), nil, minor(cluster.Release{to[0], to[1] + 1})
+		to, _ := o.targetRelease() // already validated by Plan
+		header.Revision, r.Members, r.Version = f.Revision(), nil, formatMinorVersion(cluster.Release{to[0], to[1] + 1})
 		r.Text = "Downgrade enable success, cluster version " + r.Version
 		r.message = &pb.DowngradeResponse{Header: header, Version: r.Version}
 	default:

@@ -157,7 +157,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 		if _, blocked := errors.AsType[blockedError](err); blocked {
 			return // keep the lock while the member may still be blocked
 		}
-		released := r.lock.release(context.WithoutCancel(ctx))
+		released := r.lock.targetRelease(context.WithoutCancel(ctx))
 		err = errors.Join(err, released)
 	}()
 
@@ -206,7 +206,7 @@ func (r *runner) runSteps(ctx context.Context, p Plan) error {
 		if s.member == 0 && s.Member == added.Member {
 			s.member, s.ID = added.member, added.ID
 		}
-		if err := r.step(ctx, s); err != nil {
+		if err := r.runStep(ctx, s); err != nil {
 			return err
 		}
 
@@ -226,7 +226,7 @@ func (r *runner) runSteps(ctx context.Context, p Plan) error {
 // hash counts towards the majority.
 func (r *runner) compareAgain(ctx context.Context) error {
 	f, err := r.waitFor(ctx, r.timeouts.Check, func(f *Facts) error {
-		return errorIf(f.dataDiffers() && len(f.healthyVoters()) < f.voters(), "not all voting members can be compared")
+		return errorIf(f.dataDiffers() && len(f.healthyVoters()) < f.voterCount(), "not all voting members can be compared")
 	})
 	if ctx.Err() != nil {
 		return err
@@ -240,9 +240,9 @@ func (r *runner) compareAgain(ctx context.Context) error {
 	return nil
 }
 
-// step runs one step. Once started, the step is completed even if ctx is cancelled. A step that runs in
+// runStep runs one step. Once started, the step is completed even if ctx is cancelled. A step that runs in
 // rounds completes only its current round.
-func (r *runner) step(ctx context.Context, s Step) error {
+func (r *runner) runStep(ctx context.Context, s Step) error {
 	handler := stepHandlers[s.Action]
 	f, err := r.awaitAllowed(ctx, handler, &s)
 	if _, final := errors.AsType[finalError](err); final {
@@ -286,7 +286,7 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	}
 
 	result.State = Done
-	if gained, known := f.gained(&s).Get(); known {
+	if gained, known := f.freedBytes(&s).Get(); known {
 		result.Gained = &gained
 		r.result.Gained += gained
 	}
@@ -294,9 +294,9 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	return nil
 }
 
-// gained returns the number of bytes that a defragmentation freed. The result is unknown for other kinds of
+// freedBytes returns the number of bytes that a defragmentation freed. The result is unknown for other kinds of
 // step, or if the size before or after is unknown.
-func (f *Facts) gained(s *Step) cluster.Opt[int64] {
+func (f *Facts) freedBytes(s *Step) cluster.Opt[int64] {
 	m := f.Member(s.member)
 	if s.Gain == nil || m == nil || s.sizeBefore == 0 {
 		return cluster.Opt[int64]{}
@@ -369,7 +369,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 		return handler.do(ctx, r.client, f, s)
 	}
 
-	if f.Leader.Leader == s.member && f.voters() > 1 && f.bestTransferee(s.member) != nil && r.expectedDowntime(s) >= transferThreshold {
+	if f.Leader.Leader == s.member && f.voterCount() > 1 && f.bestTransferee(s.member) != nil && r.expectedDowntime(s) >= leaderTransferSeconds {
 		move := Step{Action: MoveLeader, Member: s.Member, member: s.member}
 		if err := transferLeadership(ctx, r.client, f, &move); err != nil {
 			return fmt.Errorf("transfer leadership: %w", err)

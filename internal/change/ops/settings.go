@@ -11,11 +11,11 @@ import (
 
 // This file generates advice about etcd's own settings, which no operation can change.
 
-func (f *Facts) style() host.Style { return host.StyleOf(f.Local, f.Connection.SiteOf()) }
+func (f *Facts) settingsStyle() host.Style { return host.StyleOf(f.Local, f.Connection.SiteOf()) }
 
 // adviseStart adds instructions for starting the new member to the plan.
 func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
-	style := f.style()
+	style := f.settingsStyle()
 
 	var flags, lines []string
 	for _, s := range []struct{ flag, value string }{
@@ -45,7 +45,7 @@ func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
 
 // settingsAfterUpdate returns advice on the settings that must be changed to match a member's new peer URLs.
 func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string {
-	style, listed := f.style(), cluster.FindMember(f.List, m.ID)
+	style, listed := f.settingsStyle(), cluster.FindMember(f.List, m.ID)
 	needs := []string{
 		style.Mention("initial-advertise-peer-urls", strings.Join(peerURLs, ",")),
 		style.Rewrite("matching entries in --listen-peer-urls and --initial-cluster"),
@@ -82,6 +82,6 @@ func (f *Facts) adviceToPreventNoSpace() string {
 		compactors.Kubernetes = cluster.Known(f.Kubernetes)
 	}
 
-	style := f.style()
+	style := f.settingsStyle()
 	return strings.TrimSpace(style.Rewrite(compactors.PreventionAdvice()) + " " + style.Where())
 }

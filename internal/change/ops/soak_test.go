@@ -259,7 +259,7 @@ func TestSoakDefragOutageComparedWithEtcdctl(t *testing.T) {
 		outage[way] = max(outage[way], none)
 		t.Logf("%s: by member, writes waited %v, lease renewals %v; no write succeeded for %v", ways[way].name, writes, renewals, none)
 	}
-	if outage[0] > transferThreshold*time.Second { // leases expire
+	if outage[0] > leaderTransferSeconds*time.Second { // leases expire
 		t.Errorf("no write succeeded for %s", outage[0])
 	}
 	if overlap && outage[0] >= outage[1] {

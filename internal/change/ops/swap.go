@@ -27,8 +27,8 @@ type Swap struct {
 	Revision      int64 // 0 means no such condition
 }
 
-// Swapped is the result of a swap.
-type Swapped struct {
+// SwapResult is the result of a swap.
+type SwapResult struct {
 	Swapped bool `json:"swapped"`
 	// ModRevision is the revision of the key's last change: this swap, or the
 	// change that prevented it. It is 0 if the key does not exist.
@@ -37,14 +37,14 @@ type Swapped struct {
 
 // CompareAndSwap performs a swap through the first endpoint that is a responding voter with a leader. limit
 // is the timeout; 0 means 5 seconds.
-func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Duration) (Swapped, error) {
+func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Duration) (SwapResult, error) {
 	if limit <= 0 {
 		limit = swapTimeout
 	}
 
 	dialer, err := etcd.NewDialer(etcd.Options{Cluster: c}) // no logger, as the errors contain all the details
 	if err != nil {
-		return Swapped{}, err
+		return SwapResult{}, err
 	}
 	defer dialer.Close()
 
@@ -52,7 +52,7 @@ func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Du
 	defer cancel()
 	conn, err := dialVoter(ctx, dialer, c.Endpoints)
 	if err != nil {
-		return Swapped{}, err
+		return SwapResult{}, err
 	}
 	defer conn.Close()
 
@@ -64,19 +64,19 @@ func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Du
 	if err != nil {
 		failure := conn.Failure(err, time.Now())
 		if ctx.Err() != nil || outcomeUnknown(err) { // do not retry: if the swap succeeded, a retry would fail
-			return Swapped{}, fmt.Errorf("%s: %s; it is unknown whether %s was swapped", conn.URL, failure.Text, s.Key)
+			return SwapResult{}, fmt.Errorf("%s: %s; it is unknown whether %s was swapped", conn.URL, failure.Text, s.Key)
 		}
 		if failure.Reason == cluster.ReasonAuth {
-			return Swapped{}, errors.New(cluster.DescribeFailure(conn.URL, *failure))
+			return SwapResult{}, errors.New(cluster.DescribeFailure(conn.URL, *failure))
 		}
-		return Swapped{}, fmt.Errorf("%s: %s", conn.URL, failure.Text)
+		return SwapResult{}, fmt.Errorf("%s: %s", conn.URL, failure.Text)
 	}
 
 	if answer.Succeeded {
-		return Swapped{Swapped: true, ModRevision: answer.Header.GetRevision()}, nil
+		return SwapResult{Swapped: true, ModRevision: answer.Header.GetRevision()}, nil
 	}
 
-	var found Swapped
+	var found SwapResult
 	for _, r := range answer.Responses {
 		for _, kv := range r.GetResponseRange().GetKvs() {
 			found.ModRevision = kv.GetModRevision()

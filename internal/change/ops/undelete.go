@@ -25,7 +25,7 @@ const undeleteName = "undelete"
 func IsLockKey(key []byte) bool { return string(key) == lockKey }
 
 // IsUndeleteLock reports whether a value of the lock key was written by an [Undelete] operation.
-func IsUndeleteLock(value []byte) bool { return holderOf(string(value)).Operation == undeleteName }
+func IsUndeleteLock(value []byte) bool { return parseHolder(string(value)).Operation == undeleteName }
 
 // Undelete recreates deleted keys. It never changes an existing key. Package undelete selects the keys.
 type Undelete struct {
@@ -140,10 +140,10 @@ func (u Undelete) Plan(f Facts) Plan {
 		if len(p.Steps) == 0 {
 			stage.Pause = 0
 		}
-		s := p.step(CreateKeys, nil, stage.describe())
+		s := p.addStep(CreateKeys, nil, stage.describe())
 		s.Keys = &KeyCounts{Planned: len(stage.Keys)}
-		s.creation = keyCreation{waiting: stage.Keys, pause: stage.Pause, space: spaceOf(stage.Keys), withoutLease: u.WithoutLease, maxKeys: maxTxnKeys, maxBytes: maxTxnBytes}
-		space += s.creation.space
+		s.creation = keyCreation{pendingKeys: stage.Keys, pause: stage.Pause, neededBytes: estimateSpace(stage.Keys), withoutLease: u.WithoutLease, maxKeys: maxTxnKeys, maxBytes: maxTxnBytes}
+		space += s.creation.neededBytes
 	}
 	if len(p.Steps) == 0 {
 		return p
@@ -177,9 +177,9 @@ func (s KeyStage) describe() string {
 	return text
 }
 
-// spaceOf returns an upper bound on the database space that the keys take, in bytes. It allows for each key's
+// estimateSpace returns an upper bound on the database space that the keys take, in bytes. It allows for each key's
 // revisions and header, and for the worst case in which every page is half empty.
-func spaceOf(keys []NewKey) (space int64) {
+func estimateSpace(keys []NewKey) (space int64) {
 	for _, k := range keys {
 		space += 2 * int64(len(k.Key)+k.Size+64)
 	}
@@ -222,8 +222,8 @@ func (f *Facts) checkQuotaHeadroom(space int64) error {
 	return nil
 }
 
-// guardInterval is how often the database sizes are polled while [Cluster.GuardSnapshot] takes a snapshot.
-const guardInterval = 50 * time.Millisecond
+// sizePollInterval is how often the database sizes are polled while [Cluster.GuardSnapshot] takes a snapshot.
+const sizePollInterval = 50 * time.Millisecond
 
 // GuardSnapshot calls take, which must take a snapshot. If the snapshot could fill a database (see
 // [Facts.CheckSnapshotSpace]), GuardSnapshot cancels it as soon as any database has used half of the space
@@ -266,7 +266,7 @@ func (c *Cluster) GuardSnapshot(ctx context.Context, f *Facts, take func(context
 // awaitGrowth polls the database sizes. It returns an error as soon as a database reaches its limit or cannot
 // be measured, and nil when ctx ends.
 func (c *Cluster) awaitGrowth(ctx context.Context, limits map[cluster.ID]int64) error {
-	for background.Sleep(ctx, guardInterval) {
+	for background.Sleep(ctx, sizePollInterval) {
 		for id, limit := range limits {
 			conn, err := c.conn(id)
 			if err != nil {

@@ -15,7 +15,7 @@ func TestBestTransfereePrefersKnownLag(t *testing.T) {
 	}
 }
 
-func TestUnhealthyReasonReportsUnknownRead(t *testing.T) {
+func TestMemberWithUnknownReadResultIsUnhealthy(t *testing.T) {
 	f := healthy(3)
 	f.Member(2).Confirmed = cluster.Opt[bool]{}
 	if got := unhealthyReason(f.Member(2)); !strings.Contains(got, "unknown") {
@@ -31,14 +31,14 @@ func TestCompactIsRefusedIfRevisionIsUnknown(t *testing.T) {
 	}
 }
 
-func TestGainIsUnknownIfSizeIsUnknown(t *testing.T) {
+func TestFreedBytesAreUnknownIfDBSizeIsUnknown(t *testing.T) {
 	f, s := healthy(1), Step{Gain: new(int64(1)), member: 1, sizeBefore: 400 << 20}
-	if got := f.gained(&s); got != cluster.Known[int64](100<<20) {
+	if got := f.freedBytes(&s); got != cluster.Known[int64](100<<20) {
 		t.Errorf("got %v, want 100 MiB", got)
 	}
 
 	f.Member(1).Status.DBSize = cluster.Opt[int64]{}
-	if got := f.gained(&s); got.OK {
+	if got := f.freedBytes(&s); got.OK {
 		t.Errorf("got %v, want unknown", got)
 	}
 }
@@ -52,7 +52,7 @@ func TestCheckSnapshotSpaceFallsBackToFileSize(t *testing.T) {
 	}
 }
 
-func TestDefragmentWarnsOfProbeIfKubernetesUnknown(t *testing.T) {
+func TestLivenessWarningIsGivenIfKubernetesIsUnknown(t *testing.T) {
 	f := healthy(3)
 	f.KubernetesUnknown = true
 	st := f.Member(2).Status

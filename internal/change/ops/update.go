@@ -32,7 +32,7 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 
 	advice, err := f.checkNewPeerURLs(u.PeerURLs, m.ID)
 	if err == nil {
-		err = f.checkMovable(m)
+		err = f.checkPeerURLUpdate(m)
 	}
 	p.refuse(err)
 	if len(p.Refusals) > 0 || f.hasPeerURLs(m.ID, u.PeerURLs) {
@@ -41,18 +41,18 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 
 	p.Advice = append(p.Advice, advice...)
 	urls := strings.Join(u.PeerURLs, ",")
-	p.step(UpdateMember, m, fmt.Sprintf("change the peer URLs of %s to %s", m.Label, urls)).PeerURLs = u.PeerURLs
+	p.addStep(UpdateMember, m, fmt.Sprintf("change the peer URLs of %s to %s", m.Label, urls)).PeerURLs = u.PeerURLs
 	p.advise(f.settingsAfterUpdate(m, u.PeerURLs))
-	if f.voters() == 2 && !m.Learner {
+	if f.voterCount() == 2 && !m.Learner {
 		p.advise("If the other member cannot reach it there, the cluster loses its quorum.")
 	}
 	return p
 }
 
-// checkMovable returns an error if the quorum would be lost should the member be unreachable at its new peer
+// checkPeerURLUpdate returns an error if the quorum would be lost should the member be unreachable at its new peer
 // URLs. With two voting members this risk is unavoidable, so the change is allowed.
-func (f *Facts) checkMovable(m *cluster.Member) error {
-	if m.Learner || f.voters() < 3 || len(f.healthyVoters(m.ID)) >= f.quorum() {
+func (f *Facts) checkPeerURLUpdate(m *cluster.Member) error {
+	if m.Learner || f.voterCount() < 3 || len(f.healthyVoters(m.ID)) >= f.quorumSize() {
 		return nil
 	}
 	return fmt.Errorf("the quorum would be lost if %s were unreachable at its new address (%s)", m.Label, f.describeBlockingVoters())

@@ -14,17 +14,17 @@ import (
 // the operation's earlier error, so that the operation counts as failed even if it was cancelled or refused.
 // The exception is a blockedError, which is wrapped because it causes the lock to be kept.
 type regressionError struct {
-	blocked     error  // the earlier blockedError, if there was one
-	earlier     string // why the operation had already failed; "" if it had not
-	regressions string
+	blocked      error  // the earlier blockedError, if there was one
+	earlierError string // why the operation had already failed; "" if it had not
+	regressions  string
 }
 
 func (e regressionError) Error() string {
 	text := "the cluster is in a worse state than before the operation: " + e.regressions
-	if e.earlier == "" {
+	if e.earlierError == "" {
 		return text
 	}
-	return text + ". Earlier error: " + e.earlier
+	return text + ". Earlier error: " + e.earlierError
 }
 
 func (e regressionError) Unwrap() error { return e.blocked }
@@ -45,7 +45,7 @@ func (r *runner) disarmNewNoSpace(ctx context.Context) error {
 		return err
 	}
 	if f.NoSpace() && f.checkChangeable() == nil && f.checkSpaceFreed(&r.before) == nil {
-		return r.step(ctx, Step{Action: Disarm, Text: "disarm the NOSPACE alarm, which was raised during the operation", initialFacts: &r.before})
+		return r.runStep(ctx, Step{Action: Disarm, Text: "disarm the NOSPACE alarm, which was raised during the operation", initialFacts: &r.before})
 	}
 	return nil
 }
@@ -73,9 +73,9 @@ func (r *runner) verify(ctx context.Context, released heldLock, err error) error
 	case worse.regressions == "" || worse.regressions == previous.regressions:
 		return err
 	case errors.Is(err, context.Canceled):
-		worse.earlier = describeCancellation(err)
+		worse.earlierError = describeCancellation(err)
 	case err != nil:
-		worse.earlier = err.Error()
+		worse.earlierError = err.Error()
 	}
 	return worse
 }

@@ -26,8 +26,8 @@ const (
 	// up, the member reads the missing revisions while blocking writes, and repeats that read for every
 	// thousand revisions that it sends.
 	maxWatchLag = 2 * time.Second
-	// revisionInterval is how often the member's revision is polled to measure the watch's lag.
-	revisionInterval = 200 * time.Millisecond
+	// revisionPollInterval is how often the member's revision is polled to measure the watch's lag.
+	revisionPollInterval = 200 * time.Millisecond
 )
 
 // ErrWatchBehind is returned by WatchWrites if it stopped because the watch fell too far behind.
@@ -143,9 +143,9 @@ type writeWatcher struct {
 	samples   chan revisionSample
 	failures  chan error
 
-	pending []revisionSample // samples that the watch has not reached yet, oldest first
-	latest  int64            // revision of the last event; more events with this revision may follow
-	end     revisionSample   // the first sample taken after the watch duration elapsed; zero until then
+	pending      []revisionSample // samples that the watch has not reached yet, oldest first
+	lastRevision int64            // revision of the last event; more events with this revision may follow
+	finalSample  revisionSample   // the first sample taken after the watch duration elapsed; zero until then
 }
 
 func (w *writeWatcher) receive(ctx context.Context, changes *etcd.Changes) error {
@@ -166,7 +166,7 @@ func (w *writeWatcher) receive(ctx context.Context, changes *etcd.Changes) error
 // beyond what the watch needs. The final read is linearizable: a member takes seconds to report that it has
 // lost its leader, and until then the lack of events would look like a cluster without writes.
 func (w *writeWatcher) sample(ctx context.Context, conn *etcd.Conn) error {
-	for background.Sleep(ctx, revisionInterval) {
+	for background.Sleep(ctx, revisionPollInterval) {
 		final := time.Since(w.Started) >= w.options.Duration
 		once, cancel := context.WithTimeout(ctx, callTimeout)
 		resp, err := etcd.Ask(once, conn, conn.KV.Range, &pb.RangeRequest{Key: []byte(etcd.HealthKey), Serializable: !final, CountOnly: true})
@@ -192,10 +192,10 @@ func (w *writeWatcher) sample(ctx context.Context, conn *etcd.Conn) error {
 // run delivers changes until the watch duration has elapsed and the watch has reached the revision that was
 // current at that moment.
 func (w *writeWatcher) run(ctx context.Context) error {
-	tick := time.NewTicker(revisionInterval)
+	tick := time.NewTicker(revisionPollInterval)
 	defer tick.Stop()
 
-	for awake := w.Started; !w.end.final || w.To < w.end.revision; {
+	for awake := w.Started; !w.finalSample.final || w.To < w.finalSample.revision; {
 		var resp *pb.WatchResponse
 		var err error
 		select {
@@ -228,19 +228,19 @@ func (w *writeWatcher) run(ctx context.Context) error {
 		}
 	}
 
-	w.Duration = w.end.at.Sub(w.Started)
+	w.Duration = w.finalSample.at.Sub(w.Started)
 	return nil
 }
 
 // recordSample records a sample. The first final sample sets the revision at which the watch ends.
 func (w *writeWatcher) recordSample(s revisionSample) {
-	if w.end.final {
+	if w.finalSample.final {
 		return
 	}
-	s.revision = max(s.revision, w.latest)
+	s.revision = max(s.revision, w.lastRevision)
 	w.pending = append(w.pending, s)
 	if s.final {
-		w.end = s
+		w.finalSample = s
 	}
 }
 
@@ -251,18 +251,18 @@ func (w *writeWatcher) deliver(resp *pb.WatchResponse) error {
 		switch {
 		case revision <= w.From: // Skip events from just before From, as etcd starts the watch slightly earlier.
 			continue
-		case revision > max(w.latest, w.From)+1: // Every revision changes a key, so a gap means lost events.
-			return fmt.Errorf("%s did not send the watch events for revision %d", w.Member, max(w.latest, w.From)+1)
-		case w.end.final && revision > w.end.revision:
-			w.To = w.end.revision
+		case revision > max(w.lastRevision, w.From)+1: // Every revision changes a key, so a gap means lost events.
+			return fmt.Errorf("%s did not send the watch events for revision %d", w.Member, max(w.lastRevision, w.From)+1)
+		case w.finalSample.final && revision > w.finalSample.revision:
+			w.To = w.finalSample.revision
 			return nil
 		}
-		w.To, w.latest = revision-1, revision
+		w.To, w.lastRevision = revision-1, revision
 		w.options.Count(e.Kv.Key, e.Kv.Value, proto.Size(e.Kv), e.Type == mvccpb.Event_DELETE)
 	}
 
 	if len(resp.GetEvents()) > 0 && !resp.Fragment {
-		w.To = max(w.To, w.latest)
+		w.To = max(w.To, w.lastRevision)
 	}
 	return nil
 }

@@ -30,8 +30,8 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 
 	wanted := Plan(given(on, saved(50))).Restore
 	restore := snapshot.Restore{
-		File: "b.db", SHA256: "cd", Unpack: "gzip -dc b.gz > b.db", CopyTo: "copies", DataDir: dataDir,
-		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: true,
+		File: "b.db", SHA256: "cd", UnpackCommand: "gzip -dc b.gz > b.db", CopyTo: "copies", DataDir: dataDir,
+		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", BumpRevision: true,
 	}
 	if own := restore.PlatformSteps(site, "/b.db"); own != nil {
 		return append(steps, own...)
@@ -47,7 +47,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 	return steps
 }
 
-func TestBlocksPassShellcheck(t *testing.T) {
+func TestRecoveryStepsPassShellcheck(t *testing.T) {
 	suite.Rules(t)
 
 	steps := stepsOn(t, platform.Site{Name: platform.Systemd, ConfigFile: "/etc/etcd.yml", WALDir: "/wal", PlanID: "1"})

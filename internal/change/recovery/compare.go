@@ -43,7 +43,7 @@ func historyConflict(chosen, other *Source, difference Difference) string {
 	if hasImpossibleRevision(chosen, other) || hasImpossibleRevision(other, chosen) {
 		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
 			"the cluster was restored or recreated in between, or one of them has lost data",
-			other, *other.Revision, other.applied, chosen, *chosen.Revision, chosen.applied)
+			other, *other.Revision, other.appliedIndex, chosen, *chosen.Revision, chosen.appliedIndex)
 	}
 
 	switch revision, err := difference(chosen, other); {
@@ -80,7 +80,7 @@ func clusterMismatch(a, b *Source) string {
 // hasImpossibleRevision reports whether a has a higher revision than b without having applied more raft entries. That is
 // impossible if they share a history.
 func hasImpossibleRevision(a, b *Source) bool {
-	return a.Revision != nil && b.Revision != nil && *a.Revision > *b.Revision && a.applied <= b.applied
+	return a.Revision != nil && b.Revision != nil && *a.Revision > *b.Revision && a.appliedIndex <= b.appliedIndex
 }
 
 // reasonToDistrust returns a reason to distrust the chosen source, based on the related source s. It returns
@@ -108,7 +108,7 @@ func (p *planner) hasUninspectedMember() bool {
 
 	for _, m := range p.members() {
 		rejects := func(e cluster.EndpointFailure) bool {
-			return e.Failure.Reason == cluster.ReasonAuth && advertises(m, e.Endpoint)
+			return e.Failure.Reason == cluster.ReasonAuth && advertisesEndpoint(m, e.Endpoint)
 		}
 		shows := func(s *Source) bool { return s.id == m.ID || (s.id == 0 && s.dir != nil) }
 		if slices.ContainsFunc(p.Facts.Failed, rejects) && !slices.ContainsFunc(p.Sources, shows) {
@@ -118,6 +118,6 @@ func (p *planner) hasUninspectedMember() bool {
 	return !slices.ContainsFunc(p.Sources, (*Source).isMemberState)
 }
 
-func advertises(m cluster.ListedMember, endpoint string) bool {
+func advertisesEndpoint(m cluster.ListedMember, endpoint string) bool {
 	return slices.ContainsFunc(m.ClientURLs, func(url string) bool { return cluster.SameEndpoint(url, endpoint) })
 }

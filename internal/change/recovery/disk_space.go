@@ -17,7 +17,7 @@ func (p *planner) survivorSpaceCheck() []string {
 	lines := []string{"data=" + p.quotedDataPath("/member"), "inside=-$(" + platform.Call("spare_bytes", p.DataDir) + ")", "beside=0"}
 	if p.chosenIsOutsideDataDir() {
 		source := "data=" + display.ShellQuote(p.chosen.dir.Path)
-		lines = append(lines, display.If(p.hasOtherDirectory(), source, shellAdd("inside", `size_of "$data"`), moved)...)
+		lines = append(lines, display.If(p.otherDirectoryCondition(), source, shellAdd("inside", `size_of "$data"`), moved)...)
 	}
 
 	if p.chosen.method == restoreOwnDatabase {

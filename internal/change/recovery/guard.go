@@ -16,9 +16,9 @@ import (
 //   - If the member itself repeatedly reports that it has no leader, the step continues.
 //   - Otherwise the state is unknown, and the operator must confirm the step.
 
-// guard returns the commands that abort a restore step, or a platform's native recovery step, if it might
+// guardCommands returns the commands that abort a restore step, or a platform's native recovery step, if it might
 // stop a working majority.
-func (p *planner) guard(site platform.Site) []string {
+func (p *planner) guardCommands(site platform.Site) []string {
 	if platform.RecoversRemotely(site) {
 		return p.clusterGuard(site)
 	}
@@ -116,7 +116,7 @@ func (p *planner) knownMembers() (members []cluster.ListedMember) {
 func (p *planner) memberStateCommand(m cluster.ListedMember) string {
 	urls := slices.Clone(m.ClientURLs)
 	for _, endpoint := range p.Facts.Connection.Endpoints {
-		if !slices.ContainsFunc(p.knownMembers(), func(other cluster.ListedMember) bool { return advertises(other, endpoint) }) {
+		if !slices.ContainsFunc(p.knownMembers(), func(other cluster.ListedMember) bool { return advertisesEndpoint(other, endpoint) }) {
 			urls = append(urls, endpoint)
 		}
 	}

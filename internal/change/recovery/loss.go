@@ -19,7 +19,7 @@ const maxShownKeys = 20
 // describeLoss sets Lost, LostKeys and LostOutline. The description starts with the point after which writes
 // are lost, followed by what each source reveals about those writes.
 func (p *planner) describeLoss() {
-	lines := []string{p.lossBoundary()}
+	lines := []string{p.describeLossBoundary()}
 	for _, s := range p.relatedSources {
 		lines = append(lines, p.describeUnusedSource(s), p.describeDiscardedWrites(s))
 		if s.Damage != "" {
@@ -58,7 +58,7 @@ func (p *planner) outlineLoss() string {
 	return text
 }
 
-func (p *planner) lossBoundary() string {
+func (p *planner) describeLossBoundary() string {
 	if p.losesNothing() {
 		return fmt.Sprintf("Nothing that was acknowledged, unless a member has run since its directory was copied. "+
 			"Each such write is in one of the given logs, and %v has them all.", p.chosen)
@@ -93,7 +93,7 @@ func (p *planner) losesNothing() bool {
 // [Source.writesAfter] returns the later writes.
 func (s *Source) committedIndex() uint64 {
 	if s.dir != nil {
-		return max(s.applied, s.dir.Start)
+		return max(s.appliedIndex, s.dir.Start)
 	}
 	return *s.Index
 }

@@ -65,7 +65,7 @@ func (p *planner) stopOthersStep() platform.ManualStep {
 	outline := p.otherMachines() + ": stops etcd, moves the data aside"
 	text := "On every other machine of the cluster (NOT on " + name + "), stop etcd and move any data away. " +
 		"Lost machines must never start etcd again with their old data."
-	isOther := display.Require("! "+p.hasChosenData(), "This is the machine of "+name+". Run this step only on the others.")
+	isOther := display.Require("! "+p.chosenDataCondition(), "This is the machine of "+name+". Run this step only on the others.")
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
@@ -104,7 +104,7 @@ func (p *planner) survivorStep(does, text string, change []string, start func(pl
 	}
 	outline := p.chosen.Member + ": stops etcd, " + does
 
-	isHere := p.hasChosenData()
+	isHere := p.chosenDataCondition()
 	if p.chosenIsOutsideDataDir() {
 		isHere = "[ -e " + display.ShellQuote(p.chosen.dir.Path) + " ] || " + isHere
 	}
@@ -118,8 +118,10 @@ func (p *planner) survivorStep(does, text string, change []string, start func(pl
 
 func (p *planner) doneMarker() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }
 
-// hasChosenData returns a shell condition that is true if the machine's data directory belongs to the chosen member.
-func (p *planner) hasChosenData() string { return platform.BelongsTo(p.DataDir, uint64(p.chosen.id)) }
+// chosenDataCondition returns a shell condition that is true if the machine's data directory belongs to the chosen member.
+func (p *planner) chosenDataCondition() string {
+	return platform.BelongsTo(p.DataDir, uint64(p.chosen.id))
+}
 
 // chosenIsOutsideDataDir reports whether the chosen source is a directory other than the data directory that etcd
 // starts from.
@@ -127,9 +129,9 @@ func (p *planner) chosenIsOutsideDataDir() bool {
 	return p.chosen.dir != nil && p.chosen.dir.Path != p.DataDir+"/member"
 }
 
-// hasOtherDirectory returns a shell condition that is true if the chosen directory exists on the machine and
+// otherDirectoryCondition returns a shell condition that is true if the chosen directory exists on the machine and
 // is not the directory that etcd starts from.
-func (p *planner) hasOtherDirectory() string {
+func (p *planner) otherDirectoryCondition() string {
 	from := display.ShellQuote(p.chosen.dir.Path)
 	return fmt.Sprintf(`[ -e %[1]s ] && [ "$(stat -Lc %%d:%%i %[1]s)" != "$(stat -Lc %%d:%%i %[2]s 2>/dev/null)" ]`, from, p.quotedDataPath("/member"))
 }
@@ -152,7 +154,7 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 	)
 	commands = slices.Concat(
 		display.If("[ ! -d "+dir+" ]", "install -d -m 700 "+dir, "chown --reference="+from+" "+dir),
-		display.If(p.hasOtherDirectory(), chain...),
+		display.If(p.otherDirectoryCondition(), chain...),
 	)
 
 	return fmt.Sprintf(" If that machine has %[2]s, the commands put it in place of %[1]s, which they move aside even if it is newer. "+

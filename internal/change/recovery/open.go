@@ -129,8 +129,8 @@ func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {
 // keeps them after --force-new-cluster.
 type Difference func(a, b *Source) (revision int64, err error)
 
-// DifferenceIn returns a Difference that reads database files directly and queries running members through c.
-func DifferenceIn(ctx context.Context, c *ops.Cluster) Difference {
+// NewDifferenceFunc returns a Difference that reads database files directly and queries running members through c.
+func NewDifferenceFunc(ctx context.Context, c *ops.Cluster) Difference {
 	return func(a, b *Source) (int64, error) {
 		if b.Kind == RunningMember {
 			a, b = b, a
@@ -148,12 +148,12 @@ func DifferenceIn(ctx context.Context, c *ops.Cluster) Difference {
 	}
 }
 
-// sampledPuts is the number of recent writes that are compared with a running member. Diverged histories
+// putSampleSize is the number of recent writes that are compared with a running member. Diverged histories
 // differ in their latest writes, so this sample avoids downloading the member's database.
-const sampledPuts = 100
+const putSampleSize = 100
 
 func differenceFromMember(ctx context.Context, c *ops.Cluster, member cluster.ID, at int64, d *datadir.Database) (int64, error) {
-	puts, err := d.LastPuts(sampledPuts, at)
+	puts, err := d.LastPuts(putSampleSize, at)
 	if err != nil {
 		return 0, err
 	}
@@ -163,7 +163,7 @@ func differenceFromMember(ctx context.Context, c *ops.Cluster, member cluster.ID
 		if err != nil || found.Compacted {
 			return 0, err
 		}
-		if found.Modified != put.Revision || !bytes.Equal(found.Value, put.Value) {
+		if found.ModRevision != put.Revision || !bytes.Equal(found.Value, put.Value) {
 			return put.Revision, nil
 		}
 	}

@@ -95,7 +95,7 @@ func Plan(r Request) Recovery {
 		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(runningSources(&r.Facts), r.Files)...),
 		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []platform.ManualStep{},
 	}}
-	p.assumeRepairs()
+	p.useRepairedStates()
 	rankSources(p.Sources)
 	p.resolveMemberNames()
 	p.Survivors = survivors(p.Sources)

@@ -41,10 +41,10 @@ func (f *Files) findRepair(s *Source) error {
 	return nil
 }
 
-// assumeRepairs replaces each repairable voter directory with its state after a log replay, so that it is
+// useRepairedStates replaces each repairable voter directory with its state after a log replay, so that it is
 // ranked by the data it can recover. Directories of running members are skipped, because their logs are still
 // changing.
-func (p *planner) assumeRepairs() {
+func (p *planner) useRepairedStates() {
 	for i, s := range p.Sources {
 		r := s.repaired
 		if r == nil || r.Role != Voter || r.method > forceNew && r.replay.DropsDatabase {

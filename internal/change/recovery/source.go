@@ -60,15 +60,15 @@ type Source struct {
 	Doubt  string  `json:"doubt,omitempty"` // why the data may be wrong even though it is readable
 	Chosen bool    `json:"chosen"`
 
-	method   recoveryMethod
-	id       cluster.ID // member ID
-	term     uint64
-	applied  uint64 // raft index that corresponds to Revision
-	members  []cluster.ListedMember
-	alarms   []cluster.Alarm
-	database *datadir.Database
-	dir      *datadir.Directory
-	file     string // the file to restore if method is restoreOnAllVoters
+	method       recoveryMethod
+	id           cluster.ID // member ID
+	term         uint64
+	appliedIndex uint64 // raft index that corresponds to Revision
+	members      []cluster.ListedMember
+	alarms       []cluster.Alarm
+	database     *datadir.Database
+	dir          *datadir.Directory
+	file         string // the file to restore if method is restoreOnAllVoters
 
 	repaired     *Source      // for a damaged directory, its state after a log replay
 	replay       *host.Replay // the repair needed to reach the state that this source describes
@@ -97,7 +97,7 @@ func runningSources(f *ops.Facts) (sources []*Source) {
 		}
 
 		if applied, known := st.Applied.Get(); known && st.RaftIndex.OK && st.Revision.OK {
-			s.applied, s.Replays = applied, *s.Index > applied
+			s.appliedIndex, s.Replays = applied, *s.Index > applied
 		} else {
 			s.method, s.Index, s.Revision = unusable, nil, nil
 			s.Damage = "its status has no valid raft index or revision"
@@ -125,8 +125,8 @@ func directorySource(name string, d *datadir.Directory) *Source {
 	switch {
 	case d.Damage != "" || s.Role == Unlisted:
 	case s.Role == Voter && canForceNewCluster(d):
-		s.method, s.Index = forceNew, new(max(d.Log.Commit, s.applied))
-		s.Replays = d.Start > s.applied || len(s.writesAfter(*s.Index)) < len(d.Log.Writes)
+		s.method, s.Index = forceNew, new(max(d.Log.Commit, s.appliedIndex))
+		s.Replays = d.Start > s.appliedIndex || len(s.writesAfter(*s.Index)) < len(d.Log.Writes)
 	case d.Database != nil:
 		s.method = restoreOwnDatabase
 	}
@@ -143,8 +143,8 @@ func directorySource(name string, d *datadir.Directory) *Source {
 // membership change.
 func (s *Source) isSoleVoter() bool {
 	otherVoter := func(m cluster.ListedMember) bool { return !m.IsLearner && m.ID != s.id }
-	members, settled := s.members, s.applied
-	if s.applied == 0 { // The database has applied nothing, so take the members from the log.
+	members, settled := s.members, s.appliedIndex
+	if s.appliedIndex == 0 { // The database has applied nothing, so take the members from the log.
 		members, settled = s.dir.Log.Members, s.dir.Log.Commit
 	}
 
@@ -192,7 +192,7 @@ func canForceNewCluster(d *datadir.Directory) bool {
 // setDatabase fills in the source from its database. It sets the method to restoreOnAllVoters, which is possible
 // with any database.
 func (s *Source) setDatabase(d *datadir.Database) {
-	s.method, s.database, s.applied = restoreOnAllVoters, d, d.Applied
+	s.method, s.database, s.appliedIndex = restoreOnAllVoters, d, d.Applied
 	s.Revision, s.Index = &d.Revision, &d.Applied
 	if len(d.Members) > 0 {
 		s.members = d.Members

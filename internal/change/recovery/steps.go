@@ -43,7 +43,7 @@ func (p *planner) addSteps() {
 
 	warnings := len(p.Steps)
 	if p.chosen.method == restoreOnAllVoters {
-		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guard, Ctl: p.ctlAfterRestore()}
+		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guardCommands, Ctl: p.ctlAfterRestore()}
 	} else {
 		p.rebuildFromSurvivor()
 	}
@@ -51,7 +51,7 @@ func (p *planner) addSteps() {
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
-	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.guard(p.Site)); ok && p.Restore == nil {
+	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.guardCommands(p.Site)); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]
@@ -168,10 +168,10 @@ func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string
 	}
 
 	for _, e := range p.Endpoints {
-		if advertises(survivor, e) {
+		if advertisesEndpoint(survivor, e) {
 			return []string{e}, ""
 		}
-		if !slices.ContainsFunc(p.members(), func(m cluster.ListedMember) bool { return advertises(m, e) }) {
+		if !slices.ContainsFunc(p.members(), func(m cluster.ListedMember) bool { return advertisesEndpoint(m, e) }) {
 			endpoints = append(endpoints, e)
 		}
 	}

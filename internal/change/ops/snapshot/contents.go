@@ -24,12 +24,12 @@ type Contents struct {
 	Copied bool
 
 	tail           string // the last 32 bytes of the file, in hexadecimal
-	unpacked       int64  // size of the database with its hash
+	unpackedSize   int64  // size of the database with its hash
 	unpackedSHA256 string
 }
 
 // UnpackedSize returns the size of the database with its hash, in bytes.
-func (c Contents) UnpackedSize() int64 { return c.unpacked }
+func (c Contents) UnpackedSize() int64 { return c.unpackedSize }
 
 // UnpackedSHA256 returns what sha256sum prints for the file once it is unpacked.
 func (c Contents) UnpackedSHA256() string { return c.unpackedSHA256 }
@@ -115,7 +115,7 @@ func read(file string, w io.Writer) (Contents, error) {
 		c.SHA256 = hex.EncodeToString(h.Sum(nil))
 	}
 
-	c.unpacked = d.size
+	c.unpackedSize = d.size
 	if err == nil {
 		c.tail, err = backup.Tail(f, c.Size)
 	}
@@ -129,7 +129,7 @@ func (c Contents) unpack(file, work string, minFree int64) (unpacked string, don
 		return file, func() {}, nil
 	}
 
-	if err := checkFreeSpace(work, c.unpacked, minFree); err != nil {
+	if err := checkFreeSpace(work, c.unpackedSize, minFree); err != nil {
 		return "", nil, err
 	}
 	directory, done, err := backup.TempDir(work, "unpacked")

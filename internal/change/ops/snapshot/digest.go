@@ -25,7 +25,7 @@ var ErrNoHash = errors.New("the file does not end with a hash: it was truncated 
 // digest is an io.Writer that verifies a snapshot against the SHA-256 hash that etcd appends to the database.
 type digest struct {
 	hash hash.Hash
-	last []byte // the last 32 bytes at most, which may be the hash
+	tail []byte // the last 32 bytes at most, which may be the hash
 	size int64
 }
 
@@ -34,10 +34,10 @@ func newDigest() *digest { return &digest{hash: sha256.New()} }
 // Write implements io.Writer. It never fails.
 func (d *digest) Write(p []byte) (int, error) {
 	d.size += int64(len(p))
-	d.last = append(d.last, p...)
-	if over := len(d.last) - sha256.Size; over > 0 {
-		d.hash.Write(d.last[:over])
-		d.last = append(d.last[:0], d.last[over:]...)
+	d.tail = append(d.tail, p...)
+	if over := len(d.tail) - sha256.Size; over > 0 {
+		d.hash.Write(d.tail[:over])
+		d.tail = append(d.tail[:0], d.tail[over:]...)
 	}
 	return len(p), nil
 }
@@ -46,14 +46,14 @@ func (d *digest) Write(p []byte) (int, error) {
 // error if the hash at the end of the snapshot is missing or wrong.
 func (d *digest) check() (string, error) {
 	want := d.hash.Sum(nil)
-	d.hash.Write(d.last)
+	d.hash.Write(d.tail)
 	whole := hex.EncodeToString(d.hash.Sum(nil))
 	switch {
 	case d.size < minSnapshotSize:
 		return whole, fmt.Errorf("the file is too small to be a database (%d bytes)", d.size)
 	case d.size%sectorSize != sha256.Size:
 		return whole, ErrNoHash
-	case !bytes.Equal(want, d.last):
+	case !bytes.Equal(want, d.tail):
 		return whole, errors.New("the snapshot's hash does not match: the file is damaged")
 	}
 	return whole, nil

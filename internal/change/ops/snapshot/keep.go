@@ -21,12 +21,12 @@ const Extension = ".db"
 // chronologically. They include milliseconds, so that two backups started together do not overwrite each
 // other.
 func Name(cluster string, now time.Time) string {
-	return prefix(cluster) + now.UTC().Format("20060102T150405.000Z") + Extension
+	return fileNamePrefix(cluster) + now.UTC().Format("20060102T150405.000Z") + Extension
 }
 
-// prefix returns the file name prefix of a cluster's backups. It replaces any slashes and backslashes in the
+// fileNamePrefix returns the file name prefix of a cluster's backups. It replaces any slashes and backslashes in the
 // cluster name.
-func prefix(cluster string) string {
+func fileNamePrefix(cluster string) string {
 	return strings.NewReplacer("/", "-", `\`, "-").Replace(cluster) + "-"
 }
 
@@ -52,7 +52,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 	var ours []backup.Found
 	others := 0
 	for _, f := range files {
-		if !strings.HasPrefix(f.Name, prefix(latest.Cluster)) || !strings.HasSuffix(f.Name, Extension) || strings.Contains(f.Name, "/") {
+		if !strings.HasPrefix(f.Name, fileNamePrefix(latest.Cluster)) || !strings.HasSuffix(f.Name, Extension) || strings.Contains(f.Name, "/") {
 			continue
 		}
 

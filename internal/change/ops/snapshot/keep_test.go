@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-func TestKeepDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
+func TestRetentionDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
 	first := time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 	const one, other = "000000000000000a", "000000000000000b"
 	// of returns the record of the backup of a day; revisions are a hundred a day.

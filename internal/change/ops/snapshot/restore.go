@@ -27,13 +27,13 @@ type Restore struct {
 	// old one that are still running cannot join it by mistake.
 	Token   string
 	DataDir string // etcd's data directory, without a trailing slash
-	// Bump raises the revision far above the backup's revision and marks the older revisions as compacted.
+	// BumpRevision raises the revision far above the backup's revision and marks the older revisions as compacted.
 	// Watching clients, such as Kubernetes components, then notice that the data was rolled back.
-	Bump bool
+	BumpRevision bool
 	// Copied is true if the file is a copied database without a hash.
 	Copied bool
-	// Unpack is the command that creates File; see [Contents.UnpackCommand].
-	Unpack string
+	// UnpackCommand is the command that creates File; see [Contents.UnpackCommand].
+	UnpackCommand string
 	// Size is the size of File, in bytes.
 	Size int64
 	// SHA256 is the checksum of File, which each machine verifies. It is empty for a copied database that may
@@ -64,7 +64,7 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 	}
 
 	var steps []platform.ManualStep
-	if r.Unpack != "" {
+	if r.UnpackCommand != "" {
 		steps = append(steps, r.unpackStep())
 	}
 
@@ -83,13 +83,13 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 // PlatformSteps returns the restore steps for a platform that has its own restore mechanism, or nil for any other
 // platform. file must be an absolute path.
 func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
-	own, ok := platform.NativeRestore(site, r.backupAt(file), r.guard(site))
+	own, ok := platform.NativeRestore(site, r.backupAt(file), r.guardCommands(site))
 	if !ok {
 		return nil
 	}
 
 	var steps []display.Step
-	if r.Unpack != "" {
+	if r.UnpackCommand != "" {
 		unpack := r.unpackStep().At(site)
 		unpack.Text = "Unpack the backup."
 		steps = append(steps, unpack)
@@ -97,7 +97,7 @@ func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
 	return append(steps, own, platform.ReadBack(r.Ctl).At(site))
 }
 
-func (r Restore) guard(site platform.Site) []string {
+func (r Restore) guardCommands(site platform.Site) []string {
 	if r.Guard == nil {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (r Restore) unpackStep() platform.ManualStep {
 	return platform.ManualStep{
 		Outline:  "this machine: writes an unpacked copy of the backup",
 		Text:     "Unpack the backup, which etcdutl cannot do.",
-		Commands: platform.Script(r.guardedWrite(r.File, r.Unpack)...),
+		Commands: platform.Script(r.guardedWrite(r.File, r.UnpackCommand)...),
 	}
 }
 
@@ -147,9 +147,9 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 	}
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		commands := slices.Concat(platform.RequireNoExternalWAL(site), []string{r.mark().Absent()}, r.requireBackup(site))
+		commands := slices.Concat(platform.RequireNoExternalWAL(site), []string{r.doneMarker().Absent()}, r.requireBackup(site))
 		if site.StopsInWords() { // A pod's volume is accessible only after the member has stopped.
-			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
+			commands = slices.Concat(r.guardCommands(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
 
 		// Fail if the steps of two members are run on one machine, because it is then unclear which member
@@ -177,7 +177,7 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 	start := "On every machine with restored data, start etcd once all have done the steps before. "
 	programs := "etcd"
 	var pods []string
-	if r.Bump {
+	if r.BumpRevision {
 		programs = "etcd and the API server"
 		pods = append(pods, "kube-apiserver")
 		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), " +
@@ -193,7 +193,9 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 			func(site platform.Site) []string { return r.swapDataCommands(site, pods) }),
 		r.retireStep(),
 		platform.Manual("all members: starts "+programs, start,
-			func(site platform.Site) []string { return append([]string{r.mark().Present()}, site.Start(pods...)...) }),
+			func(site platform.Site) []string {
+				return append([]string{r.doneMarker().Present()}, site.Start(pods...)...)
+			}),
 		platform.ReadBack(r.Ctl),
 	}
 }
@@ -213,11 +215,11 @@ func (r Restore) swapDataCommands(site platform.Site, pods []string) []string {
 		display.IfElse(postponed,
 			append(r.requireIntact(site), "rm -rf "+r.stagePath(""), r.measureBackup(), r.requireRoom()),
 			[]string{r.requireRoomFor("0")}),
-		r.guard(site),
+		r.guardCommands(site),
 		site.Stop(pods...),
 		platform.MoveAside(r.DataDir, r.removeSpareWAL()),
 		display.If(postponed, r.stagingCommands(`"$name"`, `"$peers"`)...),
-		[]string{r.putInPlace(), r.cleanupCommand(), r.mark().Set()},
+		[]string{r.moveIntoPlaceCommand(), r.cleanupCommand(), r.doneMarker().Set()},
 	)
 }
 
@@ -230,7 +232,7 @@ func (r Restore) retireStep() platform.ManualStep {
 		if site.StopsInWords() && r.Guard == nil {
 			return site.Stop()
 		}
-		return r.mark().SkipIfSet(slices.Concat(r.guard(site), site.Stop())...)
+		return r.doneMarker().SkipIfSet(slices.Concat(r.guardCommands(site), site.Stop())...)
 	})
 }
 
@@ -238,7 +240,7 @@ func (r Restore) retireStep() platform.ManualStep {
 // is moved aside only after the restore has succeeded.
 func (r Restore) ReplaceCommands(m backup.Member) []string {
 	return slices.Concat([]string{r.cleanupCommand()}, r.stagingCommands(quotedNameAndPeers(m)),
-		platform.MoveAside(r.DataDir), []string{r.putInPlace(), r.cleanupCommand()})
+		platform.MoveAside(r.DataDir), []string{r.moveIntoPlaceCommand(), r.cleanupCommand()})
 }
 
 // stageDir is the staging directory for a restore, under the member's data directory. It is needed because
@@ -254,7 +256,7 @@ func (r Restore) stagePath(name string) string {
 // readyFile returns the shell-quoted path of the marker file that is created once the member is fully restored.
 func (r Restore) readyFile() string { return r.stagePath("/ready." + r.PlanID) }
 
-func (r Restore) mark() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
+func (r Restore) doneMarker() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
 
 // ticketFile returns the shell-quoted path of the file that stores a machine's ticket (see [Restore.ticket]).
 // The file is next to the data directory rather than inside it, because that directory's disk may be full.
@@ -279,7 +281,7 @@ func quotedNameAndPeers(m backup.Member) (name, peers string) {
 	return display.ShellQuote(m.Name), display.ShellQuote(strings.Join(m.PeerURLs, ","))
 }
 
-func (r Restore) putInPlace() string {
+func (r Restore) moveIntoPlaceCommand() string {
 	return "mv " + r.stagePath("/member") + " " + display.ShellQuote(r.DataDir)
 }
 
@@ -330,7 +332,7 @@ func (r Restore) optionalFlags() (flags string) {
 	if r.Copied {
 		flags += " --skip-hash-check"
 	}
-	if r.Bump {
+	if r.BumpRevision {
 		flags += fmt.Sprintf(" --bump-revision %d --mark-compacted", revisionBump)
 	}
 	return flags

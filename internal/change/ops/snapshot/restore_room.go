@@ -8,10 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
-// memberReserve is the disk space, in bytes, that a step leaves free for a running member. It covers the
+// memberReserveBytes is the disk space, in bytes, that a step leaves free for a running member. It covers the
 // member's next WAL file, the same amount for database growth, and a third WAL-sized file that etcdutl holds
 // briefly.
-const memberReserve = 3 * 64_000_000
+const memberReserveBytes = 3 * 64_000_000
 
 // lowSpaceMessage is the message printed when a restore is postponed for lack of disk space. It asks for 64 MB of
 // free space, because etcd can start without room for its next WAL file but exits once it needs that file.
@@ -41,7 +41,7 @@ func (r Restore) removeSpareWAL() string {
 // fitsBesideMember returns a shell condition that is true if there is enough disk space to restore while the
 // member keeps running. It must be evaluated after [Restore.measureBackup].
 func (r Restore) fitsBesideMember() string {
-	return fmt.Sprintf(`[ "$(%s)" -ge $((size + %d)) ]`, platform.Call("free_bytes", r.DataDir), platform.RestoreOverhead+memberReserve)
+	return fmt.Sprintf(`[ "$(%s)" -ge $((size + %d)) ]`, platform.Call("free_bytes", r.DataDir), platform.RestoreOverhead+memberReserveBytes)
 }
 
 // requireIntact returns the shell lines that verify this machine's copy of the backup again before a
@@ -60,7 +60,7 @@ func (r Restore) statusCommand() string {
 // tryEtcdutl returns read-only shell lines that check whether this machine's etcdutl can perform the restore.
 func (r Restore) tryEtcdutl() []string {
 	lines := []string{r.statusCommand()}
-	if r.Bump {
+	if r.BumpRevision {
 		help := platform.Call("etcdutl", "help", "snapshot", "restore")
 		lines = append(lines, display.Require(help+" 2>&1 | grep -q mark-compacted", "This version of etcdutl is too old."))
 	}
@@ -75,6 +75,6 @@ func (r Restore) guardedWrite(file, command string) []string {
 	require := func(bytes int64) []string { return []string{platform.Call("require_room", dir, fmt.Sprint(bytes))} }
 
 	besideMember := "! " + platform.Call("is_unused", r.DataDir) + " && " + platform.Call("same_disk", dir, r.DataDir)
-	lines := display.IfElse(besideMember, require(r.Size+min(r.Size, memberReserve)), require(r.Size))
+	lines := display.IfElse(besideMember, require(r.Size+min(r.Size, memberReserveBytes)), require(r.Size))
 	return append(lines, platform.RemoveOnFailure(display.ShellQuote(file), command)...)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-func TestRestoreCommands(t *testing.T) {
+func TestRestoreCommandsQuoteMembersAndPaths(t *testing.T) {
 	r := Restore{
 		File: "/backup/a b.db", Token: "t1", DataDir: "/var/lib/etcd",
 		Members: []backup.Member{{Name: "m1", PeerURLs: []string{"https://a:2380", "https://[::1]:2380"}}, {Name: "it's; rm", PeerURLs: []string{"https://b:2380"}}},
@@ -26,7 +26,7 @@ func TestRestoreCommands(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got[i], want[i])
 		}
 	}
-	r.Bump = true
+	r.BumpRevision = true
 	if got, _ := r.Commands(); !strings.HasSuffix(got[0], " --bump-revision 1000000000 --mark-compacted") {
 		t.Errorf("for Kubernetes: %s", got[0])
 	}

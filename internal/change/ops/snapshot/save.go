@@ -26,16 +26,16 @@ type Options struct {
 	// because etcd allows only root to read the database. Its Endpoints must be
 	// set.
 	Cluster config.Cluster
-	// Work is the directory for the test restore. If it is empty, [backup.WorkDirectory] chooses one.
-	Work string
+	// WorkDir is the directory for the test restore. If it is empty, [backup.WorkDirectory] chooses one.
+	WorkDir string
 	// MinFree is the number of bytes that must stay free on each disk. 0 means 5% of the disk, but at least
 	// 192 MiB and at most 1 GiB. A negative value disables the check.
 	MinFree int64
 	// SkipTestRestore skips the test restore.
 	SkipTestRestore bool
-	// Saved, if not nil, is called with the backup's path after a successful save. With [Upload], the file is
+	// OnSaved, if not nil, is called with the backup's path after a successful save. With [Upload], the file is
 	// temporary and is deleted afterwards.
-	Saved func(file string)
+	OnSaved func(file string)
 	// Notice is called with warnings that do not prevent the backup; it may be nil.
 	Notice func(string)
 }
@@ -52,12 +52,12 @@ func (o Options) notice(text string) {
 //
 // If there is not enough space for the test restore, the record has no ProvenAt.
 func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
-	o.Work = cmp.Or(o.Work, backup.WorkDirectory(ctx, file))
+	o.WorkDir = cmp.Or(o.WorkDir, backup.WorkDirectory(ctx, file))
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return backup.Record{}, fmt.Errorf("refusing to overwrite %s: not a regular file", file)
 	}
-	if info, err := os.Stat(o.Work); err != nil || !info.IsDir() { // fail before the download rather than after it
-		return backup.Record{}, fmt.Errorf("cannot test the backup in %s: not a directory, or not accessible", o.Work)
+	if info, err := os.Stat(o.WorkDir); err != nil || !info.IsDir() { // fail before the download rather than after it
+		return backup.Record{}, fmt.Errorf("cannot test the backup in %s: not a directory, or not accessible", o.WorkDir)
 	}
 	if tool := backup.ToolOf(ctx, file); tool != "" {
 		o.notice(fmt.Sprintf("%s will treat %s as one of its own backups and may count it when removing old ones: use another directory", tool, file))
@@ -81,7 +81,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 		}
 
 		if !o.SkipTestRestore {
-			err := testRestore(&r, part.Name(), o.Work, o.MinFree)
+			err := testRestore(&r, part.Name(), o.WorkDir, o.MinFree)
 			switch {
 			case disk.Full(err): // an untested backup is better than none
 				o.notice("the backup was not tested: " + err.Error())
@@ -99,8 +99,8 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 		return r, nil
 	})
 
-	if err == nil && o.Saved != nil {
-		o.Saved(file)
+	if err == nil && o.OnSaved != nil {
+		o.OnSaved(file)
 	}
 	return r, err
 }
@@ -198,7 +198,7 @@ func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.R
 		return r, err
 	}
 	r.SHA256, err = d.check()
-	r.Size, r.Tail = d.size, hex.EncodeToString(d.last)
+	r.Size, r.Tail = d.size, hex.EncodeToString(d.tail)
 	return r, err
 }
 

@@ -83,7 +83,7 @@ func TestSaveCheckAndRestoreOnRealCluster(t *testing.T) {
 			t.Errorf("a device: %v", err)
 		}
 		wrong := o
-		wrong.Work = filepath.Join(dir, "missing")
+		wrong.WorkDir = filepath.Join(dir, "missing")
 		if _, err := Save(t.Context(), wrong, file); err == nil || !strings.Contains(err.Error(), "missing: not a directory") {
 			t.Errorf("no directory for the test: %v", err)
 		}
@@ -271,7 +271,7 @@ func fullDisk(t *testing.T, o Options) {
 	}
 	etcdtest.OK(t, os.Remove(filepath.Join(dir, "a.db")))
 	elsewhere := greedy
-	elsewhere.Work = dir
+	elsewhere.WorkDir = dir
 	for _, size := range []string{"1m", "4m", "8m", "40m"} { // the disk is full at different stages of the restore
 		etcdtest.OK(t, exec.Command("mount", "-o", "remount,size="+size, dir).Run())
 		r, err := Save(t.Context(), elsewhere, filepath.Join(t.TempDir(), "a.db"))

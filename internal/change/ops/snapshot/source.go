@@ -42,7 +42,7 @@ func findSources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (
 	errs := make([]error, len(endpoints))
 	var all sync.WaitGroup
 	for i, url := range endpoints {
-		all.Go(func() { found[i], errs[i] = probe(ctx, dialer, url) })
+		all.Go(func() { found[i], errs[i] = probeSource(ctx, dialer, url) })
 	}
 	all.Wait()
 
@@ -56,7 +56,7 @@ func findSources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (
 	return found, nil
 }
 
-func probe(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
+func probeSource(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
 	conn, err := dialer.Dial(etcd.Address{URL: url})
 	if err != nil {
 		return source{}, err

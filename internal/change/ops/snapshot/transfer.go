@@ -22,13 +22,13 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 		return backup.Record{}, err
 	}
 
-	directory, done, err := TempDir(o.Work)
+	directory, done, err := TempDir(o.WorkDir)
 	if err != nil {
 		return backup.Record{}, err
 	}
 	defer done()
 
-	o.Work = directory
+	o.WorkDir = directory
 	file := filepath.Join(directory, path.Base(name))
 	r, err := Save(ctx, o, file)
 	if err != nil {
@@ -79,7 +79,7 @@ func Download(ctx context.Context, backend backup.Backend, name, directory strin
 	if err := checkFreeSpace(directory, f.Size, minFree); err != nil {
 		return "", err
 	}
-	if err := transfer(ctx, backend, f, file); err != nil {
+	if err := copyToLocalFile(ctx, backend, f, file); err != nil {
 		return "", err
 	}
 
@@ -93,7 +93,7 @@ func Download(ctx context.Context, backend backup.Backend, name, directory strin
 	return file, nil
 }
 
-func transfer(ctx context.Context, from backup.Backend, f backup.File, file string) error {
+func copyToLocalFile(ctx context.Context, from backup.Backend, f backup.File, file string) error {
 	content, err := from.Open(ctx, f.Name)
 	if err != nil {
 		return err
