@@ -65,7 +65,7 @@ func (h *histogram) distribution() benchmark.Distribution {
 	return d
 }
 
-// percentile returns a percentile in seconds, or nil with fewer samples than needed.
+// percentile returns the pth percentile in seconds, or nil if the histogram holds fewer than needed samples.
 func (h *histogram) percentile(p float64, needed int64) *float64 {
 	if h.count() < needed {
 		return nil

@@ -64,7 +64,8 @@ type Unfinished struct {
 	Seconds float64 `json:"waited_seconds"`
 }
 
-// judge sets the verdict. It also limits the duration of the slowest call, because a percentile hides rare stalls.
+// judge sets the verdict. To pass, the sync latency must be within p99 and the slowest call must not be too
+// long, because a percentile hides rare stalls.
 func (r *Report) judge(p99 time.Duration) {
 	limit, stall := p99.Seconds(), max(electionTimeout, p99).Seconds()
 	longest := r.longestCall()
@@ -118,8 +119,8 @@ func (r *Report) longestCall() float64 {
 	return longest
 }
 
-// ForPush converts the report to the form that benchmark.Gateway pushes. It omits the SLOs if they were met
-// on an in-memory file system, because the metrics cannot express that caveat.
+// ForPush converts the report to the form that benchmark.Gateway pushes. It omits the SLO results if they
+// were met on an in-memory file system, because the pushed metrics could not show that no disk was measured.
 func (r *Report) ForPush(cluster, kind string) benchmark.Report {
 	pushed := benchmark.Report{
 		Cluster: cluster, Type: kind, Throughput: r.Throughput, Latency: r.Sync, Operations: benchmark.Operations{Succeeded: r.Sync.Count},

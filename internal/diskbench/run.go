@@ -67,7 +67,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 		return Report{}, err
 	}
 
-	// The search has no time limit, because it takes seconds on a host with many open files.
+	// The search for running members has no time limit, because it takes seconds on a host with many open files.
 	found, err := textfile.Await(ctx, func() (nearbyMembers, error) { return findMembers(c.Dir), nil })
 	if err != nil {
 		return Report{}, err

@@ -23,8 +23,8 @@ const segmentPrefix = ".etcd-monitor-benchmark-"
 // skip their log for such files, and would appear faster than they are.
 var tmpfileFileSystems = []string{"ext2", "ext3", "ext4", "xfs", "tmpfs", "ramfs"}
 
-// segments creates files that do not outlive the process, even if it is killed. If possible they
-// have no name, so that the kernel frees them. Otherwise a child process removes them.
+// segments creates WAL segment files that do not outlive the process, even if it is killed. If possible the
+// files have no name, so that the kernel frees them. Otherwise a child process removes them.
 type segments struct {
 	path    string
 	unnamed bool

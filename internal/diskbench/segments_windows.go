@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// segments creates files that Windows deletes when they are closed, even if the process is killed.
+// segments creates WAL segment files that Windows deletes when they are closed, even if the process is killed.
 type segments struct{ dir string }
 
 func newSegments(dir string, _ volume) (s *segments, warning string) { return &segments{dir: dir}, "" }

@@ -125,7 +125,7 @@ func (w *writer) fill(ctx context.Context, segment *os.File) error {
 
 	record := make([]byte, recordSize)
 	for size := recordSize; size <= segmentSize && ctx.Err() == nil; size += recordSize {
-		// Storage that compresses or deduplicates would be too fast with repeated bytes.
+		// Use random data, because storage that compresses or deduplicates would appear too fast with repeated bytes.
 		_, _ = rand.Read(record) // it never fails
 
 		err := w.timed(callWrite, func() error {
@@ -183,7 +183,7 @@ func (w *writer) timed(call string, do func() error) error {
 		return fmt.Errorf("cannot %s a file in %q: %w", call, w.config.Dir, err)
 	case call == callSync:
 		w.syncs.add(took)
-	case call == callWrite: // etcd creates and removes segments in the background
+	case call == callWrite: // other calls are not recorded, as etcd makes them in the background
 		w.longestWrite = max(w.longestWrite, took)
 	}
 	return nil

@@ -187,8 +187,8 @@ func (c *amChecker) checkDuration(n *yaml.Node, path, key string) {
 	}
 }
 
-// checkMatchers checks the syntax of matchers with the parser that works in all of
-// Alertmanager's modes.
+// checkMatchers checks the syntax of matchers. Alertmanager has several matcher parsing modes, so it uses the
+// parser whose syntax is valid in all of them.
 func (c *amChecker) checkMatchers(n *yaml.Node, path, key string) {
 	if key != "matchers" && key != "source_matchers" && key != "target_matchers" {
 		return

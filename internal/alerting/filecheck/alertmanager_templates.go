@@ -159,7 +159,7 @@ func samples(t *template.Template) []sample {
 	notification := func(group model.LabelSet, alerts ...model.Alert) *template.Data {
 		var received []*alert.Alert
 		for _, a := range alerts {
-			received = append(received, alert.New(a, since, false)) // Only New computes the fingerprint.
+			received = append(received, alert.New(a, since, false)) // alert.New must be used, as it computes the alert's fingerprint.
 		}
 		return t.Data("sample", group, nil, "", received...)
 	}

@@ -18,7 +18,8 @@ var prometheusFuncNames = strings.Fields(`args title toUpper toLower match reRep
 const templatePreamble = `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}` +
 	`{{$externalURL := .ExternalURL}}{{$value := .Value}}`
 
-// templateData is the data passed to a rule's template. The stub for the query function also returns it.
+// templateData is the data passed to a rule's template. The stub for Prometheus's query function uses the
+// same type for its results.
 type templateData struct {
 	Labels, ExternalLabels map[string]string
 	ExternalURL            string

@@ -9,8 +9,8 @@ import (
 
 // sandbox detects templates that run or expand without limit. text/template has no limits and cannot be
 // interrupted, so the sandbox runs instrumented copies that charge each value, iteration and call to a
-// budget. It ignores other errors, which would quote the inserted code; running the original template reports
-// them.
+// budget. Ordinary template errors are ignored, because their messages would quote the instrumentation. They
+// are reported when the original template is run.
 type sandbox struct {
 	base   *template.Template // holds the functions and the callable templates
 	budget *budget
@@ -125,7 +125,7 @@ func instrumentPipe(pipe *parse.PipeNode) {
 			case *parse.PipeNode:
 				instrumentPipe(arg)
 			case *parse.VariableNode, *parse.DotNode, *parse.FieldNode:
-				if i > 0 { // The first word may be a method, which needs the arguments after it.
+				if i > 0 { // Word 0 is not wrapped: it may be a method that takes the other words as arguments.
 					command.Args[i] = pipeOf(commandOf(command.Args[i]), count)
 				}
 			}

@@ -17,8 +17,9 @@ const (
 	maxBytes   = 32 << 20 // combined size of the output and all values
 )
 
-// These are the fixed sizes in bytes charged for each value, in addition to any text. Templates cannot create
-// structs, so no struct is larger than those in the sample data.
+// These are the fixed sizes in bytes that are charged to the budget for each value, in addition to any text
+// that it contains. A fixed size is safe for structs because templates cannot create them, so none is larger
+// than the structs in the sample data.
 const (
 	valueBytes  = 64
 	structBytes = 1 << 10
@@ -112,7 +113,7 @@ var verbOptions = regexp.MustCompile(`%[-+# .*\d\[\]]*`)
 // printf calls fmt.Sprintf if the budget allows for the worst case, in which every verb prints the largest
 // argument and pads each of its elements.
 func (b *budget) printf(format string, args ...any) (string, error) {
-	var largest, star float64 // A star takes the width from an argument.
+	var largest, star float64 // star is the widest padding that %* could take from an argument.
 	for _, arg := range args {
 		v := reflect.ValueOf(arg)
 		largest = max(largest, float64(sizeOf(v, 0)))

@@ -51,7 +51,7 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
 		yamlnode.Set(receiver, "name", namePrefix+yamlnode.Text(receiver, "name"))
 		for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
-			yamlnode.Set(email, "require_tls", true) // The user's file may override this default.
+			yamlnode.Set(email, "require_tls", true) // Set explicitly, as the user's global section may turn it off.
 		}
 		inheritGlobal(yamlnode.Get(top, "global"), "smtp_", yamlnode.Get(receiver, "email_configs"))
 		inheritGlobal(yamlnode.Get(top, "global"), "slack_", yamlnode.Get(receiver, "slack_configs"))

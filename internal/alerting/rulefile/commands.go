@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// defaultConfigPath is the exporter's configuration path in the commands that the bundled alerts suggest.
-// Without a configuration file, a command run on the wrong host would report on whatever is listening at the
-// default endpoint.
+// defaultConfigPath is the path of the exporter's configuration file in the commands that the bundled alerts
+// suggest. The commands name a file so that they fail on the wrong host, instead of reporting on whatever is
+// listening at the default endpoint there.
 const defaultConfigPath = "/etc/etcd-monitor/etcd-monitor.yml"
 
 // The commands in the bundled alerts fetch the exporter's events from this URL and path.
@@ -20,8 +20,9 @@ const (
 	eventsPath         = "/api/v1/events"
 )
 
-// specialChars matches characters that may be special in YAML or in a template. A colon is special only before a
-// space, so only a trailing colon is matched: spaces inside the word are escaped.
+// specialChars matches the characters of a command argument that may be special in YAML or in a template. In
+// YAML, a colon is special only before a space. Spaces within the argument are escaped, so only a colon at
+// its end needs to be matched.
 var specialChars = regexp.MustCompile(`[^\w/.:-]+|:$`)
 
 // withConfigFile replaces the configuration path in the commands that the alerts suggest.

@@ -41,14 +41,15 @@ func (m Manifest) validate() error {
 	return nil
 }
 
-// additionalGroups lists the exporter's rule groups that go into a second object, without their common name
-// prefix. The list is fixed, because moving a group resets the state of its alerts. The chart's
-// prometheusrule.yaml contains the same list.
+// additionalGroups lists the exporter's rule groups that move to a second PrometheusRule object if one object
+// would be too large. The names omit their common prefix. The list is fixed, because moving a group resets
+// the state of its alerts. The chart's prometheusrule.yaml contains the same list.
 var additionalGroups = []string{"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "members", "raft", "resources", "returns", "writes"}
 
-// maxAppliedSize is the maximum JSON size of a single object, in bytes. kubectl apply stores that JSON in an
-// annotation, so the limit is seven eighths of Kubernetes' TotalAnnotationSizeLimitB, which leaves room for
-// the user's changes. Rules that fitted in one object in an earlier release must continue to fit.
+// maxAppliedSize is the maximum size of a PrometheusRule object as JSON, in bytes. kubectl apply stores that
+// JSON in an annotation, and Kubernetes limits annotations to 256 KiB (TotalAnnotationSizeLimitB). An eighth
+// of that is left for the user's changes. Rules that fitted in one object in an earlier release must continue
+// to fit.
 const maxAppliedSize = 262144 * 7 / 8
 
 // Render returns a rule file as a PrometheusRule object. If long labels and links make the

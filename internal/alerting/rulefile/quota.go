@@ -65,9 +65,9 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 	return bytes.Replace(text, []byte(" "+quotaPlaceholder+"\n"), []byte(" "+strings.Join(series, " or ")+"\n"), 1), nil
 }
 
-// labelQuota wraps a quota expression so that its `name` label holds the cluster's name. It also sets the
-// `cluster` label, which released versions used for this, but only if the targets have that label. Otherwise
-// it would override an external label with the same name.
+// labelQuota wraps a quota expression so that its `name` label holds the cluster's name. Released versions
+// put the name in the `cluster` label, so that label is set too, but only if the scraped API servers have it.
+// If they do not, setting it would override a Prometheus external label called `cluster`.
 func labelQuota(quota, cluster string) string {
 	// Escape $, which label_replace would treat as a reference to a capture group.
 	named := fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, quota, strings.ReplaceAll(cluster, "$", "$$"))

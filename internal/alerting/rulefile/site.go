@@ -32,7 +32,8 @@ var rulesByLimit = map[string][]string{
 	config.LimitRequestDuration:             {"EtcdServerGRPCRequestsSlow warning"},
 }
 
-// statusURL is the annotation that links to the status page. In the output of Form, it contains only the path.
+// statusURL is the name of the annotation that links to the status page. In the output of WithPlaceholders,
+// its value is only the path of the page.
 const statusURL = "status_url"
 
 // Form returns a rule file with placeholders for all site-specific values, which the Helm chart fills in.

@@ -33,8 +33,8 @@ type File struct {
 	Name string // relative to the backend, with slashes
 	Size int64  // in bytes
 	Time time.Time
-	// Named is true if a pattern in the configuration selects this file by name, as opposed to selecting a
-	// whole directory.
+	// Named is true if the configured path or pattern matches this file itself, and false if the file was
+	// only found inside a matching directory.
 	Named bool
 }
 

@@ -14,7 +14,8 @@ const maxRecordSize = 1 << 20
 // misinterpret a record.
 const recordFormat = 1
 
-// Record describes a backup. It is stored as JSON; see [location].
+// Record holds the metadata of a backup. It is stored in a separate JSON file; [location] lists the places
+// where that file may be.
 type Record struct {
 	Format    int       `json:"format,omitempty"`     // set by WriteRecord; 0 in the oldest records, which have version 1
 	Cluster   string    `json:"cluster,omitempty"`    // name in the configuration
@@ -38,8 +39,8 @@ type Record struct {
 	// Copied is true if the backup is a copy of a database file rather than a snapshot, so no hash protects
 	// its content. Only a test restore detects this.
 	Copied bool `json:"copied,omitempty"`
-	// Doubt explains why the member's data may have been wrong, which a test restore cannot detect. It is
-	// empty if nothing indicated a problem.
+	// Doubt is the reason, if any, to suspect that the member held wrong data when the backup was taken. A
+	// test restore cannot detect that.
 	Doubt string `json:"doubt,omitempty"`
 	// Members lists the cluster's members at the time of the backup, so that a lost cluster can be restored.
 	Members []Member `json:"members,omitempty"`

@@ -123,7 +123,7 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 	if errors.Is(err, ErrNoDatabase) && d.sealed != nil {
 		err = d.sealed
 	}
-	if errors.Is(err, ErrNoDatabase) { // The search ignores errors in archive entries.
+	if errors.Is(err, ErrNoDatabase) { // An exceeded limit may be the real cause, as errors in archive entries are ignored.
 		err = cmp.Or(d.limits.unpacked.err(), d.limits.searchErr, err)
 	}
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
@@ -211,10 +211,10 @@ func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
 
 		found := d.findInEntry(t, h.Name, h.Size, layers, copies)
 		if found {
-			search.left = math.MaxInt64 // the database has its own limit
+			search.left = math.MaxInt64 // lift the search limit; reads of the database are limited separately
 			d.nextBackup = func() string {
 				search.left = maxSearchBytes
-				// Damage after the database does not affect it and only ends the search.
+				// Ignore errors: damage later in the archive does not affect the database that was found.
 				for h, err := t.Next(); err == nil; h, err = t.Next() {
 					if d.limits.isAnotherBackup(t, h.Name, h.Size, layers, copies) {
 						return h.Name
@@ -281,7 +281,7 @@ func (l *limits) nextBackupInZip(files []*zip.File, layers int, copies bool) str
 // findInEntry looks for the database in an archive entry of size bytes and reports whether it was found.
 func (d *Database) findInEntry(r io.Reader, name string, size int64, layers int, copies bool) (found bool) {
 	inner := &Database{limits: d.limits}
-	err := inner.find(r, layers, copies) // damage to the archive itself shows up at the next entry
+	err := inner.find(r, layers, copies) // if the archive itself is damaged, reading its next entry fails
 	if err == nil && !copies && len(inner.Packing) == 0 && size%sectorSize != HashSize {
 		d.skippedCopy, err = true, ErrNoDatabase
 	}

@@ -108,7 +108,7 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 		l.add(path, maxDepth, false, named)
 	}
 
-	// Records whose backups are gone are listed too, because they may be hazards.
+	// Also list the record files of deleted backups, because they can still mislead another backup tool (see Hazard).
 	records, _ := Directory{d.root, d.pattern + RecordSuffix}.matches() // the pattern is valid
 	for _, path := range records {
 		l.add(path, -1, false, false)
@@ -174,7 +174,7 @@ func (d Directory) Put(_ context.Context, name string, r io.Reader, size int64) 
 		return fmt.Errorf("%s: wrote %d bytes instead of %d: %w", d.Path(name), n, size, io.ErrUnexpectedEOF)
 	}
 
-	if strings.HasSuffix(name, RecordSuffix) { // serve may run as another user than the one that takes backups
+	if strings.HasSuffix(name, RecordSuffix) { // `etcd-monitor serve` reads records, and may run as another user
 		if err := p.Chmod(0o644); err != nil {
 			return err
 		}

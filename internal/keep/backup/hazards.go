@@ -15,8 +15,8 @@ import (
 // A Hazard is a set of record files, written by earlier versions of etcd-monitor, that mislead another backup tool.
 type Hazard struct {
 	Records []string // names of the record files in the backend
-	// Backups contains one path for each directory with such records: a backup, or a record if no backup is
-	// left. Running a snapshot check on these paths moves all the records.
+	// Backups contains one path for each directory with such records: the path of a backup, or of a record if
+	// no backup is left. Running a snapshot check on these paths moves all the records to a safe location.
 	Backups []string
 	Text    string // describes what the other tool does with the records
 
@@ -26,7 +26,7 @@ type Hazard struct {
 // Hazards finds the records among files that endanger another tool's backups. A record remains dangerous
 // after the tool has removed the backup that it describes.
 func Hazards(ctx context.Context, backend Backend, files []File) []Hazard {
-	ofK3s := map[string]bool{} // by directory
+	ofK3s := map[string]bool{} // directories that contain k3s snapshots
 	for _, f := range files {
 		if madeByK3s(backend, f.Name) {
 			ofK3s[path.Dir(f.Name)] = true
@@ -148,8 +148,9 @@ func move(ctx context.Context, backend Backend, name string, to location) error 
 		return errors.New("the file is not an etcd-monitor backup record")
 	}
 
-	// Keep an existing record at the destination. It is the newer one, unless an earlier version has since
-	// tested the backup again.
+	// A record that already exists at the destination is normally the newer one, so keep it. The exception is
+	// if an earlier version of etcd-monitor has since tested the backup again and updated the record being
+	// moved.
 	if newer, err := readAt(ctx, to); err != nil || r.ProvenAt.After(newer.ProvenAt) {
 		if err := writeAt(ctx, to, r, backend.Path(name)); err != nil {
 			return err
@@ -158,9 +159,9 @@ func move(ctx context.Context, backend Backend, name string, to location) error 
 	return preserveDirTime(backend, name, func() error { return backend.Remove(ctx, from.name) })
 }
 
-// RemoveOrphans removes the hidden and outside records (see [location]) of deleted backups, for the directory
-// on disk that contains the named backup. The tool that prunes the backups is unaware of these records and
-// leaves them behind.
+// RemoveOrphans removes the records of deleted backups for the local directory that contains the named
+// backup. It covers records in the hidden and outside locations (see [location]), which the tool that prunes
+// the backups is unaware of and leaves behind.
 func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
 	if _, local := backend.(onDisk); !local { // an object store would require a listing and permission to delete
 		return nil

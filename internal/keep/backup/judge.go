@@ -14,7 +14,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A verdict is the decision on whether a file is a backup. A note that does not apply is zero.
+// A verdict is the decision on whether a file is a backup. Both fields are zero for a readable backup.
 type verdict struct {
 	excluded Note // why the file does not count as a backup
 	unread   Note // why its content is unknown
@@ -133,7 +133,7 @@ func (d *Database) isComplete(c io.ReaderAt, size int64, local bool) bool {
 	case "gzip":
 		return len(d.Packing) > 1 || d.gzipComplete(c, size)
 	case "zstd":
-		return !local || zstdComplete(c, size) // objects are never partial, and each read is billed
+		return !local || zstdComplete(c, size) // skipped in object stores: uploads are atomic, and each read is billed
 	}
 	return true
 }

@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	// maxSearchBytes is how many bytes of an archive are searched for the start of the database. A data directory
-	// contains up to six log files of 64 MiB each.
+	// maxSearchBytes is how many bytes of an archive are searched for the start of the database. It is large
+	// enough to get past the WAL in an archived data directory, which has up to six files of 64 MiB each.
 	maxSearchBytes = 512 << 20
-	// All layers of a file together may unpack to baseUnpackLimit bytes. The database may add maxUnpackRatio bytes for
-	// each byte of the file. The size that a database declares cannot serve as a limit, because it is part of
-	// the input.
+	// baseUnpackLimit is the number of bytes that may be unpacked from all layers of a file together. For
+	// reading the database, the limit grows by maxUnpackRatio bytes for each byte of the file. The size that
+	// a database declares cannot serve as a limit, because it is untrusted input.
 	baseUnpackLimit = 2 << 30
 	maxUnpackRatio  = 10_000
 )
@@ -25,8 +25,8 @@ var (
 		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", baseUnpackLimit>>30, maxUnpackRatio)
 )
 
-// limits holds the unpacking limits for a whole file. Nested archives would multiply limits that applied to
-// each archive separately.
+// limits holds the unpacking limits for a whole file. They are shared by all its layers, because separate
+// limits for each archive would multiply when archives are nested.
 type limits struct {
 	unpacked  byteBudget
 	searchErr error // why the search of an archive was abandoned, or nil

@@ -47,8 +47,9 @@ func outside(backend Backend, name string) location {
 	return location{Directory{root: filepath.Join(parent, outsideDirectory, directory)}, path.Base(name) + RecordSuffix}
 }
 
-// locations returns the possible locations of a backup's record, in order of precedence. Earlier versions
-// always wrote the record next to the backup, so if there are several records, that one is the oldest.
+// locations returns the possible locations of a backup's record, in order of precedence. The location beside
+// the backup comes last, because earlier versions always wrote there, so a record in any other location is
+// newer.
 func locations(backend Backend, name string) []location {
 	if _, local := backend.(onDisk); local {
 		return []location{outside(backend, name), hidden(backend, name), beside(backend, name)}

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// minSealedSize is the minimum size of an encrypted or compressed backup, in bytes. It is smaller than any packed
-// database, but larger than what most programs produce from the empty output of a failed command.
+// minSealedSize is the minimum size of an encrypted or compressed backup, in bytes. It is smaller than any
+// packed database, but larger than most files that result from encrypting or compressing the empty output of
+// a failed backup command.
 const minSealedSize = 256
 
 var (

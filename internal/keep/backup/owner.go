@@ -21,7 +21,8 @@ type Owner struct {
 	Configured []string
 }
 
-// seenMargin allows for clock skew and for the time that a backup takes.
+// seenMargin is the tolerance when a backup's time is compared with Owner.Seen. It allows for clock skew and
+// for the time that a backup takes.
 const seenMargin = time.Minute
 
 // partition separates the cluster's own backups from those that evidently belong to another cluster. A backup

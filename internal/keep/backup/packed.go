@@ -36,9 +36,9 @@ func originalNames(name string) []string {
 	return []string{Stem(name), Stem(name) + ".db"}
 }
 
-// inheritRecords assigns to each backup that was packed after it was taken the record of the original file,
-// newest backup first. A matching name is not enough: the unpacked content must have the SHA-256 given in the
-// record.
+// inheritRecords handles backups that were compressed or archived after they were taken: it gives each one
+// the record of its original file, newest backup first. A matching name is not enough: the unpacked content
+// must have the SHA-256 given in the record.
 func (d Directory) inheritRecords(ctx context.Context, findings []finding) {
 	var packed []*finding
 	for i := range findings {

@@ -109,16 +109,17 @@ func readAt(ctx context.Context, l location) (Record, error) {
 // contentError means that a record file was read but is invalid or has an unsupported format.
 type contentError struct{ error }
 
-// Store saves a backup by calling put and writes its record. The two files cannot be replaced atomically, so
-// Store first writes a record that contains both the new and the old one. Whether or not put succeeds, one of
-// the two then describes the file. If only writing the record fails, the backup is still saved.
+// Store saves a backup by calling put and writes its record. The two files cannot be replaced together
+// atomically, so when overwriting a backup, Store first writes the new record with the old one embedded in
+// Replaces. Whether or not put succeeds, one of the two then describes the file. If only writing the record
+// fails, the backup is still saved.
 func Store(ctx context.Context, backend Backend, name string, r Record, put func() error) error {
 	old, from, err := readFirst(ctx, locations(backend, name))
 	replaces := err == nil
 	if replaces {
 		both := r
 		both.Replaces = &old
-		_ = writeAt(ctx, from, both, "") // if this fails, so does the last step, which reports it
+		_ = writeAt(ctx, from, both, "") // an error would recur, and be reported, when the final record is written
 	}
 
 	if err := put(); err != nil {
@@ -141,8 +142,9 @@ func WriteRecord(ctx context.Context, backend Backend, name string, r Record) er
 	return writeAt(ctx, ownLocation(ctx, backend, name), r, "")
 }
 
-// UpdateRecord writes the record of an existing backup, which may belong to any tool. The record is written
-// as a visible file only if it already was one and no other tool is misled by it.
+// UpdateRecord writes the record of an existing backup, which may belong to any tool. It writes to NAME.json
+// beside the backup only if the record is already there and misleads no other tool. Otherwise it uses a
+// location that other tools ignore.
 func UpdateRecord(ctx context.Context, backend Backend, name string, r Record) error {
 	t := toolOf(ctx, backend, name)
 	to := safeLocation(backend, name, t)
@@ -189,7 +191,7 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 		return put()
 	}
 	if directory := filepath.Dir(l.String()); filepath.Base(filepath.Dir(directory)) == outsideDirectory {
-		if err := os.MkdirAll(directory, 0o755); err != nil { // serve may run as another user
+		if err := os.MkdirAll(directory, 0o755); err != nil { // `etcd-monitor serve` reads records, and may run as another user
 			return err
 		}
 	}

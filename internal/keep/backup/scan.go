@@ -229,7 +229,7 @@ func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, 
 	if backendDown(ctx, err) {
 		return cacheEntry{}, err
 	}
-	if err != nil && !errors.Is(err, fs.ErrPermission) { // serve may run as another user, and the record is enough
+	if err != nil && !errors.Is(err, fs.ErrPermission) { // the backup may belong to another user; its record is enough to count it
 		j.unread = unreadNote(file.Name, err)
 	}
 	return j, nil

@@ -92,9 +92,9 @@ func lastTimeInName(name string) (t time.Time, exact bool) {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// withCorrectedTime returns r with TakenAt corrected if it describes another tool's backup. That time is only an
-// estimate, and earlier versions took it from the first date in the file name, which may be part of the node
-// name.
+// withCorrectedTime returns r with TakenAt corrected if r describes another tool's backup. For such backups
+// TakenAt is only an estimate, and earlier versions of etcd-monitor took it from the first date in the file
+// name, which may be part of the node name.
 func (r Record) withCorrectedTime(f File, seen time.Time) Record {
 	if r.SavedByUs() {
 		return r

@@ -88,18 +88,18 @@ func toolOf(ctx context.Context, backend Backend, name string) *tool {
 	}
 
 	if _, local := backend.(onDisk); local {
-		entries, _ := os.ReadDir(filepath.Dir(backend.Path(name))) // a write-only directory does not belong to k3s
+		entries, _ := os.ReadDir(filepath.Dir(backend.Path(name))) // if it cannot be listed, assume that it does not belong to k3s
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return madeByK3s(backend, path.Join(path.Dir(name), e.Name())) }) {
 			return k3s
 		}
 		return nil
 	}
 
-	// The access keys may only permit writing, so k3s snapshots must be protected without a listing, by name alone.
+	// The access keys may not permit listing, so first check by name alone whether k3s would prune the file.
 	if slices.ContainsFunc(k3sPrefixes, func(prefix string) bool { return strings.HasPrefix(path.Base(name), prefix) }) {
 		return k3s
 	}
-	if !generatedName.MatchString(name) { // an exact name needs no listing
+	if !generatedName.MatchString(name) { // the user chose this name, so the store is not listed
 		return nil
 	}
 	files, _ := backend.List(ctx) // if the store has failed, saving the backup reports it

@@ -92,12 +92,12 @@ func lockedTempDir(directory, base, prefix string) (path string, done func(), er
 	return path, done, nil
 }
 
-// removeStale removes the temporary files and directories of processes that have died. A running process
-// holds a lock on its own.
+// removeStale removes the temporary files and directories of processes that have died. It skips those that
+// are locked, because a running process locks the ones that it is using.
 func removeStale(directory, prefix string) {
 	entries, err := os.ReadDir(directory)
 	if err != nil {
-		return // creating a file there will report the reason
+		return // the caller gets an error when it creates its file in this directory
 	}
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), prefix) || !strings.HasSuffix(e.Name(), partSuffix) || !e.Type().IsRegular() && !e.IsDir() {
@@ -128,7 +128,8 @@ func (p *Part) Publish() error {
 
 // Discard removes the file unless it was published.
 func (p *Part) Discard() {
-	// This fails after Publish, as nothing has the temporary name. After any other failure, the next run removes the file.
+	// Ignore the error. After Publish, the temporary name does not exist. After any other failure, the next
+	// run removes the file.
 	_ = release(p.File, func() error { return disk.Remove(p.Name()) })
 }
 

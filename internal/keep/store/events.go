@@ -16,9 +16,9 @@ import (
 // Event is something that happened to a cluster, a member, an alert or this
 // process.
 type Event struct {
-	// ID increases from event to event, also across restarts, and contains the time at
-	// which the event was recorded. Clients can therefore ask any process that shares our
-	// store for the events that follow the last one they have seen.
+	// ID increases with each event, even across restarts, and encodes the time at which the event was
+	// recorded. A client can therefore send the last ID it has seen to any etcd-monitor process that shares
+	// the database, and get the events that follow.
 	ID       uint64
 	Time     time.Time
 	Type     EventType
@@ -64,7 +64,7 @@ type EventType string
 const (
 	ClusterConnected   EventType = "cluster_connected"   // the first round received a response
 	ClusterUnreachable EventType = "cluster_unreachable" // no endpoint answers
-	ClusterReachable   EventType = "cluster_reachable"   // after it was unreachable
+	ClusterReachable   EventType = "cluster_reachable"   // an unreachable cluster answers again
 	QuorumLost         EventType = "quorum_lost"
 	QuorumRestored     EventType = "quorum_restored"
 	ClusterReplaced    EventType = "cluster_replaced" // another cluster answers at its endpoints
@@ -89,7 +89,7 @@ const (
 	EndpointAnswers    EventType = "endpoint_answers"
 	EndpointsFound     EventType = "endpoints_found"
 	EndpointsNotFound  EventType = "endpoints_not_found"
-	KeysChanged        EventType = "keys_changed" // under monitoring.watch.prefixes
+	KeysChanged        EventType = "keys_changed" // keys under monitoring.watch.prefixes were modified
 	KeysFell           EventType = "keys_fell"    // the number of keys fell sharply
 	AlertFiring        EventType = "alert_firing"
 	AlertResolved      EventType = "alert_resolved"
@@ -118,7 +118,7 @@ const defaultEvents = 2000
 // one. It is safe for concurrent use. A nil *Events discards all events.
 type Events struct {
 	origin string // distinguishes our events from those of other processes in a shared store
-	salt   uint64 // added to IDs, as other processes record events in the same millisecond
+	salt   uint64 // added to IDs to avoid collisions with other processes in the same millisecond
 	keeper Keeper // persists events; may be nil
 
 	mu     sync.Mutex // guards the fields below
@@ -192,8 +192,8 @@ func (e *Event) subject() string {
 	return strings.Join(parts, " ")
 }
 
-// EventTime returns the time encoded in an event's record ID, or zero if the ID is invalid. It is the only
-// time available for key events from older versions.
+// EventTime returns the time encoded in an event's record ID, or zero if the ID is invalid. Older versions
+// stored no other time for events about etcd keys.
 func EventTime(recordID string) time.Time {
 	number, _, _ := strings.Cut(recordID, "-")
 	id, err := strconv.ParseUint(number, 10, 64)

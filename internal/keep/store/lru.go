@@ -20,8 +20,8 @@ type lruEntry[V any] struct {
 	value V
 }
 
-// touch marks k as seen and returns its value, creating a zero value if necessary. It returns nil if the map
-// is full and no key was last seen before now.
+// touch marks k as seen at the time now and returns its value, creating a zero value if necessary. It returns
+// nil if the map is full and nothing can be evicted, because every key was last seen at that time or later.
 func (r *lruMap[K, V]) touch(k K, now time.Time) *V {
 	if h := r.entries[k]; h != nil {
 		if h.seen.Before(now) {

@@ -21,11 +21,11 @@ const (
 	defaultSamples = 1000
 	defaultMaxAge  = 10 * time.Minute
 
-	// maxMembers bounds the members for which data are kept. It is larger than
-	// the number of members in one verdict, so only members that have not been
-	// seen for a while are dropped.
+	// maxMembers is the maximum number of members for which data are kept. It exceeds the number of members
+	// that a verdict can list, so only members that have not been seen for a while are dropped.
 	maxMembers = 256
-	// maxFields limits how many distinct rejected fields are counted per member. A real response has fewer fields.
+	// maxFields limits the number of distinct Status fields per member for which impossible values are
+	// counted. A real response has fewer fields.
 	maxFields = 32
 )
 
@@ -93,7 +93,7 @@ func (m *Memory) MaxPoints() int {
 // changes.
 func (m *Memory) Record(v cluster.Verdict) []cluster.Change {
 	if v.Start.IsZero() {
-		return nil // not from a round
+		return nil // an empty verdict that no round produced
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -197,12 +197,12 @@ type Summary struct {
 	Growth    map[cluster.ID]cluster.Growth // only members that have been observed for cluster.GrowthMinSpan
 	AnyGrowth map[cluster.ID]cluster.Growth // includes members observed for a shorter time
 	Latency   []Latency                     // only windows with recent samples; sorted
-	Rejected  []Rejected                    // sorted
+	Rejected  []Rejected                    // counts of impossible Status values; sorted
 }
 
 // Rejected counts responses of a member in which a field had an impossible value.
 type Rejected struct {
-	Member string // label
+	Member string // member label, as used in metrics
 	Field  string
 	Count  uint64
 }

@@ -12,8 +12,8 @@ type Metric int
 
 // All metrics. The stored data depend on this order: add new ones at the end.
 const (
-	Up        Metric = iota // 1 or 0
-	Confirmed               // 1 or 0; for the cluster: it has a quorum
+	Up        Metric = iota // 1 if the member or cluster responded, otherwise 0
+	Confirmed               // 1 if the member confirmed a quorum, or the cluster has one; otherwise 0
 	Size                    // allocated size of the database, in bytes
 	InUse                   // used part of the database, in bytes
 	Lag                     // replication lag, in Raft entries
@@ -25,7 +25,7 @@ const (
 // Metrics describes each Metric. The in-memory layout, database tables, exports and queries are all derived from it.
 var Metrics = [NumMetrics]struct {
 	Column     string    // column name in tables and exports
-	Worst      Aggregate // Min for a value that should be 1, otherwise Max
+	Worst      Aggregate // aggregate that yields the worst value: Min for 1-or-0 metrics, otherwise Max
 	Metric     string    // Prometheus metric for members; for a histogram, its p99 is used
 	Cluster    string    // Prometheus metric for the cluster; "" if there is none
 	Scale      float64   // factor from the Prometheus unit, such as 1e6 for seconds to microseconds
@@ -102,7 +102,7 @@ func (v *Values) Is(f Metric) cluster.Opt[bool] {
 // packed is the compact form of Values. It stores each value as a multiple of the metric's resolution.
 type packed [NumMetrics]uint32
 
-const unknown = math.MaxUint32 // larger values are stored as unknown-1
+const unknown = math.MaxUint32 // marks a missing value; real values are capped just below it
 
 func (v *Values) pack() (p packed) {
 	for f, o := range v {

@@ -34,7 +34,7 @@ func (p *Point) Rows() []Row {
 // PointsOf converts rows to points for charts. Each point shows the worst value
 // of its period, so that an outage of a minute is visible in the chart of a year.
 func PointsOf(rows []Row) []Point {
-	sorted := make([]*Row, len(rows)) // rows are large
+	sorted := make([]*Row, len(rows)) // sort pointers, as rows are expensive to copy
 	for i := range rows {
 		sorted[i] = &rows[i]
 	}
@@ -64,12 +64,12 @@ func PointsOf(rows []Row) []Point {
 type Span struct {
 	Cluster  string
 	From, To time.Time // To is excluded
-	// Step is the requested resolution. If it is 0, a step is chosen so that the number of points per metric
-	// is roughly limited to the value of Most.
+	// Step is the requested resolution. If it is 0, a step is chosen that yields at most about MaxPoints
+	// points per metric.
 	Step time.Duration
 	Most int
-	// Aggregate is the function that the caller will apply to the sums. An archive that cannot return sums
-	// applies the function itself and returns each result as a Sum of a single value.
+	// Aggregate is the function that the caller will apply to each Sum in the result. An archive that cannot
+	// build a full Sum applies the function itself and returns the result as a Sum of a single value.
 	Aggregate Aggregate
 }
 
@@ -83,7 +83,7 @@ const (
 	Max   Aggregate = "max"
 	Last  Aggregate = "last"
 	P95   Aggregate = "p95"
-	Worst Aggregate = "" // the minimum of metrics that should be 1, the maximum of the others
+	Worst Aggregate = "" // Min for 1-or-0 metrics such as Up, Max for the others
 )
 
 // Of returns the aggregate of the values of a metric, or false if there are none.
@@ -144,7 +144,7 @@ type Keeper interface {
 	Keep(records ...Record)
 }
 
-// Encode returns the sums of a row in a compact binary form.
+// Encode returns the row's Sums, one for each metric, in a compact binary form.
 func (r *Row) Encode() []byte {
 	var b []byte
 	for _, s := range r.Sums {
@@ -176,8 +176,9 @@ func (r *Row) Append(later *Row) {
 	}
 }
 
-// Add appends r to rows, or merges it into the last row if that has the same member and step. A long history
-// therefore needs no more memory than the result. If step is 0, rows are never merged.
+// Add appends r to rows, or merges it into the last row if both belong to the same member and step. Merging
+// as rows are read keeps a long history from using more memory than the result. If step is 0, rows are never
+// merged.
 func Add(rows []Row, r Row, step time.Duration) []Row {
 	if step <= 0 {
 		return append(rows, r)

@@ -30,9 +30,9 @@ func (p *Point) All() []MemberPoint {
 // expensive to do for every point.
 const growthInterval = 25 * time.Second
 
-// Point takes a point from the latest verdict and the recent disk latencies, and
-// returns it. It returns false if there has been no round since the last point.
-// It also updates the growth estimates.
+// Point builds a point from the latest verdict and the recent disk latencies, adds it to the history and
+// returns it. It returns false if there has been no round since the last point. It also updates the growth
+// estimates.
 func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -49,7 +49,7 @@ func binMidpoint(bin uint64) float64 {
 // SumOf returns the Sum of one value.
 func SumOf(v uint64) Sum { return Sum{N: 1, Min: v, Max: v, Last: v, Total: v} }
 
-// Then merges s with next, whose values are more recent, and returns the result.
+// Then returns the Sum of the values in s and next. The values in next must be the more recent ones.
 func (s Sum) Then(next Sum) Sum {
 	switch {
 	case s.N == 0:
@@ -111,8 +111,8 @@ func (s Sum) Percentile(percent uint64) float64 {
 	return float64(s.Max)
 }
 
-// AppendTo appends s in a compact form: one byte if there are no values, a dozen
-// if they are all similar.
+// AppendTo appends the binary encoding of s to b. The encoding takes one byte if s has no values, and about a
+// dozen bytes if its values are all similar.
 func (s Sum) AppendTo(b []byte) []byte {
 	b = binary.AppendUvarint(b, s.N)
 	if s.N == 0 {

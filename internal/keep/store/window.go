@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// tick is the resolution of a latency. 32 bits hold seven minutes, which is
+// tick is the unit in which latencies are stored. A uint32 of ticks holds up to seven minutes, which is
 // longer than any call may take.
 const tick = 100 * time.Nanosecond
 
@@ -24,7 +24,7 @@ type sample struct {
 	took uint32 // ticks
 }
 
-// window holds the latest latencies of one operation through one member. It also keeps a sorted copy, because
+// window holds the latest latencies of one operation on one member. It also keeps a sorted copy, because
 // every scrape needs quantiles and sorting a thousand values per member would dominate the cost of a scrape.
 type window struct {
 	samples ring[sample]
@@ -103,14 +103,14 @@ func (w *window) summary(scratch []float64) cluster.Latency {
 
 func inSeconds(ticks uint32) float64 { return float64(ticks) / float64(time.Second/tick) }
 
-// Latency summarizes the window of one operation through one member.
+// Latency summarises the recent latencies of one operation on one member.
 type Latency struct {
 	Member cluster.ID
 	Op     string
 	cluster.Latency
 }
 
-// Sample records how long one operation through a member took, and when it ended.
+// Sample records how long one operation on a member took, and when it ended.
 func (m *Memory) Sample(member cluster.ID, op string, at time.Time, took time.Duration) {
 	if took < 0 {
 		return
@@ -148,8 +148,7 @@ func (m *Memory) maxAge() int32 {
 	return int32(min(m.opts.MaxAge/time.Second, math.MaxInt32/maxStretch))
 }
 
-// latencies returns the summaries of all windows that have recent samples at that
-// time, sorted by member and operation.
+// latencies returns the summaries of all windows that have recent samples as of now, sorted by member and operation.
 func (m *Memory) latencies(now time.Time) []Latency {
 	var list []Latency
 	var scratch []float64
@@ -160,7 +159,7 @@ func (m *Memory) latencies(now time.Time) []Latency {
 				continue // Old samples alone do not reflect the current latency.
 			}
 			if w.stale {
-				scratch = slices.Grow(scratch, w.samples.n) // usually far fewer than Options.Samples
+				scratch = slices.Grow(scratch, w.samples.n) // sized by the actual count, which is usually far below Options.Samples
 			}
 			list = append(list, Latency{Member: id, Op: op, Latency: w.summary(scratch)})
 		}

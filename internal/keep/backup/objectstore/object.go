@@ -41,7 +41,7 @@ func (b *Backend) object(ctx context.Context, name string) object {
 	return object{ctx: ctx, backend: b, name: name, size: unknown}
 }
 
-// bodyContains reports whether the unread part of the last response contains the byte at position.
+// bodyContains reports whether the unread part of the open response body contains the byte at position.
 func (o *object) bodyContains(position int64) bool {
 	return o.body != nil && o.from <= position && (o.end == unknown || position < o.end)
 }
@@ -80,7 +80,7 @@ func (o *object) request(position, count int64) error {
 func (o *object) retryAcceptingGzip(position, count int64) (minio.ObjectInfo, error) {
 	o.gzipEncoded = true
 	info, err := o.get(position, count)
-	if err != nil || info.ContentEncoding == "" || info.Size != unknown { // a compressing proxy cannot send the length
+	if err != nil || info.ContentEncoding == "" || info.Size != unknown { // a known size rules out a proxy that compresses on the fly
 		return info, err
 	}
 	o.gzipEncoded = false
@@ -130,8 +130,8 @@ func (o *object) acceptResponse(info minio.ObjectInfo, position int64) error {
 	return nil
 }
 
-// read fills p starting at position, which must lie within the last response. It returns fewer bytes without
-// an error only at the end of an object of unknown size.
+// read fills p starting at position, which must lie within the open response body. It returns fewer bytes
+// without an error only at the end of an object of unknown size.
 func (o *object) read(p []byte, position int64) (int, error) {
 	skipped, err := io.CopyN(io.Discard, o.body, position-o.from)
 	o.from += skipped
@@ -141,7 +141,8 @@ func (o *object) read(p []byte, position int64) (int, error) {
 		o.from += int64(n)
 	}
 
-	// The transport reports a broken connection with a different error than the end of a response.
+	// EOF means that the response has ended normally, because stallTransport reports a broken connection as a
+	// brokenError.
 	ended := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	if ended && o.end == unknown && o.size == unknown {
 		o.size, o.end, err = o.from, o.from, nil
@@ -152,7 +153,7 @@ func (o *object) read(p []byte, position int64) (int, error) {
 	return n, mapEOF(err)
 }
 
-// closeBody discards the rest of the last response.
+// closeBody closes the open response body and discards its unread part.
 func (o *object) closeBody() {
 	if o.body != nil {
 		_ = o.body.Close() // read-only, so the error is irrelevant

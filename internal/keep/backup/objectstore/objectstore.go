@@ -79,7 +79,7 @@ func (b *Backend) List(ctx context.Context) ([]backup.File, error) {
 		return nil, err
 	}
 
-	if literal != "" { // hidden records have a different prefix
+	if literal != "" { // hidden records do not start with this prefix, so list them separately
 		records, err := b.list(ctx, backup.HiddenDirectory+"/."+literal, tags)
 		if err != nil && !errors.Is(err, fs.ErrPermission) { // access keys may be limited to the prefix
 			return nil, err

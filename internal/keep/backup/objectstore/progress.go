@@ -43,8 +43,8 @@ func mapEOF(err error) error {
 	return err
 }
 
-// An observer inspects the HTTP responses during one client call, because the client exposes too little of
-// them. If it returns an error, the request fails.
+// An observer inspects the HTTP responses during one call to the minio-go client, which exposes too little of
+// them. If the observer returns an error, the request fails.
 type observer func(request *http.Request, answer *http.Response, body []byte) error
 
 type observerKey struct{}
@@ -74,8 +74,9 @@ func (t stallTransport) RoundTrip(request *http.Request) (*http.Response, error)
 	}
 }
 
-// exchange sends a request and buffers the whole response, unless it is the content of an object. The client
-// only retries a request that fails before the body is returned.
+// exchange sends a request and buffers the whole response, unless it is the content of an object. Buffering
+// lets the client retry if the body is cut off, because it only retries errors from RoundTrip, not from
+// reading the body.
 func (t stallTransport) exchange(request *http.Request) (*http.Response, error) {
 	answer, err := t.send(request)
 	if err != nil || request.Header.Get("Range") != "" && answer.StatusCode < http.StatusMultipleChoices {
@@ -197,7 +198,7 @@ func (r responseBody) Close() error {
 	return r.ReadCloser.Close()
 }
 
-// pause waits before the next attempt, about as long as the client does.
+// pause waits before the next attempt, for about as long as minio-go waits between its own retries.
 func pause(ctx context.Context, failures int) error {
 	select {
 	case <-ctx.Done():

@@ -19,7 +19,7 @@ const partSize, maxParts = 8 << 20, 10_000
 // upload are removed even if ctx is cancelled.
 func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64) error {
 	b.records.invalidate(name)
-	var unfinished, vanished bool // a multipart upload is still open; it was already gone when aborted
+	var unfinished, vanished bool // unfinished: a multipart upload is open; vanished: aborting it returned 404
 	observed := observe(ctx, func(request *http.Request, answer *http.Response, _ []byte) error {
 		done := answer.StatusCode < http.StatusMultipleChoices
 		switch {

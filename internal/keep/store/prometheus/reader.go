@@ -39,8 +39,8 @@ const (
 	maxResponseSize = 8 << 20
 	// minStep is the minimum step, and Prometheus' default scrape interval.
 	minStep = time.Minute
-	// oneScrape is a window long enough to contain one scrape, even a late one, at the longest supported
-	// interval of two minutes. twoScrapes is long enough for the two scrapes that a rate needs.
+	// oneScrapeWindow is long enough to contain one scrape, even a late one, at the longest supported scrape
+	// interval of two minutes. rateWindow is long enough for the two scrapes that a rate needs.
 	oneScrape, twoScrapes = 130 * time.Second, 5 * time.Minute
 )
 
@@ -120,7 +120,8 @@ func (l authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func query(metric store.Metric, name, selector string, a store.Aggregate, step time.Duration) string {
 	over := model.Duration(step).String()
 	if histogram, ok := strings.CutSuffix(name, "_bucket"); ok {
-		// Prometheus may store only the native histogram, which max() would ignore.
+		// The second operand covers native histograms, which may be all that Prometheus stores. It takes the
+		// quantile first, because max() ignores native histograms.
 		return fmt.Sprintf("histogram_quantile(0.99, max by (member, le) (rate(%[1]s_bucket%[2]s[%[3]s])))"+
 			" or max by (member) (histogram_quantile(0.99, rate(%[1]s%[2]s[%[3]s])))", histogram, selector, model.Duration(max(step, twoScrapes)))
 	}

@@ -154,7 +154,7 @@ func formatOf(names, row []string) int {
 	if i < 0 || i >= len(row) {
 		return 0
 	}
-	version, _ := strconv.Atoi(row[i]) // set reports the error
+	version, _ := strconv.Atoi(row[i]) // an invalid number is reported later, by line.set
 	return version
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// line is an exported row: a point, a sum, or a record.
+// line is one row of an export: a point, a rollup of points (a "sum"), or a record.
 type line struct {
 	Kind    store.Kind `json:"kind"` // "sum" for sums
 	Time    time.Time  `json:"time"`
@@ -21,9 +21,9 @@ type line struct {
 	// For points and sums:
 	Member  string              `json:"member,omitempty"` // member ID; empty for the cluster itself
 	Name    string              `json:"name,omitempty"`
-	Step    int64               `json:"step_seconds,omitempty"` // for sums
-	Values  map[string]*float64 `json:"values,omitempty"`       // for sums, the means; nil if unknown
-	Encoded []byte              `json:"sums,omitempty"`         // the complete sum
+	Step    int64               `json:"step_seconds,omitempty"` // period that a rollup covers
+	Values  map[string]*float64 `json:"values,omitempty"`       // by metric column; means for a rollup; nil if unknown
+	Encoded []byte              `json:"sums,omitempty"`         // a rollup's full statistics, from store.Row.Encode
 
 	// For records:
 	ID      string          `json:"id,omitempty"`
@@ -82,8 +82,8 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 		return err
 	}
 
-	const always = 1 << 40                    // seconds
-	for i := len(h.levels) - 1; i >= 0; i-- { // Import needs the sums first
+	const always = 1 << 40                    // a Unix time later than any row
+	for i := len(h.levels) - 1; i >= 0; i-- { // coarsest level first, as Import needs rollups before points
 		l := &h.levels[i]
 		for _, s := range all { // one by one, to save memory
 			var failed error

@@ -153,10 +153,10 @@ func (h *History) Point(name string, labels map[cluster.ID]string, interval time
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	slot, last := p.At.Truncate(interval).Unix(), h.slots[name]
-	if slot == last && p.At.Sub(time.Unix(slot, 0)) > interval/2 { // slightly early for the next slot
+	if slot == last && p.At.Sub(time.Unix(slot, 0)) > interval/2 { // this slot is taken and the next is near, so use the next
 		slot += seconds(interval)
 	}
-	if slot <= last && last-slot <= 2*seconds(interval) { // if it is much earlier, the clock was set back
+	if slot <= last && last-slot <= 2*seconds(interval) { // skip a repeated slot, unless the clock was set back
 		return
 	}
 	h.slots[name], h.interval = slot, interval
@@ -168,8 +168,8 @@ func (h *History) Point(name string, labels map[cluster.ID]string, interval time
 	}
 }
 
-// Keep implements store.Keeper. Records are rare, and some are needed most after a
-// crash, so they do not wait for the next batch of points.
+// Keep implements store.Keeper. It wakes the writer at once instead of waiting for the next batch of points,
+// because records are rare and some matter most after a crash.
 func (h *History) Keep(records ...store.Record) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -210,7 +210,7 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, r := range records { // the dropped record may have been a different one of the same kind
+	for _, r := range records { // drops are only counted by kind, so this may blame the wrong record
 		if h.stats.Dropped[string(r.Kind)] > dropped[string(r.Kind)] {
 			return fmt.Errorf("a record of kind %s was dropped: the database rejected it or the write queue was full", r.Kind)
 		}
@@ -264,7 +264,7 @@ func (h *History) Run(ctx context.Context) {
 
 	var upkeep maintenance
 	var backoff time.Duration // pause after a failure; 0 after a success
-	wake := h.wake            // nil after a failure, when a full queue must not shorten the pause
+	wake := h.wake            // set to nil after a failure, so that a full queue cannot cut the backoff short
 	next := time.NewTimer(0)
 	defer next.Stop()
 
@@ -325,8 +325,8 @@ func (h *History) flushOnShutdown(ctx context.Context) {
 	}
 }
 
-// report records the outcome of an attempt. It logs a line when the outcome
-// changes, and at most one line a minute about dropped rows.
+// report records the outcome of a write attempt. It logs a line when writes start failing or recover, and at
+// most one line a minute about dropped rows.
 func (h *History) report(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

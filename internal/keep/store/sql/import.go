@@ -40,7 +40,7 @@ const (
 	batchBytes = 4 << 20
 )
 
-// sumRow is a row in a table of sums.
+// sumRow is a row of a rollup table, such as etcd_sums_60.
 type sumRow struct {
 	pointRow
 	encoded []byte

@@ -21,7 +21,7 @@ func Inspect(ctx context.Context, path string) error {
 	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil
 	}
-	if !exists(path+"-shm") && exists(path+"-wal") { // copied from a running system: SQLite would create FILE-shm
+	if !exists(path+"-shm") && exists(path+"-wal") { // a copy of a live database; skip it, as opening it would create FILE-shm
 		return nil
 	}
 	db, err := openReadOnly(path)

@@ -107,7 +107,7 @@ func detectPostgresEngine(ctx context.Context, db *sql.DB, timescale bool) (engi
 			return nil, fmt.Errorf("storage.type is timescaledb, but the extension could not be created: %w", err)
 		}
 	}
-	var kind sql.NullString // p means partitioned
+	var kind sql.NullString // relkind of etcd_points; "p" is a partitioned table
 	var installed, fullEdition bool
 	err := db.QueryRowContext(ctx, `SELECT (SELECT relkind::text FROM pg_class WHERE oid = to_regclass('etcd_points')),
 		EXISTS (SELECT 1 FROM pg_extension WHERE extname = 'timescaledb'),
@@ -170,7 +170,7 @@ func sumsTable(l *rollupLevel, partitioned string) string {
 	return `CREATE TABLE IF NOT EXISTS ` + l.table + ` (at bigint NOT NULL, series integer NOT NULL, sums bytea NOT NULL, PRIMARY KEY (series, at))` + partitioned
 }
 
-// prepare creates the partition for that time, if it does not exist.
+// prepare creates the partition for the Unix time at, if it does not exist.
 func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at int64) error {
 	number := at / l.partitionLength
 	name := fmt.Sprintf("%s_p%d", l.table, number)
@@ -186,8 +186,9 @@ func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at i
 		if err != nil || present[0] {
 			return err
 		}
-		// PARTITION OF would do both at once, but it would wait for all readers of
-		// the table, such as pg_dump, and block all other queries meanwhile.
+		// Create the table and then attach it. CREATE TABLE ... PARTITION OF would do both at once, but it
+		// would wait for all readers of the parent table, such as pg_dump, and block all other queries
+		// meanwhile.
 		if _, err := tx.ExecContext(ctx, fmt.Sprintf(`CREATE TABLE %s (LIKE %s INCLUDING ALL)`, name, l.table)); err != nil {
 			return err
 		}

@@ -117,7 +117,7 @@ func chooseLevel(levels []rollupLevel, s store.Span, now time.Time) (int, time.D
 	}
 	unit := max(levels[best].step, 1)
 	step := (want + unit - 1) / unit * unit
-	if levels[best].step == 0 && s.Step <= 0 && want < 10 { // the original points
+	if levels[best].step == 0 && s.Step <= 0 && want < 10 { // a step under 10 s is not worth merging, so return raw points
 		step = 0
 	}
 	return best, time.Duration(max(step, levels[best].step)) * time.Second

@@ -110,7 +110,7 @@ func (u *maintenance) rollUp(ctx context.Context, h *History, now time.Time) (fi
 // rollUpNext rolls up the oldest pending step of level i that starts later than after. It returns the start of
 // that step, or 0 if there was none.
 func (h *History) rollUpNext(ctx context.Context, i int, after, now int64) (at int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout) // new points wait meanwhile
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout) // a rollup delays the writing of new points
 	defer cancel()
 	l := &h.levels[i]
 	var next sql.NullInt64
@@ -130,8 +130,8 @@ func (h *History) rollUpNext(ctx context.Context, i int, after, now int64) (at i
 
 	err = h.rollUpStep(ctx, i, at, ids, true)
 	if isOverLimit(err) && len(ids) > 1 {
-		// Write the rows in smaller transactions first. That decompresses them, so the full transaction then
-		// stays within the limit.
+		// The transaction exceeded TimescaleDB's limit on decompressed rows. Write the rows in smaller
+		// transactions first, which decompresses them, and then repeat the full transaction.
 		err = splitIfOverLimit(ids, func(some []int64) error { return h.rollUpStep(ctx, i, at, some, false) })
 		if err == nil {
 			err = h.rollUpStep(ctx, i, at, ids, true)
@@ -150,14 +150,14 @@ func (h *History) rollUpStep(ctx context.Context, i int, at int64, ids []int64, 
 		}
 
 		if all {
-			// This comes first, because it waits for transactions that are writing
-			// points of this step.
+			// Remove the pending marker before reading the rows, because the DELETE waits for any transaction
+			// that is still writing points of this step.
 			done, err := tx.ExecContext(ctx, `DELETE FROM etcd_unsummed WHERE step = $1 AND at = $2`, l.step, at)
 			if err != nil {
 				return err
 			}
 			if n, err := done.RowsAffected(); err != nil || n == 0 {
-				return err // another process was faster
+				return err // another process has already rolled up this step
 			}
 		}
 

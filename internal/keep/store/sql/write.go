@@ -112,7 +112,7 @@ func (h *History) resolveSeries(ctx context.Context, points []pointRow) error {
 		return nil
 	})
 
-	if err == nil { // otherwise the transaction was rolled back
+	if err == nil { // cache the IDs only if the transaction was committed
 		maps.Copy(h.seriesIDs, fresh)
 	}
 	return err
@@ -170,7 +170,7 @@ func onPointConflict() string {
 	for _, c := range columns {
 		updates = append(updates, c+" = excluded."+c)
 	}
-	return "ON CONFLICT (series, at) DO UPDATE SET " + strings.Join(updates, ", ") + // down takes precedence over unknown
+	return "ON CONFLICT (series, at) DO UPDATE SET " + strings.Join(updates, ", ") + // up (1) beats down (0), which beats unknown (NULL)
 		" WHERE (coalesce(excluded.up, -1), coalesce(excluded.confirmed, -1)) > (coalesce(etcd_points.up, -1), coalesce(etcd_points.confirmed, -1))"
 }
 
@@ -197,8 +197,8 @@ func markUnsummed(ctx context.Context, tx *sql.Tx, step int64, times []int64) er
 		func(at *int64) []any { return []any{step, *at} })
 }
 
-// maxPerInsert is the maximum number of rows per statement. Smaller statements always contain a power of two,
-// so that there are few distinct statements to prepare.
+// maxPerInsert is the maximum number of rows per INSERT statement. The row count of a smaller statement is
+// always a power of two, so that there are few distinct statements to prepare.
 const maxPerInsert = 128
 
 // insert inserts rows in batches. into names the table and its columns, after is appended to each statement,

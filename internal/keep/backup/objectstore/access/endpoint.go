@@ -27,8 +27,9 @@ func (p *profiles) store() (Store, error) {
 	}
 	store := Store{Endpoint: endpoint, PathStyle: p.storeConfig.PathStyle}
 
-	// A profile's region is only the user's usual region, and the AWS CLI follows Amazon S3's redirect from
-	// there to the bucket's region. Our client only finds the bucket's region if it is given none.
+	// For Amazon S3, ignore a region that comes from a profile: it is only the user's default, and the bucket
+	// may be elsewhere. The AWS CLI would follow a redirect to the bucket's region, but our client looks that
+	// region up only if it is given none.
 	region := p.region()
 	if region.at == "" || endpoint.String() != amazonS3 || otherPartitionRegion.MatchString(region.value) {
 		store.Region = region.value
@@ -95,7 +96,8 @@ func (p *profiles) endpoint(service string) (setting, error) {
 	if err != nil {
 		return setting{}, err
 	}
-	// The nested form within a profile comes from a plugin that the manuals of several stores use.
+	// Also accept endpoint_url nested under the service name in a profile. That syntax comes from an AWS CLI
+	// plugin that the manuals of several stores use.
 	nested := service + ".endpoint_url"
 	if s := cmp.Or(services[nested], settings[nested], settings[service+"api.endpoint_url"], settings["endpoint_url"]); s.isSet() {
 		return s, nil

@@ -16,8 +16,8 @@ import (
 // every account and role in an organisation stay far below it.
 const maxFileSize = 4 << 20
 
-// A setting is a value and its origin. Errors name the origin and never the value, because a
-// secret key can be pasted anywhere.
+// A setting is a configuration value and its origin. Errors name the origin and never the value, because the
+// user may have pasted a secret key into any setting by mistake.
 type setting struct {
 	name, value string
 	at          string // "file:line: ", or empty for a variable or a key of our configuration
@@ -75,7 +75,8 @@ func readFile(named setting, name string) (*file, error) {
 		return f, nil
 	}
 
-	// A service often has no home directory or no permission to access it.
+	// A missing or inaccessible default file is not an error, because a system service often has no usable
+	// home directory.
 	if _, err := os.Stat(f.path); err != nil && !named.isSet() {
 		return f, nil
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// timeout limits the total time of the programs and requests needed to obtain one set of keys. The S3
-	// client does not pass on its caller's deadline.
+	// timeout limits the total time of the programs and requests needed to obtain one set of keys. It is
+	// needed because the S3 client does not pass on its caller's deadline.
 	timeout = 30 * time.Second
 	// maxResponseSize is the maximum size of a response or program output that contains keys, in bytes.
 	maxResponseSize = 1 << 20

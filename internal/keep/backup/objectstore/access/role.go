@@ -121,8 +121,8 @@ func (p *profiles) tokenService(arn setting) (service, error) {
 		return service{}, err
 	}
 
-	// Do not send another store's keys or tokens to Amazon. A role from environment variables is an
-	// exception, because those are set by EKS.
+	// If the store is not Amazon S3, require an STS endpoint, so that the store's keys or tokens are not sent
+	// to Amazon. A role from environment variables is exempt, because EKS sets those variables.
 	if !configured.isSet() && !amazonHost.MatchString(store.Hostname()) && arn.at != "" {
 		return service{}, arn.errorf("requires an STS endpoint for %s: set AWS_ENDPOINT_URL_STS (often the same URL as the object store)", store.Host)
 	}

@@ -147,7 +147,8 @@ func (p *profiles) rejectUnsupported(s setting) error {
 		return nil
 	}
 
-	// Keys in variables take precedence over AWS_PROFILE, whose endpoint still applies.
+	// This advice works even with AWS_PROFILE set: keys in environment variables take precedence over the
+	// profile's, and the profile's endpoint still applies.
 	const advice = `export the access keys with AWS CLI version 2: eval "$(aws configure export-credentials --format env)"`
 	if p.storeConfig.CredentialsFile != "" || p.storeConfig.Profile != "" {
 		return s.errorf("is not supported: replace backup.s3.profile and backup.s3.credentials_file with AWS_PROFILE and AWS_SHARED_CREDENTIALS_FILE, and %s",
