@@ -21,8 +21,8 @@ type possibleAlert struct {
 	cluster string
 	// identifiesCluster is true if the alert's labels identify the cluster. It is false for alerts about an exporter.
 	identifiesCluster bool
-	// promLabels holds the alert's labels in Prometheus. labels holds the labels sent to Alertmanager, unless
-	// relabelling drops the alert.
+	// promLabels holds the alert's labels inside Prometheus. labels holds them as Alertmanager receives them,
+	// if relabelling does not drop the alert.
 	promLabels, labels labels
 	dropped            bool
 	// wildcardLabels lists the labels that can have any value.
@@ -57,8 +57,8 @@ func (j *judgement) possibleAlerts() (all []possibleAlert) {
 			clusters = []*scrapedCluster{{set: set, markers: []sample{{}}}}
 		}
 
-		// If the server lists none of the set's rules, trace the bundled alerts instead, except for the
-		// helper alerts.
+		// Trace the alerts whose rules are loaded. If the server lists none of the set's rules, trace all
+		// bundled alerts except the helper alerts.
 		followed := filter(set.writers[alertsMetric], func(r *rule) bool { return len(j.copies[r]) > 0 || !loaded && !r.isHelper() })
 		for _, c := range clusters {
 			members := c.memberLabels()
@@ -70,7 +70,7 @@ func (j *judgement) possibleAlerts() (all []possibleAlert) {
 	return all
 }
 
-// memberLabels returns the labels of one series of each member, as the rules see them.
+// memberLabels returns one label set per member: the labels of a marker series, without its name, IDs and versions.
 func (c *scrapedCluster) memberLabels() (all []labels) {
 	for _, w := range c.markers {
 		if w.Labels[nameLabel] == c.markers[0].Labels[nameLabel] {
@@ -88,7 +88,7 @@ func (j *judgement) alertsOf(r *rule, c *scrapedCluster, members []labels) (all 
 		a.cluster, a.identifiesCluster = c.identity.String(), c.set.canHaveLabel(r, j.site.Label())
 	}
 	if r.copiesFaultLabels() {
-		members = members[:1] // Otherwise this helper's variants would outnumber all other alerts.
+		members = members[:1] // One member only, or this helper alert's variants would outnumber all other alerts.
 	}
 
 	copies := filter(j.copies[r], func(one loadedCopy) bool { return j.covers(one, c.markers[0]) })
@@ -143,7 +143,7 @@ func ruleLabels(copies []loadedCopy, series labels) (best []labels) {
 	for _, c := range copies {
 		shared := 0
 		for name, value := range c.Labels {
-			if name != "namespace" && value == series[name] { // Each Helm release adds its own namespace label.
+			if name != "namespace" && value == series[name] { // The namespace label comes from the Helm release, not from the server.
 				shared++
 			}
 		}
@@ -217,7 +217,7 @@ func (j *judgement) goesToOtherAlertmanager(a possibleAlert) bool {
 	})
 }
 
-// sentAlerts returns the alerts of the chosen rules that relabelling does not drop.
+// sentAlerts returns the alerts that survive relabelling, for the rules for which chosen returns true.
 func (j *judgement) sentAlerts(chosen func(*rule) bool) []possibleAlert {
 	return filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && chosen(a.rule) })
 }

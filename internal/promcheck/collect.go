@@ -20,7 +20,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// proseDisabledQuery finds the exporters that have the prose collector disabled.
+// proseDisabledQuery finds the exporters that run with --no-collector.prose, and so put no explanatory
+// sentences in their labels.
 const proseDisabledQuery = `group by (job, instance) (etcd_monitor_scrape_collector_success{collector="scrape"})` +
 	` unless on (job, instance) etcd_monitor_scrape_collector_success{collector="prose"}`
 

@@ -17,7 +17,7 @@ import (
 // most of those should remain free for rule evaluation.
 const maxParallelQueries = 4
 
-// queries maps the destination of each result to its PromQL query.
+// queries is a batch of PromQL queries, each keyed by a pointer to the slice that receives its result.
 type queries map[*[]sample]string
 
 // runQueries runs the queries concurrently and stops at the first error.
@@ -70,7 +70,8 @@ func (p *prometheus) collectSeries(ctx context.Context, set *setFacts, loaded bo
 func (p *prometheus) markerQuery(set, name string) string {
 	switch set {
 	case rules.Native:
-		// Programs that only link etcd's packages, such as its proxy, export these gauges as 0.
+		// Require a positive value, because programs that only link etcd's packages, such as its proxy,
+		// export these gauges as 0.
 		return selector(name, p.site.Selector) + " > 0"
 	case rules.APIServer:
 		return p.countByTarget(name)
@@ -88,14 +89,15 @@ func (p *prometheus) collectInputs(ctx context.Context, set *setFacts) error {
 	case rules.Native:
 		scope = append(scope, p.site.Selector)
 		all[&set.starts] = selector(serverStart, scope...)
-		// Right after an election, the last scrapes may show both the old leader and the new one.
+		// Count only members that have been the leader for five minutes. Right after an election, the latest
+		// scrapes may show both the old leader and the new one.
 		all[&set.leaders] = fmt.Sprintf("%[1]s and min_over_time(%[1]s[5m]) == 1", selector(serverIsLeader, scope...))
 	}
 
 	results := make([][]sample, len(set.inputs))
 	for i, input := range set.inputs {
 		matchers := []string{narrowingMatcher(input)}
-		if !hasPrefix(input, exporterPrefix, "push_") { // These may come through a Pushgateway.
+		if !hasPrefix(input, exporterPrefix, "push_") { // No job filter for these metrics, which may come from a Pushgateway.
 			matchers = append(matchers, scope...)
 		}
 		all[&results[i]] = p.countByTarget(selector(input, matchers...))

@@ -71,7 +71,8 @@ func (f *facts) collectAlertmanager(ctx context.Context, c *client, p *prometheu
 	notOurs := url.Values{"filter": {fmt.Sprintf("origin!~%q", strings.Join(rules.Names, "|"))}}
 	f.foreignAlerts.err = c.apiV2(ctx, "alerts", notOurs, &f.foreignAlerts.value)
 
-	// Alertmanager forgets its alerts when it restarts.
+	// Alertmanager loses its alerts when it restarts, so check delivery only once Prometheus has had time to
+	// resend them.
 	if !status.Started.IsZero() && f.now.Sub(status.Started) > maxResendDelay {
 		f.alertDelivery = answerOf(fetchDeliveryState(ctx, p, c))
 	}
@@ -96,7 +97,7 @@ var reloadMetric = regexp.MustCompile(`(?m)^alertmanager_config_last_reload_succ
 // the API shows only the configuration in use.
 func (c *client) reloadFailed(ctx context.Context) (bool, error) {
 	body, err := c.read(ctx, "/metrics", nil)
-	if err != nil { // A proxy that forwards only the API may return any kind of error.
+	if err != nil { // Treat any error as "not reported", because a proxy may forward only the API.
 		return false, fmt.Errorf("%w: /metrics: %w", errNotReported, err)
 	}
 

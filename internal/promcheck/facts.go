@@ -31,8 +31,8 @@ type facts struct {
 	alertmanagers answer[[]string]
 	up            answer[upSeries]
 	targets       answer[[]target]
-	// proseDisabled contains a sample for each exporter that has the prose collector disabled, and therefore
-	// puts no sentences in its labels.
+	// proseDisabled contains a sample for each exporter that runs with --no-collector.prose, and so puts no
+	// explanatory sentences in its labels.
 	proseDisabled answer[[]sample]
 
 	// routing is nil if no Alertmanager was specified. inhibitions holds the bundled inhibition rules.
@@ -62,8 +62,9 @@ type setFacts struct {
 	err error
 	// recorded is non-empty if the server stores any of the set's recorded series.
 	recorded []sample
-	// markers holds the series that identify clusters (see markerSeries), starts the process start times, and
-	// leaders the series that show which member is the leader. All three keep their target labels.
+	// markers holds the series that identify clusters (see markerSeries). starts holds the process start
+	// times. leaders holds the series that show which member is the leader. All three keep their target
+	// labels.
 	markers, starts, leaders []sample
 	// failures holds the series in which the exporter reports why it could not read from etcd.
 	failures []sample
@@ -171,8 +172,8 @@ func parsePromConfig(text string) (promConfig, error) {
 	if err := parseYAML(text, &s); err != nil {
 		return promConfig{}, err
 	}
-	// Prometheus always includes the evaluation interval. Mimir returns an empty configuration, and
-	// VictoriaMetrics returns only its scrape settings.
+	// A missing evaluation interval means that this is not a full Prometheus configuration. Mimir returns an
+	// empty configuration, and VictoriaMetrics returns only its scrape settings.
 	if s.Global.EvaluationInterval == "" {
 		return promConfig{}, errors.New("the server does not report its rule evaluation settings")
 	}

@@ -30,8 +30,9 @@ var markerSeries = map[string][]string{
 	rules.APIServer: {`apiserver_request_total{resource="namespaces"}`, `etcd_requests_total{operation="update"}`},
 }
 
-// inputException explains why a healthy cluster may lack certain input metrics, which cannot be derived from the
-// queries. All other inputs of an alert are required, so a newly added input cannot go missing unnoticed.
+// inputException describes input metrics that a healthy cluster may lack. Exceptions are listed by hand
+// because they cannot be derived from the queries. All other inputs of an alert are required, so a newly
+// added input cannot go missing unnoticed.
 type inputException struct {
 	prefixes string
 	// needs names the prerequisite for an optional series, such as "etcd 3.6".
@@ -43,10 +44,12 @@ type inputException struct {
 	applies func(*scrapedCluster) bool
 }
 
-// memoryLimit is the only threshold without a default, so it is treated as a separate input.
+// memoryLimit selects the memory threshold. It is the only threshold without a default, so it may be absent
+// and is tracked as a separate input metric.
 const memoryLimit = `etcd_monitor_threshold{name="memory_bytes"}`
 
-// probeDuration exists as a series under this name only if Prometheus stores native histograms.
+// probeDuration is the probe latency histogram. A series with exactly this name exists only if Prometheus
+// stores native histograms.
 const probeDuration = "etcd_monitor_probe_duration_seconds"
 
 // inputExceptions lists the input metrics that may be absent. The first matching entry applies.
@@ -110,8 +113,9 @@ func isProcessMetric(input string) bool {
 	return input == "up" || hasPrefix(input, buildInfo, "etcd_monitor_config_", "etcd_monitor_storage_")
 }
 
-// implicitInputs maps an alert's title to a query for series that the alert requires, if the operators in its
-// expression do not reveal that dependency. TestSoakInoperativeAlertsMatchPromtool detects such alerts.
+// implicitInputs lists dependencies that cannot be inferred from the operators in an alert's expression. It
+// maps the alert's title to a query for the series that the alert needs.
+// TestSoakInoperativeAlertsMatchPromtool detects missing entries.
 var implicitInputs = map[string]string{
 	// This alert counts the leaders among a member and its peers, so without peer series the count never exceeds one.
 	"EtcdServerMultipleLeaders (critical)": "etcd_network_peer_round_trip_time_seconds_count or " +

@@ -80,7 +80,7 @@ func (j *judgement) judgeAlertArrival() {
 		return
 	}
 	if slices.ContainsFunc(j.report.NotChecked, func(u Unchecked) bool { return u.Subject == subjectAlertLabels }) {
-		return // Relabelling may be dropping the alerts on purpose.
+		return // The relabelling rules are unknown, and may be dropping alerts on purpose.
 	}
 
 	received := map[string]bool{}

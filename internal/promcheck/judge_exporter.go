@@ -23,8 +23,8 @@ type exporterFailure struct {
 	advice string
 }
 
-// exporterFailure returns the failure that prevents the cluster's exporters from producing all series. It
-// returns the zero value if at least one exporter has no failure, which means that the missing series are
+// exporterFailure returns the failure that explains why the cluster's exporters omit some series. It returns
+// the zero value if at least one exporter has no failure, because the missing series must then have been
 // dropped after export.
 func (c *scrapedCluster) exporterFailure() (found exporterFailure) {
 	var exporters []string
@@ -71,7 +71,8 @@ func (c *scrapedCluster) affectsAllMembers(failures []sample) bool {
 		return false
 	}
 
-	// A metrics URL that has never responded cannot be matched to a member.
+	// A metrics URL that has never responded has no member label. It could belong to any member, so assume
+	// that all members are affected.
 	failing := valuesOf("member", failures)
 	if failures[0].Labels[nameLabel] == metricsFailed && slices.Contains(failing, "") {
 		return true

@@ -91,9 +91,9 @@ func (i inhibition) allowsMuting(source, target possibleAlert) bool {
 	return !source.mustMatch(i.targets()) || !target.mustMatch(i.sources())
 }
 
-// foreignAlertCanMute reports whether a third-party alert could mute target. It assumes that the source alert
-// has all the labels in `equal`. Otherwise, a rule that requires the same node would apply to every alert
-// without a node label.
+// foreignAlertCanMute reports whether a third-party alert could mute target. It requires target to have every
+// label in the rule's `equal` list, assuming that the source alert has them. Without that assumption, a rule
+// with `equal: [node]` would appear to mute every alert that has no node label.
 func (i inhibition) foreignAlertCanMute(target possibleAlert) bool {
 	unshared := func(name string) bool { return name == "alertname" || target.labels[name] == "" }
 	shared := filter(i.sources(), func(m *match.Matcher) bool { return slices.Contains(i.Equal, m.Name) })

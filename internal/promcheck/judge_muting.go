@@ -19,8 +19,8 @@ const (
 	exemptAdvice  = "add the target matcher `origin !~ \"exporter|native|apiserver\"`"
 )
 
-// judgeMuting reports inhibition rules that mute alerts for reasons unrelated to their cluster. It skips the
-// indexes in reported, which are the rules already known to mute critical alerts.
+// judgeMuting reports inhibition rules that mute alerts for reasons unrelated to their cluster. reported
+// holds the indexes of the rules already reported for muting critical alerts, which are skipped.
 func (j *judgement) judgeMuting(reported []int) {
 	sources := filter(j.alerts, func(a possibleAlert) bool { return a.identifiesCluster && !a.dropped })
 	constant := j.alwaysFiring()
@@ -67,8 +67,8 @@ func (j *judgement) judgeMuting(reported []int) {
 	}
 }
 
-// mutedBy returns the targets that the rule lets any of the sources mute. It considers only pairs for which
-// counts returns true.
+// mutedBy returns the target alerts that a source alert can mute under this inhibition rule. The counts
+// function selects which source and target pairs are considered.
 func (i inhibition) mutedBy(sources, targets []possibleAlert, counts func(source, target possibleAlert) bool) []possibleAlert {
 	key := func(a possibleAlert) string {
 		values := make([]string, len(i.Equal))
@@ -99,7 +99,9 @@ func (i inhibition) crossesClusters(source, target possibleAlert) bool {
 		return false
 	}
 
-	// A problem with an exporter affects all its clusters, and API servers do not report which etcd cluster they use.
+	// Two cases do not count. Alerts from the same exporter may mute each other, because its problems affect
+	// all its clusters. An API server alert cannot be compared with an etcd alert, because API servers do not
+	// report which etcd cluster they use.
 	sameExporter := slices.Contains(i.Equal, "instance") && target.labels["instance"] != ""
 	return !sameExporter && (source.rule.Labels["origin"] == rules.APIServer) == (target.rule.Labels["origin"] == rules.APIServer)
 }

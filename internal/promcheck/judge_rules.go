@@ -94,7 +94,8 @@ const (
 	same
 )
 
-// isQuota reports whether the rule records the database quota, in which case the site supplies the whole expression.
+// isQuota reports whether this is the recording rule for the database quota, whose expression is a value
+// supplied by the user.
 func (r *rule) isQuota() bool { return r.Record != "" && len(r.query.Selectors()) == 0 }
 
 // similarityTo compares a loaded rule with r. It ignores annotations, which contain site-specific links. It also
@@ -196,7 +197,7 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 			count.Current++
 		}
 		j.judgeCopies(set.name, r, copies[r])
-		if r.Alert != "" || !scoped { // Recording rules have no release label.
+		if r.Alert != "" || !scoped { // Recording rules have no release label, so one copy per release would look like a duplicate.
 			j.judgeDuplicates(set, copies[r])
 		}
 	}
@@ -208,7 +209,8 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 			Text: fmt.Sprintf("Some %s rules are missing.", set.name),
 		}, missing...)
 	}
-	// Alerts from another version may not need the recorded series that this version needs.
+	// Mark rules as broken only if the loaded rules are from this version. Alerts from another version may
+	// not need the same recorded series.
 	if otherVersion := j.judgeDifferences(set.name, copies); !otherVersion {
 		maps.Copy(j.broken, broken)
 	}

@@ -34,7 +34,7 @@ const (
 func (j *judgement) judgeServers() {
 	own := j.prometheus
 	if j.settings.err != nil && own.reloadFailed.err != nil {
-		own.version.err = errNotReported // Other servers use their own version numbers, or fake one for Grafana.
+		own.version.err = errNotReported // Compatible servers report their own version numbers, or a fake one for Grafana.
 	}
 	j.judgeServer("Prometheus", own, oldestPrometheus, "promtool check config")
 
@@ -77,8 +77,8 @@ func minorVersion(text string) []int {
 	return []int{major, minor}
 }
 
-// skipOptional lists an item as not checked. If the server or its proxy does not provide the information
-// at all, the exit code is unaffected, because scripts that check such servers rely on it.
+// skipOptional lists an item as not checked. If the server or its proxy does not offer the information or
+// denies access to it, the exit code is unaffected, so that scripts that check such servers keep passing.
 func (j *judgement) skipOptional(subject, what string, err error) {
 	j.addUnchecked(Unchecked{
 		Subject: subject, Reason: fmt.Sprintf("%s: %v", what, err),
@@ -102,7 +102,7 @@ func (j *judgement) judgeIntervals() {
 
 	ours, exporters := addresses(slices.Concat(j.ourTargets(), j.up.value.seen)), addresses(j.exporters())
 	listed := filter(j.targets.value, func(t target) bool {
-		// At a long interval, a target may have no series yet.
+		// With a long scrape interval, an exporter may have no series yet, so also recognise it by its job name.
 		awaited := t.Health != "up" && strings.HasSuffix(t.Labels["job"], "etcd-monitor")
 		return ours[t.Labels.address()] || awaited
 	})
@@ -138,7 +138,7 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 		}, job)
 	}
 
-	// The scrape timeout cannot exceed the scrape interval.
+	// Prometheus does not allow a timeout longer than the scrape interval, so never ask for one.
 	if isExporter && timeout < min(shortestTimeout, interval) {
 		j.addFinding(Finding{
 			Code: codeScrapeTimeout, Severity: cluster.Warning,
@@ -148,8 +148,8 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 	}
 }
 
-// judgeLabelLimit reports a label_value_length_limit that is high enough while the cluster is healthy, but
-// too low for the label that describes the cause of a fault.
+// judgeLabelLimit reports a label_value_length_limit that is too low for the labels in which the exporter
+// describes a fault. Scrapes would succeed while the cluster is healthy, and fail during a fault.
 func (j *judgement) judgeLabelLimit(exporter target) {
 	limit := j.settings.value.labelLimit(exporter.ScrapePool)
 	if limit <= 0 || limit >= cluster.MaxLabelValue {

@@ -9,7 +9,8 @@ var outageKinds = []string{"alarm_active", "cluster_unreachable", "monitor_down"
 // judgeTurnedOff examines undelivered alerts of one severity. It reports those that the site has deliberately
 // turned off by name, and returns the rest.
 func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possibleAlert) {
-	// Turning off every alert of a severity by name is treated the same as discarding that severity.
+	// Find the clusters for which some alert of this severity is still delivered. If none is, the alerts
+	// count as lost, even if each was turned off by name.
 	notified := map[string]bool{}
 	for _, a := range j.alerts {
 		sameSeverity := a.rule.severity() == undelivered[0].rule.severity()
@@ -37,7 +38,8 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 	return lost
 }
 
-// withUnmatchedName returns an alert as it would be sent under a name that no route or relabelling mentions.
+// withUnmatchedName returns the alert as it would be sent if it had a name that no route or relabelling rule
+// mentions. This shows whether it is dropped because of its name.
 func (j *judgement) withUnmatchedName(a possibleAlert) possibleAlert {
 	a.labels, a.dropped = j.outgoingLabels(mergeLabels(a.promLabels, labels{"alertname": unmatchedValue}))
 	return a

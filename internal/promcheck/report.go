@@ -80,7 +80,8 @@ type Cluster struct {
 	// Impaired lists the alerts that can fire but read a missing series. They may miss faults or raise false alarms.
 	Impaired []string `json:"impaired"`
 
-	// Each absent series appears in one of these lists, unless an equivalent series is present.
+	// Each absent series is listed in Missing, Optional, OnlyDuringFault or DisplayOnly, unless an equivalent
+	// series is present.
 	Missing         []string `json:"missing_series"`
 	Optional        []string `json:"optional_series"`
 	OnlyDuringFault []string `json:"fault_series"`

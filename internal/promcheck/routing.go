@@ -14,7 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// unmatchedValue is a label value that no configuration mentions, but that looks like the name of a bundled alert.
+// unmatchedValue is a made-up label value for testing what happens when no matcher selects an alert
+// specifically. It looks like the name of a bundled alert, but no configuration mentions it.
 const unmatchedValue = "EtcdUnheardOf"
 
 // routing is the part of the Alertmanager configuration that determines where an alert is delivered.

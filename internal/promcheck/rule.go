@@ -126,7 +126,7 @@ func readSet(name string, site promql.Site) (*ruleSet, error) {
 		s.writers[r.fixedLabels[nameLabel]] = append(s.writers[r.fixedLabels[nameLabel]], r)
 	}
 	for _, r := range s.writers[alertsMetric] {
-		// The metrics_missing alerts read a series only to detect its absence.
+		// Do not count the metrics_missing alerts as readers, because they read a series only to detect its absence.
 		if !strings.HasSuffix(r.Labels["kind"], "metrics_missing") {
 			s.addReader(r.Alert, r, map[*rule]bool{})
 		}
@@ -150,8 +150,8 @@ func (s *ruleSet) addReader(alert string, r *rule, seen map[*rule]bool) {
 	seen[r] = true
 
 	for _, selector := range r.query.Selectors() {
-		// Recording rules read ALERTS only to keep each alert firing, so one alert does not depend on the
-		// inputs of the others.
+		// Do not follow a recording rule's reference to ALERTS, which only keeps an alert firing. Following
+		// it would make every alert depend on the inputs of all the others.
 		if r.Record != "" && selector.Name == alertsMetric {
 			continue
 		}
@@ -170,8 +170,8 @@ func (s *ruleSet) sources(selector promql.Selector) []*rule {
 }
 
 // supply determines whether a rule can still produce a result without the absent inputs and the broken rules.
-// Rules already in path do not count as sources, because a rule that reads its own output can only prolong a
-// result.
+// path holds the rules already visited. They do not count as sources, because a rule that reads its own
+// output can keep a result alive but cannot create one.
 func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Availability {
 	path = append(path, r)
 	return r.query.Availability(func(selector promql.Selector) promql.Availability {

@@ -115,12 +115,13 @@ func (f *facts) markPresentInputs(set *setFacts, clusters map[string]*scrapedClu
 			address, own := s.Labels.address(), clusters[f.identity(set.name, s.Labels).String()]
 			var owners []*scrapedCluster
 			switch {
-			// Some API server series have their own, unrelated `cluster` label.
+			// Match these series to clusters by target address. Process metrics have no cluster label, and
+			// some API server series have an unrelated one.
 			case set.name == rules.Exporter && isProcessMetric(input), set.name == rules.APIServer && own == nil:
 				owners = atAddress[address]
 			case own != nil:
 				owners = []*scrapedCluster{own}
-			case set.name == rules.Exporter: // Pushed series may lack the labels in keep_labels.
+			case set.name == rules.Exporter: // Match by cluster name only, because pushed series may lack the keep_labels.
 				owners = named[s.Labels[f.site.Label()]]
 			}
 			for _, c := range owners {

@@ -62,7 +62,7 @@ type client struct {
 	base   string
 	http   *http.Client
 	header http.Header
-	// secrets are removed from errors, because a proxy may quote the request.
+	// secrets lists the credentials to redact from errors, because a proxy's error page may quote the request.
 	secrets []string
 }
 
@@ -127,7 +127,7 @@ func (c *client) read(ctx context.Context, path string, parameters url.Values) (
 
 	response, err := c.http.Do(request)
 	if err != nil {
-		return nil, errors.Unwrap(err) // The wrapper only adds the URL, with the whole query.
+		return nil, errors.Unwrap(err) // Drop the url.Error wrapper, which would quote the whole query.
 	}
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(response.Body)

@@ -29,7 +29,7 @@ var anyURL = regexp.MustCompile(`https?://[^\s"]+`)
 func sanitize(text string) string {
 	text = strings.Join(strings.Fields(anyURL.ReplaceAllStringFunc(text, config.Masked)), " ")
 	if r := []rune(text); len(r) > maxServerMessageLen {
-		// The cause of a wrapped error is at its end.
+		// Cut out the middle, because the root cause of a wrapped error is at the end.
 		return string(r[:maxServerMessageLen/2]) + "..." + string(r[len(r)-maxServerMessageLen/2:])
 	}
 	return text
@@ -64,7 +64,8 @@ func (r *Report) Text() string {
 		return text
 	}
 
-	// Truncate the notes first, and the lines that list receivers only if necessary.
+	// Try tighter limits on the rows per line until the report fits on the screen. Notes are shortened before
+	// the lines that list receivers.
 	for _, lines := range []struct{ checked, note int }{{checked: 2, note: 2}, {checked: 2, note: 1}, {checked: 1, note: 1}} {
 		text = r.briefText(lines.checked*screenColumns, lines.note*screenColumns)
 		if terminalRows(text) <= screenRows {

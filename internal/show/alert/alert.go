@@ -53,8 +53,9 @@ const (
 	defaultMaxChanges = 1000
 	// maxTracked limits the number of tracked alerts. Above the limit, the least recently updated alerts are evicted.
 	maxTracked = 2000
-	// maxNotificationDelay is how long after an alert is resolved a delayed notification may still report it as firing. In
-	// an Alertmanager cluster, each instance waits a multiple of 15 s for its peers.
+	// maxNotificationDelay is the longest expected delay of a notification. A "firing" notification within
+	// this time after the resolution is treated as stale. Delays arise in an Alertmanager cluster, where each
+	// instance waits a multiple of 15 s for its peers.
 	maxNotificationDelay = time.Minute
 	// commitTimeout limits how long a request waits for its alerts to be stored. After a timeout, the request
 	// fails and Alertmanager retries.
@@ -163,8 +164,8 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 	return a, changed
 }
 
-// stateChanged reports whether the notification now is a state change compared with before, which is nil for a new
-// alert. It allows for duplicated and delayed notifications.
+// stateChanged reports whether an alert has changed state. now is the alert just received, and before is its
+// previous record, or nil for a new alert. Duplicated and delayed notifications are not changes.
 func stateChanged(before *Alert, now Alert) bool {
 	switch {
 	case before == nil:

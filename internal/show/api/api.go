@@ -69,11 +69,11 @@ type Options struct {
 
 	Settings       config.API
 	Site           promql.Site                 // label settings for discovery targets and dashboards
-	DefaultCluster func() string               // for requests that name no cluster
-	Ctl            func(cluster string) string // returns the ctl command prefix for a cluster; nil for one without flags
+	DefaultCluster func() string               // returns the cluster to use if a request names none
+	Ctl            func(cluster string) string // returns a cluster's ctl command prefix; nil means "etcd-monitor ctl"
 	Configuration  func() *config.File         // returns the active configuration, or nil if there is none
 	Reload         func() error                // reloads the configuration
-	ScrapeCap      func() time.Duration        // caps the scrape timeout requested in the header
+	ScrapeCap      func() time.Duration        // returns the upper limit for the scrape timeout that Prometheus requests
 
 	NoExport    bool     // serve no metrics
 	Dashboards  bool     // serve the Grafana dashboards
@@ -109,10 +109,9 @@ func newAPI(o Options) *api {
 	}
 }
 
-// UnauthenticatedPaths returns the paths that need no authentication even if the server requires a password for all
-// others, because they only show the state of etcd-monitor itself. The unprefixed paths are included too:
-// they respond with an error that gives the correct path, which a probe without a password must be able to
-// see.
+// UnauthenticatedPaths returns the paths that never need authentication, because they only show the state of
+// etcd-monitor itself. Each path is listed with and without the prefix, so that a health probe that omits the
+// prefix gets the error that names the correct path.
 func UnauthenticatedPaths(prefix string) []string {
 	var paths []string
 	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
@@ -126,10 +125,10 @@ func ScrapeAndHealthPaths(prefix string) []string {
 	return append(UnauthenticatedPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
 }
 
-// ExemptFromHostCheck returns a function that reports whether a request is exempt from the Host header check on a
-// loopback listener. The exemption covers etcd-monitor's original routes and the files that the status page
-// loads, because programs read them through proxies that forward their own host name. All other routes are
-// protected against DNS rebinding.
+// ExemptFromHostCheck returns a function that reports whether a request is exempt from the Host header check
+// on a loopback listener. Reads of the scrape, discovery and health routes, the dashboards, and the start
+// page with its files are exempt, because programs fetch them through proxies that forward their own host
+// name. All other routes are protected against DNS rebinding.
 func ExemptFromHostCheck(prefix string) func(*http.Request) bool {
 	paths := []string{"/", "/metrics", "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
 	return func(r *http.Request) bool {
@@ -156,7 +155,7 @@ type route struct {
 }
 
 func (a *api) routes() []route {
-	// Both wrappers apply the API's rate and concurrency limits.
+	// Both of the following handler wrappers apply the API's rate and concurrency limits.
 	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.withLimits(a.cachedHandler(f)) }
 	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler {
 		return a.withLimits(a.jsonErrors(f))
@@ -175,7 +174,7 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/alerts", permission: permRead, handler: read(a.activeAlerts), perCluster: true},
 		{pattern: "GET /api/v1/alerts/history", permission: permRead, handler: read(a.alertHistory), perCluster: true},
 		{pattern: "GET /api/v1/events", permission: permRead, handler: read(a.events), perCluster: true},
-		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // it has its own limits
+		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // streams are limited separately
 		{pattern: "GET /api/v1/clusters", permission: permRead, handler: read(a.clusters)},
 		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.getCluster))},
 		{pattern: "GET /api/v1/silences", permission: permRead, handler: read(a.silences)},

@@ -35,9 +35,9 @@ func rowsOf(points []store.Point) []store.Row {
 	return rows
 }
 
-// readNewest is like readArchive, but reads only the newest maxPoints steps that have data. truncated is true
-// if older steps were skipped. Reading the whole range could use a lot of memory, and Prometheus rejects such
-// queries.
+// readNewest is like readArchive, but returns at most maxPoints steps, ending at the newest data. truncated
+// is true if older steps were skipped. Reading the whole range could use a lot of memory, and Prometheus
+// rejects such queries.
 func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (past store.Past, truncated bool, err error) {
 	if span.Step <= 0 || span.To.Sub(span.From)/span.Step < maxPoints {
 		past, err = a.readArchive(q, span, points)
@@ -51,8 +51,8 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 		return past, true, err
 	}
 
-	// The newest steps are empty, so search for the end of the data. The first query locates it roughly, and
-	// the second refines the result.
+	// The end of the range has no data, so find the time of the newest data point. The first query locates it
+	// roughly, and the second refines the result.
 	partial := past.Partial
 	for range 2 {
 		rough, err := a.readArchive(q, store.Span{Cluster: span.Cluster, From: whole.From, To: whole.To, Most: defaultPoints}, nil)

@@ -24,7 +24,7 @@ type permission int
 const (
 	permReadAll    permission = iota // read every cluster, for data that cannot be filtered
 	permRead                         // read at least one cluster; the handler sees only readable clusters
-	permNone                         // for probes and the login
+	permNone                         // no permission; for health probes and the login
 	permChange                       // change at least one cluster; the handler checks the specific one
 	permAudit                        // read the audit log
 	permReload                       // reload the configuration; also allowed from this host without credentials
@@ -132,8 +132,8 @@ func (a *api) authorize(r *http.Request, n permission) error {
 	return may.require(may.canReadAll, "this path shows all clusters, so it requires read access to all of them (api.auth)") // permReadAll
 }
 
-// requireRoleOrTrusted allows callers with the role, and callers that httpserver.Authorize allows.
-// If there are bindings, authentication alone is not sufficient, not even on this host.
+// requireRoleOrTrusted returns nil if the caller has the role on all clusters or passes httpserver.Authorize.
+// If role bindings are configured, an authenticated user always needs the role, even on this host.
 func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) error {
 	if may.hasRoleOnAll(role) {
 		return nil

@@ -16,7 +16,7 @@ import (
 type Benchmarks interface {
 	// Defaults returns the default settings of a run, with no cluster set.
 	Defaults() benchmark.Config
-	// Start begins a run on a cluster for the user named by. It fails with jobs.ErrRunning,
+	// Start begins a run on a cluster; by is the requesting user. It fails with jobs.ErrRunning,
 	// fleet.ErrUnknownCluster or an error from benchmark.Config.Validate.
 	Start(cluster, by string, c benchmark.Config) (jobs.Run, error)
 	// Runs lists current and recent runs, newest first.
@@ -74,7 +74,7 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 		}
 	}
 
-	if c.Ops == 0 { // the configuration limits the duration instead
+	if c.Ops == 0 { // the configured run is time-based, but API runs use an operation count
 		c.Ops, c.Duration = benchmark.Default().Ops, 0
 	}
 	c.Ops = min(c.Ops, maxOps)
@@ -181,7 +181,7 @@ func (a *api) runOf(id string, fallback jobs.Run) jobs.Run {
 
 func (a *api) benchmarks(q *apiRequest) (any, error) {
 	list := a.Benchmarks.Runs()
-	if len(list) == 0 && a.Archive != nil { // an empty list may mean that loading stored runs failed at startup
+	if len(list) == 0 && a.Archive != nil { // return an error, not an empty list, if the archive of past runs is down
 		if _, err := a.Archive.Records(q.Context(), store.RecordFilter{Kind: store.BenchmarkKind, Limit: 1}); err != nil {
 			return nil, storageUnavailable(err)
 		}

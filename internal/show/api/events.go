@@ -190,7 +190,8 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 	defer leave()
 
 	return httpserver.Stream(w, r, func(ctx context.Context, w io.Writer) error {
-		// With this ID, a client that is disconnected before the first event misses none.
+		// Send the current event ID at once, so that a client that is disconnected before the first event can
+		// resume without missing any.
 		if _, err := fmt.Fprintf(w, "id: %d\nretry: %d\n\n", filter.After, retryMillis); err != nil {
 			return nil // the client has disconnected
 		}
@@ -211,7 +212,7 @@ func (a *api) observe(ctx context.Context, clusters []string) (pause time.Durati
 		a.Fleet.Recent(ctx, observeInterval/2)
 	}
 	for _, name := range clusters {
-		_, _ = a.Fleet.RecentView(ctx, name, observeInterval/2) // it may just have been removed
+		_, _ = a.Fleet.RecentView(ctx, name, observeInterval/2) // ignore errors: the cluster may just have been removed
 	}
 	return observeInterval
 }

@@ -94,7 +94,7 @@ type concurrencyLimiter struct {
 	limit int
 
 	mu    sync.Mutex     // guards what follows
-	used  map[string]int // by client
+	used  map[string]int // number of slots held by each client
 	total int
 }
 

@@ -9,8 +9,8 @@ import (
 
 // These limits bound the logging of ignored parameters.
 const (
-	maxParameters    = 20 // distinct names, since clients can send any number
-	maxParameterName = 64 // bytes
+	maxParameters    = 20 // maximum number of distinct parameter names logged
+	maxParameterName = 64 // maximum length of a logged name, in bytes
 )
 
 // parameterLogger logs each unknown scrape parameter once. Such parameters, for example the collect[] of other

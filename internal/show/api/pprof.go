@@ -27,7 +27,8 @@ func (a *api) pprofRoutes() []route {
 	}
 }
 
-// noCommandLine replaces pprof.Cmdline, to which the index links.
+// noCommandLine responds with 404 in place of pprof.Cmdline, because flags may contain secrets. The route
+// exists because pprof's index page links to it.
 func noCommandLine(w http.ResponseWriter, _ *http.Request) {
 	http.Error(w, "The command line is not served, because flags may contain secrets.", http.StatusNotFound)
 }

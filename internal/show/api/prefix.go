@@ -30,7 +30,7 @@ func (a *api) withPrefix(routes http.Handler) http.Handler {
 // page is redirected, because curl --fail treats a redirect as success and would report a health check or
 // reload that never happened.
 func (a *api) outsidePrefix(w http.ResponseWriter, r *http.Request) error {
-	// A proxy that removes the prefix would be redirected forever.
+	// Do not redirect proxied requests: a proxy that strips the prefix would cause a redirect loop.
 	proxied := r.Header.Get("X-Forwarded-For") != "" || r.Header.Get("Forwarded") != ""
 	if r.URL.Path == "/" && isReadOnly(r.Method) && !proxied {
 		http.Redirect(w, r, a.Prefix+r.URL.RequestURI(), http.StatusFound)

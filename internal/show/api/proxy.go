@@ -57,8 +57,8 @@ func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 
 var errBusy = errors.New("too many concurrent requests for member metrics")
 
-// memberMetrics reads the metrics of a member, up to a maximum size, as soon as a slot is
-// free. A slow client does not occupy the slot.
+// memberMetrics waits for a free proxy slot, then reads a member's metrics into a buffer of limited size.
+// Buffering releases the slot before the response is sent, so a slow client cannot hold it.
 func (a *api) memberMetrics(r *http.Request, name string, member cluster.ID) (*httpserver.Body, error) {
 	select {
 	case a.proxySlots <- struct{}{}:

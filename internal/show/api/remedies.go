@@ -103,7 +103,7 @@ func (a *api) remedies(_ *apiRequest, view *fleet.View) (any, error) {
 			Until: utcOrNil(p.Until), Unchecked: orEmpty(p.Unchecked),
 		}
 		for _, f := range p.Figures {
-			if value, ok := f.Value.Get(); ok { // A policy makes no proposal while any value is unknown.
+			if value, ok := f.Value.Get(); ok { // Always true, because a policy proposes nothing while a value is unknown.
 				line.Figures = append(line.Figures, figureJSON{Name: f.Figure, Value: value, Member: f.Member, Condition: f.Comparison.String()})
 			}
 		}

@@ -47,8 +47,8 @@ func (q *apiRequest) invalid(name, format string, args ...any) {
 	}
 }
 
-// check returns the first error in the parameters. Unknown parameters are errors,
-// because the response would not be what the caller expects.
+// check returns the first error in the parameters. An unknown parameter is an error, because ignoring it
+// would give a response that the caller does not expect.
 func (q *apiRequest) check() error {
 	if q.err != nil {
 		return q.err
@@ -169,13 +169,13 @@ func (q *apiRequest) clusters() []string {
 	return names
 }
 
-// view returns the requested cluster.
+// view returns a recent View of the requested cluster.
 func (q *apiRequest) view() (fleet.View, error) {
 	return q.checkView(q.api.Fleet.RecentView(q.Context(), q.cluster(), maxObservationAge))
 }
 
-// withView adapts a handler that needs the View of the requested cluster. f must not read any parameters: it
-// is not called if the cluster does not exist, and they would then be reported as unsupported.
+// withView adapts a handler that needs the View of the requested cluster. f must not read query parameters:
+// if the cluster does not exist, f is not called, and its unread parameters would be reported as unsupported.
 func withView(f func(*apiRequest, *fleet.View) (any, error)) func(*apiRequest) (any, error) {
 	return func(q *apiRequest) (any, error) {
 		view, err := q.view()

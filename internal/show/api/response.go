@@ -22,7 +22,7 @@ import (
 type content struct {
 	contentType string
 	body        []byte
-	partial     bool // as in historyResponse, but sent as a header
+	partial     bool // the history is incomplete; reported in a response header
 }
 
 // cachedHandler serves the result of f. A response built from Views is cached for as long as those Views are

@@ -49,8 +49,8 @@ func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// hasMetrics reports whether etcd-monitor can reach the member's own metrics. A target
-// that was never reachable would look like a member that is down.
+// hasMetrics reports whether etcd-monitor can reach the member's own metrics. Members that it has never
+// reached are left out of discovery, because their targets would wrongly appear to be down.
 func hasMetrics(v *fleet.View, m *cluster.Member) bool {
 	return !m.Unreached || slices.ContainsFunc(v.Digests, func(d fleet.Digest) bool { return d.Member == m.Label && d.Failure == "" })
 }

@@ -243,7 +243,7 @@ func (a *api) alarms(v *cluster.Verdict) []alarmStatus {
 	for i := range list {
 		for _, e := range events {
 			if e.Member == list[i].MemberName && e.Data["alarm"] == list[i].Type {
-				list[i].FirstSeen = nullableTime(e.Time) // the last time that it was raised
+				list[i].FirstSeen = nullableTime(e.Time) // the latest event for this alarm wins
 			}
 		}
 	}
@@ -298,7 +298,7 @@ type clusterSummary struct {
 func (a *api) clusters(q *apiRequest) (any, error) {
 	states, labels := q.listParam("state", "healthy", "degraded", "unhealthy", "unknown"), q.listParam("label")
 	if q.check() != nil {
-		return nil, nil // the caller gets the error from q
+		return nil, nil // q has recorded the parameter error, which is sent instead
 	}
 	views, list := a.Fleet.Recent(q.Context(), maxObservationAge), []clusterSummary{}
 	for i, line := range a.summaries(q.Context(), views) {

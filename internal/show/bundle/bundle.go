@@ -22,7 +22,7 @@ type File struct {
 
 // Bundle holds the settings from which a site's files are generated.
 type Bundle struct {
-	Dir      string   // absolute, because the files refer to each other
+	Dir      string   // output directory; absolute, because the files refer to each other
 	Exporter *url.URL // where Prometheus reaches etcd-monitor
 	Config   *config.File
 	Rules    rules.Options

@@ -86,7 +86,7 @@ func (d templateData) SecretsDir() string {
 	return ""
 }
 
-// TargetLabels returns the kept labels that have the same value in all clusters. Setting them on the scrape
+// TargetLabels returns the keep_labels that have the same value in all clusters. Setting them on the scrape
 // target also adds them to alerts about the exporter itself, which have no cluster to inherit them from.
 func (d templateData) TargetLabels() map[string]string {
 	labels, clusters := map[string]string{}, d.Config.Clusters()

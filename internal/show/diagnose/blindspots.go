@@ -25,7 +25,7 @@ func BlindSpotsOf(v *fleet.View) []BlindSpot {
 	return all
 }
 
-// Unchecked describes the blind spots of one kind to the operator of etcd-monitor.
+// Unchecked is a group of blind spots with the same description, and the advice on how to remove them.
 type Unchecked struct {
 	Text    string
 	Details []string // one entry per affected member or location

@@ -16,7 +16,7 @@ import (
 type Member struct {
 	Name    string              `json:"name"`
 	ID      string              `json:"id"`
-	Role    string              `json:"role"` // leader, follower or learner; voter if that is unknown
+	Role    string              `json:"role"` // leader, follower, learner, or voter if leadership is unknown
 	Health  cluster.HealthState `json:"health"`
 	Version string              `json:"version,omitempty"`
 
@@ -28,8 +28,8 @@ type Member struct {
 	Lag         *uint64      `json:"raft_lag_entries"`
 	WALFsync    *DiskLatency `json:"wal_fsync_p99"`
 	Commit      *DiskLatency `json:"backend_commit_p99"`
-	LongSyncs   int          `json:"long_syncs,omitempty"` // since the member started
-	ReadMedian  *float64     `json:"read_median_seconds"`  // of linearizable reads
+	LongSyncs   int          `json:"long_syncs,omitempty"` // number of slow disk syncs since the member started
+	ReadMedian  *float64     `json:"read_median_seconds"`  // median latency of linearizable reads
 	ReadSlowest *float64     `json:"read_slowest_seconds"`
 	Alarms      []string     `json:"alarms,omitempty"`
 }
@@ -57,7 +57,7 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 	case cluster.IsConfirmedLeader(&e.Verdict, m):
 		out.Role = "leader"
 	case cluster.IsTrue(m.IsLeader):
-		out.Role = "voter" // No linearizable read has confirmed that it is the leader.
+		out.Role = "voter" // The member claims to be the leader, but no linearizable read has confirmed it.
 	}
 
 	if q, ok := e.Quotas[m.ID]; ok {

@@ -65,8 +65,9 @@ func (r Report) cautionSection() display.Section {
 	return display.Section{Items: []display.Item{{Text: "Caution: " + r.Caution}}}
 }
 
-// firstScreenLines is the maximum number of lines for the findings and their figures, so that the first step
-// is still visible on a 24-line screen. Figures that do not fit appear only in the JSON.
+// firstScreenLines is the maximum number of lines for the findings and their supporting measurements, so that
+// the first recommended step is visible on a 24-line screen. Measurements that do not fit appear only in the
+// JSON.
 const firstScreenLines = 12
 
 func (r Report) whySection(faults []check.Finding) display.Section {
@@ -186,9 +187,9 @@ func (r Report) hasUrgentFault() bool {
 	})
 }
 
-// shouldHideSteps reports whether a remark's steps should be hidden because they would distract from an urgent fault.
-// Steps about the members, their addresses and etcd-monitor's access are always shown, because they may be
-// related to the fault in ways that no check detects.
+// shouldHideSteps reports whether the recommended steps of an informational finding should be hidden because
+// they would distract from an urgent fault. Steps about the members, their addresses and etcd-monitor's
+// access are always shown, because they may be related to the fault in ways that no check detects.
 func (r Report) shouldHideSteps(remark check.Finding) bool {
 	mayBear := slices.Contains([]check.Subject{check.Members, check.Peers, check.Access}, remark.ID.Check().Subject)
 	return r.hasUrgentFault() && remark.Severity == cluster.Info && !mayBear

@@ -21,7 +21,7 @@ type Reason struct {
 	Severity cluster.Severity `json:"severity"`
 	Member   string           `json:"member,omitempty"`
 	Text     string           `json:"text"`
-	Runbook  string           `json:"runbook,omitempty"` // name for etcd-monitor render runbook
+	Runbook  string           `json:"runbook,omitempty"` // runbook name, as accepted by "etcd-monitor render runbook"
 }
 
 func reasonsOf(h check.Health) []Reason {
@@ -76,7 +76,7 @@ type VersionFinding struct {
 	Link     string           `json:"link"`
 }
 
-// IsVersionFinding reports whether a finding is listed with the upgrades.
+// IsVersionFinding reports whether a finding is about etcd versions and does not affect the cluster's health.
 func IsVersionFinding(f check.Finding) bool {
 	return f.ID.Check().Subject == check.Versions && !f.ID.Has(check.DecidesHealth)
 }
@@ -133,7 +133,7 @@ func (r *Report) fillDerivedLists() {
 	}
 }
 
-// asAdvice combines a remark's text and its first step into a single step.
+// asAdvice combines a finding's text and its first recommended step into a single step.
 func asAdvice(f check.Finding) display.Step {
 	if len(f.Steps) == 0 {
 		return display.Step{Text: f.Text, Commands: []string{}}

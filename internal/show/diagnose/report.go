@@ -19,7 +19,7 @@ import (
 // Input holds the observations and settings from which New builds a Report.
 type Input struct {
 	View   fleet.View
-	Config config.Cluster // with the current endpoints, for the suggested commands
+	Config config.Cluster // the cluster's settings and current endpoints, used in suggested commands
 	Ctl    string         // prefix of suggested ctl commands; by default derived from Config
 	Now    time.Time
 	// Compared is true if a comparison of the members' data was requested. HashFailure explains why the
@@ -30,7 +30,7 @@ type Input struct {
 	Logs check.Logs // analysis of the logs named by the user or found on this host
 	Host *host.Host // nil unless this machine was inspected
 
-	UnlistedPeers []cluster.UnlistedPeer // unlisted peers of the members on this host
+	UnlistedPeers []cluster.UnlistedPeer // peers in the local members' settings that are not in the member list
 }
 
 // Report is the diagnosis of one cluster. Unknown values are null in JSON. Durations are in

@@ -64,13 +64,13 @@ func sections(r logs.Report) []display.Section {
 	}
 }
 
-// withTimeRanges converts log findings to check findings, adding the time range of each as an extra figure.
+// withTimeRanges converts log findings to check findings, appending each finding's time range to its Figures.
 func withTimeRanges(found []logs.Finding) (all []check.Finding) {
 	for _, f := range found {
 		if !f.From.IsZero() {
 			f.Figures = slices.Concat(f.Figures, []string{"When: " + formatTimeRange(f.From, f.To) + " UTC"})
 		}
-		f.Ended = time.Time{} // A log has no current time from which to compute an age.
+		f.Ended = time.Time{} // Hide the finding's age, because a log has no current time to measure it from.
 		all = append(all, f.Finding)
 	}
 	return all
@@ -88,12 +88,12 @@ func formatID(id check.ID) string {
 	return " [" + string(id) + "]"
 }
 
-// firstScreenLines is the maximum number of lines for the findings and their figures. It keeps the first step
-// visible on a 24-line screen, even though quoted log lines are long.
+// firstScreenLines is the maximum number of lines for the findings and their evidence. It keeps the first
+// recommended step visible on a 24-line screen, even though quoted log lines are long.
 const firstScreenLines = 7
 
-// faultSections returns two sections: the findings with as many figures as fit on the first screen, and the
-// remaining figures.
+// faultSections returns two sections: the findings with as much evidence as fits on the first screen, and the
+// remaining evidence.
 func faultSections(faults []check.Finding) (why, details display.Section) {
 	why.Title, details.Title = "Why", "Details"
 	room := firstScreenLines - len(faults)
@@ -132,8 +132,8 @@ func warningSection(warnings []logs.Warning) display.Section {
 }
 
 // versionSection lists the findings about etcd versions. Known bugs that are not critical are summarised in
-// one line, because an old release has about twenty. A bug that matches another finding is shown among that
-// finding's figures.
+// one line, because an old release has about twenty. A bug that matches another finding is shown as evidence
+// for that finding.
 func versionSection(versions []check.Finding) display.Section {
 	s := display.Section{Title: "Versions"}
 	var bugs int

@@ -26,7 +26,7 @@ type alertCache struct {
 
 const (
 	alertsInterval = 5 * time.Second
-	// maxAlertsAge is the maximum age of a response that a page shows.
+	// maxAlertsAge is how long a page keeps showing a cached response from Alertmanager.
 	maxAlertsAge = 30 * time.Second
 )
 

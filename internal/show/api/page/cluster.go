@@ -66,7 +66,7 @@ type memberRow struct {
 	Bad              bool   // the member is unhealthy and not serving requests
 	Version          string
 	Size, Memory     string
-	Used             int // percent of the quota
+	Used             int // database size as a percentage of the quota
 	HasQuota         bool
 	Space            cluster.HealthState // colour of the database size; "" for none
 	Answer           string              // round-trip time of etcd-monitor's Status request
@@ -171,8 +171,8 @@ func backupFact(view *fleet.View, now time.Time) fact {
 	return f
 }
 
-// backupRemarks describes hazards, and files that could not be read or do not count as backups. It ignores
-// the logs and checksum files that usually sit next to backups.
+// backupRemarks describes risks to the backups, and files that could not be read or do not count as backups.
+// It ignores the logs and checksum files that usually sit next to backups.
 func backupRemarks(b *fleet.Backups) string {
 	var text strings.Builder
 	for _, g := range backup.Groups(b.Unread) {
@@ -217,7 +217,7 @@ func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 		f.Value = m.Label
 	}
 	since, changed := view.Track.LeaderSince.Get()
-	for i := range events { // a stored event may predate this process
+	for i := range events { // if this process has seen no election, take its time from stored events
 		if e := &events[i]; !changed && e.Type == store.LeaderChanged && v.Term == cluster.Known(e.Number("term")) {
 			since, changed = e.Time, true
 		}
@@ -288,7 +288,8 @@ func databaseFact(view *fleet.View, now time.Time) fact {
 	return f
 }
 
-// colourOf returns the health state of a member or the cluster for one subject, or "" (no colour) if it is healthy.
+// colourOf returns the health state that sets the colour of a value on the page. It considers only the
+// findings about the given subject and member, and returns "" (no colour) if they are healthy.
 func colourOf(h check.Health, subject check.Subject, member string) cluster.HealthState {
 	if state := h.StateOf(subject, member); state != cluster.Healthy {
 		return state

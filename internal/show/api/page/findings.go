@@ -11,18 +11,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// findingsPart holds the steps and remarks that the page shows under its headline.
+// findingsPart holds the recommended steps and the minor findings on a cluster's page.
 type findingsPart struct {
 	Steps    []display.Step // combined next steps for all faults
-	Remarks  []findingRow   // shown under the history
-	Versions []findingRow   // shown with the upgrades
+	Remarks  []findingRow   // findings that are not faults, except those about versions
+	Versions []findingRow   // findings about the members' etcd versions
 }
 
 // findingRow is a finding in a list.
 type findingRow struct {
 	check.Finding
 	Sentence string     // the text as worded for a list of findings
-	Merged   []check.ID // the findings that restate this one
+	Merged   []check.ID // IDs of equivalent findings that were merged into this row
 	Lasts    string     // how long the finding has applied; "" if unknown
 	Help     string     // the name of the runbook that this server shows; "" if there is none
 }

@@ -32,7 +32,7 @@ type clusterRow struct {
 
 	Name, Path string
 	State      cluster.HealthState
-	More       int    // number of faults omitted; the row shows the worst effect and one other
+	More       int    // number of faults beyond the two that the row shows
 	Members    string // serving members and all voting members, as in 2/3
 }
 

@@ -10,15 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// headline is the summary at the top of a page. It describes the worst effect of the cluster's faults, or
-// states that the cluster is healthy.
+// headline is the summary at the top of a page. It describes the cluster's most severe symptom, or states
+// that the cluster is healthy.
 type headline struct {
 	Summary string      // one sentence
 	Detail  string      // the rest of the finding's text
-	Since   string      // how long the effect has lasted, or the age of the last event
-	Worst   *findingRow // nil if the cluster is healthy
+	Since   string      // how long the symptom has lasted, or the age of the last event
+	Worst   *findingRow // the most severe symptom; nil if the cluster is healthy
 
-	Faults    []findingRow // all except Worst, with causes ahead of their effects
+	Faults    []findingRow // the other faults, with causes ahead of their effects
 	Explained bool         // Faults includes the cause of Worst
 }
 

@@ -88,7 +88,7 @@ type chartData struct {
 	Outage  []bool       `json:"outage"` // no quorum, or no member responds
 	Answer  []column     `json:"answer"` // round-trip time by member, in milliseconds
 	Fsync   []column     `json:"fsync"`  // fsync latency by member, in milliseconds
-	Lag     []column     `json:"lag"`    // by member, in raft entries
+	Lag     []column     `json:"lag"`    // replication lag by member, in Raft entries
 	Size    column       `json:"size"`   // size of the largest database, in bytes
 	InUse   column       `json:"inUse"`  // bytes in use in that database
 	Quota   *float64     `json:"quota"`  // in bytes
@@ -167,7 +167,7 @@ func assignColumns(view *fleet.View, points []store.Point, h *chartData) map[clu
 	}
 	for _, p := range points {
 		for _, m := range p.Members {
-			names[m.ID] = cmp.Or(names[m.ID], m.ID.String()) // it may have been removed
+			names[m.ID] = cmp.Or(names[m.ID], m.ID.String()) // a removed member has no name, so show its ID
 		}
 	}
 	columnOf := map[cluster.ID]int{}

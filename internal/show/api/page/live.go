@@ -56,7 +56,8 @@ func (l *liveViews) subscribe(names []string) (unsubscribe func()) {
 			ctx, stop := context.WithCancel(context.Background())
 			w = &subscription{stop: stop, done: make(chan struct{})}
 			l.subscriptions[name] = w
-			// Rounds are spread over the interval. The last unsubscribe waits for refreshLoop to end.
+			// Stagger the start times so that the clusters are not all observed at once. The goroutine ends
+			// when the last page unsubscribes, and unsubscribe waits for it.
 			go l.refreshLoop(ctx, name, w, refreshInterval*time.Duration(i)/time.Duration(len(names)))
 		}
 		w.readers++
@@ -82,7 +83,7 @@ func (l *liveViews) unsubscribe(names []string) {
 	}
 }
 
-// refreshLoop waits for the delay start, and then fetches a new View every 2 s until ctx is done.
+// refreshLoop fetches a new View every 2 s until ctx is done. start is the delay before the first fetch.
 func (l *liveViews) refreshLoop(ctx context.Context, name string, w *subscription, start time.Duration) {
 	defer close(w.done)
 	for wait := start; background.Sleep(ctx, wait) && ctx.Err() == nil; {
@@ -181,7 +182,7 @@ func (l *liveViews) last(name string) (fleet.View, error) {
 	if views := l.fillFromLatest([]string{name}, nil); len(views) > 0 {
 		return views[0], nil
 	}
-	return fleet.View{}, errNoCluster // it has just been removed
+	return fleet.View{}, errNoCluster // the cluster has just been removed
 }
 
 // fillFromLatest returns a View for each named cluster, taken from views if present and otherwise from the

@@ -24,7 +24,7 @@ type memberPage struct {
 	Findings []findingRow
 	Groups   []factGroup
 	Calls    []methodStats // client requests by method, most frequent first
-	Told     string        // when the member's own metrics were read, or why not
+	Told     string        // when the member's metrics were last read, or why they could not be
 }
 
 // factGroup is a list of values under one heading.

@@ -135,7 +135,7 @@ type frame struct {
 	Part    string // name of the template for the part that is updated
 	Title   string
 	Stream  string    // URL of the update stream, relative to Root; "" for a static page
-	Seen    time.Time // start of the oldest observation that it shows; zero for none
+	Seen    time.Time // start time of the oldest observation shown; zero if there is none
 	Site    *Options
 	Metrics bool
 	User    string // the logged-in user; "" if unknown
@@ -172,7 +172,7 @@ func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error 
 	return httpserver.Send(w, r, whole)
 }
 
-// renderPart renders a part without its frame, for an update.
+// renderPart renders the live-updated content of a page without the surrounding layout.
 func renderPart(name, root string, model any) ([]byte, error) {
 	return render(name, frame{Root: root, Model: model})
 }
@@ -235,8 +235,8 @@ func (p *pages) clusterPage(w http.ResponseWriter, r *http.Request) error {
 	return p.showCluster(w, r, "../", "clusters/"+url.PathEscape(r.PathValue("cluster"))+"/live")
 }
 
-// showCluster sends the page of the cluster named in the request path. root becomes frame.Root, and stream
-// becomes frame.Stream once the query is appended.
+// showCluster sends the page of the cluster named in the request path. root is the relative path from the
+// page to the site's root, and stream is the URL of its update stream, without the query.
 func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream string) error {
 	span, err := windowOf(r.URL.Query(), time.Now(), p.Archive != nil)
 	if err != nil {

@@ -16,7 +16,7 @@ const maxShownOutcomes = 5
 // remedies is the state of remediation on a cluster.
 type remedies struct {
 	Proposed   []remedyRow
-	Last       []string // newest first
+	Last       []string // descriptions of the latest outcomes, newest first
 	LeftBehind []ops.Holder
 	Unlock     string // the command that releases the locks in LeftBehind
 	Unreadable error  // why the recent remedies and the lock could not be read
@@ -25,8 +25,7 @@ type remedies struct {
 func remediesOf(r remedy.Report, now time.Time) remedies {
 	shown := remedies{Proposed: remedyRows(r.Proposals, now), LeftBehind: r.LeftBehind, Unlock: r.Unlock, Unreadable: r.Record.Err}
 
-	// Add this process's own failures, which are missing from the cluster's record if they could not be
-	// written to it.
+	// Start with the outcomes stored in etcd, then add this process's failures, which may not have been stored.
 	outcomes := slices.Clone(r.Outcomes[max(0, len(r.Outcomes)-maxShownOutcomes):])
 	for _, failure := range r.Failures {
 		if !slices.Contains(outcomes, failure) {

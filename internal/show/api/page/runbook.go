@@ -70,7 +70,7 @@ func (p *pages) runbook(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return &httpserver.Error{Status: http.StatusNotFound, Message: "there is no runbook with this name; see /runbooks/ for a list"}
 	}
-	_, page, _ = bytes.Cut(page, []byte("\n")) // the title repeats the name
+	_, page, _ = bytes.Cut(page, []byte("\n")) // drop the title line, which repeats the runbook's name
 	text, err := renderMarkdown(page)
 	if err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// batchDelay returns how long a page that shows the given number of clusters waits for further updates before
-// it is rendered again. The clusters' rounds finish at different times.
+// batchDelay returns how long to collect updates before a page is rendered again. The delay grows with the
+// number of clusters shown, because their observation rounds finish at different times.
 func batchDelay(clusters int) time.Duration {
 	return min(50*time.Millisecond+time.Duration(clusters)*10*time.Millisecond, time.Second/2)
 }
@@ -55,7 +55,7 @@ func (p *pages) memberStream(w http.ResponseWriter, r *http.Request) error {
 	return p.streamOne(w, r, func(view *fleet.View) ([]byte, error) {
 		m := memberOf(view, label)
 		if m == nil {
-			return nil, nil // the page stays as it is
+			return nil, nil // the member is gone, so send no update
 		}
 		return renderPart("member", "../../../", memberPageOf(view, m, time.Now()))
 	})

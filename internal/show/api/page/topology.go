@@ -95,13 +95,13 @@ func position(i, n int) (x, y int) {
 	case 1:
 		rx, ry = 0, 0
 	case 2:
-		angle -= math.Pi / 2 // side by side
+		angle -= math.Pi / 2 // place two members side by side
 	}
 	return topologyWidth/2 + int(math.Round(rx*math.Cos(angle))), topologyHeight/2 + int(math.Round(ry*math.Sin(angle)))
 }
 
-// nameY places names so that they do not cover links: above the members in the
-// upper half, and below the others.
+// nameY returns the y coordinate of a member's name. Names go above the members in the upper half and below
+// the others, so that they do not cover links.
 func nameY(y int, noted bool) int {
 	switch {
 	case y >= topologyHeight/2:

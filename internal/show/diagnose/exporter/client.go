@@ -49,7 +49,7 @@ func newClient(root string, network config.Network) client {
 func dialAddress(listenAddress string) string {
 	host, port, err := net.SplitHostPort(listenAddress)
 	if err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
-		// Go listens on both IP versions for any wildcard address.
+		// The IPv4 loopback also works for [::], because Go listens on both IP versions for any wildcard address.
 		return net.JoinHostPort("127.0.0.1", port)
 	}
 	return listenAddress

@@ -125,7 +125,8 @@ func matchCluster(listed []listedCluster, own config.Cluster, ownID func() clust
 	id := ownID()
 	sameID := slices.DeleteFunc(slices.Clone(listed), func(l listedCluster) bool { return id == 0 || l.ID != id.String() })
 	for _, l := range sameID {
-		// Clusters that were started with the same peer URLs and token have the same ID.
+		// Clusters started with the same peer URLs and token have the same ID, so if several match, also
+		// require a shared endpoint.
 		if len(sameID) == 1 || l.sharesEndpointWith(own) {
 			return l.Name
 		}

@@ -171,7 +171,7 @@ func (m Model) Screen(width, height int) []Line {
 	}
 
 	room := max(height-2, 0) // excludes the footer and the blank line above it
-	// Reserve half of the screen for the list, as there may be many reasons above it.
+	// Reserve up to half of the screen for the list, so that many findings above it cannot push it off the screen.
 	if rest := room - min(len(list), room/2); len(head) > rest {
 		head = head[:rest]
 	}
@@ -258,8 +258,8 @@ func (m Model) renderCluster(r *diagnose.Report, width int) (head, list []Line) 
 	return head, m.list(diagnose.MemberTable(*r))
 }
 
-// findingLines renders the faults, with the first recommended step under the first fault, followed by the IDs of
-// the remarks.
+// findingLines renders the faults, with the first recommended step under the first fault, followed by the IDs
+// of the remaining findings.
 func findingLines(r *diagnose.Report, all []check.Finding, width int) (lines []Line) {
 	faults, remarks := check.Split(check.Condense(all))
 	for i, f := range faults {
@@ -281,8 +281,8 @@ func findingLines(r *diagnose.Report, all []check.Finding, width int) (lines []L
 	return lines
 }
 
-// unreachableLines lists the endpoints of a member that do not answer, with the reasons. A
-// member that never answered has no name.
+// unreachableLines lists a member's unreachable endpoints, with the reasons. An empty member name selects the
+// endpoints that have never answered, whose member is unknown.
 func unreachableLines(r *diagnose.Report, member string, width int) []Line {
 	var lines []Line
 	for _, u := range r.Unreachable {

@@ -18,9 +18,9 @@ import (
 // refreshInterval is how often the reports are refreshed.
 const refreshInterval = 2 * time.Second
 
-// Run shows the reports that look returns, refreshed every two seconds, until the user quits or
-// ctx ends. It then restores the terminal. It returns an error if there is no usable terminal.
-// tcell handles all terminals, also on Windows, and adds 0.7 MB to the binary.
+// Run shows the reports that fetchReports returns, refreshed every two seconds, until the user quits or ctx
+// ends. It then restores the terminal. It returns an error if there is no usable terminal. It uses tcell,
+// which adds 0.7 MB to the binary but handles all terminals, including those on Windows.
 func Run(ctx context.Context, fetchReports func(context.Context) []diagnose.Report) error {
 	screen, err := tcell.NewScreen()
 	if err != nil {
