@@ -20,8 +20,8 @@ var files embed.FS
 type Dashboard struct {
 	Name        string `json:"-"`           // such as fleet, for the file fleet.json
 	UID         string `json:"uid"`         // such as etcd-monitor-fleet; links use it, so it must never change
-	Title       string `json:"title"`       // etcd / Fleet
-	Description string `json:"description"` // in one sentence
+	Title       string `json:"title"`       // such as "etcd / Fleet"
+	Description string `json:"description"` // one-sentence summary of what the dashboard shows
 }
 
 // All returns the dashboards, sorted by name.
@@ -48,9 +48,9 @@ func All() ([]Dashboard, error) {
 // ends with a slash.
 const RunbookBaseURL = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
 
-// JSON returns a dashboard for import into Grafana. If runbooks is not empty,
-// links to runbooks start with it, for sites that cannot reach ours. The error
-// is fs.ErrNotExist if there is no dashboard with that name.
+// JSON returns a dashboard for import into Grafana. If runbooks is not empty, it replaces RunbookBaseURL in
+// the runbook links, for sites that cannot reach GitHub. The error is fs.ErrNotExist if there is no dashboard
+// with that name.
 func JSON(name, runbooks string) ([]byte, error) {
 	text, err := files.ReadFile(name + ".json")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Render is like [JSON], with the labels and limits of a site.
+// Render is like [JSON], but adapts the dashboard to the label names, selector and alert limits in site.
 func Render(name, runbooks string, site promql.Site) ([]byte, error) {
 	if site.IsDefault() {
 		return JSON(name, runbooks)
@@ -26,8 +26,8 @@ func Render(name, runbooks string, site promql.Site) ([]byte, error) {
 	return withRunbooks([]byte(site.Fill(form)), runbooks)
 }
 
-// Form returns a dashboard with a slot wherever sites differ, for the Helm chart to fill. The slots
-// of the selector stand inside of JSON strings.
+// Form returns a dashboard's JSON with a placeholder (a slot) for each site-specific value, which the Helm
+// chart fills in. The selector's placeholders are inside JSON strings, so the selector must be JSON-escaped.
 func Form(name string) (string, error) {
 	text, err := JSON(name, "")
 	if err != nil {
@@ -53,7 +53,7 @@ type form struct {
 	err    error
 }
 
-// of returns the form of a node with its key.
+// of returns the JSON text of n, including its key, with placeholders in place of site-specific values.
 func (f *form) of(n *node) string {
 	key, value := f.text[n.from:n.start], f.value(n)
 	switch {
@@ -86,7 +86,7 @@ func (f *form) value(n *node) string {
 	return all.String() + f.text[done:n.to]
 }
 
-// clusterInLink matches where a link passes on the cluster of a series or a row.
+// clusterInLink matches the URL parameter that sets a link's cluster variable from the clicked series or table row.
 var clusterInLink = regexp.MustCompile(`var-cluster=(\$\{[\w.]+\.)cluster(:\w+\})`)
 
 func (f *form) textValue(n *node, text string) string {
@@ -113,7 +113,7 @@ func (f *form) textValue(n *node, text string) string {
 	return text
 }
 
-// renamed returns the form of labels that are separated by commas.
+// renamed replaces the cluster label in a comma-separated list of label names with its placeholder.
 func renamed(list string) string {
 	labels := strings.Split(list, ",")
 	if i := slices.Index(labels, promql.Cluster); i >= 0 {
@@ -122,15 +122,17 @@ func renamed(list string) string {
 	return strings.Join(labels, ",")
 }
 
-// rowKey is a hidden column that has a value even if its kept label has none. Grafana would merge a
-// result without that label into the rows of all clusters of the same name.
+// rowKey names a hidden table column that is derived from a label in prometheus.keep_labels, and has a value
+// even if a series lacks that label. Without this column, Grafana would merge such a series into the rows of
+// all clusters that have the same name.
 const rowKey = "row_of_LABEL"
 
 func withRowKeys(query string) string {
 	return promql.KeepSlot("label_join(") + query + promql.KeepSlot(`, "`+rowKey+`", "=", "LABEL", "LABEL")`)
 }
 
-// acrossClusters matches the kept labels in an aggregation that does not keep the cluster.
+// acrossClusters matches the placeholder for prometheus.keep_labels in a "by" clause that does not group by
+// cluster. The placeholder is removed from such clauses.
 var acrossClusters = regexp.MustCompile(`( by \([\w, ]+)` + promql.KeepSlot(", LABEL"))
 
 func (f *form) query(query string) string {
@@ -138,11 +140,13 @@ func (f *form) query(query string) string {
 	result, err := promql.QueryForm(query, promql.Options{Native: f.native, KeepMatcher: chosen})
 	f.err = errors.Join(f.err, err)
 
-	// An alert that names no cluster, such as that of a dead exporter, may lack the kept labels too.
+	// An alert without a cluster label, such as the alert for an exporter that is down, may also lack the
+	// labels in prometheus.keep_labels. Their matchers must therefore accept an empty value.
 	const noCluster = "ALERTS{" + promql.ClusterSlot + `=""`
 	result = strings.ReplaceAll(result, noCluster+promql.KeepSlot(chosen), noCluster+promql.KeepSlot(chosenOrNone))
 
-	// Native puts the cluster after the instance where the other side of a join selects the kept labels.
+	// On the Native dashboard, a cluster matcher that follows the instance matcher marks one side of a join.
+	// The other side already filters by prometheus.keep_labels, so the duplicate matchers are removed here.
 	for _, match := range []string{`=~"$cluster"`, `=""`} {
 		joined := `"$instance",` + promql.ClusterSlot + match
 		result = strings.ReplaceAll(result, joined+promql.KeepSlot(chosen), joined)
@@ -157,12 +161,13 @@ var variableQuery = regexp.MustCompile(`(?s)^(label_values|query_result)\((.+?)(
 func (f *form) variable(text string) string {
 	m := variableQuery.FindStringSubmatch(text)
 	if m == nil {
-		return text // It is the type of the data source.
+		return text // Not a query: the datasource variable holds a data source type here.
 	}
 	return m[1] + "(" + f.query(m[2]) + m[3] + renamed(m[4]) + ")"
 }
 
-// keptVariable chooses among the values of a kept label. Its "All" matches series without the label too.
+// keptVariable is the JSON template of a dashboard variable that filters by a label in
+// prometheus.keep_labels. Its "All" option also matches series without the label.
 const keptVariable = `,
       {
         "name": "label_LABEL", "label": "LABEL", "type": "query",
@@ -173,7 +178,8 @@ const keptVariable = `,
         "current": {"selected": true, "text": ["All"], "value": ["$__all"]}
       }`
 
-// keptVariables returns the variables for kept labels, which read the same metric as the next variable.
+// keptVariables returns a placeholder that expands to one dashboard variable for each label in
+// prometheus.keep_labels. These variables take their values from the metric that the variable next queries.
 func (f *form) keptVariables(next *node) string {
 	metrics, err := promql.Metrics(variableQuery.ReplaceAllString(next.get("definition"), "$2"))
 	if err != nil {
@@ -183,7 +189,8 @@ func (f *form) keptVariables(next *node) string {
 	return promql.KeepSlot(fmt.Sprintf(keptVariable, "label_values("+metrics[0]+", LABEL)"))
 }
 
-// limited has the limits of the native rules that each panel of Native shows as lines or colours.
+// limited maps panel titles on the Native dashboard to the alert limits that the panel shows as threshold
+// lines or colours.
 var limited = map[string][]string{
 	"Member details":                         {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
 	"Quota used":                             {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
@@ -193,7 +200,8 @@ var limited = map[string][]string{
 	"Peer round-trip time p25 (lower bound)": {config.LimitPeerRoundTrip},
 }
 
-// number makes a slot of a threshold that is the default of a limit.
+// number returns the JSON text of a number. If the number is a panel threshold that equals the default of a
+// configurable alert limit, it returns that limit's placeholder instead.
 func (f *form) number(n *node, value float64) string {
 	text := f.text[n.start:n.to]
 	if !f.native || n.key != "value" {

@@ -5,18 +5,20 @@ import (
 	"strings"
 )
 
-// node is a value of a JSON text, with its place. A form is no valid JSON, so no encoder can write it.
+// node is a JSON value together with its position in the source text. The positions let Form edit the text in
+// place, because text with placeholders is not valid JSON and an encoder could not produce it.
 type node struct {
-	key      string // in the parent object, or "" in a list
-	value    any    // a string, a number or the like, or the opening bracket
+	key      string // key in the parent object, or "" for an array element
+	value    any    // a scalar, or the opening json.Delim of an object or array
 	parent   *node
 	children []*node
 
-	// In the text, the key begins at from and the value at start. Both end before to.
+	// These are byte offsets in the source text: from is where the key begins, start is where the value
+	// begins, and to is just past the end of the value.
 	from, start, to int
 }
 
-// readNode reads the next value of the text that dec decodes.
+// readNode reads the next JSON value and its children from dec. The text argument must be the complete input of dec.
 func readNode(dec *json.Decoder, text string, parent *node) (*node, error) {
 	next := func() int { return len(text) - len(strings.TrimLeft(text[dec.InputOffset():], ",: \n")) }
 
@@ -26,7 +28,7 @@ func readNode(dec *json.Decoder, text string, parent *node) (*node, error) {
 		if err != nil {
 			return nil, err
 		}
-		n.key, _ = key.(string) // The decoder accepts no other key.
+		n.key, _ = key.(string) // JSON object keys are always strings.
 	}
 
 	var err error
@@ -49,7 +51,7 @@ func readNode(dec *json.Decoder, text string, parent *node) (*node, error) {
 	return n, err
 }
 
-// get returns the string that an object has under a key, or "".
+// get returns the string value of key in the JSON object n, or "" if there is none.
 func (n *node) get(key string) string {
 	for _, child := range n.children {
 		if text, ok := child.value.(string); ok && child.key == key {
@@ -67,11 +69,12 @@ func (n *node) title() string {
 	return n.get("title")
 }
 
-// escaped returns a text as it stands inside a JSON string of the bundled files.
+// escaped escapes text for use inside a JSON string, without adding quotes. As in the bundled dashboards,
+// HTML characters are not escaped.
 func escaped(text string) string {
 	var quoted strings.Builder
 	enc := json.NewEncoder(&quoted)
 	enc.SetEscapeHTML(false)
-	_ = enc.Encode(text) // Every string can be encoded.
+	_ = enc.Encode(text) // Encoding a string cannot fail.
 	return quoted.String()[1 : quoted.Len()-len("\"\n")]
 }

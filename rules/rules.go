@@ -13,8 +13,9 @@ import (
 //go:embed *.rules.yml alertmanager.yml templates/*.tmpl
 var files embed.FS
 
-// Names of the rule files. Exporter needs only the exporter's metrics, and Native only etcd's own metrics.
-// APIServer needs only the Kubernetes API server's metrics, but must be rendered with Quotas.
+// These are the names of the rule files. The Exporter rules need only the exporter's metrics, and the Native
+// rules only etcd's own metrics. The APIServer rules need only the Kubernetes API server's metrics, but must
+// be rendered with Quotas.
 const (
 	Exporter  = rulefile.Exporter
 	Native    = rulefile.Native
@@ -62,8 +63,8 @@ type Manifest struct {
 	Labels    map[string]string
 }
 
-// PrometheusRule wraps a rule file in a PrometheusRule object for the Prometheus Operator. The file is only
-// indented, so Prometheus gets the same rules in either form.
+// PrometheusRule wraps a rule file in a PrometheusRule object for the Prometheus Operator. The file's content
+// is unchanged apart from indentation, so Prometheus gets the same rules in either form.
 func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
 	return m.Render(name, Options{Links: l})
 }

@@ -1,3 +1,3 @@
-// Package repotest tests the repository as a whole: which package may import which, the
-// links in the documents, the packaging, and what released versions promised. It has no code.
+// Package repotest tests the repository as a whole: which package may import which, the links in the
+// documents, the packaging, and compatibility with released versions. It contains only tests.
 package repotest

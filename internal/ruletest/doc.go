@@ -1,3 +1,3 @@
-// Package ruletest has only tests: those of the rule files, routes and templates in the directory rules.
-// They run in that directory, so relative paths start there.
+// Package ruletest contains only tests. They cover the rule files, Alertmanager routes and templates in the
+// rules directory. They run in that directory, so relative paths start there.
 package ruletest
