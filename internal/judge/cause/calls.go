@@ -15,8 +15,8 @@ const (
 	maxOwnPollRate = 10
 	// manyEvents is the number of watch events per second that keeps a member busy.
 	manyEvents = 1000
-	// maxShownMethods is the number of methods listed in a figure. Several are listed because the most frequent
-	// call is not always the most expensive.
+	// maxShownMethods is the number of gRPC methods that a finding lists. Several are listed because the most
+	// frequent call is not always the most expensive.
 	maxShownMethods = 3
 )
 
@@ -71,8 +71,8 @@ func (l Load) callRate(method string) float64 {
 // hasFrequentLogins reports whether clients keep logging in. Each login takes some 50 ms of CPU time.
 func hasFrequentLogins(s suspect) bool { return s.load.callRate("Auth/Authenticate") >= 1 }
 
-// listsLeases reports whether clients keep listing all leases, which produces large responses without reading
-// any keys.
+// listsLeases reports whether clients keep listing all leases. Those calls produce large responses without
+// reading any keys, so they can be mistaken for large reads.
 func listsLeases(s suspect) bool { return s.load.callRate("Lease/LeaseLeases") >= 1 }
 
 func sendsManyEvents(s suspect) bool { return s.load.WatchEvents.Or(0) >= manyEvents }

@@ -32,11 +32,11 @@ type Finding struct {
 	Kind    Kind
 	Member  string   // the member's label; "" for the whole cluster
 	Text    string   // one sentence; names in it are untrusted remote input
-	Figures []string // each begins with the label of the member on which it was measured
+	Figures []string // supporting measurements, each prefixed with the label of its member
 	// FromMonitor is true if the network is slow between etcd-monitor and the member, not between members.
 	FromMonitor bool
-	// OfRound is true if the finding is based on the latest polling round instead of a period. It ends as
-	// soon as a later round does not show it.
+	// OfRound is true if the finding is based on the latest polling round instead of measurements over a
+	// period. Such a finding ends as soon as a later round does not confirm it.
 	OfRound bool
 	// Stall is true if the evidence is a single long sync, rather than a disk that is slow throughout.
 	Stall bool
@@ -60,7 +60,7 @@ type pattern struct {
 	kind          Kind
 	requires      condition   // the evidence that the pattern requires
 	unless        []condition // any of these rules the pattern out
-	fromLastRound bool        // see Finding.OfRound
+	fromLastRound bool        // based on the latest polling round; see Finding.OfRound
 	// describe builds the finding. The caller sets its kind.
 	describe func(suspect) Finding
 }

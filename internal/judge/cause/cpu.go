@@ -12,12 +12,14 @@ const (
 	busyCPU = 0.85
 	// workingCPU is a CPU usage, in cores, that an idle member does not reach.
 	workingCPU = 0.2
-	// manySyncs is enough syncs that a frequently descheduled process would measure at least one of them as slow.
+	// manySyncs is the number of syncs that must all be fast to rule out CPU starvation. A frequently
+	// descheduled process would measure at least one of that many as slow.
 	manySyncs = 100
 )
 
 // starvedProcess matches a member whose process is often descheduled, because its container is throttled or
-// because other processes or virtual machines are using the CPU. etcd has no metric for that.
+// because other processes or virtual machines are using the CPU. etcd has no metric for time spent
+// descheduled.
 var starvedProcess = pattern{
 	kind:     CPU,
 	requires: suspect.starved,
@@ -67,8 +69,8 @@ func othersAreDelayedToo(s suspect) bool {
 	})
 }
 
-// measuredNoDelay reports whether the member is idle and its own metrics show no delay. Packet loss between
-// etcd-monitor and the member looks like that.
+// measuredNoDelay reports whether the member is idle and its own metrics show no delay. If our probes are
+// slow anyway, the reason may be packet loss between etcd-monitor and the member.
 func measuredNoDelay(s suspect) bool {
 	l := s.load
 	prompt := l.Fsyncs.Above(slowSync)+l.Commits.Above(slowSync) == 0 && l.SlowRequests == cluster.Known(0.0)
@@ -87,7 +89,8 @@ func isBusySingleMember(s suspect) bool {
 func queuesForCPU(s suspect) bool {
 	delay := s.Serializable.typicalDelay()
 
-	// On a shared host, a busy process gets far less than its cores. Its reads then wait for longer than any commit.
+	// On a shared host, a process may be busy while using few of its nominal cores. It therefore also counts
+	// as busy if its reads are delayed far longer than any backend commit could explain.
 	busy := s.load.CPU.Or(0) >= 2*workingCPU*s.load.Cores.Or(1) || (isUsingCPU(s) && delay > 2*s.load.Commits.Longest())
 	return busy && delay >= max(noticeableDelay/2, mean(s.load.Fsyncs)/4)
 }

@@ -11,7 +11,7 @@ const (
 	// slowSync is the threshold for a slow sync, in seconds. It is the first of etcd's histogram bucket
 	// boundaries that is well above the 10 ms recommended for the 99th percentile.
 	slowSync = 0.016
-	// longSync is the duration, in seconds, from which clients notice a single sync.
+	// longSync is the minimum duration, in seconds, of a single sync that clients notice.
 	longSync = 0.5
 	// syncSpikeThreshold is the threshold for a very slow sync, in seconds, and is also a bucket boundary. A few syncs
 	// above it make requests slow, however fast the rest are.
@@ -150,12 +150,13 @@ func waitedLongerThanSyncs(s suspect) bool {
 	return s.Serializable.TimedOut > 0 || (s.load.longestSync() > 0 && s.Serializable.Max > 4*s.load.longestSync())
 }
 
-// waitsForMoreThanSyncs reports whether reads take far longer than syncs. Steady writes keep even a fast
-// disk busy, because the next sync begins when one has ended.
+// waitsForMoreThanSyncs reports whether linearizable reads take far longer than the longest sync. If so, a
+// busy disk is not the cause: steady writes keep even a fast disk busy, because each sync begins as soon as
+// the previous one ends.
 func waitsForMoreThanSyncs(s suspect) bool { return s.Linearizable.P90 > 10*s.load.longestSync() }
 
-// servesClients reports whether the member completed any reads. If it did, our probes were merely lost or
-// timed out too early.
+// servesClients reports whether the member completed any reads. If it did, it is not hanging, and our failed
+// probes were merely lost or timed out too early.
 func servesClients(s suspect) bool { return s.load.RangeBusy.Or(0) > 0 }
 
 // fsyncP99Above reports whether the 99th percentile of WAL fsyncs has certainly reached limit. It is false if

@@ -18,7 +18,7 @@ type Evidence struct {
 
 // Limits are the latency thresholds, in seconds. A limit of 0 is not checked.
 type Limits struct {
-	Read     float64 // for a linearizable read
+	Read     float64 // the maximum latency of a linearizable read
 	FsyncP99 float64
 }
 
@@ -53,8 +53,8 @@ type Load struct {
 
 	// These fields are rates per second.
 	Proposals, WrittenBytes      cluster.Opt[float64] // cluster-wide, because every member applies all writes
-	Ranges                       cluster.Opt[float64] // excluding our own probes
-	RangeBusy                    cluster.Opt[float64] // seconds spent on ranges, since etcd 3.6
+	Ranges                       cluster.Opt[float64] // range requests, excluding our own probes
+	RangeBusy                    cluster.Opt[float64] // seconds spent serving range requests; reported since etcd 3.6
 	SentBytes, Puts, WatchEvents cluster.Opt[float64]
 
 	// Calls are the client call rates by gRPC method, such as KV/Put, the most frequent first.
@@ -65,7 +65,7 @@ type Load struct {
 	// These fields are the counts at the end of the period.
 	Pending, Keys, Watchers, SlowWatchers cluster.Opt[float64]
 
-	// These fields are the total seconds spent on operations that have finished.
+	// These fields are the total seconds spent on each kind of maintenance that finished during the period.
 	Defragmentation, Hashing, Compaction, Snapshot float64
 	Defragmenting, SendingSnapshot                 bool // in progress at the end of the period
 }
@@ -80,7 +80,7 @@ var loadMetrics = []string{
 	cluster.DigestGRPCRequests, cluster.DigestKeys, cluster.DigestWatchers, cluster.DigestSlowWatchers,
 }
 
-// Counters returns the part of a digest that must be kept for LoadBetween.
+// Counters returns a copy of a digest that contains only the metrics that LoadBetween needs.
 func Counters(d cluster.Digest) cluster.Digest {
 	kept := cluster.Digest{At: d.At, Truncated: d.Truncated, OnlyHistogramsLost: d.OnlyHistogramsLost}
 	for _, v := range d.Values {

@@ -100,7 +100,7 @@ func leaderWaitsToo(s suspect) bool {
 }
 
 // raftMayBeBusy reports whether anything other than the network could be delaying the leader's round trip to
-// a quorum. Ruling that out requires the members' metrics, without which slow disks look like a slow network.
+// a quorum. It is true if the members' metrics are missing, because slow disks then look like a slow network.
 func raftMayBeBusy(s suspect) bool {
 	idle, leader := 0, false
 	for _, m := range s.cluster.Members {
@@ -118,9 +118,9 @@ func writesAreQueuing(s suspect) bool {
 	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= manyWrittenBytes/5 || s.cluster.queueWaitExceeds(4)
 }
 
-// noLeaderAnywhere reports whether the cluster has no leader. Votes must be synced to disk, so stalled disks
-// prevent an election just as a partition does. Metrics cannot rule out a stalled disk, because a sync is
-// counted only when it finishes.
+// noLeaderAnywhere reports whether the cluster has no leader. In that case the network cannot be blamed,
+// because stalled disks prevent an election just as a partition does: votes must be synced to disk. Metrics
+// cannot rule out a stalled disk, because a sync is counted only when it finishes.
 func noLeaderAnywhere(s suspect) bool { return !s.cluster.hasLeader() }
 
 // isolated returns the labels of the members that have no leader although their disk and process are healthy.
@@ -144,8 +144,8 @@ func (m Member) fastestRead() float64 {
 	return min(m.Serializable.Min, m.Linearizable.Min)
 }
 
-// readsAreSlow reports whether the median read through any member exceeds the limit. Network latency is
-// constant, so it cannot explain any other symptom.
+// readsAreSlow reports whether the median read latency of any member exceeds the limit. This is the only
+// symptom that network latency can explain, because that latency is constant.
 func (e Evidence) readsAreSlow() bool {
 	return slices.ContainsFunc(e.Members, func(m Member) bool { return m.Linearizable.Count > 0 && m.Linearizable.Median > e.Limits.Read })
 }

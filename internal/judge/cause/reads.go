@@ -9,16 +9,17 @@ import (
 const (
 	// manyReadBytes is a read rate, in bytes per second, far above that of a large Kubernetes cluster at rest.
 	manyReadBytes = 5 << 20
-	// largeResponse (bytes) and longRead (seconds) are thresholds for the average read. Reading one key takes
-	// microseconds.
+	// largeResponse is the average response size, in bytes, and longRead the average duration, in seconds, at
+	// which reads count as expensive. For comparison, reading one key takes microseconds.
 	largeResponse = 100 << 10
 	longRead      = 0.010
-	// manyKeys is the minimum number of keys that a read must visit to take longRead without a large response.
+	// manyKeys is the minimum number of keys that a database must hold for a read with a small response to
+	// take as long as longRead.
 	manyKeys = 1000
 	// slowRequest is the time, in seconds, from which etcd counts a request as slow.
 	slowRequest = 0.100
-	// minClientReads is the minimum number of reads that is not just noise. A few of our own probes are in flight
-	// whenever the counter is scraped.
+	// minClientReads is the minimum number of reads in a period that shows that clients are reading. Fewer
+	// may be our own probes, some of which are in flight whenever the counter is scraped.
 	minClientReads = 3
 )
 
@@ -95,8 +96,8 @@ func usesMoreCPUThanPeers(s suspect) bool {
 	})
 }
 
-// replaysHistory reports whether watchers are receiving more events than the period's writes can account for.
-// The size of those older events is unknown.
+// replaysHistory reports whether watchers are receiving more events than the period's writes can account for,
+// and so must be catching up on old revisions. The size of those old events is unknown.
 func replaysHistory(s suspect) bool {
 	l := s.load
 	writes := max(l.Puts.Or(0), l.Proposals.Or(0))

@@ -23,8 +23,8 @@ func Judge(e Evidence, at time.Time) (Verdict, bool) {
 func Explain(e Evidence, symptom string, at time.Time) Verdict {
 	found := Find(e)
 
-	// Load does not explain this election: a busy cluster stays busy during a planned restart or a leadership
-	// transfer.
+	// If nothing was slow or a member stopped, do not blame the election on client load: a busy cluster stays
+	// busy during a planned restart or a leadership transfer.
 	if e.Election && (e.slowness() == "" || slices.ContainsFunc(e.Members, Member.stopped)) {
 		found = slices.DeleteFunc(found, func(f Finding) bool { return f.Kind == Writes || f.Kind == LargeReads })
 	}

@@ -13,7 +13,8 @@ const (
 	manyWrites       = 1000
 	manyWrittenBytes = 5 << 20
 
-	// manyPending is the default threshold of the alert on pending proposals.
+	// manyPending is the number of pending proposals that counts as a long queue. It equals the default
+	// threshold of the alert on pending proposals.
 	manyPending = 100
 )
 

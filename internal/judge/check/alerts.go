@@ -28,7 +28,7 @@ type alertKind struct {
 	directCauses []ID
 
 	perMember  bool // the alert has a member label
-	perDetail  bool // there is one alert for each Detail
+	perDetail  bool // there is one alert for each value of Finding.Detail
 	viaLeader  bool // a problem on the leader also triggers the alert on other members
 	fromProbes bool // the alert is based on our probes, so our own network can trigger it
 }
@@ -123,7 +123,8 @@ func (k *alertKind) isCausedBy(s *Situation, f *Finding, member string) bool {
 		return false
 	}
 
-	// A single slow follower does not delay the other members.
+	// A problem on another member counts only if it affects the leader or at least half of the members,
+	// because a single slow follower does not delay the others.
 	m := s.member(f.Member)
 	leads := m != nil && m.ID == s.Verdict.Leader.Leader && f.Detail != FromMonitor
 	return leads || 2*len(s.membersWith(f.ID)) >= len(s.Verdict.Members)

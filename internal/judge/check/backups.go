@@ -26,7 +26,8 @@ type Backups struct {
 	Hazards []Hazard
 }
 
-// Hazard is a warning that another tool would delete backups because etcd-monitor's records are stored next to them.
+// Hazard is a warning that another tool would delete backups because etcd-monitor's metadata files (records)
+// are stored next to them.
 type Hazard struct {
 	Text    string
 	Backups []string // the affected backups; `ctl snapshot check` moves their records
@@ -73,7 +74,7 @@ func findMissingBackups(s *search) {
 }
 
 func moveRecords(s *Situation, _ Finding) []display.Step {
-	b, _ := s.Backups.Get() // The finding exists only if Backups is known.
+	b, _ := s.Backups.Get() // Backups is always known here, because this finding is derived from it.
 	step := display.Do("Move the records that endanger the backups:")
 	for _, h := range b.Hazards {
 		for _, file := range h.Backups {

@@ -111,7 +111,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 		case c.Kind == cause.Unknown:
 			f.Text = v.Symptom + " " + c.Text
 			f.symptom = v.Symptom
-		case c.Kind == cause.Network && c.OfRound: // Its text already includes the symptom.
+		case c.Kind == cause.Network && c.OfRound: // The finding's text already states the symptom, so no figure is added.
 			f.fromLeaderLoss = true
 		case i == 0:
 			f.Figures = slices.Concat([]string{v.Symptom}, c.Figures)
@@ -135,7 +135,7 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 	if f.Detail == NotConnected || f.Detail == NameUnresolved {
 		return testPeerConnection(f)
 	}
-	if f.ExplainedBy != "" { // A ping also succeeds if the peer port is closed.
+	if f.ExplainedBy != "" { // Skip the ping if the cause is known: it would succeed even with a closed peer port.
 		return nil
 	}
 

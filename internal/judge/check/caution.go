@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// CautionFor returns a caveat to show next to the cluster's state, or "" if there is none. Only some findings
-// affect the state, so "healthy" is shown without a caveat only if the rest of the evidence agrees.
+// CautionFor returns a caveat to show next to the cluster's health state, or "" if there is none. Only some
+// findings affect that state, so the caveat points out any other evidence that casts doubt on "healthy".
 func CautionFor(h Health, e *Evidence) string {
 	if h.State != cluster.Healthy {
 		return h.Caution()
@@ -43,8 +43,8 @@ func recentIncident(findings []Finding, now time.Time) string {
 	return ""
 }
 
-// crashLoopTerm is the lowest raft term after the four outages that page as a crash loop: a new
-// cluster begins at term 2, and each outage ends with an election.
+// crashLoopTerm is the lowest raft term at which a cluster may be in a crash loop. The crash loop alert fires
+// after four outages, each outage ends with an election, and a new cluster begins at term 2.
 const crashLoopTerm = 6
 
 // recentRestarts returns a warning if so many members started recently that the quorum may have been lost,

@@ -82,7 +82,8 @@ func fixCertificateNames(s *Situation, f Finding) []display.Step {
 	const reissue = "Issue a new certificate for that host's addresses from the cluster's CA; renewing would keep the wrong addresses. " +
 		"On that host, this lists the names in the certificate:"
 
-	// The expected server name worked earlier, so the certificate must have changed.
+	// Only new connections fail, so our server name setting was accepted earlier and the certificate must
+	// have changed.
 	if f.forClients && slices.Contains(s.membersWith(ConnectionsFailing), f.presenter) {
 		return do(reissue, showNames)
 	}
@@ -115,7 +116,7 @@ func ownSettingsFirst(ours, ofEtcd string, commands ...string) func(*Situation, 
 		switch {
 		case !f.forClients:
 			return do(ofEtcd, commands...)
-		case s.peerCertHasSameFault(f): // Its peers reject it too.
+		case s.peerCertHasSameFault(f): // Peers are affected too, so etcd's certificate must be fixed in any case.
 			return []display.Step{display.Do(ours), display.Do(ofEtcd, commands...)}
 		}
 		return []display.Step{display.Do(ours), display.Do(second, commands...)}
@@ -134,7 +135,7 @@ func findExpiry(s *search) {
 		left, where := c.NotAfter.Sub(s.Now), cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
 		const expiring = "The certificate %s of %s expires in %s."
 		worst := cluster.Critical
-		if c.Kind == "peer" && len(s.Verdict.List) == 1 { // It matters only when a second member is added.
+		if c.Kind == "peer" && len(s.Verdict.List) == 1 { // A single member does not use its peer certificate until a member is added.
 			worst = cluster.Warning
 		}
 
@@ -340,7 +341,8 @@ func findMinorityIssuers(s *search, ofPeers []cluster.Certificate) {
 }
 
 func sameIssuer(a, b cluster.Certificate) bool {
-	// A certificate that fails verification for a reason other than its CA is neither Trusted nor Foreign.
+	// If both certificates were checked against our CA and it issued at least one, compare those results. A
+	// certificate that failed verification for another reason is neither Trusted nor Foreign.
 	if (a.Trusted && (b.Trusted || b.Foreign)) || (b.Trusted && a.Foreign) {
 		return a.Trusted == b.Trusted
 	}

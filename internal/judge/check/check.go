@@ -61,14 +61,14 @@ const (
 	ClientAPI     Source = "client_api"     // requests to the members, and our probes
 	MemberMetrics Source = "member_metrics" // the members' own /metrics
 	PeerPorts     Source = "peer_ports"     // connections to the peer URLs
-	Handshakes    Source = "certificates"   // in TLS handshakes and in our own files
+	Handshakes    Source = "certificates"   // the certificates seen in TLS handshakes and in our own files
 	BackupFiles   Source = "backups"
 	Log           Source = "log"
 	Host          Source = "host"  // the processes, units, manifests and files of the machine that we run on
-	Rules         Source = "rules" // the alerting rules, on the history in Prometheus
+	Rules         Source = "rules" // the alerting rules, which evaluate the history in Prometheus
 )
 
-// Trait is a bit flag for a property that several checks share, so that code does not need lists of IDs.
+// Trait is a bit flag for a property that several checks share. Code tests for a trait instead of listing check IDs.
 type Trait uint
 
 // The traits that a check can have.
@@ -76,7 +76,8 @@ const (
 	// DecidesHealth marks findings whose severity determines the health state and the exit code when they are
 	// observed live.
 	DecidesHealth Trait = 1 << iota
-	// Cause marks findings that do not change the health state, but are faults rather than remarks.
+	// Cause marks findings that are reported as faults rather than as remarks, although they do not change
+	// the health state.
 	Cause
 	// Outage marks findings about missing members, which must be dealt with before anything else.
 	Outage
@@ -90,7 +91,8 @@ const (
 	Stops
 	// LosesData marks findings that prevent a member from running with its existing data.
 	LosesData
-	// StrikesAtStart marks settings that must be removed before any step starts the member.
+	// StrikesAtStart marks findings about settings that do harm when the member next starts, and so must be
+	// removed before any step starts it.
 	StrikesAtStart
 	// Steady marks findings whose text in the exporter contains no measurement or age, and so can be used as
 	// a label value.
@@ -125,7 +127,7 @@ var (
 func init() {
 	for _, s := range subjects {
 		for _, c := range s.checks {
-			if c.Alert != CatchAll || c.ID == CatchAllKind { // The CatchAll runbook would only refer back to the check.
+			if c.Alert != CatchAll || c.ID == CatchAllKind { // Skip the CatchAll alert's runbook, which only refers back to the check.
 				c.Runbook = cmp.Or(c.Runbook, c.Alert)
 			}
 			if c.Steps != nil {

@@ -2,8 +2,8 @@ package check
 
 import "github.com/etcd-monitor/etcd-monitor/internal/base/display"
 
-// ClientErrors groups the errors that other programs log about etcd. Such a log line proves no more than what
-// the error means, so each check's Meaning is also the text of its findings.
+// ClientErrors groups the errors that other programs log about etcd. Nothing can be added to the general
+// meaning of such an error, so each check's Meaning is also the text of its findings.
 const ClientErrors Subject = "Errors of clients"
 
 // IDs of the client errors.

@@ -49,7 +49,8 @@ func Condense(concluded []Finding) []Finding {
 	}
 	findings = Folded(findings)
 
-	// A cause quotes the symptom that it explains, and several findings may quote the same error.
+	// Track what has been stated, so that it is not repeated: a cause quotes the symptom that it explains,
+	// and several findings may quote the same error.
 	stated := map[string]bool{}
 	for _, f := range concluded {
 		stated[f.Text] = true
@@ -65,7 +66,7 @@ func Condense(concluded []Finding) []Finding {
 		if stated[f.symptom] {
 			f.Text = strings.TrimPrefix(f.Text, f.symptom+" ")
 		}
-		if f.Source != Log { // The figures from a log include notes that apply to their own finding only.
+		if f.Source != Log { // Keep repeated figures in log findings, where a note applies only to its own finding.
 			f.Figures = slices.DeleteFunc(slices.Clone(f.Figures), repeated)
 		}
 	}
@@ -121,7 +122,8 @@ func (f *Finding) absorb(other Finding) {
 	}
 	f.Remark = f.Remark && other.Remark
 
-	// The measurement comes first, because diagnose omits the last figures if the screen is full.
+	// Put the measurement first among the figures, because the diagnose command omits the last ones if the
+	// screen is full.
 	if other.measurement != "" && !strings.Contains(f.Text, other.measurement) {
 		f.Figures = slices.Concat([]string{other.Member + ": " + other.measurement}, f.Figures)
 	}

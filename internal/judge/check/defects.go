@@ -8,8 +8,8 @@ import (
 )
 
 // ReleasesAsOf is the date on which the tables in this file and in upgrades.go were last compared with etcd's
-// releases. etcd's changelogs, announcements and upgrade guides, and kubeadm's constants, were used as of
-// 2026-08-20.
+// releases. The other sources (etcd's changelogs, announcements and upgrade guides, and kubeadm's constants)
+// date from 2026-08-20.
 const ReleasesAsOf = "2027-01-01"
 
 // ReleasesCovered holds the newest release of each supported minor version whose fixes the tables cover.

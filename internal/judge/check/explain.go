@@ -15,7 +15,7 @@ type Explanation struct {
 
 	Cause  ID
 	Deeper bool   // false if Cause only restates the alert or is our own throttling
-	Text   string // a label value without measurements; contains untrusted remote input
+	Text   string // the explanation as a label value, without measurements; contains untrusted input
 }
 
 // Explain returns the root cause of each alert that the findings are relevant to. The findings must come from
@@ -108,7 +108,8 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 	e.Cause = first.ID
 	e.Text = causeText(first.heading(e.Deeper), first, roots)
 
-	// If another exporter has found a cause in etcd, that must take precedence over our own throttling.
+	// Our own throttling does not count as a deeper cause, so that a cause in etcd that another exporter has
+	// found takes precedence.
 	e.Deeper = e.Deeper && first.ID != MonitorThrottled
 	return e
 }
@@ -118,7 +119,7 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 func (n *node) rootCauses(member string) (roots []*node) {
 	for _, c := range n.causes {
 		switch {
-		case c.ID == Unreachable: // Unreachable only summarises the members, which are linked to its causes directly.
+		case c.ID == Unreachable: // Skip this summary finding: its causes are also linked to each member's finding.
 		case c.canAffect(member):
 			roots = append(roots, c.rootCausesOrSelf(cmp.Or(member, c.Member))...)
 		}

@@ -31,13 +31,13 @@ type Finding struct {
 	// Ended is when the problem was last seen. It is zero while the problem is ongoing.
 	Ended time.Time `json:"ended,omitzero"`
 
-	// Conclude sets ExplainedBy and Remark.
-	ExplainedBy ID   `json:"explained_by,omitempty"` // empty for a root cause
+	// The next two fields are set by Conclude.
+	ExplainedBy ID   `json:"explained_by,omitempty"` // the ID of this finding's cause; empty for a root cause
 	Remark      bool `json:"remark"`                 // true if the finding is unrelated to any ongoing fault
 
 	// Advise sets Steps and Runbook, but keeps a Runbook that the detector has set.
 	Steps   []display.Step `json:"steps"`
-	Runbook string         `json:"runbook,omitempty"` // a URL
+	Runbook string         `json:"runbook,omitempty"` // the URL of the runbook
 
 	// Detail is extra information that the check's steps need, such as the type of an alarm.
 	Detail string `json:"-"`
@@ -61,8 +61,8 @@ type Finding struct {
 	unreachablePeers  []string // the labels of the peers that we cannot reach either
 
 	// Condense uses these to recognise and merge findings that restate each other.
-	measurement    string // the part of the text that remains as a figure after a merge
-	symptom        string // the sentence with which the text of an unknown cause begins
+	measurement    string // the part of Text that is kept as a figure if the finding is merged into another
+	symptom        string // for an unknown cause, the opening sentence of Text, which states the symptom
 	fromLeaderLoss bool   // the network is blamed only because a member has lost its leader
 	diskStall      bool   // the finding is about a stall that the member's disk caused
 	mergedIDs      []ID
@@ -121,7 +121,7 @@ func (f Finding) canAffect(member string) bool {
 	return own == "" || member == "" || own == member
 }
 
-// About reports whether the finding names that member.
+// About reports whether the finding names the given member.
 func (f Finding) About(member string) bool {
 	return f.Member == member || slices.Contains(f.Members, member)
 }

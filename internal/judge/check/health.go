@@ -75,8 +75,8 @@ func (h Health) Caution() string {
 	return h.Findings[i].Text
 }
 
-// Tolerance returns the number behind [Health.NextFailure]: how many more voting members can fail.
-// It is unknown unless there is exactly one quorum.
+// Tolerance returns how many more voting members can fail, which [Health.NextFailure] describes in words. It
+// is unknown unless there is exactly one quorum.
 func Tolerance(h Health, v *cluster.Verdict) cluster.Opt[int] {
 	oneQuorum := cluster.IsTrue(v.HasQuorum) && !has(h.Findings, SplitBrain)
 	unsafeRestart := slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })

@@ -148,8 +148,8 @@ var seenOnHost = []ID{
 	AddressInUse, EtcdOlderThanData, MissingSnapshot, CorruptWAL, CorruptDatabase, MemberRemoved, DefinitionInvalid,
 }
 
-// startAgain returns the steps that start a stopped member. They belong to the symptom, so a plan lists them
-// after the steps that fix the causes.
+// startAgain returns the steps that start a stopped member. They are attached to the MemberStopped symptom,
+// so that a plan lists them after the steps that fix its causes.
 func startAgain(s *Situation, f Finding) []display.Step {
 	site := cmp.Or(f.site, s.useSite())
 	needsNewData := slices.ContainsFunc(s.findings, func(cause Finding) bool {
@@ -157,7 +157,7 @@ func startAgain(s *Situation, f Finding) []display.Step {
 	})
 	switch {
 	case s.hasLostData(f.Member), needsNewData:
-		return nil // The steps for those causes already end by starting the member.
+		return nil // The steps that replace the member's data already end by starting it.
 	case f.ExplainedBy != "":
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
 	case f.Detail == bySignal:

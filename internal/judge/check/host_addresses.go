@@ -60,7 +60,8 @@ func (in *inspection) checkProxy() {
 }
 
 // checkStoredCluster records a flaw and returns false if the member list has only one member although
-// --initial-cluster lists others. This happens when a package starts etcd before it is configured.
+// --initial-cluster lists others. This happens when installing a distribution's package starts etcd before it
+// is configured.
 func (in *inspection) checkStoredCluster() bool {
 	_, members := in.memberList()
 	others, _ := in.initialPeers()
@@ -133,7 +134,7 @@ func (in *inspection) checkAbsentAddresses() {
 		does = mayPreventStart
 	}
 
-	const maxAddresses = 4 // With more absent addresses, the settings were meant for another host.
+	const maxAddresses = 4 // Report only a few: if more are absent, the settings were meant for another host.
 	all := in.absentAddresses(host.ListenFlags...)
 	for _, absent := range all[:min(len(all), maxAddresses)] {
 		mend := do("If "+absent.String()+" is assigned late during boot, start etcd after the network is up. "+
@@ -158,7 +159,7 @@ func (in *inspection) checkAdvertised() {
 		}
 
 		does := noOutage
-		if s.effect == breaksPeers && !in.hasMoved() { // Peers use the URL in the member list.
+		if s.effect == breaksPeers && !in.hasMoved() { // Peers dial the URL in the member list, which is still this one.
 			does = breaksPeers
 		}
 		in.add(AdvertisedNotServed, does, in.serveOrCorrect(s, unserved),

@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// On a member's host, the findings are the same as from elsewhere, but they can also show where the relevant
-// setting is configured.
+// This file adds to a finding the file and line in which the relevant setting is configured, if the member is
+// on this host.
 
 // relevantFlags maps findings from sources other than the host to the etcd flags that are relevant to them.
 var relevantFlags = map[ID][]string{
@@ -30,7 +30,7 @@ func (in *inspection) withSettings(findings []Finding) []Finding {
 			continue
 		}
 
-		// Several sources may show the same fault.
+		// Several sources may report the same fault, so add the settings only to the first such finding.
 		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canAffect(in.label()) }) {
 			continue
 		}

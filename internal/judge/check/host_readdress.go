@@ -114,7 +114,8 @@ func (in *inspection) editAndRestart(edit string, update []string) []display.Ste
 	case update == nil:
 		return do(edit+" Then restart the member while any others are healthy:", start...)
 	case !in.isRunning() && in.Voters().Or(0) > 2:
-		// A member that needs a snapshot does not serve until the leader can connect to it.
+		// Update the list without waiting for this member: if it needs a snapshot, it cannot serve until the
+		// leader has its new URL.
 		return do(edit+" Then update the member list, for which the other members need a quorum:", update...)
 	}
 
@@ -127,14 +128,15 @@ func (in *inspection) updateMemberList(change urlChange) []string {
 	listed := in.memberListEntry()
 	urls, changed := change.apply(strings.Join(listed.PeerURLs, ","), "")
 
-	// A member on a cloned disk must not take the place of the original. PeerURLChanged suggests its own command.
+	// If the member is running elsewhere, this host may have a clone of its disk, which must not take its
+	// place. If the member has moved, the PeerURLChanged finding already suggests the command.
 	runsElsewhere := in.Process == nil && isUp(in.live)
 	if !changed || runsElsewhere || in.hasMoved() {
 		return nil
 	}
 
 	if strings.Contains(urls, addressPlaceholder) {
-		urls = "URL" // etcd would accept the placeholder as a host name.
+		urls = "URL" // Make the command fail if pasted unedited: etcd would accept ADDRESS as a host name.
 	}
 	return []string{in.updateCommand(urls)}
 }

@@ -14,7 +14,7 @@ import (
 // This file mirrors parse and Validate in etcd's server/etcdmain/config.go and server/embed/config.go.
 
 func (in *inspection) checkDefinition() {
-	const maxFlaws = 20 // A file with more flaws is probably the wrong file.
+	const maxFlaws = 20 // Limit the report: a file with more flaws is probably the wrong file.
 	for _, f := range in.Flaws[:min(len(in.Flaws), maxFlaws)] {
 		clause, mend := f.Text, do("Correct "+f.Origin.String()+".")
 		if f.Origin.File != "" {
@@ -37,7 +37,7 @@ func (in *inspection) checkDefinition() {
 	}
 }
 
-// edit returns the step that changes a setting, including where the setting is defined.
+// edit returns a step that tells the user to change a setting and where that setting is defined.
 func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	text := what + " in " + s.Origin.String() + "."
 	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && file.Value.Is(s.Origin.File) {

@@ -19,7 +19,7 @@ const (
 	preventsStart   effect = iota // the member certainly cannot start
 	mayPreventStart               // the member may fail to start; ranked after certain causes and causes from the log
 	breaksClients                 // clients fail immediately, because etcd reads certificates for each connection
-	breaksPeers                   // peer connections fail immediately, for the same reason
+	breaksPeers                   // peer connections fail immediately, without waiting for a restart
 	breaksPeersAtRestart
 	noOutage
 )
@@ -161,7 +161,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 // mergeLogFindings merges the host findings about a member with the findings from its log.
 func (in *inspection) mergeLogFindings(certain, rest, logged []Finding) (_, _, _ []Finding) {
 	logged = slices.Clone(logged)
-	if !in.isRunning() { // systemd's exit messages and the member's earlier remarks would only obscure the cause.
+	if !in.isRunning() { // Drop client errors and informational findings, which would obscure why it stopped.
 		logged = slices.DeleteFunc(logged, func(f Finding) bool { return f.ID.Check().Subject == ClientErrors || f.Severity == cluster.Info })
 	}
 
@@ -281,7 +281,8 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 	stopped, answers := !in.isRunning(), isUp(in.live)
 	cutOff := answers && len(in.list) > 1 && cluster.IsFalse(in.live.Confirmed)
 
-	// A locked database causes timeouts, whereas a bad certificate causes a handshake error.
+	// Note whether every request timed out. A locked database causes timeouts, whereas a bad certificate
+	// causes handshake errors.
 	silent := allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 
 	for _, flaw := range in.flaws {

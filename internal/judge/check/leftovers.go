@@ -192,7 +192,7 @@ func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 // there is a split brain, restarting a member would do more harm than losing it, or unreachable members may
 // still be voting.
 func (h Health) NextFailure(v *cluster.Verdict) string {
-	if has(h.Findings, SplitBrain) { // The verdict may cover only one of the parts.
+	if has(h.Findings, SplitBrain) { // The verdict may describe only one side of the split.
 		return "The effect of one more failure is unknown."
 	}
 	if h.mayHaveUnseenVoters() {

@@ -28,11 +28,11 @@ type Logs struct {
 // LoggedMember describes the member that wrote a log.
 type LoggedMember struct {
 	Label                        string
-	ID, Name, ClusterID, Version string // empty unless the log has them
+	ID, Name, ClusterID, Version string // each is empty unless it appears in the log
 	onThisHost                   bool   // the member is on this host, so Label is its name
 
 	LastLine    time.Time // the time of the last line, or zero without timestamps
-	Signal      string    // such as SIGTERM, if the log ends with a shutdown on a signal
+	Signal      string    // the signal, such as SIGTERM, if the log ends with a shutdown caused by one
 	SignalledAt time.Time // when the signal arrived, or zero if unknown
 }
 
@@ -97,7 +97,8 @@ const (
 	NameUnresolved = "name unresolved" // the host name of a peer does not resolve
 )
 
-// FollowsProbes reports whether etcd-monitor's own requests can make etcd log the message that this check matches.
+// FollowsProbes reports whether etcd-monitor's own requests can make etcd log the message that this check
+// matches, so that the message may be harmless.
 func (id ID) FollowsProbes() bool {
 	return slices.Contains([]ID{
 		PortChecked, HandshakeEnded, NoClientCertificate, ClosedBeforeRequest, TLSOnOneSide, ConnectionClosed, StreamEnded,

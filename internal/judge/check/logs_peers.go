@@ -30,7 +30,7 @@ func (e *Evidence) withLivePeers(f Finding) Finding {
 	for id := range f.Peers {
 		switch peer := e.Verdict.Member(parseID(id)); {
 		case peer == nil:
-		case f.ID == PeerDown: // A peer that is down causes refused connections, not the reverse.
+		case f.ID == PeerDown: // Refused connections indicate a partition only if the peer is in fact running.
 			f.partitionsMembers = f.partitionsMembers || isUp(peer) && peer.Label == f.Member
 		case e.hostIsUnreachable(peer):
 			f.partitionsMembers = true

@@ -92,7 +92,7 @@ func recoverData(s *Situation, f Finding) []display.Step {
 		return do("The other members have a quorum. "+own.Text, own.Commands...)
 	case cluster.IsTrue(s.Verdict.HasQuorum):
 		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
-	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The member may have stopped before reading the whole member list.
+	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The log may undercount the voters if the member stopped early.
 		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
 			"replace this one as the runbook describes. Otherwise no quorum is left.")
 	case s.tooManyWithoutData():
@@ -126,7 +126,7 @@ func (s *Situation) recoverCluster(why string) []display.Step {
 func (s *Situation) repairQuorum() (text, command string) {
 	const does = "It changes nothing and prints how to recreate the cluster from the latest data"
 	command = s.ctl("repair quorum --data-dir=COPY")
-	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // The command only reads the directory.
+	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // No copy is needed, because the command only reads the directory.
 		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
 	} else if dir := s.Config.Site.DataDir; dir != "" && dir != platform.DefaultDataDir {
 		command += " --member-data-dir=" + display.ShellQuote(dir)
@@ -193,7 +193,7 @@ func (s *Situation) moveDataAside(label, add string) []string {
 
 	s.usedSite = true
 	checks := platform.RequireNoExternalWAL(m.Site)
-	if m.Process == nil { // If etcd is running there, it is the wrong machine or the member was already replaced.
+	if m.Process == nil { // Guard the script: a running etcd would mean the wrong host or a replaced member.
 		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir),
 			"etcd is running here. If this is the member to replace, stop it first."))
 	}

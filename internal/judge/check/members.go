@@ -168,7 +168,7 @@ func addDown(s *search, m *cluster.Member) {
 	f.briefs = briefs
 	f.notRunning = claim == NothingListens
 	f.mayBeRunning = peerPortOpen || leads
-	if s.Verdict.Up { // Otherwise, the finding about the whole cluster has the same figures.
+	if s.Verdict.Up { // If no member is up, the cluster-wide finding already shows these figures.
 		f.Figures = slices.Concat(failures(failed), s.peerPortFigures(m))
 	}
 	if cluster.PresumedDown(m) == cluster.ByPeerMetrics {
@@ -208,7 +208,8 @@ func investigateMemberDown(s *Situation, f Finding) []display.Step {
 	}
 	steps := []display.Step{s.inspectMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}
 
-	// This step comes second because a proxy, such as Docker's, also keeps the peer port of a stopped member open.
+	// Check the listen addresses only after the process. An open peer port does not prove that the member is
+	// running, because a proxy such as Docker's keeps the port open.
 	if f.mayBeRunning && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused) {
 		steps = append(steps, display.Do("If it is running, compare its listen addresses (--listen-client-urls) with the endpoint, "+
 			"and check the firewall:", "ss -ltnp"))
@@ -260,7 +261,7 @@ func reachAllMembers(s *Situation, f Finding) []display.Step {
 			"such as a slow disk or a defragmentation:", showDisk))
 	}
 
-	// Another endpoint would only lead to the other cluster again.
+	// If another cluster has taken over the member's address, adding an endpoint for that address would not help.
 	displaced := slices.ContainsFunc(s.Verdict.Members, func(m cluster.Member) bool { return f.canAffect(m.Label) && s.addressTakenOver(&m) })
 	if len(s.Configured) >= len(s.Verdict.List) || displaced {
 		return steps

@@ -70,7 +70,7 @@ func investigateConnections(s *Situation, f Finding) []display.Step {
 	switch reason := failed.Failure.Reason; {
 	case reason == cluster.ReasonDNS:
 		return do("The host name no longer resolves here. Check its DNS record and this host's name servers.")
-	case reason == cluster.ReasonTLS: // The scheme must be right, because an earlier connection worked.
+	case reason == cluster.ReasonTLS: // This is no http/https mix-up, because an earlier connection worked.
 		return s.readLog("Check that the member can read its certificate and its key, and that they match. Its log shows the error:")
 	case reason.TLS():
 		return fixHandshakes(s, []cluster.EndpointFailure{failed})

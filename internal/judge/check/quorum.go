@@ -330,7 +330,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	switch {
 	case s.tooManyWithoutData():
 		return []display.Step{look} // The findings about the lost data include the recovery steps.
-	case presumesVoterDown(&s.Verdict, cluster.ByPeerMetrics): // If the others have a quorum, a repair would split the cluster.
+	case presumesVoterDown(&s.Verdict, cluster.ByPeerMetrics): // The unreachable members may still have a quorum, so a repair could split the cluster.
 		elsewhere := display.Do("Check on the missing members' hosts whether they still have a quorum. " +
 			"If they do, repair the network. Otherwise, bring them back with their existing data. " +
 			"This report alone is no reason to remove a member or force a new cluster.")
@@ -342,7 +342,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 		return []display.Step{look, repair}
 	}
 
-	// Only a refused connection shows that a process has stopped.
+	// Advise starting the members only if they are known to have stopped, which only a refused connection proves.
 	what := "Start the missing members (" + display.List(down) + ") with their existing data."
 	mayRun := func(f Finding) bool {
 		return f.ID == MemberDown && slices.Contains(down, f.Member) && f.Claim != NothingListens

@@ -25,7 +25,8 @@ const (
 )
 
 const (
-	// forecastHorizon is the forecast horizon: a database is reported if it will reach its quota within this time.
+	// forecastHorizon is how far ahead growth is forecast. A database is reported if it will reach its quota
+	// within this time.
 	forecastHorizon = 4 * time.Hour
 	// minFillingFraction is the fraction of the quota below which growth is not a fault, because it is typical of a
 	// new cluster being loaded with data.

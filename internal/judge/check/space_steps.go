@@ -57,7 +57,7 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 // shrinkBeforeAlarm returns the steps for databases that still accept writes. It skips members with ample
 // space, and omits compaction if old revisions are not what is using the space.
 func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) []display.Step {
-	// These reasons do not depend on how much of the quota is used.
+	// These two findings call for shrinking a database even if it is far below its quota.
 	bySize := s.has(DatabaseTooLarge, DatabaseFillingUp)
 	data, known := survey.Data().Get()
 	onlyFreePages, uneven := known && !bySize, compactedUnevenly(s)
@@ -135,7 +135,8 @@ func servingVoters(s *Situation) []cluster.ID {
 func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
 	variables := "ETCDCTL_ENDPOINTS=" + display.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
 
-	// The monitoring user usually lacks the root role, which these commands need.
+	// Use the credentials for operations, because these commands need the root role, which the monitoring
+	// user usually lacks.
 	o := s.Config.Operations
 	if o.Enabled && o.CertFile != "" {
 		variables += " ETCDCTL_CERT=" + display.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + display.ShellQuote(o.KeyFile)
@@ -184,8 +185,8 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	const text = "Delete the old revisions, after a backup if one can be saved. Lagging watchers will have to read their keys again:"
 
 	// Take a backup first, because compaction makes earlier deletions final. Continue if the backup fails,
-	// because a full disk must not prevent freeing space. Both form one command, because scripts run a step's
-	// first command to compact.
+	// because a full disk must not prevent freeing space. The backup and the compaction are joined into one
+	// command line, because scripts run only the step's first command.
 	backupThen := "{ " + s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2; } && "
 
 	switch at, known := s.compactedAt().Get(); {

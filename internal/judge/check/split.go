@@ -68,7 +68,7 @@ func (e *Evidence) observedParts() (parts []splitPart) {
 		part := splitPart{leader: side.Leader, revision: side.Members[0].Status.Revision}
 		for _, m := range side.Members {
 			label := m.Label
-			if !m.Listed && e.Endpoints[m.ID] != "" { // Without a member list, the label may be just an ID.
+			if !m.Listed && e.Endpoints[m.ID] != "" { // Add the endpoint, because an unlisted member's label may be just an ID.
 				label += " (" + cluster.SafeEndpoint(e.Endpoints[m.ID]) + ")"
 			}
 			part.members = append(part.members, label)

@@ -27,7 +27,7 @@ type Situation struct {
 
 	findings []Finding
 	site     platform.Site
-	usedSite bool // whether the current finding's steps depend on site
+	usedSite bool // true if the current finding's steps depend on how etcd is installed
 }
 
 // Advise returns a copy of the findings with their steps and runbooks filled in.
@@ -105,7 +105,7 @@ func withSteps(steps, more []display.Step) []display.Step {
 	return steps
 }
 
-// Uses reports whether one of the steps runs that program.
+// Uses reports whether any of the steps runs the given program.
 func Uses(steps []display.Step, program string) bool {
 	return slices.ContainsFunc(steps, func(s display.Step) bool {
 		return slices.ContainsFunc(s.Commands, func(command string) bool { return slices.Contains(strings.Fields(command), program) })

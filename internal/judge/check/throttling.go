@@ -13,8 +13,9 @@ import (
 // MonitorThrottled is the ID of the check for probes that the exporter's own CPU limit may have delayed.
 const MonitorThrottled ID = "monitor_throttled"
 
-// Throttling must explain slow probes in this many intervals, spread over this long. A single burst of work,
-// such as a reload, does not call for a higher limit.
+// Throttling is reported only if it explains slow probes in at least minThrottledIntervals intervals that
+// span at least minThrottledSpan. A single burst of work, such as a reload, does not call for a higher CPU
+// limit.
 const (
 	minThrottledIntervals = 3
 	minThrottledSpan      = 30 * time.Second
@@ -42,8 +43,8 @@ type SlowProbes struct {
 	Throttled time.Duration
 }
 
-// explained reports whether throttling can account for at least half of the time that the probes took.
-// They run one after another, so one pause of the process cannot have delayed them all.
+// explained reports whether throttling can account for at least half of the total time that the probes took.
+// The total is used because the probes run one after another, so a single pause cannot have delayed them all.
 func (p SlowProbes) explained() bool { return p.Throttled >= p.Took/2 }
 
 // ThrottlingFindings returns a finding if throttling explains recent slow probes, which must be sorted oldest first.

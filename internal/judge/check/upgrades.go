@@ -18,7 +18,8 @@ const upgradeGuideURL = "https://etcd.io/docs/latest/upgrades/"
 const DowngradeGuide = "https://etcd.io/docs/latest/downgrades/downgrading-etcd/"
 
 // minors lists etcd's minor versions, starting with the oldest that can be monitored, with the caveats from
-// etcd's upgrade guide for each. The fix for the 3.7 panic is in etcdserver/apply/apply.go in 3.7.4.
+// etcd's upgrade guide for each. The caveat about a panic before 3.7.4 comes from the fix in that release's
+// etcdserver/apply/apply.go.
 var minors = []struct {
 	version    cluster.Release
 	last       cluster.Release // the oldest release that can be upgraded to the next minor version

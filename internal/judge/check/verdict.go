@@ -51,17 +51,17 @@ func explains(cause, effect *Finding) bool {
 	case cause.Source == Host && cause.ID == PeerURLChanged && (effect.ID == PeerSchemeDiffers || effect.ID == PeerPortClosed):
 		return cause.Detail == notListening && cause.Member == effect.Member
 	case cause.Source == Host && !cause.showsWhyItStopped() && effect.ID != NewClusterForced:
-		return false // The cause affects only the next start.
+		return false // This host problem takes effect only when the member next starts.
 	case cause.Source == Log && cause.Detail == OfClients:
 		return false
 	case effect.ID == MemberStopped && !cause.showsWhyItStopped():
 		return false
 	case cause.hasEnded() && (cause.Source == Log || !effect.ID.Has(Slowness)):
 		return false
-	case cause.ID == NewClusterForced: // It affects other members, so allow for clock skew.
+	case cause.ID == NewClusterForced: // The effect is on another host, so allow a minute of clock skew.
 		return cause.Severity != cluster.Info && (effect.Since.IsZero() || effect.Since.After(cause.Since.Add(-time.Minute)))
 	case effect.ID == CauseUnknown && effect.Source == Log && cause.Source == Log:
-		return false // A log covers many incidents, and its detector has already matched them by time.
+		return false // Package logs has already matched causes to incidents by time.
 	case effect.notRunning && !cause.showsWhyItStopped() && !cause.notRunning:
 		return false // Neither a slow disk nor a wrong certificate closes a port.
 	case cause.Source == Handshakes && (effect.hostUnreachable || cause.Severity == cluster.Info):
@@ -75,7 +75,7 @@ func explains(cause, effect *Finding) bool {
 	case effect.dueToOutage && !cause.ID.Has(Outage|Stops):
 		return false
 	case cause.Member == "" && cause.ID.Has(Stops):
-		return effect.Member == "" // The log does not identify the member.
+		return effect.Member == "" // A fatal error of an unidentified member cannot be linked to a named one.
 	}
 	return cause.canAffect(effect.Member)
 }
@@ -129,7 +129,7 @@ func link(findings []Finding) []*node {
 
 	for _, cause := range nodes {
 		if len(cause.ID.Check().Explains) == 0 && !cause.partitionsMembers {
-			continue // This skips nearly all remarks, of which a healthy cluster may have dozens.
+			continue // Skip findings that explain nothing, to save time: there may be dozens.
 		}
 		for _, effect := range nodes {
 			if explains(&cause.Finding, &effect.Finding) {

@@ -45,7 +45,7 @@ type Analysis struct {
 	fatalLine string // the last fatal line from a program other than etcd
 
 	restoring      bool // etcdutl has begun a restore and has not finished it
-	restoreCrashed bool // that restore has panicked for a known reason
+	restoreCrashed bool // the restore in progress has panicked for a known reason
 
 	from, to       time.Time
 	entryCount     int64 // the number of entries so far
@@ -97,8 +97,8 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 		e.Level = etcdlog.Fatal
 	}
 
-	// A running process may be about to fail in the same way as its predecessor, so the fatal line is kept
-	// for it. Otherwise, only the most recent start matters.
+	// Forget the fatal line when a new process starts, because only the most recent start matters. Keep it if
+	// that process is running now, because it may be about to fail in the same way.
 	if a.Process == nil && beginsProcess(e) {
 		a.fatalLine = ""
 	}

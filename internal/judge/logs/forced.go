@@ -13,7 +13,7 @@ type forcedStart struct {
 	at, last time.Time
 	quote    string
 
-	removing    bool // the flag is the cause of any removals being logged
+	removing    bool // member removals that are logged now are due to the flag
 	removed     bool
 	rejected    bool // a removed member was still running
 	memberAdded bool // a member has been added since
@@ -27,8 +27,8 @@ func (m *member) trackForcedStart(e *etcdlog.Entry) {
 		if f == nil || f.memberAdded || !f.removed {
 			m.forced = &forcedStart{at: e.Time, last: e.Time, quote: quote(e, e.Message)}
 		}
-		// etcd appends a raft entry for each removal, which raises the commit index. Older releases do not
-		// log the previous index.
+		// The forced start removed members if the commit index rose, because etcd appends a raft entry for
+		// each removal. Older releases do not log the previous index, so removals are assumed.
 		before := e.Number("wal-commit-index")
 		m.forced.removing = before == 0 || e.Number("commit-index") > before
 	case f == nil, f.memberAdded:

@@ -14,8 +14,8 @@ import (
 
 const (
 	maxGroups       = 2048
-	maxCallers      = 16 // per group
-	maxAddressBytes = 64 // bytes
+	maxCallers      = 16 // the maximum number of client addresses tracked per group
+	maxAddressBytes = 64 // the maximum length of a client address
 
 	othersLabel = "(others)"
 	binaryKeys  = "(binary keys)"
@@ -29,13 +29,13 @@ type group struct {
 	expensive bool
 
 	took        tally
-	bytes, keys int64 // the maximum in any one request
+	bytes, keys int64 // the largest size and key count of any one request
 	callers     map[string]int64
 }
 
 // groups holds the request groups that took the most time. The remaining requests are totalled under "(others)".
 type groups struct {
-	byName map[string]*group // by outcome, operation and prefix
+	byName map[string]*group // keyed by whether it is expensive, its operation and its key prefix
 	buffer []byte
 }
 
@@ -179,7 +179,7 @@ func resourceName(prefix string) string {
 // tally holds the count, sum and maximum of a set of durations.
 type tally struct {
 	n       int64
-	sum     float64 // seconds, because a Duration can overflow
+	sum     float64 // in seconds, because a time.Duration could overflow
 	longest time.Duration
 }
 

@@ -23,7 +23,7 @@ type recentRequests struct {
 	first, len int
 
 	second   int64
-	inSecond [statsLine + 1]int // the number of lines of each kind in that second
+	inSecond [statsLine + 1]int // the number of lines of each kind logged in the current second
 }
 
 func (q *recentRequests) at(i int) *request { return &q.ring[(q.first+i)%maxRecentRequests] }
@@ -67,7 +67,7 @@ func (r *request) matchesLine(line *request) bool {
 		return false
 	}
 
-	// The trace of a transaction has no key.
+	// The trace line of a transaction has no key, so keys cannot be compared in that case.
 	keyless := r.isTxn && (r.lines == traceLine || line.lines == traceLine)
 	if !keyless && !bytes.Equal(r.key, line.key) {
 		return false
@@ -108,7 +108,7 @@ func (a *Analysis) finishOldest(m *member) {
 	r := q.at(0)
 	q.first, q.len = (q.first+1)%maxRecentRequests, q.len-1
 	if r.failed && r.op == opRead && string(r.key) == probeKey {
-		return // Its duration reflects the probe's timeout, not the member's speed.
+		return // Ignore a failed health probe: its duration is only the probe's timeout.
 	}
 
 	g := a.groups.add(r)

@@ -27,10 +27,10 @@ type member struct {
 	id, name, version string // empty until they appear in the log
 	clusterID         string
 	paths             [2]string // its data directory, and its certificate or configuration file
-	voters            int       // the maximum in any logged configuration; 0 if none was logged
+	voters            int       // the most voters in any logged raft configuration; 0 if none was logged
 	source, file      string    // source is the host or pod in the line prefix
 	mergedInto        *member   // set if this is a duplicate of another member, as with rotated logs
-	label             string    // set when all logs have been read
+	label             string    // the unique display name, assigned when all logs have been read
 
 	mixed           bool // lines from other members may have been attributed to it
 	mayHaveSwitched bool // another process's log may have begun since its ID last appeared
@@ -64,7 +64,7 @@ func (m *member) resolved() *member {
 type members struct {
 	all      []*member
 	file     string
-	bySource map[string]*member // in the current file
+	bySource map[string]*member // keyed by line prefix, for the current file
 	files    int
 	overflow bool
 }
@@ -82,7 +82,7 @@ func (ms *members) memberFor(e *etcdlog.Entry) *member {
 		ms.assign(source, m)
 	}
 
-	// Where two logs were concatenated, the timestamps jump backwards or leave a gap.
+	// A backward jump or a gap in the timestamps may mean that two logs were concatenated here.
 	gap := e.Time.Sub(m.lastAt)
 	m.mayHaveSwitched = m.mayHaveSwitched || beginsProcess(e) || e.Time.IsZero() || gap < -time.Second || gap > 30*time.Second
 

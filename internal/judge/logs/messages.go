@@ -25,10 +25,10 @@ const (
 
 // Warning is an etcd warning or error that belongs to no finding.
 type Warning struct {
-	ID       check.ID `json:"id,omitempty"` // empty if its meaning is unknown
+	ID       check.ID `json:"id,omitempty"` // the matching check, or empty if the warning is not recognised
 	Text     string   `json:"text"`         // the text of the first matching line
 	Count    int64    `json:"count"`
-	Meaning  string   `json:"meaning,omitempty"` // empty if it is unknown
+	Meaning  string   `json:"meaning,omitempty"` // an explanation, or empty if the warning is not recognised
 	Harmless bool     `json:"harmless"`
 }
 
@@ -37,7 +37,7 @@ type repeatedLine struct {
 	rule       *messageRule
 	quote      string
 	count      int64
-	recurrence            // zero for the lines of other programs
+	recurrence            // when the line recurs; zero for lines from programs other than etcd
 	caller     netip.Addr // the remote address in the last line, if any
 
 	variants map[string]*repeatedLine // the distinct lines, if the rule is a generic one

@@ -65,7 +65,7 @@ func (a *Analysis) countClientError(m *messageRule, line []byte) *repeatedLine {
 func (r *repeatedLine) addVariant(line, message []byte) {
 	key := make([]byte, 0, maxTextBytes)
 	for _, c := range message[:min(len(message), 2*maxTextBytes)] {
-		if c > '9' && (c < 'a' || c > 'f') { // IDs are hexadecimal.
+		if c > '9' && (c < 'a' || c > 'f') { // Omit digits, including the hexadecimal ones in IDs.
 			key = append(key, c)
 		}
 	}

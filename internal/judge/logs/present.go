@@ -126,7 +126,7 @@ func (a *Analysis) liveProblemFinding(p *problem, all []*problem) (f Finding, sh
 	ends, ofClients := p.fatal || p.typ.effect == effectStops, p.typ.handshake && p.peerLines == 0 && !p.fatal
 	ours := ofClients && a.Process.mayBeUs(p.caller)
 	if ours {
-		p.recurrence.interval = 0 // Lines from before our probes may be due to an earlier run of this command.
+		p.recurrence.interval = 0 // Do not expect a repeat: an earlier run of this command may have caused it.
 	}
 
 	p.survived = p.survived || (a.Process.Serves && !p.typ.exits && a.isRecent(p.last.at))

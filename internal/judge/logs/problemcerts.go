@@ -23,7 +23,8 @@ func betweenPeers(m *member, e *etcdlog.Entry, text []byte) bool {
 		return true
 	}
 
-	// Older releases do not log which port was used, but they accept no clients until they are ready.
+	// Older releases do not log which port was used. They accept no clients until they are ready, so a
+	// connection before then must be from a peer.
 	return m.startedAt.sequence > 0 && !m.serving
 }
 

@@ -35,10 +35,10 @@ var (
 type problemType struct {
 	id     check.ID
 	detail string
-	kind   string // appears in JSON; defaults to the ID
+	kind   string // the kind field of the JSON output; defaults to the ID
 	effect effect
 	verb   verb
-	text   string // follows the name of the member and the verb
+	text   string // the description, such as "it cannot load its certificate or key"
 
 	level   etcdlog.Level  // the minimum log level for a match
 	phrases []string       // matches if the message or its error contains any of these
@@ -82,7 +82,7 @@ func (m logPosition) after(other logPosition) bool {
 type problemKey struct {
 	typ    *problemType
 	member *member
-	peers  bool // separates a Process's peer handshakes from its client handshakes
+	peers  bool // true for the peer handshakes of a running member, which are counted separately
 }
 
 type problem struct {
@@ -94,7 +94,7 @@ type problem struct {
 	survived        bool // the process served clients when it logged the last line, or later
 	from            time.Time
 	last            logPosition
-	quote           string   // the first line
+	quote           string   // the first matching log line
 	truncated       bool     // the error in the quoted line is truncated
 	precedingErrors []string // the preceding errors, if the quoted line gives no reason
 
@@ -184,7 +184,7 @@ func (a *Analysis) trackProcess(m *member, e *etcdlog.Entry) {
 		for key, p := range a.problems {
 			switch {
 			case p.member.resolved() != m || p.fatal || p.typ.effect != effectStops || m.startedAt.after(p.last):
-			case p.typ.id == check.DataDirLocked: // The database was only slow to open.
+			case p.typ.id == check.DataDirLocked: // The member is serving, so its database was slow to open rather than locked.
 				delete(a.problems, key)
 			default:
 				p.survived = true

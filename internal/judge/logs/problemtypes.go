@@ -35,7 +35,7 @@ var hostProblems = []problemType{
 		id: check.OutOfMemory, level: etcdlog.Error, text: "ran out of memory",
 		phrases: []string{"out of memory", "Out of memory", "Killed process", "oom-kill"},
 	},
-	{ // etcd maps 10 GiB of address space for its database, however small that is.
+	{ // The text mentions ulimit -v because etcd maps 10 GiB of address space, however small its database is.
 		id: check.OutOfMemory, level: etcdlog.Error, phrases: []string{"cannot allocate memory"},
 		text: "could not allocate memory: its host has too little, or its address space (ulimit -v) or locked memory is limited",
 	},
@@ -56,7 +56,7 @@ var hostProblems = []problemType{
 		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart, text: "another process is using its data directory",
 		phrases: []string{"file already locked"},
 	},
-	{ // etcd logs these after ten seconds of waiting, whatever the reason.
+	{ // etcd logs these phrases whenever opening the database takes ten seconds, even if it is not locked.
 		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart,
 		text:    "its database is slow to open, or another process is using its data directory",
 		phrases: []string{"db file is flocked by another process", "another etcd process is using"},
@@ -92,7 +92,7 @@ var dataProblems = []problemType{
 			"failed to find database snapshot file", "of the backend is missing", "does not match with snapshot", "is older than snapshot index",
 		},
 	},
-	{ // Later releases word this error differently.
+	{ // Only old releases use this wording, so the text can suggest an upgrade.
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, phrases: []string{"wal: max entry size limit exceeded"},
 		text: "its write-ahead log is damaged, or has an entry that is truncated or larger than 10 MB; from 3.5.7 onwards, etcd starts despite such an entry",
 	},
@@ -333,8 +333,8 @@ var runtimeProblems = []problemType{
 	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot load its certificate or key",
 		phrases: []string{"self-signed c", "could not get certs", "failed to find any PEM", "private key does not match"},
-		// Data directory errors name the directory as such. Only certificate and key errors are logged
-		// without context.
+		// A bare "open" error must concern a certificate or a key, because etcd's errors about the data
+		// directory say so explicitly.
 		pattern: regexp.MustCompile(`^((listener|discovery) failed: )?open \S+: no such file`),
 	},
 	{
@@ -442,7 +442,7 @@ var fallbackProblems = []problemType{
 			"cannot create bucket", "failed to delete a ", "failed to write to a bucket", "key into bucket", "key from bucket",
 		},
 	},
-	{ // etcd closes its listeners itself when it shuts down.
+	{ // These errors result from etcd closing its own listeners during a shutdown.
 		id: check.Crashed, level: etcdlog.Fatal, vague: true, verb: hasStopped,
 		text: "it was already shutting down, and the log does not show why",
 		phrases: []string{

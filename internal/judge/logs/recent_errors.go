@@ -22,7 +22,7 @@ type recentError struct {
 	at             time.Time
 	level          etcdlog.Level
 	bare, complete bool
-	text           []byte // unmasked, because masking every line would be too slow
+	text           []byte // the line with secrets not yet masked, because masking every line is too slow
 	messageLen     int    // the length of the message at the start of text
 }
 

@@ -16,16 +16,16 @@ const (
 	opRead   operation = "read"
 	opWrite  operation = "write"
 	opDelete operation = "delete"
-	opOther  operation = "other" // leases, logins, compactions
+	opOther  operation = "other" // any other request, such as a lease operation, a login or a compaction
 )
 
 // lineKind is one of the three lines that etcd may log about a request.
 type lineKind uint8
 
 const (
-	applyLine lineKind = 1 << iota // logged from 100 ms; for a write, every member logs only its apply time
-	traceLine                      // logged from 100 ms; lists the steps
-	statsLine                      // logged from 300 ms; names the caller
+	applyLine lineKind = 1 << iota // "apply request took too long", over 100 ms; for a write, only the apply time
+	traceLine                      // a trace with the duration of each step, for requests over 100 ms
+	statsLine                      // "request stats" with the caller's address, for requests over 300 ms
 )
 
 // request combines the information from all log lines about one request.
@@ -39,7 +39,7 @@ type request struct {
 
 	caller   []byte
 	bytes    int64 // the size of a read's response or of a write's values
-	keys     int64 // returned, counted or deleted
+	keys     int64 // the number of keys returned, counted or deleted
 	revision int64
 
 	applyTime time.Duration // how long a write took to apply, if that was slow
@@ -72,7 +72,8 @@ func (a *Analysis) addRequestLine(m *member, e *etcdlog.Entry) bool {
 		return false
 	}
 
-	// At level debug, etcd logs the statistics of all requests.
+	// Ignore a statistics line below warning level, because at debug level etcd logs one for every request,
+	// slow or not.
 	if r.lines != 0 && (r.lines != statsLine || e.Level >= etcdlog.Warn) {
 		a.join(m, &r)
 	}
@@ -86,7 +87,7 @@ func (r *request) readApply(e *etcdlog.Entry) {
 	r.sizeLost = e.IsFieldCutOff("response") || r.took == 0
 	r.failed = len(e.Text("error")) > 0 || bytes.HasPrefix(response, []byte("error:"))
 
-	// A request that went through raft has a header.
+	// Only requests that went through raft have a header, so a request without one is a read.
 	if !bytes.HasPrefix(content, []byte("header:")) && len(content) > 0 {
 		r.op, r.bytes = opRead, numberAfter(response, "size:")
 		r.isTxn = bytes.HasPrefix(content, []byte("compare:")) || bytes.HasPrefix(content, []byte("success:"))
@@ -119,7 +120,7 @@ func (r *request) readStats(e *etcdlog.Entry) {
 		if r.op == opOther {
 			r.op = opRead
 		}
-	case "Defragment", "Snapshot", "Hash", "HashKV": // These are inherently slow, and the log shows the requests they delay.
+	case "Defragment", "Snapshot", "Hash", "HashKV": // Ignore maintenance calls, which are always slow.
 		r.lines = 0
 	default:
 		r.op = opOther
@@ -170,7 +171,7 @@ type steps struct {
 	computing time.Duration // needs nothing but the CPU
 }
 
-// readSteps reads a list of "'name' {fields} (duration: 1ms)".
+// readSteps parses the steps of a trace, each of the form "'name' {fields} (duration: 1ms)".
 func readSteps(list []byte) (s steps) {
 	for {
 		step, rest, found := bytes.Cut(list, []byte("(duration: "))
@@ -206,7 +207,7 @@ func firstKey(content []byte) []byte {
 		return key
 	}
 	if whole, err := strconv.QuotedPrefix(string(quoted)); err == nil {
-		text, _ := strconv.Unquote(whole) // QuotedPrefix has checked it.
+		text, _ := strconv.Unquote(whole) // This cannot fail, because QuotedPrefix has validated the string.
 		return []byte(text)
 	}
 	return key
@@ -217,7 +218,8 @@ func numberAfter(text []byte, name string) int64 {
 	return etcdlog.LeadingNumber(rest)
 }
 
-// valueAfter returns a field of "{name:value; name:value; }".
+// valueAfter returns the value of the named field in a trace's detail, which has the form "{name:value;
+// name:value; }".
 func valueAfter(detail []byte, name string) []byte {
 	_, rest, _ := bytes.Cut(detail, []byte(name))
 	value, _, _ := bytes.Cut(rest, []byte("; "))
@@ -238,7 +240,8 @@ const (
 	largeBytes = 1 << 20
 	manyKeys   = 1000
 
-	// A read of this size is slower than most, but does not take 100 ms on its own.
+	// sizeableBytes is the response size at which a read is slower than most, although it does not take 100
+	// ms on its own.
 	sizeableBytes = 256 << 10
 )
 

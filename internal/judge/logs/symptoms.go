@@ -40,7 +40,7 @@ type requestLoad struct {
 
 	bytes       float64
 	largest     int64
-	keys        int64 // the maximum in any one request
+	keys        int64 // the largest number of keys in any one request
 	group       string
 	groupWeight float64
 }
@@ -78,13 +78,14 @@ type peerErrors struct {
 	last time.Time
 
 	// These fields describe the single error that the report quotes.
-	peer   string // an ID
+	peer   string // the peer's member ID
 	text   string
 	quoted time.Time
 }
 
 func (p *peerErrors) merge(other peerErrors) {
-	// Hosts rate-limit their rejections, so timeouts are interleaved with the more informative "no route" errors.
+	// Prefer quoting a recent "no route" error to a timeout. Hosts rate-limit their ICMP rejections, so the
+	// same fault produces both errors.
 	saysLess := strings.Contains(p.text, "no route") && strings.Contains(other.text, "timeout") && other.last.Sub(p.quoted) < time.Minute
 	if other.n > 0 && !saysLess {
 		p.peer, p.text, p.quoted = other.peer, other.text, other.quoted

@@ -13,7 +13,7 @@ import (
 
 // eventType describes a kind of timeline event.
 type eventType struct {
-	kind string // appears in JSON
+	kind string // the kind field of the event in the JSON output
 	text string // %s is the peer or the problem
 	rank int    // events with the highest rank are dropped first from a long timeline
 }
@@ -56,7 +56,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	case "starting an etcd server":
 		m.defrag, m.startedAt = logPosition{}, logPosition{e.Time, a.entryCount}
 		s := note(started, nil, 0)
-		if a.Process == nil || a.Process.Serves { // A restart does not explain away peers that the member is still waiting for.
+		if a.Process == nil || a.Process.Serves { // Count the restart as an excuse for peer errors only once the member serves.
 			s.restarts++
 		}
 	case "received signal":
@@ -152,7 +152,7 @@ type event struct {
 }
 
 const (
-	maxEvents       = 8192 // the limit while the logs are being read
+	maxEvents       = 8192 // the maximum number of events kept while the logs are being read
 	maxShownEvents  = 60
 	initialMergeGap = 30 * time.Second
 )

@@ -25,7 +25,7 @@ func (ms *members) mergeUnidentified() {
 			continue
 		}
 
-		// A member that was replaced has had several IDs.
+		// A member that was replaced has had several IDs, so choose the candidate whose log ends closest in time.
 		nearest := slices.MinFunc(candidates, func(a, b *member) int {
 			return cmp.Compare(a.lastAt.Sub(m.lastAt).Abs(), b.lastAt.Sub(m.lastAt).Abs())
 		})

@@ -24,7 +24,7 @@ type causeEvidence struct {
 	episodes int64
 	weight   float64 // roughly the total delay to requests, in seconds
 
-	writes, bytes float64 // per second, in the episode with the highest write rate
+	writes, bytes float64 // writes and bytes per second in the episode with the highest write rate
 }
 
 // reportCauses analyses each episode and returns the causes, the most harmful first. Unexplained episodes get
@@ -98,7 +98,7 @@ func (a *Analysis) describe(e *causeEvidence) Finding {
 		f = a.describeOnCluster(e, total)
 	}
 
-	// The member with the cause comes first.
+	// List only a few members, starting with the one on which the cause was found.
 	const shownMembers = 7
 	members := e.symptoms.members()
 	if i := slices.Index(members, e.member); i > 0 {

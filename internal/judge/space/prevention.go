@@ -70,7 +70,7 @@ func (c CompactionEvidence) Retention() (_ host.Setting, compacts cluster.Opt[bo
 		return retention, compacts
 	}
 	if written := c.Local.Settings.Get(retention.Name); written.Value == retention.Value {
-		retention = written // This copy points to the line that the user must edit.
+		retention = written // The configured setting includes the file and line to edit.
 	}
 
 	// The value is either a number or a duration. The parser that does not apply returns 0.

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// Full is the fraction of its quota above which a database would soon raise NOSPACE again.
+	// Full is the fraction of the quota above which a database would raise NOSPACE again soon after the alarm
+	// is disarmed.
 	Full = 0.95
 	// ampleFraction is the fraction of the quota up to which shrinking a database is not worth an outage or the loss
 	// of history.
