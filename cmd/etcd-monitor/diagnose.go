@@ -281,7 +281,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 	reports := make([]diagnose.Report, len(views))
 	for i, v := range views {
 		name := v.Verdict.Cluster
-		printable := host.Printable(configs[name])
+		printable := host.PrintableConfig(configs[name])
 		in := diagnose.Input{
 			View: v, Config: printable, Ctl: r.settings.ctlPrefix(printable), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
 		}

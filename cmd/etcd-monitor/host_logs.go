@@ -47,7 +47,7 @@ func (h *localCluster) collectEvidence(ctx context.Context, view *fleet.View, ob
 		}
 
 		if !serving && m.Process == nil && h.logs.NeedsScan(m.Name(), check.StopsOnHost(h.Host, m, time.Now())) {
-			if err := local.Scan(ctx, m); err != nil {
+			if err := local.ScanData(ctx, m); err != nil {
 				h.Notes = append(h.Notes, err.Error()+".")
 			}
 		}

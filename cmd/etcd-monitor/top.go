@@ -39,7 +39,7 @@ func addTop(a *kingpin.Application) command {
 		}
 		for _, c := range file.Clusters() {
 			if h := hosts[c.Name]; h != nil && (h.discovered || len(h.Doubts()) > 0) {
-				fmt.Fprintln(stderr, "etcd-monitor: "+h.Summary(host.Printable(c))+cli.Doubts(h.Host))
+				fmt.Fprintln(stderr, "etcd-monitor: "+h.Summary(host.PrintableConfig(c))+cli.Doubts(h.Host))
 			}
 		}
 

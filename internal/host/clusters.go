@@ -70,14 +70,14 @@ func (h *Host) rank(m *Member) int {
 		return rankOtherUser
 	case m.InContainer:
 		return rankInContainer
-	case m.Process == nil && (!m.Wanted || h.displaced(m)):
+	case m.Process == nil && (!m.Wanted || h.isClientPortTaken(m)):
 		return rankLeftover
 	}
 	return rankOnHost
 }
 
-// displaced reports whether another local member is already listening on one of m's client addresses.
-func (h *Host) displaced(m *Member) bool {
+// isClientPortTaken reports whether another local member is already listening on one of m's client addresses.
+func (h *Host) isClientPortTaken(m *Member) bool {
 	return slices.ContainsFunc(m.Settings.URLs("listen-client-urls"), func(u URL) bool {
 		socket, _ := u.Socket()
 		holder := h.MemberAt(socket)
@@ -93,7 +93,7 @@ func (h *Host) MemberAt(socket netip.AddrPort) *Member {
 			continue
 		}
 
-		claims := func(u URL) bool { its, ok := u.Socket(); return ok && Overlap(its, socket) }
+		claims := func(u URL) bool { its, ok := u.Socket(); return ok && AddressesOverlap(its, socket) }
 		if holder.PID == m.Process.PID || holder.PID == 0 && slices.ContainsFunc(m.InUse().URLs("listen-client-urls"), claims) {
 			return m
 		}
@@ -105,7 +105,7 @@ func (h *Host) MemberAt(socket netip.AddrPort) *Member {
 func (m *Member) ServesPlainly(socket netip.AddrPort) bool {
 	return slices.ContainsFunc(m.InUse().URLs("listen-client-urls"), func(u URL) bool {
 		its, ok := u.Socket()
-		return ok && !u.TLS() && Overlap(its, socket)
+		return ok && !u.TLS() && AddressesOverlap(its, socket)
 	})
 }
 
@@ -247,9 +247,9 @@ func (h *Host) Summary(c config.Cluster) string {
 	return "Found " + display.List(found) + " on this host; using " + using + "."
 }
 
-// Printable returns a copy of c for use in printed commands. It replaces paths to our own file descriptors,
+// PrintableConfig returns a copy of c for use in printed commands. It replaces paths to our own file descriptors,
 // which other processes cannot open, with placeholders.
-func Printable(c config.Cluster) config.Cluster {
+func PrintableConfig(c config.Cluster) config.Cluster {
 	for placeholder, file := range map[string]*string{"CA": &c.TLS.CAFile, "CERTIFICATE": &c.TLS.CertFile, "KEY": &c.TLS.KeyFile} {
 		if strings.HasPrefix(*file, OwnFDPrefix) {
 			*file = "ITS_" + placeholder

@@ -27,8 +27,8 @@ const (
 //go:embed flags.txt
 var flagTable string
 
-// Minors lists the etcd minor versions whose flags are known.
-var Minors = []string{"3.4", "3.5", "3.6", "3.7"}
+// KnownMinorVersions lists the etcd minor versions whose flags are known.
+var KnownMinorVersions = []string{"3.4", "3.5", "3.6", "3.7"}
 
 var flags = sync.OnceValue(func() map[string][]string {
 	byName := map[string][]string{}
@@ -48,26 +48,26 @@ func KindOf(flag string) Kind {
 	return ""
 }
 
-// MinorsWith returns the minor versions that support a flag.
-func MinorsWith(flag string) []string {
+// VersionsWithFlag returns the minor versions that support a flag.
+func VersionsWithFlag(flag string) []string {
 	if row, ok := flags()[flag]; ok {
 		return row[1:]
 	}
 	return nil
 }
 
-// MinorsReading returns the minor versions that read a setting in its given form.
-func MinorsReading(s Setting) []string {
+// VersionsThatRead returns the minor versions that read a setting in its given form.
+func VersionsThatRead(s Setting) []string {
 	if s.Form == Variable && s.Name == "version" { // Versions after 3.4 unset ETCD_VERSION.
-		return Minors[:1]
+		return KnownMinorVersions[:1]
 	}
-	return MinorsWith(s.Name)
+	return VersionsWithFlag(s.Name)
 }
 
 // FlagsOf returns the flags of a minor version, or of all versions if minor is "".
 func FlagsOf(minor string) []string {
 	all := slices.Sorted(maps.Keys(flags()))
-	return slices.DeleteFunc(all, func(flag string) bool { return minor != "" && !slices.Contains(MinorsWith(flag), minor) })
+	return slices.DeleteFunc(all, func(flag string) bool { return minor != "" && !slices.Contains(VersionsWithFlag(flag), minor) })
 }
 
 // Minor returns the member's minor version, such as 3.6 for 3.6.4, or "" if it is unknown.

@@ -27,7 +27,7 @@ var unlisted = strings.Fields(`cluster-active-size cluster-remove-delay cluster-
 func TestFlagTableMatchesEtcdBinaries(t *testing.T) {
 	suite.Rules(t) // It starts a thousand processes, none of which serves.
 	binaries := map[string]string{"3.7": buildtest.Program(t, "go.etcd.io/etcd/server/v3")}
-	for _, minor := range Minors[:3] {
+	for _, minor := range KnownMinorVersions[:3] {
 		binaries[minor] = etcdtest.Binary(t, minor)
 	}
 	ask := func(minor string, args ...string) (said string, accepted bool) {
@@ -46,7 +46,7 @@ func TestFlagTableMatchesEtcdBinaries(t *testing.T) {
 	rows := map[string]string{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		var minors []string
-		for _, minor := range Minors {
+		for _, minor := range KnownMinorVersions {
 			if said, _ := ask(minor, "--"+name+"=1"); !strings.Contains(said, "flag provided but not defined") {
 				minors = append(minors, minor)
 			}

@@ -290,7 +290,7 @@ func (m *Member) Wants(address netip.AddrPort) bool {
 	return !m.OwnNetwork && slices.ContainsFunc(ListenFlags, func(flag string) bool {
 		return slices.ContainsFunc(m.Settings.URLs(flag), func(u URL) bool {
 			socket, ok := u.Socket()
-			return ok && Overlap(socket, address)
+			return ok && AddressesOverlap(socket, address)
 		})
 	})
 }
@@ -303,15 +303,15 @@ func (h *Host) Has(address netip.Addr) bool {
 
 // Holder returns the listener that occupies an address, if there is one.
 func (h *Host) Holder(address netip.AddrPort) (Listener, bool) {
-	i := slices.IndexFunc(h.Listeners, func(l Listener) bool { return Overlap(l.Address, address) })
+	i := slices.IndexFunc(h.Listeners, func(l Listener) bool { return AddressesOverlap(l.Address, address) })
 	if i < 0 {
 		return Listener{}, false
 	}
 	return h.Listeners[i], true
 }
 
-// Overlap reports whether two listen addresses conflict. For a wildcard address, Go listens on both IPv4 and IPv6.
-func Overlap(a, b netip.AddrPort) bool {
+// AddressesOverlap reports whether two listen addresses conflict. For a wildcard address, Go listens on both IPv4 and IPv6.
+func AddressesOverlap(a, b netip.AddrPort) bool {
 	covers := func(wide, other netip.Addr) bool { return wide.IsUnspecified() && (wide.Is6() || other.Is4()) }
 	return a.Port() == b.Port() && a.Port() != 0 && (a.Addr() == b.Addr() || covers(a.Addr(), b.Addr()) || covers(b.Addr(), a.Addr()))
 }

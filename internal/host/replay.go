@@ -63,14 +63,14 @@ func (r *Replay) Commands(site platform.Site) []string {
 
 // Repair returns a script that copies the data and then repairs it. No process may be using the data.
 func (r *Replay) Repair(site platform.Site) []string {
-	return platform.Script(slices.Concat(r.requireRoom(site), RepairLines(r, site))...)
+	return platform.Script(slices.Concat(r.requireDiskSpace(site), RepairLines(r, site))...)
 }
 
 // ReplayLines returns the script of [Replay.Commands] as separate lines, with the lines in guard inserted
 // before the member is stopped. If the script is run a second time, it exits before stopping anything.
 func ReplayLines(r *Replay, site platform.Site, guard []string) []string {
 	unused := []string{platform.Call("require_unused", site.Data())}
-	return slices.Concat(r.requireUnchanged(site), r.requireRoom(site), guard, site.Stop(), unused, RepairLines(r, site), site.Start())
+	return slices.Concat(r.requireUnchanged(site), r.requireDiskSpace(site), guard, site.Stop(), unused, RepairLines(r, site), site.Start())
 }
 
 // RepairLines returns the lines of [Replay.Repair], for a [platform.Script] that has already checked the free
@@ -109,8 +109,8 @@ func RepairLines(r *Replay, site platform.Site) []string {
 	return commands
 }
 
-// requireRoom returns the lines that abort the script unless there is enough disk space for the copies.
-func (r *Replay) requireRoom(site platform.Site) []string {
+// requireDiskSpace returns the lines that abort the script unless there is enough disk space for the copies.
+func (r *Replay) requireDiskSpace(site platform.Site) []string {
 	sizeOf := func(file string) string { return "$(" + platform.Call("size_of", file) + ")" }
 	data, above := site.Data(), path.Dir(site.Data())
 

@@ -64,13 +64,13 @@ type Setting struct {
 // String returns the setting's name and origin, without its value.
 func (s Setting) String() string { return s.Written + " (" + s.Origin.String() + ")" }
 
-// Hidden is the placeholder for a value that may be a secret.
-const Hidden = "a secret value"
+// SecretPlaceholder is the placeholder for a value that may be a secret.
+const SecretPlaceholder = "a secret value"
 
 // Quoted returns the quoted value for use in a message, or Hidden if it may be a secret.
 func (s Setting) Quoted() string {
 	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Name == "discovery-user" || s.Form == Operand {
-		return Hidden
+		return SecretPlaceholder
 	}
 	return config.Quote(s.Value.String())
 }

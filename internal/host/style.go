@@ -16,10 +16,10 @@ import (
 // Advice must use the same form, because etcd exits if a setting is both a flag and a variable, and ignores
 // both if it has a configuration file. The zero Style is unknown.
 type Style struct {
-	known bool
-	usual Form     // the form to use for a new setting
-	given Settings // the member's settings; empty if they were not read
-	site  platform.Site
+	known       bool
+	defaultForm Form     // the form to use for a new setting
+	settings    Settings // the member's settings; empty if they were not read
+	site        platform.Site
 }
 
 // platformForms maps a platform's configuration style to the form of a single setting.
@@ -31,12 +31,12 @@ func StyleOf(m *Member, site platform.Site) Style {
 	// Generated settings are overwritten at each start, so they are not the ones to edit.
 	if m.SettingsKnown() && !m.Generated {
 		if usual, known := m.Settings.usualForm(); known {
-			return Style{known: true, usual: usual, given: m.Settings, site: m.Site}
+			return Style{known: true, defaultForm: usual, settings: m.Settings, site: m.Site}
 		}
 	}
 
 	usual, known := platformForms[platform.FormOf(site)]
-	return Style{known: known, usual: usual, site: site}
+	return Style{known: known, defaultForm: usual, site: site}
 }
 
 // SettingsKnown reports whether advice may rely on the member's settings and quote them. The member may be nil.
@@ -88,11 +88,11 @@ func (s Style) Known() bool { return s.known }
 // FormOf returns the form to use for a setting. A host may mix flags and variables, so an existing setting
 // keeps its form.
 func (s Style) FormOf(flag string) Form {
-	given, found := s.given.last(flag, func(Setting) bool { return true })
-	if found && s.usual != Key {
+	given, found := s.settings.last(flag, func(Setting) bool { return true })
+	if found && s.defaultForm != Key {
 		return given.Form
 	}
-	return s.usual
+	return s.defaultForm
 }
 
 // Where returns a sentence that says where to edit the settings, or "" if their form already makes that clear.
@@ -100,12 +100,12 @@ func (s Style) Where() string {
 	if !s.known {
 		return "If etcd is started with --config-file, it ignores flags and variables: use keys in that file."
 	}
-	if file, fromFile := s.given.ConfigFile(); fromFile {
+	if file, fromFile := s.settings.ConfigFile(); fromFile {
 		return "This host has its settings in " + file.Value.String() + "."
 	}
 
-	for _, given := range slices.Backward(s.given.All) {
-		if s.site.Name == platform.Systemd && given.Form == s.usual && given.Origin.Line > 0 {
+	for _, given := range slices.Backward(s.settings.All) {
+		if s.site.Name == platform.Systemd && given.Form == s.defaultForm && given.Origin.Line > 0 {
 			return "This host has its settings in " + given.Origin.File + "."
 		}
 	}

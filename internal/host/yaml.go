@@ -33,7 +33,7 @@ func ParseYAML(file string, text []byte) (*yaml.Node, error) {
 		return &yaml.Node{Kind: yaml.MappingNode}, nil
 	}
 
-	r := resolver{budget: 2*len(text) + 64<<10}
+	r := aliasResolver{budget: 2*len(text) + 64<<10}
 	top := r.resolve(docs[0].Content[0], 0)
 	if r.budget < 0 {
 		return nil, ErrUnsupportedYAML
@@ -41,13 +41,13 @@ func ParseYAML(file string, text []byte) (*yaml.Node, error) {
 	return top, nil
 }
 
-// resolver copies a document and expands its aliases. It has a size budget, because aliases can make a small
+// aliasResolver copies a document and expands its aliases. It has a size budget, because aliases can make a small
 // document huge or infinite.
-type resolver struct {
+type aliasResolver struct {
 	budget int // the remaining budget; a node costs 1 plus the length of its value
 }
 
-func (r *resolver) resolve(n *yaml.Node, depth int) *yaml.Node {
+func (r *aliasResolver) resolve(n *yaml.Node, depth int) *yaml.Node {
 	const maxDepth = 64
 	if n.Alias != nil {
 		n = n.Alias

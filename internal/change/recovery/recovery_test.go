@@ -219,7 +219,7 @@ func TestPlanDescribesDataLoss(t *testing.T) {
 		"the only member":      {given(directory(1, 50, among(1))), "Nothing|!other machine"},
 		"its last write":       {given(directory(1, 50, among(1), logs("/a"))), "Nothing|start etcd as usual|!ETCD_FORCE|!etcdutl"},
 		"that of a majority":   {given(directory(1, 50, logs("/a")), directory(2, 50)), "!Nothing|1 write after|: /a|is intact"},
-		"it adds a voter":      {given(directory(1, 50, among(1), appends(datadir.Write{Member: 2, Votes: true}))), "!Nothing|ETCD_FORCE"},
+		"it adds a voter":      {given(directory(1, 50, among(1), appends(datadir.Write{Member: 2, IsVoter: true}))), "!Nothing|ETCD_FORCE"},
 		"in another log":       {given(runs(1, 50), directory(2, 49, logs("/kept"), logs("/a b"))), `"/a b"|!/kept`},
 		"a log alone":          {given(saved(50), directory(2, 50, logs("/a"), committed, noDatabase)), "uses b.db|: /a"},
 		"in a learner's log":   {given(directory(3, 50, learner(3), logs("/a"), committed, logs("/b"))), "/a, /b|To keep 1"},
@@ -242,7 +242,7 @@ func TestPlanForcesNewClusterOnlyIfSafe(t *testing.T) {
 		"a learner":       {given(directory(3, 50, learner(3))), restored},
 		"a running one":   {given(runs(3, 50, learns)), restored},
 		"without a list":  {given(runs(3, 50, learns), func(r *Request) { r.Facts.List = nil }), "refused|--data-dir"},
-		"just promoted":   {given(directory(3, 50, learner(3), appends(datadir.Write{Member: 3, Votes: true}), committed)), forced},
+		"just promoted":   {given(directory(3, 50, learner(3), appends(datadir.Write{Member: 3, IsVoter: true}), committed)), forced},
 		"just removed":    {given(directory(3, 50, appends(datadir.Write{Member: 3, Removed: true}), committed)), "restores &{/d3"},
 		"removed":         {given(directory(3, 50, among(1, 2))), "restores &{/d3|!http://m3"},
 	}.check(t)

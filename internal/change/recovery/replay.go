@@ -19,13 +19,13 @@ func (f *Files) findRepair(s *Source) error {
 		return nil
 	}
 
-	after, replay, err := s.dir.Repaired()
+	after, replay, err := s.dir.PlanRepair()
 	for _, b := range f.Sources {
 		if err != nil || replay != nil || b.dir != nil || b.database == nil || b.Doubt != "" {
 			continue
 		}
 
-		after, replay, err = s.dir.RepairedWith(b.database)
+		after, replay, err = s.dir.PlanRepairWithBackup(b.database)
 		if replay != nil && b.database.File != b.file {
 			s.packedBackup, replay = b, nil
 		}

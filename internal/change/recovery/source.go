@@ -170,7 +170,7 @@ func roleAfterReplay(d *datadir.Directory, members []cluster.ListedMember) (role
 		case w.Member != d.Log.Member || w.Index > d.Log.Commit:
 		case w.Removed:
 			role = Unlisted
-		case w.Votes:
+		case w.IsVoter:
 			role = Voter
 		default:
 			role = Learner

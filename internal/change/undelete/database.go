@@ -50,7 +50,7 @@ func Open(ctx context.Context, file, name string) (*Database, error) {
 		d.Revision = max(d.Compacted, 1) // An empty database is at revision 1.
 		err = reader.Revisions(func(r census.Revision) error {
 			d.Revision = max(d.Revision, r.Revision)
-			for _, written := range []int64{r.Created, r.Revision} {
+			for _, written := range []int64{r.CreateRevision, r.Revision} {
 				if !r.Deleted && written <= d.Compacted && written > d.Compacted-maxLoopLookback {
 					d.lastWrites[written] = true
 				}
@@ -172,7 +172,7 @@ func (d *Database) scan(ctx context.Context, selects func(key []byte) bool) (Key
 			index[keys[i].Name] = i
 		}
 		keys[i].Versions = append(keys[i].Versions, Version{
-			StoredValue: d.reader.Locate(r), Revision: r.Revision, Created: r.Created, Lease: r.Lease, Deleted: r.Deleted, position: int32(r.Position),
+			StoredValue: d.reader.Locate(r), Revision: r.Revision, Created: r.CreateRevision, Lease: r.Lease, Deleted: r.Deleted, position: int32(r.SubRevision),
 		})
 		return ctx.Err()
 	})

@@ -44,7 +44,7 @@ func (c *Census) sizeUnder(prefix string) (s Size, unknown int64) {
 	// The prefix cannot hold more than the total minus the bytes that are known to be elsewhere. That bound
 	// is usually 0, which proves that a new control plane did not exist yet when this census was taken.
 	elsewhere := c.Unprefixed
-	if k := c.Kubernetes; k != nil && !overlaps(prefix, k.Prefixes) {
+	if k := c.Kubernetes; k != nil && !overlapsAnyPrefix(prefix, k.Prefixes) {
 		elsewhere += k.Stored()
 	}
 	return Size{}, min(unknown, c.minListedSize()-1, c.Stored()-elsewhere)

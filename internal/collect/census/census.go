@@ -123,7 +123,7 @@ func Count(file string) (*Census, error) {
 	defer func() { _ = r.Close() }()
 
 	d := r.database
-	c := &counter{keyIndex: newKeys(), leases: map[int64]lease{}, packer: pageEstimator{pageSize: d.pageSize}}
+	c := &counter{keyIndex: newKeyIndex(), leases: map[int64]lease{}, pageEstimate: pageEstimator{pageSize: d.pageSize}}
 	for name, b := range r.buckets {
 		visit := func(uint32, []byte, []byte) error { return nil }
 		switch name {
@@ -132,12 +132,12 @@ func Count(file string) (*Census, error) {
 		case "lease":
 			visit = c.countLease
 		}
-		before := d.used
-		if err := d.each(b, visit); err != nil {
+		before := d.usedPages
+		if err := d.forEachElement(b, visit); err != nil {
 			return nil, err
 		}
 		if name != "key" {
-			c.otherPages += d.used - before
+			c.otherPages += d.usedPages - before
 		}
 	}
 

@@ -27,10 +27,10 @@ type Releases struct {
 // countEvents counts the endless and overdue events in the given directories, per control plane and in total.
 // Ages are measured from the newest object's creation time, so the result does not depend on when the census
 // runs.
-func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
-	for i := range c.all {
-		k := &c.all[i]
-		plane := directories[k.directory]
+func (c *counter) countEvents(directories map[uint32]*planeTally, all *planeTally) {
+	for i := range c.keys {
+		k := &c.keys[i]
+		plane := directories[k.directoryIndex]
 		if k.size == 0 || plane == nil {
 			continue
 		}
@@ -47,7 +47,7 @@ func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
 
 // countOldReleases counts the superseded Helm release Secrets in the given directories. It recognises them by
 // names such as sh.helm.release.v1.NAME.v12.
-func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
+func (c *counter) countOldReleases(directories map[uint32]*planeTally, all *planeTally) {
 	type release struct {
 		directory uint32
 		name      string
@@ -57,11 +57,11 @@ func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 		bytes   int64
 	}
 	latest := map[release]secret{}
-	for i := range c.all {
-		k := &c.all[i]
+	for i := range c.keys {
+		k := &c.keys[i]
 		name, ok := strings.CutPrefix(k.name, "sh.helm.release.v1.")
 		at := strings.LastIndex(name, ".v")
-		if !ok || at < 0 || k.size == 0 || directories[k.directory] == nil {
+		if !ok || at < 0 || k.size == 0 || directories[k.directoryIndex] == nil {
 			continue
 		}
 		version, err := strconv.Atoi(name[at+2:])
@@ -69,7 +69,7 @@ func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 			continue
 		}
 
-		r := release{k.directory, name[:at]}
+		r := release{k.directoryIndex, name[:at]}
 		other, known := latest[r]
 		size := int64(k.size)
 		if version > other.version {
@@ -79,7 +79,7 @@ func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
 		if !known {
 			continue
 		}
-		for _, t := range []*tally{directories[k.directory], all} {
+		for _, t := range []*planeTally{directories[k.directoryIndex], all} {
 			t.OldReleases.Secrets++
 			t.OldReleases.Bytes += size
 		}

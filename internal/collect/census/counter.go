@@ -17,7 +17,7 @@ type counter struct {
 	leases         map[int64]lease
 	revision       int64
 	newestCreation int64         // when the latest object was created, in seconds since 1970
-	packer         pageEstimator // estimates the pages needed for all revisions
+	pageEstimate   pageEstimator // estimates the pages needed for all revisions
 	otherPages     int64         // pages used by buckets other than "key"
 
 	hasKubernetes bool // Kubernetes wrote at least one revision
@@ -35,14 +35,14 @@ func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 		return err
 	}
 	c.revision = max(c.revision, w.revision)
-	c.packer.add(w.size)
+	c.pageEstimate.add(w.size)
 	if !w.hasKey() {
 		return nil
 	}
 
 	k := c.getOrAdd(w.key)
 	k.revisions++
-	d := &c.directories[k.directory]
+	d := &c.directories[k.directoryIndex]
 	d.OldRevisions++ // Count every revision as old; each key's latest one is subtracted at the end.
 	d.OldBytes += w.size
 
@@ -52,16 +52,16 @@ func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 		d.recordType(o, w.key)
 	}
 
-	if w.before(k.revision, k.position) {
+	if w.before(k.revision, k.subRevision) {
 		return nil
 	}
-	k.revision, k.position, k.lease, k.size = w.revision, w.position, w.lease, uint32(w.size)
+	k.revision, k.subRevision, k.lease, k.size = w.revision, w.subRevision, w.lease, uint32(w.size)
 	if w.deleted {
 		k.size = 0
 	}
-	k.overhead = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
+	k.overheadBytes = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
 	k.version = uint32(min(w.version, math.MaxUint32))
-	k.managed, k.encrypted, k.lastOccurred = uint32(o.ManagedFieldsSize), o.Encrypted, uint32(o.Last)
+	k.managedBytes, k.encrypted, k.lastOccurred = uint32(o.ManagedFieldsSize), o.Encrypted, uint32(o.Last)
 	c.newestCreation = max(c.newestCreation, o.Created)
 	return nil
 }
@@ -75,17 +75,17 @@ func (c *counter) countLease(_ uint32, _, entry []byte) error {
 // census builds the Census from the accumulated counts.
 func (c *counter) census(d *database) *Census {
 	compacted := pageEstimator{pageSize: d.pageSize}
-	for i := range c.all {
-		k := &c.all[i]
+	for i := range c.keys {
+		k := &c.keys[i]
 		if k.size == 0 {
 			continue
 		}
 		compacted.add(int64(k.size))
-		s := Size{Keys: 1, Bytes: int64(k.size), OldRevisions: -1, OldBytes: -int64(k.size), Managed: int64(k.managed)}
+		s := Size{Keys: 1, Bytes: int64(k.size), OldRevisions: -1, OldBytes: -int64(k.size), Managed: int64(k.managedBytes)}
 		if k.encrypted {
 			s.Encrypted = 1
 		}
-		c.directories[k.directory].add(s)
+		c.directories[k.directoryIndex].add(s)
 		if l, ok := c.leases[k.lease]; ok && !l.used {
 			l.used = true
 			c.leases[k.lease] = l
@@ -98,8 +98,8 @@ func (c *counter) census(d *database) *Census {
 		r.Truncated = r.Truncated || c.directories[i].merged
 	}
 	r.Database = Database{
-		Total: d.pages * d.pageSize, Free: (d.pages - d.used) * d.pageSize,
-		Defragmented: c.packer.size(c.otherPages), Compacted: compacted.size(c.otherPages),
+		Total: d.pageCount * d.pageSize, Free: (d.pageCount - d.usedPages) * d.pageSize,
+		Defragmented: c.pageEstimate.size(c.otherPages), Compacted: compacted.size(c.otherPages),
 	}
 	r.Database.Other = r.Database.Total - r.Database.Free - r.Stored()
 
@@ -124,10 +124,10 @@ func (c *counter) census(d *database) *Census {
 
 // largestValue returns the size of the largest current value, in bytes.
 func (c *counter) largestValue() (size int64) {
-	for i := range c.all {
-		k := &c.all[i]
-		name := int64(len(c.directories[k.directory].path)) + int64(len(k.name))
-		size = max(size, int64(k.size)-name-int64(k.overhead))
+	for i := range c.keys {
+		k := &c.keys[i]
+		name := int64(len(c.directories[k.directoryIndex].path)) + int64(len(k.name))
+		size = max(size, int64(k.size)-name-int64(k.overheadBytes))
 	}
 	return size
 }
@@ -142,12 +142,12 @@ func (c *counter) topKeysBy(rank func(*key) (first, second uint32)) []Key {
 		a1, a2 := rank(a)
 		b1, b2 := rank(b)
 		return cmp.Or(cmp.Compare(b1, a1), cmp.Compare(b2, a2),
-			strings.Compare(c.directories[a.directory].path, c.directories[b.directory].path), strings.Compare(a.name, b.name))
+			strings.Compare(c.directories[a.directoryIndex].path, c.directories[b.directoryIndex].path), strings.Compare(a.name, b.name))
 	}
 
 	var found []*key
-	for i := range c.all {
-		k := &c.all[i]
+	for i := range c.keys {
+		k := &c.keys[i]
 		if first, _ := rank(k); first == 0 || len(found) == maxTopKeys && compare(k, found[maxTopKeys-1]) > 0 {
 			continue
 		}
@@ -158,7 +158,7 @@ func (c *counter) topKeysBy(rank func(*key) (first, second uint32)) []Key {
 
 	keys := make([]Key, len(found))
 	for i, k := range found {
-		name := c.directories[k.directory].path + k.name
+		name := c.directories[k.directoryIndex].path + k.name
 		keys[i] = Key{Key: name, Bytes: int64(k.size), Revisions: int64(k.revisions), Writes: int64(k.version)}
 	}
 	return keys
@@ -173,7 +173,7 @@ type pageEstimator struct {
 
 func (p *pageEstimator) add(size int64) {
 	size += elementSize
-	if p.entries >= 2 && pageHeader+p.bytes+size > p.pageSize*9/10 {
+	if p.entries >= 2 && pageHeaderSize+p.bytes+size > p.pageSize*9/10 {
 		p.flush()
 	}
 	p.entries++
@@ -181,7 +181,7 @@ func (p *pageEstimator) add(size int64) {
 }
 
 func (p *pageEstimator) flush() {
-	p.pages += (pageHeader + p.bytes + p.pageSize - 1) / p.pageSize
+	p.pages += (pageHeaderSize + p.bytes + p.pageSize - 1) / p.pageSize
 	p.entries, p.bytes = 0, 0
 }
 

@@ -151,8 +151,8 @@ func TestKubernetesPrefixesAreInferredFromObjects(t *testing.T) {
 			"/calico/x": `{"kind":"K","apiVersion":"v1","metadata":{"name":"other"}}`, "plain": "k8s\x00", "/a/b": "{}",
 		}, "", ""},
 	} {
-		k := newKeys()
-		counter := &counter{keyIndex: k, leases: map[int64]lease{}, packer: pageEstimator{pageSize: 4096}}
+		k := newKeyIndex()
+		counter := &counter{keyIndex: k, leases: map[int64]lease{}, pageEstimate: pageEstimator{pageSize: 4096}}
 		for key, value := range c.keys {
 			entry, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(key), Value: []byte(value)})
 			etcdtest.OK(t, err)
@@ -175,13 +175,13 @@ func TestKubernetesPrefixesAreInferredFromObjects(t *testing.T) {
 // TestExcessDirectoriesAreMergedIntoParent: beyond the limit, keys are counted in the directory above, and nothing
 // is lost.
 func TestExcessDirectoriesAreMergedIntoParent(t *testing.T) {
-	k := newKeys()
+	k := newKeyIndex()
 	for range 2 { // the second time, all are found
 		for i := range maxDirectories + 1000 {
 			k.getOrAdd(fmt.Appendf(nil, "/a/%d/x", i))
 		}
 	}
-	if n := len(k.all); n != maxDirectories+1000 || len(k.directories) != maxDirectories {
+	if n := len(k.keys); n != maxDirectories+1000 || len(k.directories) != maxDirectories {
 		t.Errorf("%d keys in %d directories", n, len(k.directories))
 	}
 	if d := k.directories[0]; !d.merged || d.path != "" {

@@ -146,7 +146,7 @@ func (a *Amount) add(o Amount) {
 func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 	r := &Diff{Format: diffFormat, Old: d.backups[0], New: d.backups[1], Warnings: []string{}}
 	r.Prefix, _ = jsonName(prefix)
-	r.compareClusters(d.diverged())
+	r.compareClusters(d.historiesDiverged())
 
 	var differing []namedStates
 	if listKeys {
@@ -168,7 +168,7 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 
 		buffer = append(buffer[:0], name...)
-		at := d.tree.directory(buffer)
+		at := d.directoryIndex.directory(buffer)
 		if byDirectory[at] == nil {
 			byDirectory[at] = &Changes{}
 		}
@@ -183,7 +183,7 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 	}
 
-	r.groupChanges(d.tree.directories, byDirectory)
+	r.groupChanges(d.directoryIndex.directories, byDirectory)
 	if prefix != "" && r.Old.Keys+r.New.Keys == 0 {
 		r.warn("neither backup has a key with the prefix %s", quoteIfNeeded(prefix))
 	}
@@ -212,7 +212,7 @@ func (k *keyStates) change(valuesOnly bool) string {
 		return keyAdded
 	case !after.exists():
 		return keyDeleted
-	case !valuesOnly && before.created != after.created:
+	case !valuesOnly && before.createRevision != after.createRevision:
 		return keyRecreated
 	case !k.sameValue():
 		return keyChanged
@@ -222,7 +222,9 @@ func (k *keyStates) change(valuesOnly bool) string {
 	return ""
 }
 
-func (k *keyStates) sameValue() bool { return k[0].size == k[1].size && k[0].hash == k[1].hash }
+func (k *keyStates) sameValue() bool {
+	return k[0].size == k[1].size && k[0].valueHash == k[1].valueHash
+}
 
 type namedStates struct {
 	name   string
@@ -257,18 +259,18 @@ func jsonName(name string) (text, encoded string) {
 	return strconv.Quote(name), base64.StdEncoding.EncodeToString([]byte(name))
 }
 
-// diverged reports whether the keys prove that neither backup continues the history of the other. In a shared
+// historiesDiverged reports whether the keys prove that neither backup continues the history of the other. In a shared
 // history, every creation or write in the newer backup at a revision that the older backup has reached must
 // also be in the older one. The check uses only current keys, so compactions do not affect it.
-func (d *Differ) diverged() bool {
+func (d *Differ) historiesDiverged() bool {
 	for _, k := range d.states {
 		for i := range k {
 			own, other, reached := &k[i], &k[1-i], d.backups[1-i].Revision
-			if d.backups[i].Revision < reached || !own.exists() || own.created > reached {
+			if d.backups[i].Revision < reached || !own.exists() || own.createRevision > reached {
 				continue
 			}
 
-			if !other.exists() || own.created != other.created {
+			if !other.exists() || own.createRevision != other.createRevision {
 				return true
 			}
 			if own.revision <= reached && (own.revision != other.revision || !k.sameValue()) {

@@ -99,7 +99,7 @@ func (r *Diff) groupChanges(directories []directory, changes map[uint32]*Changes
 // Using both measures means that neither many small keys nor a few large ones hide the rest. Each directory
 // is counted under its longest matching prefix.
 func (m changesByName) byPrefix() changesByName {
-	listed := layout{}
+	listed := keyLayout{}
 	for _, weight := range []func(Amount) int64{
 		func(a Amount) int64 { return a.Keys },
 		func(a Amount) int64 { return a.OldBytes + a.NewBytes },

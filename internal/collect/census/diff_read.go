@@ -13,8 +13,8 @@ import (
 type Differ struct {
 	backups []DiffBackup
 	states  map[string]*keyStates
-	// tree indexes the key directories of both backups together, so that a key is grouped the same way in each.
-	tree *keyIndex
+	// directoryIndex indexes the key directories of both backups together, so that a key is grouped the same way in each.
+	directoryIndex *keyIndex
 	// seed is random, so that hash collisions cannot be crafted.
 	seed maphash.Seed
 }
@@ -24,20 +24,20 @@ type keyStates [2]keyState
 
 // keyState is the latest write of a key in one backup.
 type keyState struct {
-	revision  int64
-	created   int64 // the revision that created the key
-	lease     int64
-	hash      uint64 // hash of the value
-	position  uint32 // sub-revision within the transaction
-	size      uint32 // key plus value in bytes; 0 if the key does not exist
-	encrypted bool
+	revision       int64
+	createRevision int64 // the revision that created the key
+	lease          int64
+	valueHash      uint64 // hash of the value
+	subRevision    uint32 // sub-revision within the transaction
+	size           uint32 // key plus value in bytes; 0 if the key does not exist
+	encrypted      bool
 }
 
 func (s *keyState) exists() bool { return s.size > 0 }
 
 // NewDiffer returns a Differ. Call Read with the old backup, then with the new one, and then Diff.
 func NewDiffer() *Differ {
-	return &Differ{states: map[string]*keyStates{}, tree: newKeys(), seed: maphash.MakeSeed()}
+	return &Differ{states: map[string]*keyStates{}, directoryIndex: newKeyIndex(), seed: maphash.MakeSeed()}
 }
 
 // Read reads one backup's database from file, which must be a plain, unpacked database. b supplies the
@@ -52,7 +52,7 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 	if b.Revision, err = r.minRevision(); err != nil {
 		return err
 	}
-	err = r.eachIn("key", func(revision, entry []byte) error {
+	err = r.forEachInBucket("key", func(revision, entry []byte) error {
 		w, err := parseWrite(revision, entry)
 		if err != nil {
 			return err
@@ -78,10 +78,10 @@ func (d *Differ) recordWrite(w write, created int64) {
 
 	o := kubernetes.Parse(w.value)
 	if kubernetes.WroteRevision(w.key, o) {
-		at := d.tree.directory(w.key)
-		d.tree.directories[at].recordType(o, w.key)
+		at := d.directoryIndex.directory(w.key)
+		d.directoryIndex.directories[at].recordType(o, w.key)
 		if o.Encrypted {
-			d.tree.directories[at].Encrypted++
+			d.directoryIndex.directories[at].Encrypted++
 		}
 	}
 
@@ -91,13 +91,13 @@ func (d *Differ) recordWrite(w write, created int64) {
 		d.states[string(w.key)] = k
 	}
 	s := &k[len(d.backups)]
-	if w.before(s.revision, s.position) {
+	if w.before(s.revision, s.subRevision) {
 		return
 	}
 
-	*s = keyState{revision: w.revision, position: w.position}
+	*s = keyState{revision: w.revision, subRevision: w.subRevision}
 	if !w.deleted {
-		s.created, s.lease, s.encrypted = created, w.lease, o.Encrypted
-		s.hash, s.size = maphash.Bytes(d.seed, w.value), uint32(len(w.key)+len(w.value))
+		s.createRevision, s.lease, s.encrypted = created, w.lease, o.Encrypted
+		s.valueHash, s.size = maphash.Bytes(d.seed, w.value), uint32(len(w.key)+len(w.value))
 	}
 }

@@ -157,8 +157,8 @@ func modelDiff(before, after map[string]modelKey, prefix string) (list []KeyDiff
 	return list, sums, unchanged
 }
 
-// TestDiffAgainstModel compares every pair of backups of a random history, in both orders.
-func TestDiffAgainstModel(t *testing.T) {
+// TestDiffMatchesModelOfRandomHistory compares every pair of backups of a random history, in both orders.
+func TestDiffMatchesModelOfRandomHistory(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)
 	backups := randomHistory(t, c, suite.Random(t))

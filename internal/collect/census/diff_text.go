@@ -25,8 +25,8 @@ var changeMeanings = map[string]string{
 func (r *Diff) WriteText(w io.Writer) error {
 	t := &textReport{}
 	t.line("BACKUP\tFILE\tCLUSTER\tTAKEN\tREVISION\tKEYS\tSIZE")
-	t.diffBackup("OLD", r.Old)
-	t.diffBackup("NEW", r.New)
+	t.writeDiffBackup("OLD", r.Old)
+	t.writeDiffBackup("NEW", r.New)
 	if r.Prefix != "" {
 		t.line("\nOnly keys with the prefix %s are counted.", quoteIfNeeded(r.Prefix))
 	}
@@ -34,8 +34,8 @@ func (r *Diff) WriteText(w io.Writer) error {
 	if r.total().Keys == 0 {
 		t.line("\nNo keys differ.")
 	} else {
-		t.diffTotals(r)
-		t.diffGroups(r)
+		t.writeDiffTotals(r)
+		t.writeDiffGroups(r)
 	}
 
 	out := bufio.NewWriter(w) // it keeps the first error for Flush
@@ -44,7 +44,7 @@ func (r *Diff) WriteText(w io.Writer) error {
 	return out.Flush()
 }
 
-func (t *textReport) diffBackup(role string, b DiffBackup) {
+func (t *textReport) writeDiffBackup(role string, b DiffBackup) {
 	taken := "unknown"
 	if !b.TakenAt.IsZero() {
 		taken = b.TakenAt.Format(time.RFC3339)
@@ -60,7 +60,7 @@ func (r *Diff) kinds() []string {
 	return changeKinds
 }
 
-func (t *textReport) diffTotals(r *Diff) {
+func (t *textReport) writeDiffTotals(r *Diff) {
 	t.line("\nCHANGE\tKEYS\tIN OLD\tIN NEW\t")
 	for _, kind := range r.kinds() {
 		a := r.byKind(kind)
@@ -74,7 +74,7 @@ func (t *textReport) diffTotals(r *Diff) {
 	}
 }
 
-func (t *textReport) diffGroups(r *Diff) {
+func (t *textReport) writeDiffGroups(r *Diff) {
 	rows := longTableRows
 	if len(r.ControlPlanes) > 1 {
 		rows = shortTableRows
@@ -82,26 +82,26 @@ func (t *textReport) diffGroups(r *Diff) {
 		for i, p := range r.ControlPlanes {
 			totals[i] = p.GroupDiff
 		}
-		t.diffTable("CONTROL PLANE", r.kinds(), totals, maxControlPlanes)
+		t.writeDiffTable("CONTROL PLANE", r.kinds(), totals, maxControlPlanes)
 	}
 
 	for _, p := range r.ControlPlanes[:min(len(r.ControlPlanes), shortTableRows)] {
 		if len(r.ControlPlanes) > 1 {
 			t.line("\nIn control plane %s:", displayName(p.Name, p.Base64))
 		}
-		t.diffTable("KUBERNETES RESOURCE", r.kinds(), p.Resources, rows)
-		t.diffTable("NAMESPACE", r.kinds(), p.Namespaces, rows)
+		t.writeDiffTable("KUBERNETES RESOURCE", r.kinds(), p.Resources, rows)
+		t.writeDiffTable("NAMESPACE", r.kinds(), p.Namespaces, rows)
 	}
 	if n := len(r.ControlPlanes) - shortTableRows; n > 0 {
 		t.line("\nUse -w json to see the resources of %s.", display.Count(n, "more control plane"))
 	}
 
-	t.diffTable("PREFIX", r.kinds(), r.Prefixes, longTableRows)
+	t.writeDiffTable("PREFIX", r.kinds(), r.Prefixes, longTableRows)
 }
 
-// diffTable prints a table with a row for each of the leading groups, up to the limit rows, and one row that
+// writeDiffTable prints a table with a row for each of the leading groups, up to the limit rows, and one row that
 // sums the rest.
-func (t *textReport) diffTable(heading string, kinds []string, groups []GroupDiff, rows int) {
+func (t *textReport) writeDiffTable(heading string, kinds []string, groups []GroupDiff, rows int) {
 	if len(groups) == 0 {
 		return
 	}

@@ -96,7 +96,7 @@ func (c *Census) LargePrefixes() []Group {
 	}
 
 	for _, g := range slices.Backward(c.Prefixes) { // children before their parents
-		if c.Kubernetes != nil && overlaps(g.Name, c.Kubernetes.Prefixes) {
+		if c.Kubernetes != nil && overlapsAnyPrefix(g.Name, c.Kubernetes.Prefixes) {
 			continue
 		}
 		for _, below := range found {
@@ -117,8 +117,8 @@ func (c *Census) LargePrefixes() []Group {
 	return found
 }
 
-// overlaps reports whether prefix contains, or is contained in, any of the other prefixes.
-func overlaps(prefix string, others []string) bool {
+// overlapsAnyPrefix reports whether prefix contains, or is contained in, any of the other prefixes.
+func overlapsAnyPrefix(prefix string, others []string) bool {
 	return slices.ContainsFunc(others, func(other string) bool {
 		return strings.HasPrefix(prefix, other) || strings.HasPrefix(other, prefix)
 	})

@@ -13,25 +13,25 @@ const maxDirectories = 1 << 18
 // keyIndex indexes every key in the database, with details of its latest revision. It stores neither values nor
 // older revisions.
 type keyIndex struct {
-	all         []key
+	keys        []key
 	byName      map[string]uint32 // indexes into all
 	directories []directory
 	byPath      map[string]uint32
 }
 
 type key struct {
-	revision     int64
-	lease        int64
-	name         string // the key after its directory's path; a substring of its key in byName
-	size         uint32 // bytes in the latest revision; 0 if that is a deletion
-	position     uint32 // sub-revision of the latest revision
-	managed      uint32
-	revisions    uint32 // number of revisions stored in the database
-	version      uint32 // number of writes since the key was created
-	lastOccurred uint32 // for a Kubernetes event, its last occurrence in Unix seconds
-	directory    uint32
-	encrypted    bool
-	overhead     uint8 // the part of size that is neither key nor value
+	revision       int64
+	lease          int64
+	name           string // the key after its directory's path; a substring of its key in byName
+	size           uint32 // bytes in the latest revision; 0 if that is a deletion
+	subRevision    uint32 // sub-revision of the latest revision
+	managedBytes   uint32
+	revisions      uint32 // number of revisions stored in the database
+	version        uint32 // number of writes since the key was created
+	lastOccurred   uint32 // for a Kubernetes event, its last occurrence in Unix seconds
+	directoryIndex uint32
+	encrypted      bool
+	overheadBytes  uint8 // the part of size that is neither key nor value
 }
 
 // directory holds the totals for the keys that are identical up to their last slash.
@@ -45,7 +45,7 @@ type directory struct {
 	namespaced  bool
 }
 
-func newKeys() *keyIndex {
+func newKeyIndex() *keyIndex {
 	k := &keyIndex{byName: map[string]uint32{}, byPath: map[string]uint32{}}
 	k.directory(nil)
 	return k
@@ -54,13 +54,13 @@ func newKeys() *keyIndex {
 // getOrAdd returns the entry for the named key, and creates it if necessary.
 func (k *keyIndex) getOrAdd(name []byte) *key {
 	if i, ok := k.byName[string(name)]; ok {
-		return &k.all[i]
+		return &k.keys[i]
 	}
 
 	full, d := string(name), k.directory(name)
-	k.byName[full] = uint32(len(k.all))
-	k.all = append(k.all, key{directory: d, name: full[len(k.directories[d].path):]})
-	return &k.all[len(k.all)-1]
+	k.byName[full] = uint32(len(k.keys))
+	k.keys = append(k.keys, key{directoryIndex: d, name: full[len(k.directories[d].path):]})
+	return &k.keys[len(k.keys)-1]
 }
 
 // directory returns the index of a key's directory. It adds the directory if it is new and there is room.

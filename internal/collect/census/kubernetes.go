@@ -51,19 +51,19 @@ func (k *Kubernetes) totals() []Group {
 	return totals
 }
 
-// tally sums up the directories of one control plane, or of all.
-type tally struct {
+// planeTally sums up the directories of one control plane, or of all.
+type planeTally struct {
 	Objects
 	resources, namespaces map[string]*Group
 }
 
-func newTally() *tally {
-	return &tally{resources: map[string]*Group{}, namespaces: map[string]*Group{}}
+func newPlaneTally() *planeTally {
+	return &planeTally{resources: map[string]*Group{}, namespaces: map[string]*Group{}}
 }
 
 // count adds a directory's size to the totals for its resource and namespace. It returns the resource's
 // group, which key identifies.
-func (t *tally) count(key, namespace string, s Size) *Group {
+func (t *planeTally) count(key, namespace string, s Size) *Group {
 	t.add(s)
 	g := addToGroup(t.resources, key, s)
 	if namespace != "" {
@@ -75,7 +75,7 @@ func (t *tally) count(key, namespace string, s Size) *Group {
 	return g
 }
 
-func (t *tally) objects() Objects {
+func (t *planeTally) objects() Objects {
 	t.Resources, t.Namespaces = sortedBySize(t.resources), sortedBySize(t.namespaces)
 	return t.Objects
 }
@@ -94,8 +94,8 @@ func (c *counter) kubernetes() *Kubernetes {
 		}
 	}
 
-	all, planes, groups := newTally(), map[string]*tally{}, map[string]*Group{}
-	events, secrets := map[uint32]*tally{}, map[uint32]*tally{} // by directory
+	all, planes, groups := newPlaneTally(), map[string]*planeTally{}, map[string]*Group{}
+	events, secrets := map[uint32]*planeTally{}, map[uint32]*planeTally{} // by directory
 	for i := range c.directories {
 		d := &c.directories[i]
 		p := l.locate(d.path)
@@ -103,7 +103,7 @@ func (c *counter) kubernetes() *Kubernetes {
 			continue
 		}
 		if planes[p.controlPlane] == nil {
-			planes[p.controlPlane] = newTally()
+			planes[p.controlPlane] = newPlaneTally()
 		}
 
 		plane, resource := planes[p.controlPlane], p.resource(objectGroups[p.prefix])
@@ -127,7 +127,7 @@ func (c *counter) kubernetes() *Kubernetes {
 	}
 }
 
-func controlPlanes(l layout, planes map[string]*tally) []ControlPlane {
+func controlPlanes(l keyLayout, planes map[string]*planeTally) []ControlPlane {
 	prefixes := map[string][]string{}
 	for _, prefix := range l.prefixes() {
 		prefixes[l[prefix]] = append(prefixes[l[prefix]], prefix)

@@ -29,12 +29,12 @@ func entryOf(t *testing.T, key, value string) []byte {
 // count counts the keys as a database with one revision of each.
 func (v values) count(t *testing.T) *Census {
 	t.Helper()
-	c := &counter{keyIndex: newKeys(), leases: map[int64]lease{}, packer: pageEstimator{pageSize: 4096}}
+	c := &counter{keyIndex: newKeyIndex(), leases: map[int64]lease{}, pageEstimate: pageEstimator{pageSize: 4096}}
 	revision := append(binary.BigEndian.AppendUint64(nil, 1), "_00000000"...)
 	for _, key := range slices.Sorted(maps.Keys(v)) {
 		etcdtest.OK(t, c.countRevision(0, revision, entryOf(t, key, v[key])))
 	}
-	counted := c.census(&database{pageSize: 4096, pages: 1 << 20})
+	counted := c.census(&database{pageSize: 4096, pageCount: 1 << 20})
 	counted.ClusterID = "c1"
 	return counted
 }

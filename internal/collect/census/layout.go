@@ -9,12 +9,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// layout maps each API server's key prefix to the name of its control plane. Prefixes are configurable, so
+// keyLayout maps each API server's key prefix to the name of its control plane. Prefixes are configurable, so
 // they are inferred from where objects are stored.
 //
 // Keys have the form PREFIX/GROUP/RESOURCE/NAMESPACE/NAME. Most built-in resources omit the group, and
 // cluster-scoped resources omit the namespace.
-type layout map[string]string
+type keyLayout map[string]string
 
 // The prefixes of OpenShift's API servers, which together form one control plane.
 const (
@@ -22,8 +22,8 @@ const (
 	openShiftAPIPrefix  = "/openshift.io/"
 )
 
-func layoutOf(directories []directory) layout {
-	l := layout{}
+func layoutOf(directories []directory) keyLayout {
+	l := keyLayout{}
 	independent := map[string]bool{}
 	for i := range directories {
 		if d := &directories[i]; d.kind != "" {
@@ -62,16 +62,16 @@ func layoutOf(directories []directory) layout {
 }
 
 // add registers a prefix. It ignores "/", which would make other programs' keys count as Kubernetes resources.
-func (l layout) add(prefix string) {
+func (l keyLayout) add(prefix string) {
 	if len(prefix) > 1 {
 		l[prefix] = prefix
 	}
 }
 
-func (l layout) prefixes() []string { return slices.Sorted(maps.Keys(l)) }
+func (l keyLayout) prefixes() []string { return slices.Sorted(maps.Keys(l)) }
 
 // prefixOf returns the longest prefix that a path begins with, or "".
-func (l layout) prefixOf(path string) string {
+func (l keyLayout) prefixOf(path string) string {
 	for {
 		path = path[:strings.LastIndexByte(path, '/')+1]
 		if path == "" || l[path] != "" {
@@ -86,13 +86,13 @@ func (l layout) prefixOf(path string) string {
 func (d *directory) prefix() (prefix string, own bool) {
 	above := d.path
 	if d.namespaced {
-		above, _ = cutLast(above)
+		above, _ = cutLastSegment(above)
 	}
-	above, resource := cutLast(above)
-	outer, parent := cutLast(above)
+	above, resource := cutLastSegment(above)
+	outer, parent := cutLastSegment(above)
 
-	if parent == d.group && isGroup(parent) {
-		_, last := cutLast(outer)
+	if parent == d.group && isAPIGroup(parent) {
+		_, last := cutLastSegment(outer)
 		return outer, last != d.group // an aggregated API server's prefix usually ends in its API group
 	}
 	if _, ok := kubernetes.BuiltIn(parent+"/"+resource, d.group); ok {
@@ -102,21 +102,21 @@ func (d *directory) prefix() (prefix string, own bool) {
 	return above, own
 }
 
-// cutLast splits /a/b/ into /a/ and b.
-func cutLast(path string) (above, last string) {
+// cutLastSegment splits /a/b/ into /a/ and b.
+func cutLastSegment(path string) (above, last string) {
 	path = strings.TrimSuffix(path, "/")
 	at := strings.LastIndexByte(path, '/') + 1
 	return path[:at], path[at:]
 }
 
-// isGroup reports whether a key segment is an API group. A custom resource's group must contain a dot, and a
+// isAPIGroup reports whether a key segment is an API group. A custom resource's group must contain a dot, and a
 // resource name cannot.
-func isGroup(part string) bool { return strings.Contains(part, ".") }
+func isAPIGroup(part string) bool { return strings.Contains(part, ".") }
 
 // guessFromNamespaces returns the API server prefix if path holds a control plane's Namespace objects, and
 // otherwise "". It excludes custom resources and namespaces that happen to be named "namespaces".
-func (l layout) guessFromNamespaces(path string) string {
-	prefix, last := cutLast(path)
+func (l keyLayout) guessFromNamespaces(path string) string {
+	prefix, last := cutLastSegment(path)
 	if last != "namespaces" {
 		return ""
 	}
@@ -130,13 +130,13 @@ func (l layout) guessFromNamespaces(path string) string {
 
 // guessFromBuiltIn returns the part of path before the name of a built-in resource. It returns "" if there is no
 // such name or path already has a known prefix.
-func (l layout) guessFromBuiltIn(path string) string {
+func (l keyLayout) guessFromBuiltIn(path string) string {
 	if l.prefixOf(path) != "" {
 		return ""
 	}
 	for _, namespaced := range []bool{true, false} {
 		prefix, builtIn := (&directory{path: path, namespaced: namespaced}).prefix()
-		if _, last := cutLast(prefix); builtIn && !isGroup(last) {
+		if _, last := cutLastSegment(prefix); builtIn && !isAPIGroup(last) {
 			return prefix
 		}
 	}
@@ -144,16 +144,16 @@ func (l layout) guessFromBuiltIn(path string) string {
 }
 
 // guessFromFirstSegment returns the first segment of path, or "" if path already has a known prefix.
-func (l layout) guessFromFirstSegment(path string) string {
+func (l keyLayout) guessFromFirstSegment(path string) string {
 	if len(path) < 2 || l.prefixOf(path) != "" {
 		return ""
 	}
 	return path[:strings.IndexByte(path[1:], '/')+2]
 }
 
-// location is the control plane, resource and namespace that a directory's path implies. It does not depend
+// keyLocation is the control plane, resource and namespace that a directory's path implies. It does not depend
 // on any values, so two censuses with the same prefixes give a key the same location.
-type location struct {
+type keyLocation struct {
 	controlPlane string
 	prefix       string // the resource's key prefix; empty for non-Kubernetes keys
 	group        string // the API group; empty if the path omits it
@@ -161,18 +161,18 @@ type location struct {
 	namespace    string
 }
 
-func (l layout) locate(path string) location {
+func (l keyLayout) locate(path string) keyLocation {
 	prefix := l.prefixOf(path)
 	if prefix == "" || prefix == path {
-		return location{}
+		return keyLocation{}
 	}
 
-	p := location{controlPlane: l[prefix]}
+	p := keyLocation{controlPlane: l[prefix]}
 	first, rest, _ := strings.Cut(path[len(prefix):], "/")
 	second, afterSecond, _ := strings.Cut(rest, "/")
 	_, twoParts := kubernetes.BuiltIn(first+"/"+second, "")
 	switch {
-	case isGroup(first) && rest != "":
+	case isAPIGroup(first) && rest != "":
 		p.group, p.directory, rest = first, second, afterSecond
 	case twoParts:
 		p.directory, rest = first+"/"+second, afterSecond
@@ -186,7 +186,7 @@ func (l layout) locate(path string) location {
 
 // resource returns the resource at this location. objectGroup is the API group found in its objects, or "" if
 // none could be parsed.
-func (p location) resource(objectGroup string) kubernetes.Resource {
+func (p keyLocation) resource(objectGroup string) kubernetes.Resource {
 	if r, ok := kubernetes.BuiltIn(p.directory, objectGroup); ok && p.group == "" {
 		return r
 	}

@@ -19,18 +19,18 @@ const (
 	maxNameLength      = 512     // longest key name that is stored, in bytes
 )
 
-// minSeconds keeps rates finite if a watch ends at once.
-const minSeconds = 0.001
+// minWatchSeconds keeps rates finite if a watch ends at once.
+const minWatchSeconds = 0.001
 
 // defaultPageSize is the page size of etcd's database on most machines. The API does not expose the real value.
 const defaultPageSize = 4096
 
 // LiveCounter counts changes as they happen, in bounded memory. It keeps no values.
 type LiveCounter struct {
-	total     Traffic
-	encrypted int64
-	packer    pageEstimator
-	hot       hotKeys
+	total           Traffic
+	encryptedWrites int64
+	pageEstimate    pageEstimator
+	hotKeys         hotKeys
 
 	directories []directory
 	traffic     []Traffic // parallel to directories
@@ -47,7 +47,7 @@ type directoryWriter struct {
 // NewLiveCounter returns an empty LiveCounter.
 func NewLiveCounter() *LiveCounter {
 	return &LiveCounter{
-		packer: pageEstimator{pageSize: defaultPageSize}, hot: hotKeys{byName: map[string]*HotKey{}},
+		pageEstimate: pageEstimator{pageSize: defaultPageSize}, hotKeys: hotKeys{byName: map[string]*HotKey{}},
 		byPath: map[string]int{}, writers: map[directoryWriter]Traffic{},
 	}
 }
@@ -60,7 +60,7 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 		change.Writes, change.Deletions = 0, 1
 	}
 	c.total.add(change)
-	c.packer.add(change.Bytes)
+	c.pageEstimate.add(change.Bytes)
 	at := c.directory(key)
 	c.traffic[at].add(change)
 
@@ -70,7 +70,7 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 		c.recordObject(at, key, o)
 	}
 	c.countWriter(directoryWriter{at, writer}, change)
-	c.hot.count(truncateKey(key), change, writer)
+	c.hotKeys.count(truncateKey(key), change, writer)
 }
 
 // recordObject records an object's type and whether it is encrypted, from which the Kubernetes key layout is
@@ -78,7 +78,7 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 func (c *LiveCounter) recordObject(at int, key []byte, o kubernetes.Object) {
 	d := &c.directories[at]
 	if o.Encrypted {
-		c.encrypted++
+		c.encryptedWrites++
 	}
 	if len(d.path) != bytes.LastIndexByte(key, '/')+1 {
 		return // the key is counted under an ancestor directory, which may hold other types
@@ -142,12 +142,12 @@ func truncateKey(key []byte) string {
 
 // Result builds the live census for window w. members is used for the quota forecast.
 func (c *LiveCounter) Result(w Window, members []Space) *Live {
-	seconds := max(w.Seconds, minSeconds)
+	seconds := max(w.Seconds, minWatchSeconds)
 	l := &Live{
-		Format: liveFormat, Window: w, Traffic: c.total.withRates(seconds), Truncated: c.truncated, Encrypted: c.encrypted,
-		MostChanged: c.hot.top(Traffic.changes, seconds), MostBytes: c.hot.top(func(t Traffic) int64 { return t.Bytes }, seconds),
-		KeysEstimated: c.hot.maxEvicted.changes > 0,
-		Quota:         forecast(members, c.packer.pages*c.packer.pageSize+c.packer.bytes, seconds),
+		Format: liveFormat, Window: w, Traffic: c.total.withRates(seconds), Truncated: c.truncated, Encrypted: c.encryptedWrites,
+		MostChanged: c.hotKeys.top(Traffic.changes, seconds), MostBytes: c.hotKeys.top(func(t Traffic) int64 { return t.Bytes }, seconds),
+		KeysEstimated: c.hotKeys.maxEvicted.changes > 0,
+		Quota:         forecast(members, c.pageEstimate.pages*c.pageEstimate.pageSize+c.pageEstimate.bytes, seconds),
 	}
 
 	all := writerTally{}
@@ -176,7 +176,7 @@ func (c *LiveCounter) weight(t Traffic) float64 {
 // resourceTally sums up the directories of a resource.
 type resourceTally struct {
 	Traffic
-	location
+	keyLocation
 	objectGroup string
 	namespaces  map[string]int64 // number of changes in each namespace
 	writers     writerTally
@@ -197,7 +197,7 @@ func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map
 		}
 
 		if byPrefix[p.prefix] == nil {
-			byPrefix[p.prefix] = &resourceTally{location: p, namespaces: map[string]int64{}, writers: writerTally{}}
+			byPrefix[p.prefix] = &resourceTally{keyLocation: p, namespaces: map[string]int64{}, writers: writerTally{}}
 		}
 		r := byPrefix[p.prefix]
 		r.add(c.traffic[i])
@@ -239,7 +239,7 @@ func (c *LiveCounter) busyPrefixes(directories map[string]Traffic) (groups []Liv
 				continue
 			}
 
-			above, _ := cutLast(path)
+			above, _ := cutLastSegment(path)
 			sum, known := directories[above]
 			if !known {
 				byLength[len(above)] = append(byLength[len(above)], above)

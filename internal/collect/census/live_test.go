@@ -88,10 +88,10 @@ func TestLiveCensusFindsHotKeysInBoundedMemory(t *testing.T) {
 	}
 
 	l, text := resultOf(t, c)
-	if len(c.hot.byName) > maxHotKeys || len(c.directories) > 2*maxLiveDirectories || l.Writes != n {
-		t.Errorf("%d keys, %d directories, %d writes", len(c.hot.byName), len(c.directories), l.Writes)
+	if len(c.hotKeys.byName) > maxHotKeys || len(c.directories) > 2*maxLiveDirectories || l.Writes != n {
+		t.Errorf("%d keys, %d directories, %d writes", len(c.hotKeys.byName), len(c.directories), l.Writes)
 	}
-	for name, k := range c.hot.byName {
+	for name, k := range c.hotKeys.byName {
 		if exact[name] < k.Writes || exact[name] > k.maxChanges() {
 			t.Fatalf("%+v had %d writes", k, exact[name])
 		}

@@ -25,10 +25,10 @@ func (l *Live) WriteText(w io.Writer) error {
 	} else {
 		t.line("%s and %s with %s in %.1f s on %s, after revision %d up to %d",
 			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), formatSize(l.Bytes), l.Seconds, quoteIfNeeded(l.Member), l.From, l.To)
-		t.liveGroups(l)
-		t.writers(l.Writers)
-		t.hotKeys("KEY WITH MOST BYTES", l.MostBytes)
-		t.hotKeys("KEY WITH MOST CHANGES", l.MostChanged)
+		t.writeLiveGroups(l)
+		t.writeWriterTable(l.Writers)
+		t.writeHotKeys("KEY WITH MOST BYTES", l.MostBytes)
+		t.writeHotKeys("KEY WITH MOST CHANGES", l.MostChanged)
 	}
 
 	if notes := append(l.Quota.notes(), l.notes()...); len(notes) > 0 {
@@ -50,7 +50,7 @@ func formatRate(perSecond float64) string {
 	return fmt.Sprintf("%.1f", perSecond)
 }
 
-func (t *textReport) liveGroups(l *Live) {
+func (t *textReport) writeLiveGroups(l *Live) {
 	planes := map[string]bool{}
 	for _, g := range l.Groups {
 		if g.ControlPlane != "" {
@@ -80,12 +80,12 @@ func (t *textReport) liveGroups(l *Live) {
 		for _, g := range hidden {
 			others.add(g.Traffic)
 		}
-		t.line("%s\t%s\t\t", display.Count(len(hidden), "other"), others.withRates(max(l.Seconds, minSeconds)).rates())
+		t.line("%s\t%s\t\t", display.Count(len(hidden), "other"), others.withRates(max(l.Seconds, minWatchSeconds)).rates())
 	}
 	t.line("total\t%s\t\t", l.rates())
 }
 
-func (t *textReport) writers(writers []Writer) {
+func (t *textReport) writeWriterTable(writers []Writer) {
 	if len(writers) == 0 {
 		return
 	}
@@ -95,7 +95,7 @@ func (t *textReport) writers(writers []Writer) {
 	}
 }
 
-func (t *textReport) hotKeys(heading string, keys []HotKey) {
+func (t *textReport) writeHotKeys(heading string, keys []HotKey) {
 	keys = keys[:min(len(keys), shortTableRows)]
 	writer := ""
 	if slices.ContainsFunc(keys, func(k HotKey) bool { return k.Writer != "" }) {

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/limits"
 )
 
-func TestPushedLabelsFitAndStayDistinct(t *testing.T) {
+func TestTruncatedMetricLabelsStayDistinct(t *testing.T) {
 	long := strings.Repeat("/长\xff", 100)
 
 	values := topGroupValues([]Group{{Name: long + "a"}, {Name: long + "b"}}, maxResources, Size.Stored)

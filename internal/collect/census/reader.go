@@ -57,24 +57,24 @@ func (r *Reader) Close() error { return r.file.Close() }
 
 // Revision is one change of a key. Its slices are only valid during the call that receives it.
 type Revision struct {
-	Revision int64
-	Position int64 // sub-revision within the transaction
-	Created  int64 // the revision that created the key; 0 for a deletion
-	Lease    int64
-	Deleted  bool
-	Key      []byte
-	Value    []byte
+	Revision       int64
+	SubRevision    int64 // sub-revision within the transaction
+	CreateRevision int64 // the revision that created the key; 0 for a deletion
+	Lease          int64
+	Deleted        bool
+	Key            []byte
+	Value          []byte
 }
 
 // Revisions calls visit for every stored revision, in file order, and stops at the first error.
 func (r *Reader) Revisions(visit func(Revision) error) error {
-	return r.database.each(r.buckets["key"], func(_ uint32, revision, entry []byte) error {
+	return r.database.forEachElement(r.buckets["key"], func(_ uint32, revision, entry []byte) error {
 		w, err := parseWrite(revision, entry)
 		if err != nil || !w.hasKey() {
 			return err
 		}
 		return visit(Revision{
-			Revision: w.revision, Position: int64(w.position), Created: int64(wire.Find(entry, 2).Integer),
+			Revision: w.revision, SubRevision: int64(w.subRevision), CreateRevision: int64(wire.Find(entry, 2).Integer),
 			Lease: w.lease, Deleted: w.deleted, Key: w.key, Value: w.value,
 		})
 	})
@@ -82,7 +82,7 @@ func (r *Reader) Revisions(visit func(Revision) error) error {
 
 // Compacted returns the revision of the last compaction, even if it has not finished, or 0 if there was none.
 func (r *Reader) Compacted() (revision int64, err error) {
-	err = r.eachIn("meta", func(name, value []byte) error {
+	err = r.forEachInBucket("meta", func(name, value []byte) error {
 		if string(name) != "scheduledCompactRev" && string(name) != "finishedCompactRev" {
 			return nil
 		}
@@ -106,27 +106,27 @@ func (r *Reader) minRevision() (int64, error) {
 // Leases returns the IDs of all leases.
 func (r *Reader) Leases() (map[int64]bool, error) {
 	ids := map[int64]bool{}
-	err := r.eachIn("lease", func(_, entry []byte) error {
+	err := r.forEachInBucket("lease", func(_, entry []byte) error {
 		ids[int64(wire.Find(entry, 1).Integer)] = true
 		return nil
 	})
 	return ids, err
 }
 
-// eachIn calls visit for every element of the named bucket. A missing bucket is treated as empty.
-func (r *Reader) eachIn(name string, visit func(key, value []byte) error) error {
+// forEachInBucket calls visit for every element of the named bucket. A missing bucket is treated as empty.
+func (r *Reader) forEachInBucket(name string, visit func(key, value []byte) error) error {
 	b, ok := r.buckets[name]
 	if !ok {
 		return nil
 	}
-	return r.database.each(b, func(_ uint32, key, value []byte) error { return visit(key, value) })
+	return r.database.forEachElement(b, func(_ uint32, key, value []byte) error { return visit(key, value) })
 }
 
 // StoredValue refers to a value in a database file, so that it can be read later. The zero StoredValue refers
 // to an empty value.
 type StoredValue struct {
-	from     io.ReaderAt
-	at       int64
+	source   io.ReaderAt
+	offset   int64
 	size     uint32
 	checksum uint32
 }
@@ -141,13 +141,13 @@ func (r *Reader) Locate(visited Revision) StoredValue {
 	v := StoredValue{size: uint32(len(value)), checksum: crc32.ChecksumIEEE(value)}
 
 	if r.buckets["key"].inline != nil { // The bucket is inline and smaller than a page, so copying is cheap.
-		v.from = bytes.NewReader(slices.Clone(value))
+		v.source = bytes.NewReader(slices.Clone(value))
 		return v
 	}
 
 	// value is a subslice of the read buffer, so the difference between their capacities is its offset in
 	// that buffer.
-	v.from, v.at = r.file, r.database.windowOffset+int64(cap(r.database.window)-cap(value))
+	v.source, v.offset = r.file, r.database.windowOffset+int64(cap(r.database.window)-cap(value))
 	return v
 }
 
@@ -166,7 +166,7 @@ func (v StoredValue) Value() ([]byte, error) {
 	}
 
 	value := make([]byte, v.size)
-	if _, err := v.from.ReadAt(value, v.at); err != nil {
+	if _, err := v.source.ReadAt(value, v.offset); err != nil {
 		return nil, fmt.Errorf("read a value from the database: %w", err)
 	}
 	if crc32.ChecksumIEEE(value) != v.checksum {

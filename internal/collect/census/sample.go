@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// minSamples is the number of entries that must be read from a range before the rest of it is extrapolated.
-const minSamples = 50
+// minEntriesToExtrapolate is the number of entries that must be read from a range before the rest of it is extrapolated.
+const minEntriesToExtrapolate = 50
 
 // Sample estimates a census of the current keys from a subset of them, which must be added in key order. It
 // stores no values.
@@ -18,7 +18,7 @@ type Sample struct {
 	sums    map[int]Estimate // estimated totals, keyed by directory index
 	stems   map[int]string   // each directory's first key name, up to its first digit
 	mixed   map[int]bool     // directories that may hold several kinds of key; see Estimate.Mixed
-	last    string
+	lastKey string
 	// runs holds the key ranges that contain the last key added, one per path segment. For "jobs/run-17",
 	// they are the prefixes "j" and "jobs/r". Skipping such a range, and not a whole directory, leaves
 	// differently named keys to be read.
@@ -74,11 +74,11 @@ func (s *Sample) Add(name, value []byte, version int64) {
 		start += len(entry) + 1
 
 		s.runs[depth].add(one)
-		if !isDirectory || !strings.HasPrefix(s.last, key[:start]) {
+		if !isDirectory || !strings.HasPrefix(s.lastKey, key[:start]) {
 			s.runs[depth].entries++
 		}
 	}
-	s.last = key
+	s.lastKey = key
 }
 
 // noteStem marks a directory as mixed if key has a different stem from the directory's first key. A stem is a
@@ -112,14 +112,14 @@ func (s *Sample) count(key string, e Estimate) int {
 // key. read holds the range's totals so far. The range ends just before end or, if end is "", after the last
 // key under read.Prefix.
 func (s *Sample) SkippableRange() (read Estimate, end string, ok bool) {
-	path := s.last[:strings.LastIndexByte(s.last, '/')+1]
+	path := s.lastKey[:strings.LastIndexByte(s.lastKey, '/')+1]
 	if resource := layoutOf(s.counter.directories).locate(path).prefix; resource != "" {
 		read = s.sumUnder(resource)
-		return read, "", read.Keys >= minSamples
+		return read, "", read.Keys >= minEntriesToExtrapolate
 	}
 
 	for _, r := range s.runs {
-		if r.entries >= minSamples {
+		if r.entries >= minEntriesToExtrapolate {
 			return r.Estimate, s.endOfStem(r), true
 		}
 	}
@@ -132,7 +132,7 @@ func (s *Sample) SkippableRange() (read Estimate, end string, ok bool) {
 func (s *Sample) endOfStem(r keyRun) string {
 	const afterDigits = string('9' + 1)
 
-	at := s.counter.directory([]byte(s.last))
+	at := s.counter.directory([]byte(s.lastKey))
 	path, stem := s.counter.directories[at].path, s.stems[at]
 	if s.mixed[at] || stem == "" || r.Prefix != path+stem[:1] {
 		return ""
@@ -147,7 +147,7 @@ func (s *Sample) Skip(read Estimate, keys int64) {
 	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
 	s.runs = slices.DeleteFunc(s.runs, func(r keyRun) bool { return strings.HasPrefix(r.Prefix, read.Prefix) })
 
-	if partlyRead := s.counter.directory([]byte(s.last)); partlyRead != at {
+	if partlyRead := s.counter.directory([]byte(s.lastKey)); partlyRead != at {
 		s.mixed[partlyRead] = true
 	}
 }
@@ -180,7 +180,7 @@ func (s *Sample) Result() []Estimate {
 	for _, g := range s.counter.busyPrefixes(others) {
 		e := s.sumUnder(g.Name)
 		isRoot := g.Name == restGroupName || g.Name == "/"
-		if !isRoot && !overlaps(g.Name, ofKubernetes) && 2*g.Bytes > e.Bytes {
+		if !isRoot && !overlapsAnyPrefix(g.Name, ofKubernetes) && 2*g.Bytes > e.Bytes {
 			list = append(list, e)
 		}
 	}

@@ -30,8 +30,8 @@ type Growth struct {
 	// Caveats explains what could not be compared, and why.
 	Caveats []string `json:"caveats,omitempty"`
 
-	// compared lists the prefixes of the control planes that were compared, including unchanged ones.
-	compared []string
+	// comparedPlanes lists the prefixes of the control planes that were compared, including unchanged ones.
+	comparedPlanes []string
 	// multiplePlanes is true if the two censuses have more than one control plane between them.
 	multiplePlanes bool
 }
@@ -77,7 +77,7 @@ func Parse(text []byte) (*Census, error) {
 
 // Compare sets c.Growth to the change since an earlier census of the same cluster.
 func (c *Census) Compare(earlier *Census) error {
-	if err := c.checkFollows(earlier); err != nil {
+	if err := c.checkComparable(earlier); err != nil {
 		return err
 	}
 
@@ -96,8 +96,8 @@ func (c *Census) Compare(earlier *Census) error {
 	return nil
 }
 
-// checkFollows returns an error unless earlier could be an older census of the same cluster.
-func (c *Census) checkFollows(earlier *Census) error {
+// checkComparable returns an error unless earlier could be an older census of the same cluster.
+func (c *Census) checkComparable(earlier *Census) error {
 	// A backup without a cluster ID has no metadata record, so its date may only be when the file was copied.
 	recorded := c.ClusterID != "" && earlier.ClusterID != ""
 
@@ -147,7 +147,7 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 			if change != (Size{}) {
 				g.Prefixes = append(g.Prefixes, Group{Name: name, Size: change})
 			}
-		case !slices.Contains(g.compared, name): // a compared control plane already has an exact figure
+		case !slices.Contains(g.comparedPlanes, name): // a compared control plane already has an exact figure
 			g.Bounded = append(g.Bounded, Bounds{name, change.Stored() - wasUnknown, change.Stored() + isUnknown})
 		}
 	}
@@ -185,11 +185,11 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 	var resources, namespaces []Group
 	for name, pair := range pairs {
 		prefixes := slices.Concat(pair[0].Prefixes, pair[1].Prefixes)
-		if slices.ContainsFunc(prefixes, func(p string) bool { return overlaps(p, doubtful) }) {
+		if slices.ContainsFunc(prefixes, func(p string) bool { return overlapsAnyPrefix(p, doubtful) }) {
 			skipped = append(skipped, quoteIfNeeded(name))
 			continue
 		}
-		g.compared = append(g.compared, prefixes...)
+		g.comparedPlanes = append(g.comparedPlanes, prefixes...)
 		if p := growthOf(name, pair[0], pair[1]); p.Size != (Size{}) || len(p.Resources)+len(p.Namespaces) > 0 {
 			g.ControlPlanes = append(g.ControlPlanes, p)
 			resources, namespaces = append(resources, p.Resources...), append(namespaces, p.Namespaces...)
@@ -205,7 +205,7 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 			strings.Join(skipped, ", "))
 		return
 	}
-	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)
+	g.Resources, g.Namespaces = groupSizeChanges(nil, resources), groupSizeChanges(nil, namespaces)
 }
 
 // regroupedPrefixes returns the API server prefixes of census one that cannot be compared, because census
@@ -249,14 +249,14 @@ func growthOf(name string, was, is ControlPlane) ControlPlaneGrowth {
 		renamed[i].Name = cmp.Or(names[r.Prefix], r.Name)
 	}
 
-	p := ControlPlaneGrowth{Name: name, Size: is.Size, Resources: difference(renamed, is.Resources), Namespaces: difference(was.Namespaces, is.Namespaces)}
+	p := ControlPlaneGrowth{Name: name, Size: is.Size, Resources: groupSizeChanges(renamed, is.Resources), Namespaces: groupSizeChanges(was.Namespaces, is.Namespaces)}
 	p.subtract(was.Size)
 	return p
 }
 
-// difference returns the change in size of each group that changed, matching groups by name. Both lists must
+// groupSizeChanges returns the change in size of each group that changed, matching groups by name. Both lists must
 // be complete.
-func difference(was, is []Group) []Group {
+func groupSizeChanges(was, is []Group) []Group {
 	grown := map[string]*Group{}
 	for _, g := range is {
 		addToGroup(grown, g.Name, g.Size)

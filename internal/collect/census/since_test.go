@@ -107,7 +107,7 @@ func TestCompareMatchesExactCounts(t *testing.T) {
 			}
 		}
 		for _, p := range slices.Concat(earlier.Prefixes, c.Prefixes) {
-			if !reported[p.Name] && survivesJSON(p.Name) && !slices.Contains(g.compared, p.Name) && below(p.Name) != (Size{}) {
+			if !reported[p.Name] && survivesJSON(p.Name) && !slices.Contains(g.comparedPlanes, p.Name) && below(p.Name) != (Size{}) {
 				t.Errorf("seed %d: the change of %q is missing", seed, p.Name)
 			}
 		}
@@ -162,7 +162,7 @@ func TestCompareIgnoresRegroupedKeys(t *testing.T) {
 		etcdtest.OK(t, c.Compare(reread(t, e.untouched.count(t))))
 
 		var got textReport
-		got.growth(c.Growth)
+		got.writeGrowth(c.Growth)
 		if s := display.Aligned(got.String()); !strings.Contains(s, e.want) || strings.Contains(s, " -") {
 			t.Errorf("%s: %s", name, s)
 		}

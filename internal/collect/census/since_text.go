@@ -14,7 +14,7 @@ func formatSizeChange(n int64) string {
 	return "+" + formatSize(n)
 }
 
-func (t *textReport) growth(g *Growth) {
+func (t *textReport) writeGrowth(g *Growth) {
 	if g == nil {
 		return
 	}
@@ -28,23 +28,23 @@ func (t *textReport) growth(g *Growth) {
 		for i, p := range g.ControlPlanes {
 			totals[i] = Group{Name: p.Name, Size: p.Size}
 		}
-		t.changes("CONTROL PLANE", totals)
+		t.writeChanges("CONTROL PLANE", totals)
 	}
 	for _, p := range g.ControlPlanes[:min(len(g.ControlPlanes), shortTableRows)] {
 		if g.multiplePlanes {
 			t.line("\nChanges in control plane %s:", quoteIfNeeded(p.Name))
 		}
-		t.changes("RESOURCE", p.Resources)
-		t.changes("NAMESPACE", p.Namespaces)
+		t.writeChanges("RESOURCE", p.Resources)
+		t.writeChanges("NAMESPACE", p.Namespaces)
 	}
 
-	t.changes("PREFIX", g.significantPrefixes())
-	t.bounds(slices.DeleteFunc(slices.Clone(g.Bounded), func(b Bounds) bool { return g.inControlPlane(b.Name) }))
+	t.writeChanges("PREFIX", g.significantPrefixes())
+	t.writeBounds(slices.DeleteFunc(slices.Clone(g.Bounded), func(b Bounds) bool { return g.inControlPlane(b.Name) }))
 }
 
 // inControlPlane reports whether a prefix is part of a control plane that was compared.
 func (g *Growth) inControlPlane(prefix string) bool {
-	return slices.ContainsFunc(g.compared, func(p string) bool { return strings.HasPrefix(prefix, p) })
+	return slices.ContainsFunc(g.comparedPlanes, func(p string) bool { return strings.HasPrefix(prefix, p) })
 }
 
 // significantPrefixes returns the prefixes whose change is not already explained by a control plane or a
@@ -64,9 +64,9 @@ func (g *Growth) significantPrefixes() []Group {
 	})
 }
 
-// changes prints the groups that grew or shrank the most. It does not sum the remaining groups, because
+// writeChanges prints the groups that grew or shrank the most. It does not sum the remaining groups, because
 // prefixes can overlap.
-func (t *textReport) changes(heading string, groups []Group) {
+func (t *textReport) writeChanges(heading string, groups []Group) {
 	if len(groups) == 0 {
 		return
 	}
@@ -80,12 +80,12 @@ func (t *textReport) changes(heading string, groups []Group) {
 		}
 		t.line("%s\t%s\t%+d\t%+d", quoteIfNeeded(g.Name), formatSizeChange(g.Stored()), g.Keys, g.OldRevisions)
 	}
-	t.moreRowsHint(hidden)
+	t.writeMoreRowsHint(hidden)
 }
 
-// bounds prints the prefixes for which only a range of growth is known. It omits the numbers if the range
+// writeBounds prints the prefixes for which only a range of growth is known. It omits the numbers if the range
 // includes zero.
-func (t *textReport) bounds(list []Bounds) {
+func (t *textReport) writeBounds(list []Bounds) {
 	if len(list) == 0 {
 		return
 	}
@@ -98,10 +98,10 @@ func (t *textReport) bounds(list []Bounds) {
 			t.line("%s\tbetween %s and %s", quoteIfNeeded(b.Name), formatSizeChange(b.AtLeast), formatSizeChange(b.AtMost))
 		}
 	}
-	t.moreRowsHint(len(list) - shortTableRows)
+	t.writeMoreRowsHint(len(list) - shortTableRows)
 }
 
-func (t *textReport) moreRowsHint(rows int) {
+func (t *textReport) writeMoreRowsHint(rows int) {
 	if rows > 0 {
 		t.line("Use -w json to see %d more.", rows)
 	}

@@ -22,7 +22,7 @@ const barWidth = 30
 // WriteText prints the census in human-readable form: first how the file's space is used, then which
 // resources, prefixes and keys use it.
 func (c *Census) WriteText(w io.Writer) error {
-	t := &textReport{total: c.Database.Total}
+	t := &textReport{fileSize: c.Database.Total}
 	d := c.Database
 	t.line("%s of database at revision %d, %s", formatSize(d.Total), c.Revision, c.TakenAt.Format(time.RFC3339))
 	t.line("\nUSED FOR\tSIZE\tOF FILE\t")
@@ -32,14 +32,14 @@ func (c *Census) WriteText(w io.Writer) error {
 	t.line("the rest of the file\t%s", t.sizeCells(d.Other))
 	t.line("\nA defragmentation (ctl defrag) would shrink the file to %s, or to %s after a compaction (ctl compact).",
 		formatSize(d.Defragmented), formatSize(d.Compacted))
-	t.growth(c.Growth)
-	t.kubernetes(c.Kubernetes)
+	t.writeGrowth(c.Growth)
+	t.writeKubernetes(c.Kubernetes)
 	if others := c.LargePrefixes(); len(others) > 0 { // non-Kubernetes keys
-		t.groups("PREFIX", "KEYS", topGroups(others, longTableRows))
+		t.writeGroups("PREFIX", "KEYS", topGroups(others, longTableRows))
 	}
-	t.notes(c)
-	t.keys("LARGEST KEY", c.Largest)
-	t.keys("MOST REWRITTEN KEY", c.Rewritten)
+	t.writeNotes(c)
+	t.writeKeys("LARGEST KEY", c.Largest)
+	t.writeKeys("MOST REWRITTEN KEY", c.Rewritten)
 	_, err := io.WriteString(w, display.Aligned(t.String()))
 	return err
 }
@@ -48,14 +48,14 @@ func (c *Census) WriteText(w io.Writer) error {
 type textReport struct {
 	strings.Builder
 
-	total int64
+	fileSize int64
 }
 
 func (t *textReport) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
 
 // sizeCells returns three cells: a size, its percentage of the file, and a bar.
 func (t *textReport) sizeCells(n int64) string {
-	fraction := float64(n) / float64(max(t.total, 1))
+	fraction := float64(n) / float64(max(t.fileSize, 1))
 	return fmt.Sprintf("%s\t%.1f %%\t%s", formatSize(n), 100*fraction, strings.Repeat("#", int(fraction*barWidth+0.5)))
 }
 
@@ -66,28 +66,28 @@ func formatSize(n int64) string {
 	return display.Bytes(float64(n))
 }
 
-// kubernetes prints each control plane separately, because resources and namespaces with the same name in
+// writeKubernetes prints each control plane separately, because resources and namespaces with the same name in
 // different control planes are unrelated.
-func (t *textReport) kubernetes(k *Kubernetes) {
+func (t *textReport) writeKubernetes(k *Kubernetes) {
 	if k == nil || len(k.ControlPlanes) == 0 {
 		return
 	}
 	if len(k.ControlPlanes) == 1 {
-		t.controlPlane(k.ControlPlanes[0], longTableRows)
+		t.writeControlPlane(k.ControlPlanes[0], longTableRows)
 		return
 	}
 
-	t.groups("CONTROL PLANE", "OBJECTS", topGroups(k.totals(), maxControlPlanes))
+	t.writeGroups("CONTROL PLANE", "OBJECTS", topGroups(k.totals(), maxControlPlanes))
 	for _, p := range k.ControlPlanes[:min(len(k.ControlPlanes), shortTableRows)] {
 		t.line("\nIn control plane %s:", quoteIfNeeded(p.Name))
-		t.controlPlane(p, shortTableRows)
+		t.writeControlPlane(p, shortTableRows)
 	}
 	if n := len(k.ControlPlanes) - shortTableRows; n > 0 {
 		t.line("\nUse -w json to see the resources of %s.", display.Count(n, "more control plane"))
 	}
 }
 
-func (t *textReport) controlPlane(p ControlPlane, rows int) {
+func (t *textReport) writeControlPlane(p ControlPlane, rows int) {
 	t.line("\nKUBERNETES RESOURCE\tSIZE\tOF FILE\t\tOBJECTS\tOLD REVISIONS\tLARGEST NAMESPACE")
 	for _, g := range topGroups(p.Resources, rows) {
 		namespace := ""
@@ -97,12 +97,12 @@ func (t *textReport) controlPlane(p ControlPlane, rows int) {
 		t.line("%s\t%s\t%d\t%d\t%s", quoteIfNeeded(g.Name), t.sizeCells(g.Stored()), g.Keys, g.OldRevisions, namespace)
 	}
 	if len(p.Namespaces) > 0 {
-		t.groups("NAMESPACE", "OBJECTS", topGroups(p.Namespaces, shortTableRows))
+		t.writeGroups("NAMESPACE", "OBJECTS", topGroups(p.Namespaces, shortTableRows))
 	}
 }
 
-// groups prints a table of group sizes. name and keys are the headings of the name and key count columns.
-func (t *textReport) groups(name, keys string, groups []Group) {
+// writeGroups prints a table of group sizes. name and keys are the headings of the name and key count columns.
+func (t *textReport) writeGroups(name, keys string, groups []Group) {
 	t.line("\n%s\tSIZE\tOF FILE\t\t%s\tOLD REVISIONS", name, keys)
 	for _, g := range groups {
 		t.line("%s\t%s\t%d\t%d", quoteIfNeeded(g.Name), t.sizeCells(g.Stored()), g.Keys, g.OldRevisions)
@@ -121,8 +121,8 @@ func topGroups(groups []Group, n int) []Group {
 	return append(groups[:n:n], others)
 }
 
-// notes prints what can be cleaned up, and how.
-func (t *textReport) notes(c *Census) {
+// writeNotes prints what can be cleaned up, and how.
+func (t *textReport) writeNotes(c *Census) {
 	var notes []string
 	// add adds a note about n things, unless there are none.
 	add := func(n int, thing, format string, args ...any) {
@@ -160,7 +160,7 @@ func (t *textReport) notes(c *Census) {
 	}
 }
 
-func (t *textReport) keys(heading string, keys []Key) {
+func (t *textReport) writeKeys(heading string, keys []Key) {
 	if len(keys) == 0 {
 		return
 	}

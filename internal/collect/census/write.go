@@ -9,14 +9,14 @@ import (
 
 // write is one revision of a key, as etcd stores it in the "key" bucket. Its slices point into the page buffer.
 type write struct {
-	revision int64
-	position uint32 // sub-revision within the transaction
-	deleted  bool
-	key      []byte
-	value    []byte
-	version  int64 // number of writes since the key was created
-	lease    int64
-	size     int64 // size of the whole database entry, in bytes
+	revision    int64
+	subRevision uint32 // sub-revision within the transaction
+	deleted     bool
+	key         []byte
+	value       []byte
+	version     int64 // number of writes since the key was created
+	lease       int64
+	size        int64 // size of the whole database entry, in bytes
 }
 
 // A stored revision is an 8-byte main revision, an underscore and an 8-byte sub-revision. A tombstone has an
@@ -34,7 +34,7 @@ func (w write) hasKey() bool { return len(w.key) > 0 }
 
 // before reports whether w precedes the given revision and sub-revision. Pages are not read in revision order.
 func (w write) before(revision int64, position uint32) bool {
-	return w.revision < revision || (w.revision == revision && w.position < position)
+	return w.revision < revision || (w.revision == revision && w.subRevision < position)
 }
 
 func parseWrite(revision, entry []byte) (write, error) {
@@ -43,7 +43,7 @@ func parseWrite(revision, entry []byte) (write, error) {
 		return w, errInvalidRevision
 	}
 	w.revision = int64(binary.BigEndian.Uint64(revision))
-	w.position = uint32(binary.BigEndian.Uint64(revision[9:]))
+	w.subRevision = uint32(binary.BigEndian.Uint64(revision[9:]))
 	w.deleted = len(revision) > revisionSize && revision[revisionSize] == deletionMark
 	for f, ok := range wire.Fields(entry) {
 		if !ok {

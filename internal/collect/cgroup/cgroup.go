@@ -18,9 +18,9 @@ import (
 
 // Throttling reads the counters of this process's control group. It is not safe for concurrent use.
 type Throttling struct {
-	root fs.FS
-	last map[string]time.Duration // the last reading of each file; empty until a file is found
-	skip int                      // calls left until the cpu.stat files are searched for again
+	root             fs.FS
+	lastReadings     map[string]time.Duration // the last reading of each file; empty until a file is found
+	callsUntilSearch int                      // calls left until the cpu.stat files are searched for again
 }
 
 // callsPerSearch is the number of SinceLastCall calls between two searches for the cpu.stat files. The search
@@ -35,21 +35,21 @@ func NewThrottling(root fs.FS) *Throttling { return &Throttling{root: root} }
 // time of all CPUs, so this is an upper bound for the delay of any one request. It is unknown on the first
 // call, if the files are unreadable, and on systems other than Linux.
 func (t *Throttling) SinceLastCall() (throttled time.Duration, known bool) {
-	known = len(t.last) > 0
-	for file, before := range t.last {
+	known = len(t.lastReadings) > 0
+	for file, before := range t.lastReadings {
 		total, readable := t.read(file)
 		if !readable || total < before {
-			throttled, known, t.skip = 0, false, 0
+			throttled, known, t.callsUntilSearch = 0, false, 0
 			break
 		}
 		throttled += total - before
-		t.last[file] = total
+		t.lastReadings[file] = total
 	}
 
-	if t.skip == 0 {
-		t.last, t.skip = t.findCounters(), callsPerSearch
+	if t.callsUntilSearch == 0 {
+		t.lastReadings, t.callsUntilSearch = t.findCounters(), callsPerSearch
 	}
-	t.skip--
+	t.callsUntilSearch--
 	return throttled, known
 }
 
@@ -107,8 +107,8 @@ func parseThrottled(stat string) (time.Duration, bool) {
 	return 0, false
 }
 
-// unescape undoes the escaping of paths in mountinfo. The names of systemd's units often contain backslashes.
-var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
+// unescapeMountPath undoes the escaping of paths in mountinfo. The names of systemd's units often contain backslashes.
+var unescapeMountPath = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
 
 // groupDirectories returns the directory of the process's group, followed by those of its visible ancestors.
 // The arguments are the contents of /proc/self/cgroup and /proc/self/mountinfo.
@@ -164,7 +164,7 @@ func cpuMount(line, fsType string) (top, mountPoint string, isCPU bool) {
 	if len(mount) < 5 || len(system) < 3 || system[0] != fsType {
 		return "", "", false
 	}
-	return unescape(mount[3]), unescape(mount[4]), fsType == "cgroup2" || listsCPU(system[2])
+	return unescapeMountPath(mount[3]), unescapeMountPath(mount[4]), fsType == "cgroup2" || listsCPU(system[2])
 }
 
 func listsCPU(list string) bool { return slices.Contains(strings.Split(list, ","), "cpu") }

@@ -28,9 +28,9 @@ func IsSystemError(err error) bool {
 	return is
 }
 
-// view opens a database read-only and calls read in a transaction. Data obtained from tx is valid only until
+// viewDatabase opens a database read-only and calls read in a transaction. Data obtained from tx is valid only until
 // read returns.
-func view(file string, read func(tx *bbolt.Tx) error) (err error) {
+func viewDatabase(file string, read func(tx *bbolt.Tx) error) (err error) {
 	info, err := os.Stat(file)
 	if err != nil {
 		return err

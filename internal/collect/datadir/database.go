@@ -44,13 +44,13 @@ func revisionOf(stored []byte) int64 { return int64(binary.BigEndian.Uint64(stor
 // running member has locked the file, it reads a copy, which it leaves in the directory work.
 func ReadDatabase(file, work string) (Database, error) {
 	d := Database{File: file, Revision: 1} // An empty database is at revision 1, but does not store that.
-	err := view(d.File, d.read)
+	err := viewDatabase(d.File, d.read)
 
 	if errors.Is(err, errLocked) {
 		if d.File, err = copyTo(work, file); err != nil {
 			return Database{}, fmt.Errorf("the database is locked by a running member, and copying it failed: %w", err)
 		}
-		err = view(d.File, d.read)
+		err = viewDatabase(d.File, d.read)
 	}
 	return d, err
 }
@@ -126,7 +126,7 @@ func (d *Database) recordMeta(key string, value []byte) {
 // Members returns the member list in a database, without reading the rest.
 func Members(file string) ([]cluster.ListedMember, error) {
 	var d Database
-	if err := view(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "members", d.recordMember) }); err != nil {
+	if err := viewDatabase(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "members", d.recordMember) }); err != nil {
 		return nil, fmt.Errorf("read the members in %s: %w", file, err)
 	}
 	return d.Members, nil
@@ -137,7 +137,7 @@ var errFound = errors.New("found")
 
 // StoresKubernetes reports whether Kubernetes has written to the database in a file.
 func StoresKubernetes(file string) (bool, error) {
-	err := view(file, func(tx *bbolt.Tx) error {
+	err := viewDatabase(file, func(tx *bbolt.Tx) error {
 		return forEachInBucket(tx, "key", func(_, change []byte) error {
 			key, value := wire.Find(change, keyField).Bytes, wire.Find(change, valueField).Bytes
 			if kubernetes.WroteRevision(key, kubernetes.Parse(value)) {

@@ -49,7 +49,7 @@ func saved(t *testing.T, c *etcdtest.Cluster) Directory {
 	return d
 }
 
-func TestReadReflectsRequestsSentToEtcd(t *testing.T) {
+func TestDataDirShowsWritesSentToRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
 		ctx, client, m := t.Context(), c.Client(t), c.Member(0)
@@ -81,13 +81,13 @@ func TestReadReflectsRequestsSentToEtcd(t *testing.T) {
 		for _, w := range d.Log.Writes {
 			keys = append(keys, w.Keys)
 		}
-		if fmt.Sprint(keys) != "[[] [a] [c b] [a] [] []]" || d.Log.Writes[0].Member != id || !d.Log.Writes[0].Votes {
+		if fmt.Sprint(keys) != "[[] [a] [c b] [a] [] []]" || d.Log.Writes[0].Member != id || !d.Log.Writes[0].IsVoter {
 			t.Errorf("the log has %+v", d.Log.Writes)
 		}
 	})
 }
 
-func TestDifferenceFindsDivergentRevision(t *testing.T) {
+func TestDivergentRevisionIsFound(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ours, twin := etcdtest.New(t, etcdtest.Options{Members: 1}), etcdtest.New(t, etcdtest.Options{Members: 1})

@@ -12,8 +12,8 @@ import (
 // Difference returns a revision that both databases have reached but at which their contents differ, or 0 if
 // there is none. Revisions that have been compacted cannot be compared.
 func Difference(a, b *Database) (revision int64, err error) {
-	err = view(a.File, func(ofA *bbolt.Tx) error {
-		return view(b.File, func(ofB *bbolt.Tx) error {
+	err = viewDatabase(a.File, func(ofA *bbolt.Tx) error {
+		return viewDatabase(b.File, func(ofB *bbolt.Tx) error {
 			revision, err = firstMismatch(ofA, ofB, b)
 			if revision == 0 && err == nil {
 				revision, err = firstMismatch(ofB, ofA, a)
@@ -55,7 +55,7 @@ type Put struct {
 
 // LastPuts returns the last n puts at or before revision upTo, newest first.
 func (d *Database) LastPuts(n int, upTo int64) (puts []Put, err error) {
-	err = view(d.File, func(tx *bbolt.Tx) error {
+	err = viewDatabase(d.File, func(tx *bbolt.Tx) error {
 		changes := tx.Bucket([]byte("key"))
 		if changes == nil {
 			return nil

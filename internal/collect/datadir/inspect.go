@@ -71,7 +71,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 		stored.Gap, err = d.describeInconsistency(d.dropBlankDatabase(databaseErr))
 	}
 	if err == nil && (damaged || stored.Gap != "") {
-		_, stored.Replay, err = d.Repaired() // Only unapplied writes justify truncating the log; Writes is empty, so the repair is lossless.
+		_, stored.Replay, err = d.PlanRepair() // Only unapplied writes justify truncating the log; Writes is empty, so the repair is lossless.
 	}
 	return stored, err
 }
@@ -104,7 +104,7 @@ func readPages(ctx context.Context, file io.ReaderAt, size int64, depth Depth) (
 	wanted := func(bucket string) bool {
 		return depth == Everything || slices.Contains([]string{"members", "members_removed", "cluster", "meta"}, bucket)
 	}
-	err = p.each(ctx, wanted, func(bucket string, key, value []byte) error {
+	err = p.forEachPair(ctx, wanted, func(bucket string, key, value []byte) error {
 		if bucket == "members_removed" {
 			removed = append(removed, cluster.SafeLabel(string(key)))
 		}

@@ -16,10 +16,10 @@ import (
 const (
 	boltMagic, boltVersion = 0xED0CDAED, 2
 
-	pageHeader, pageElement = 16, 16
-	branchPage, leafPage    = 1, 2
-	metaLength              = 64 // bytes in a meta page's payload, including its checksum
-	bucketHeader            = 16
+	pageHeaderSize, pageElementSize = 16, 16
+	branchPage, leafPage            = 1, 2
+	metaLength                      = 64 // bytes in a meta page's payload, including its checksum
+	bucketHeaderSize                = 16
 
 	// maxTreeDepth stops the traversal if pages form a cycle. No real tree is nearly this deep.
 	maxTreeDepth = 32
@@ -32,11 +32,11 @@ var nativeEndian = binary.NativeEndian
 
 // pageReader reads a database one page at a time, without locking it.
 type pageReader struct {
-	file      io.ReaderAt
-	pageSize  uint64
-	root, end uint64 // IDs of the root bucket's page and of the first unallocated page
-	visited   uint64
-	buffers   [2 * maxTreeDepth][]byte // one per tree level, so that memory use does not grow with the file
+	file         io.ReaderAt
+	pageSize     uint64
+	root, end    uint64 // IDs of the root bucket's page and of the first unallocated page
+	visitedPages uint64
+	buffers      [2 * maxTreeDepth][]byte // one per tree level, so that memory use does not grow with the file
 }
 
 // openPages opens a database using the newest valid meta page, as bbolt does.
@@ -49,7 +49,7 @@ func openPages(file io.ReaderAt, size int64) (*pageReader, error) {
 	var newestTransaction uint64
 	for offset := int64(0); offset <= 1<<20; offset = max(1024, 2*offset) {
 		meta := make([]byte, metaLength)
-		if _, err := file.ReadAt(meta, offset+pageHeader); IsSystemError(err) {
+		if _, err := file.ReadAt(meta, offset+pageHeaderSize); IsSystemError(err) {
 			return nil, err
 		}
 
@@ -71,12 +71,12 @@ func openPages(file io.ReaderAt, size int64) (*pageReader, error) {
 	return newest, nil
 }
 
-// each calls visit for every key-value pair in the wanted buckets. The slices are valid only during the call.
-func (p *pageReader) each(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
-	p.visited = 0
+// forEachPair calls visit for every key-value pair in the wanted buckets. The slices are valid only during the call.
+func (p *pageReader) forEachPair(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
+	p.visitedPages = 0
 	return p.walk(ctx, p.root, 0, func(name, header []byte) error {
 		bucket := string(name)
-		if len(header) < bucketHeader {
+		if len(header) < bucketHeaderSize {
 			return fmt.Errorf("the bucket %q has no header", bucket)
 		}
 		if !wanted(bucket) {
@@ -95,12 +95,12 @@ func (p *pageReader) each(ctx context.Context, wanted func(bucket string) bool, 
 		if root := nativeEndian.Uint64(header); root != 0 {
 			return p.walk(ctx, root, maxTreeDepth, inOrder)
 		}
-		return p.visitElements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket is stored inline.
+		return p.visitElements(ctx, header[bucketHeaderSize:], maxTreeDepth, inOrder) // A small bucket is stored inline.
 	})
 }
 
 func (p *pageReader) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
-	if p.visited++; id < 2 || id >= p.end || p.visited > p.end || depth%maxTreeDepth == maxTreeDepth-1 {
+	if p.visitedPages++; id < 2 || id >= p.end || p.visitedPages > p.end || depth%maxTreeDepth == maxTreeDepth-1 {
 		return fmt.Errorf("invalid reference to page %d", id)
 	}
 	if err := ctx.Err(); err != nil {
@@ -138,16 +138,16 @@ func (p *pageReader) read(id, count uint64, depth int) ([]byte, error) {
 var errPageLayout = errors.New("a database page is corrupt")
 
 func (p *pageReader) visitElements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
-	if len(page) < pageHeader {
+	if len(page) < pageHeaderSize {
 		return errPageLayout
 	}
 	kind, count := nativeEndian.Uint16(page[8:]), int(nativeEndian.Uint16(page[10:]))
-	if kind != branchPage && kind != leafPage || pageHeader+count*pageElement > len(page) {
+	if kind != branchPage && kind != leafPage || pageHeaderSize+count*pageElementSize > len(page) {
 		return errPageLayout
 	}
 
 	for i := range count {
-		element := page[pageHeader+i*pageElement:] // Offsets are relative to the element.
+		element := page[pageHeaderSize+i*pageElementSize:] // Offsets are relative to the element.
 		if kind == branchPage {
 			if err := p.walk(ctx, nativeEndian.Uint64(element[8:]), depth+1, visit); err != nil {
 				return err

@@ -17,17 +17,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Repaired plans a repair that lets etcd replay the log of a damaged directory. It returns the directory as
+// PlanRepair plans a repair that lets etcd replay the log of a damaged directory. It returns the directory as
 // it would be afterwards, and the plan. Both are nil if no such repair is possible.
-func (d *Directory) Repaired() (*Directory, *host.Replay, error) {
+func (d *Directory) PlanRepair() (*Directory, *host.Replay, error) {
 	w := d.wal
-	if w == nil || w.Member == 0 && len(w.names) < 2 {
+	if w == nil || w.Member == 0 && len(w.fileNames) < 2 {
 		return nil, nil, nil
 	}
 
 	// etcd reads every log file, even those before its snapshot, so try skipping the damaged ones.
-	for rest := w; rest.Damage != "" && rest.fileIndex+1 < len(rest.names); {
-		names := rest.names[rest.fileIndex+1:]
+	for rest := w; rest.Damage != "" && rest.fileIndex+1 < len(rest.fileNames); {
+		names := rest.fileNames[rest.fileIndex+1:]
 		rest = &wal{applied: w.applied}
 		if err := rest.readFiles(names); err != nil {
 			return nil, nil, err
@@ -39,8 +39,8 @@ func (d *Directory) Repaired() (*Directory, *host.Replay, error) {
 	return d.planReplay(w, d.Database)
 }
 
-// RepairedWith is like [Directory.Repaired], with a backup in place of the database.
-func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, error) {
+// PlanRepairWithBackup is like [Directory.Repaired], with a backup in place of the database.
+func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *host.Replay, error) {
 	puts, err := backup.LastPuts(1, backup.Revision)
 	if err != nil || len(puts) == 0 || d.wal == nil {
 		return nil, nil, err
@@ -52,7 +52,7 @@ func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, er
 	w.visit = func(request []byte) {
 		found = found || w.Last <= backup.Applied && bytes.Contains(request, puts[0].Key) && bytes.Contains(request, puts[0].Value)
 	}
-	if err := w.readFiles(d.wal.names); err != nil || !found {
+	if err := w.readFiles(d.wal.fileNames); err != nil || !found {
 		return nil, nil, err
 	}
 
@@ -76,30 +76,30 @@ func (d *Directory) planReplay(w *wal, database *Database) (*Directory, *host.Re
 	if database != nil {
 		db = *database
 	}
-	if !w.continues(&db) {
+	if !w.continuesDatabase(&db) {
 		return nil, nil, nil
 	}
 
-	r := &host.Replay{To: w.Last, DropsDatabase: database == nil, LastLog: filepath.Base(w.names[w.fileIndex]), End: w.end, Cuts: w.Damage != ""}
+	r := &host.Replay{To: w.Last, DropsDatabase: database == nil, LastLog: filepath.Base(w.fileNames[w.fileIndex]), End: w.endOffset, Cuts: w.Damage != ""}
 	if found, err := w.chooseStartSnapshot(r, filepath.Join(d.Path, "snap"), &db); !found {
 		return nil, nil, err
 	}
-	for _, name := range d.wal.names {
-		if !slices.Contains(w.names[:w.fileIndex+1], name) {
+	for _, name := range d.wal.fileNames {
+		if !slices.Contains(w.fileNames[:w.fileIndex+1], name) {
 			r.Logs = append(r.Logs, filepath.Base(name))
 		}
 	}
 
 	var err error
-	if r.SHA256, err = hashOf(w.names[w.fileIndex], r.Hashed()); err != nil {
+	if r.SHA256, err = hashOf(w.fileNames[w.fileIndex], r.Hashed()); err != nil {
 		return nil, nil, err
 	}
 	return &Directory{Path: d.Path, Log: w.Log, Database: database, Start: r.From}, r, nil
 }
 
-// continues reports whether the log is a continuation of db, so that etcd could bring db up to
+// continuesDatabase reports whether the log is a continuation of db, so that etcd could bring db up to
 // date by replaying it.
-func (w *wal) continues(db *Database) bool {
+func (w *wal) continuesDatabase(db *Database) bool {
 	switch {
 	case w.Commit == 0, w.Last < max(w.Commit, db.Applied):
 		// Nothing is committed, or the log ends before the last committed or applied entry.

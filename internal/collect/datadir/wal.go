@@ -67,9 +67,9 @@ type wal struct {
 	terms       []raftTerm
 	replayFloor uint64 // highest raft index whose entry cannot be replayed from this log
 
-	names     []string
+	fileNames []string
 	fileIndex int   // index in names of the file that was read last
-	end       int64 // offset after the last intact record in that file
+	endOffset int64 // offset after the last intact record in that file
 
 	visit func(request []byte) // called for each entry; may be nil
 }
@@ -108,7 +108,7 @@ func logFiles(dir string) (names []string, err error) {
 
 // readFiles reads the files of a log, oldest first, until it finds damage.
 func (w *wal) readFiles(names []string) error {
-	w.names = names
+	w.fileNames = names
 	for i, name := range names {
 		var sequence, index uint64
 		if _, err := fmt.Sscanf(filepath.Base(name), "%16x-%16x.wal", &sequence, &index); err != nil {
@@ -122,7 +122,7 @@ func (w *wal) readFiles(names []string) error {
 		if err != nil {
 			return err
 		}
-		w.fileIndex, w.end = i, 0
+		w.fileIndex, w.endOffset = i, 0
 		err = w.read(bufio.NewReader(f))
 		_ = f.Close()
 
@@ -170,7 +170,7 @@ func (w *wal) read(r io.Reader) error {
 			return err
 		}
 		offset += size + padding
-		w.end = int64(offset)
+		w.endOffset = int64(offset)
 	}
 }
 

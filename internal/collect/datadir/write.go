@@ -12,8 +12,8 @@ type Write struct {
 	Keys  []string // the keys written; a range is represented by its start key
 	// Member is the ID of the member that the entry adds, promotes or removes, or 0. Votes is true if that
 	// member becomes a voter, and Removed if it is removed. Both are false if it is added as a learner.
-	Member         cluster.ID
-	Votes, Removed bool
+	Member           cluster.ID
+	IsVoter, Removed bool
 }
 
 // Enum values and field numbers from raftpb/raft.proto in etcd's raft module, and from raft_internal.proto
@@ -39,7 +39,7 @@ func appendWrite(writes []Write, index, entryType uint64, request []byte) []Writ
 	w := Write{Index: index}
 	if entryType == entryConfChange {
 		if change, _ := decodeFields(request); change[2] != updateMember {
-			w.Member, w.Votes, w.Removed = cluster.ID(change[3]), change[2] == addVoter, change[2] == removeMember
+			w.Member, w.IsVoter, w.Removed = cluster.ID(change[3]), change[2] == addVoter, change[2] == removeMember
 		}
 		return append(writes, w)
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// fileInterval is how often a file is checked for changes.
-	fileInterval = 2 * time.Second
+	// filePollInterval is how often a file is checked for changes.
+	filePollInterval = 2 * time.Second
 	// dnsInterval is the time between DNS lookups, and dnsRetryInterval the time after a failed
 	// one. Go does not give us the TTL of the records.
 	dnsInterval      = 30 * time.Second
@@ -35,9 +35,9 @@ type Source struct {
 	cluster  config.Cluster
 	resolver *net.Resolver
 
-	info   os.FileInfo // the target file's metadata at the last read; nil if it was never read
-	readAt time.Time
-	last   Result
+	fileInfo   os.FileInfo // the target file's metadata at the last read; nil if it was never read
+	readAt     time.Time
+	lastResult Result
 }
 
 // Result is the result of a lookup: endpoints or an error.
@@ -96,7 +96,7 @@ func (s *Source) Watch(ctx context.Context, handle func(Result)) {
 func (s *Source) interval(r Result) time.Duration {
 	switch {
 	case s.Kind() == File:
-		return fileInterval
+		return filePollInterval
 	case r.Err != nil:
 		return dnsRetryInterval
 	}

@@ -32,8 +32,8 @@ func TestNewReturnsNilForStaticEndpoints(t *testing.T) {
 	}
 }
 
-// TestFind: at most one lookup is made.
-func TestFind(t *testing.T) {
+// TestFindReturnsStaticOrFileEndpoints: at most one lookup is made.
+func TestFindReturnsStaticOrFileEndpoints(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "targets.yml")
 	write(t, file, "- targets: [b:1]\n", time.Now())
 	for _, test := range []struct {
@@ -141,7 +141,7 @@ func TestWatchRepeatsLookupsUntilCancelled(t *testing.T) {
 			if i > 0 {
 				write(t, file, text, time.Now().Add(-time.Hour))
 			}
-			time.Sleep(fileInterval) // of the test's own clock
+			time.Sleep(filePollInterval) // of the test's own clock
 			synctest.Wait()
 		}
 		stop()
@@ -152,15 +152,15 @@ func TestWatchRepeatsLookupsUntilCancelled(t *testing.T) {
 	})
 }
 
-func TestIntervalDependsOnSourceAndResult(t *testing.T) {
+func TestOnlyFailedDNSLookupIsRetriedSooner(t *testing.T) {
 	dns, file := New(config.Cluster{DNSSRV: "x"}), New(config.Cluster{TargetsFile: "x"})
 	for _, tt := range []struct {
 		s    *Source
 		r    Result
 		want time.Duration
 	}{
-		{file, Result{}, fileInterval},
-		{file, Result{Err: os.ErrNotExist}, fileInterval},
+		{file, Result{}, filePollInterval},
+		{file, Result{Err: os.ErrNotExist}, filePollInterval},
 		{dns, Result{}, dnsInterval},
 		{dns, Result{Err: os.ErrNotExist}, dnsRetryInterval},
 	} {

@@ -13,20 +13,20 @@ import (
 func (s *Source) resolveFile() Result {
 	name := s.cluster.TargetsFile
 	info, err := textfile.WithTimeout(name, func() (os.FileInfo, error) { return os.Stat(name) })
-	if err == nil && s.unchanged(info) {
-		return s.last
+	if err == nil && s.isFileUnchanged(info) {
+		return s.lastResult
 	}
-	s.info, s.readAt = info, time.Now()
+	s.fileInfo, s.readAt = info, time.Now()
 	endpoints, err := config.ReadTargets(name, s.cluster.TLS.Enabled)
-	s.last = Result{endpoints, err}
-	return s.last
+	s.lastResult = Result{endpoints, err}
+	return s.lastResult
 }
 
-// unchanged reports whether the file is certain not to have changed since it was last read. A file that was
+// isFileUnchanged reports whether the file is certain not to have changed since it was last read. A file that was
 // modified just before that read does not qualify, because a second write could have the same timestamp.
-func (s *Source) unchanged(info os.FileInfo) bool {
-	return s.info != nil && os.SameFile(s.info, info) && s.info.Size() == info.Size() &&
-		s.info.ModTime().Equal(info.ModTime()) && s.readAt.Sub(info.ModTime()) > fileInterval
+func (s *Source) isFileUnchanged(info os.FileInfo) bool {
+	return s.fileInfo != nil && os.SameFile(s.fileInfo, info) && s.fileInfo.Size() == info.Size() &&
+		s.fileInfo.ModTime().Equal(info.ModTime()) && s.readAt.Sub(info.ModTime()) > filePollInterval
 }
 
 // String returns the target file's path or the SRV record names.

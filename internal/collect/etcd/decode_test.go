@@ -23,7 +23,7 @@ func plausible() *pb.StatusResponse {
 	}
 }
 
-func TestStatusOfDecodesValidResponse(t *testing.T) {
+func TestValidStatusResponseIsDecoded(t *testing.T) {
 	got, problem := statusOf(plausible(), time.Millisecond)
 	want := cluster.Status{
 		ClusterID: 1, MemberID: 2, Version: "3.7.3", StorageVersion: "3.7.0", Leader: 2, Term: 4,
@@ -38,7 +38,7 @@ func TestStatusOfDecodesValidResponse(t *testing.T) {
 
 // An impossible number is treated as unknown and listed as rejected; the other
 // fields are kept.
-func TestStatusOfRejectsImpossibleNumbers(t *testing.T) {
+func TestImpossibleStatusNumbersAreRejected(t *testing.T) {
 	for field, spoil := range map[string]func(*pb.StatusResponse){
 		"dbSize":           func(r *pb.StatusResponse) { r.DbSize = -5 },
 		"dbSizeInUse":      func(r *pb.StatusResponse) { r.DbSizeInUse = math.MaxInt64 },
@@ -78,7 +78,7 @@ func TestSizeInUseFarAboveDBSizeIsRejected(t *testing.T) {
 }
 
 // A response without IDs, or with a term that raft can never reach, is useless.
-func TestStatusOfRejectsMissingIDsAndBadTerm(t *testing.T) {
+func TestStatusWithoutIDsOrValidTermIsRejected(t *testing.T) {
 	for what, spoil := range map[string]func(*pb.StatusResponse){
 		"no header":       func(r *pb.StatusResponse) { r.Header = nil },
 		"no cluster ID":   func(r *pb.StatusResponse) { r.Header.ClusterId = 0 },
@@ -97,7 +97,7 @@ func TestStatusOfRejectsMissingIDsAndBadTerm(t *testing.T) {
 }
 
 // The header of a read is remote input like any other.
-func TestReadWithInvalidHeaderIsNotConfirmed(t *testing.T) {
+func TestReadWithBadHeaderDoesNotConfirmQuorum(t *testing.T) {
 	for what, h := range map[string]*pb.ResponseHeader{
 		"no header":       nil,
 		"no cluster ID":   {MemberId: 2},
@@ -115,7 +115,7 @@ func TestReadWithInvalidHeaderIsNotConfirmed(t *testing.T) {
 	}
 }
 
-func TestAlarmsOfParsesAllEtcdFormats(t *testing.T) {
+func TestAlarmsAreParsedInEveryEtcdFormat(t *testing.T) {
 	got := alarmsOf([]string{
 		`memberID:9372538179322589801 alarm:NOSPACE `, // 3.4 to 3.6
 		`memberID:9372538179322589801  alarm:CORRUPT`, // 3.7, whose spaces vary

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-func TestPlainExplainsEtcdErrors(t *testing.T) {
+func TestEtcdErrorsGetAnExplanation(t *testing.T) {
 	for _, tt := range []struct {
 		method, text, want string
 	}{

@@ -10,7 +10,7 @@ import (
 )
 
 // A login counts as unused once authentication is turned off, although etcd accepts the old token.
-func TestLoginIsUnusedAfterAuthDisable(t *testing.T) {
+func TestLoginIsReportedUnusedOnceAuthIsOff(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: "secret"}})

@@ -22,7 +22,7 @@ import (
 
 // Error texts of the different etcd versions, and the reasons they stand for. The
 // texts come from real members.
-func TestFailureOfClassifiesServerErrors(t *testing.T) {
+func TestServerErrorsAreClassified(t *testing.T) {
 	for _, test := range []struct {
 		code codes.Code
 		text string
@@ -58,7 +58,7 @@ func TestFailureOfClassifiesServerErrors(t *testing.T) {
 }
 
 // The reason why a connection failed is determined by the type of the error.
-func TestFailureOfClassifiesConnectionErrors(t *testing.T) {
+func TestConnectionErrorsAreClassified(t *testing.T) {
 	dial := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
 	for _, test := range []struct {
 		err  error

@@ -10,9 +10,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// maxWindow limits the zstd decoder's memory, in bytes. Compression levels up to 19 need 8 MiB; --long and
+// maxZstdWindowBytes limits the zstd decoder's memory, in bytes. Compression levels up to 19 need 8 MiB; --long and
 // --ultra need more.
-const maxWindow = 8 << 20
+const maxZstdWindowBytes = 8 << 20
 
 // unsupportedFormats lists formats that are detected only so that the error can explain how to convert them.
 var unsupportedFormats = []struct {
@@ -41,7 +41,7 @@ func decompress(r io.Reader) (text io.Reader, release func(), err error) {
 		r = bzip2.NewReader(in)
 	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")), bytes.HasPrefix(head, []byte("\x50\x2a\x4d\x18")): // pzstd output starts with the second magic number.
 		var z *zstd.Decoder
-		z, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+		z, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindowBytes))
 		r, release = z, z.Close
 	default:
 		r = in

@@ -9,15 +9,15 @@ import (
 
 // The start of a zap entry: unescaped, inside a JSON string, and inside a CSV field.
 var (
-	entryStart  = []byte(`{"level":`)
-	startInJSON = []byte(`"{\"level\":`)
-	startInCSV  = []byte(`"{""level"":`)
+	entryStart       = []byte(`{"level":`)
+	entryStartInJSON = []byte(`"{\"level\":`)
+	entryStartInCSV  = []byte(`"{""level"":`)
 )
 
 // parseInputLine parses one input line. It can contain many entries if it comes from a log export or if the
 // line breaks were lost.
 func (r *reader) parseInputLine(line []byte) {
-	if bytes.Count(line, startInJSON) > 1 {
+	if bytes.Count(line, entryStartInJSON) > 1 {
 		r.extractEntries(line)
 		return
 	}
@@ -120,14 +120,14 @@ func endOfFirstEntry(text []byte) int {
 // extractEntries parses the zap entries that are embedded as JSON strings or CSV fields in a line of an export. It
 // reports whether it found any.
 func (r *reader) extractEntries(line []byte) (found bool) {
-	if _, field, ok := bytes.Cut(line, startInCSV); ok {
+	if _, field, ok := bytes.Cut(line, entryStartInCSV); ok {
 		entry, _ := cutCSVField(field)
 		r.parseExportedLine(append(bytes.Clone(entryStart), entry...))
 		return true
 	}
 
 	for {
-		start := bytes.Index(line, startInJSON)
+		start := bytes.Index(line, entryStartInJSON)
 		if start < 0 {
 			return found
 		}
@@ -161,8 +161,8 @@ func containsEntry(field []byte) bool {
 
 var podLabel = regexp.MustCompile(`\b(?:pod|pod_name)"?[=:] ?"([^"]+)"`)
 
-// podIn returns the pod name from Loki or Fluent Bit labels, or nil if there is none.
-func podIn(labels []byte) []byte {
+// podFromLabels returns the pod name from Loki or Fluent Bit labels, or nil if there is none.
+func podFromLabels(labels []byte) []byte {
 	if match := podLabel.FindSubmatch(labels); match != nil {
 		return match[1]
 	}
@@ -175,7 +175,7 @@ func (r *reader) setSourceFromPrefix(prefix []byte) {
 	if r.wrapper.source != nil {
 		return
 	}
-	if r.wrapper.source = podIn(prefix); r.wrapper.source != nil {
+	if r.wrapper.source = podFromLabels(prefix); r.wrapper.source != nil {
 		return
 	}
 

@@ -3,9 +3,9 @@ package etcdlog
 import "bytes"
 
 const (
-	maxPrefix      = 2048 // longest unrecognised prefix, in bytes
-	maxEntryStarts = 4    // possible entry starts to try in each line
-	maxStamp       = 64   // longest timestamp plus level, in bytes
+	maxPrefixBytes       = 2048 // longest unrecognised prefix, in bytes
+	maxEntryStarts       = 4    // possible entry starts to try in each line
+	maxTimeAndLevelBytes = 64   // longest timestamp plus level, in bytes
 
 	plainTimeShape = "0000-00-00 00:00:00"
 	raftStampShape = "raft0000/00/00 00:00:00 "
@@ -19,7 +19,7 @@ func (r *reader) parseAfterPrefix(line []byte, depth int) (_ lineKind, found boo
 		return notUnderstood, false
 	}
 
-	for i, tries := 1, 0; i < min(len(line), maxPrefix) && tries < maxEntryStarts; i++ {
+	for i, tries := 1, 0; i < min(len(line), maxPrefixBytes) && tries < maxEntryStarts; i++ {
 		if c := line[i]; c != '{' && c != '2' || !beginsEntry(line[i:]) {
 			continue
 		}
@@ -38,7 +38,7 @@ func (r *reader) parseAfterPrefix(line []byte, depth int) (_ lineKind, found boo
 // beginsEntry reports whether text starts like a JSON object, a zap console line or an etcd 3.4 text line.
 func beginsEntry(text []byte) bool {
 	if isISOTime(text) {
-		_, rest := cutWord(text[:min(len(text), maxStamp)])
+		_, rest := cutWord(text[:min(len(text), maxTimeAndLevelBytes)])
 		word, _ := cutWord(rest)
 		_, ok := parseLevel(word)
 		return ok

@@ -13,9 +13,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// MaxLine is the size of the longest line that is read, in bytes. etcd does not log values, so its
+// MaxLineBytes is the size of the longest line that is read, in bytes. etcd does not log values, so its
 // own lines are much shorter.
-const MaxLine = 1 << 20
+const MaxLineBytes = 1 << 20
 
 // Counts breaks down the lines of a log by how they were classified. Empty lines are not counted.
 type Counts struct {
@@ -65,11 +65,11 @@ type reader struct {
 	lastTime time.Time
 	inTrace  bool // the next lines may be a stack trace or etcd's usage text
 
-	knownTime  time.Time // last zoned time seen next to a syslog timestamp; used to infer syslog's zone and year
-	knownStamp []byte
+	lastZonedTime   time.Time // last zoned time seen next to a syslog timestamp; used to infer syslog's zone and year
+	lastSyslogStamp []byte
 
-	parts        []byte // the fragments so far of a line that a container runtime has split
-	partsTooLong bool   // the split line exceeds MaxLine
+	fragments        []byte // the fragments so far of a line that a container runtime has split
+	fragmentsTooLong bool   // the split line exceeds MaxLineBytes
 
 	decoder jsontext.Decoder
 	buffer  bytes.Buffer
@@ -90,7 +90,7 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 	}
 	defer release()
 
-	in := bufio.NewReaderSize(textfile.NewReader(text), MaxLine)
+	in := bufio.NewReaderSize(textfile.NewReader(text), MaxLineBytes)
 	state := reader{now: now, visit: visit, handleOther: other}
 	for state.lineNumber = 1; err == nil; state.lineNumber++ {
 		var line []byte
@@ -106,7 +106,7 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 		state.count(tooLong)
 	}
 	state.lineNumber-- // Attribute any leftover fragment to the last line.
-	state.count(state.joinParts(nil))
+	state.count(state.joinFragments(nil))
 
 	switch {
 	case errors.Is(err, io.EOF):
@@ -147,9 +147,9 @@ func (r *reader) parseLine(line []byte) lineKind {
 // emit sets the entry's time and source, updates the counts and passes the entry to r.visit.
 func (r *reader) emit(at time.Time, zoned bool) lineKind {
 	if zoned && !at.IsZero() && r.wrapper.syslogTime != nil {
-		r.knownTime, r.knownStamp = at, append(r.knownStamp[:0], r.wrapper.syslogTime...)
+		r.lastZonedTime, r.lastSyslogStamp = at, append(r.lastSyslogStamp[:0], r.wrapper.syslogTime...)
 	}
-	if at.IsZero() || !zoned && r.wrapper.zoned() {
+	if at.IsZero() || !zoned && r.wrapper.hasTimeZone() {
 		at, zoned = r.wrapperTime()
 	}
 	if at.IsZero() {
@@ -164,7 +164,7 @@ func (r *reader) emit(at time.Time, zoned bool) lineKind {
 	if r.entry.CutOff {
 		r.counts.CutOff++
 	}
-	if r.wrapper.unlabelled && r.wrapper.source == nil {
+	if r.wrapper.hasShipperLabels && r.wrapper.source == nil {
 		r.counts.Exported++
 	}
 
@@ -178,13 +178,13 @@ func (r *reader) emit(at time.Time, zoned bool) lineKind {
 // are inferred from an earlier line if possible. Otherwise a panic could appear hours away from its cause.
 func (r *reader) wrapperTime() (at time.Time, zoned bool) {
 	at, zoned = r.wrapper.time(r.now)
-	if zoned || at.IsZero() || r.knownStamp == nil || r.wrapper.syslogTime == nil {
+	if zoned || at.IsZero() || r.lastSyslogStamp == nil || r.wrapper.syslogTime == nil {
 		return at, zoned
 	}
 
-	known, _ := (&wrapper{syslogTime: r.knownStamp}).time(r.now)
+	known, _ := (&wrapper{syslogTime: r.lastSyslogStamp}).time(r.now)
 	if known.IsZero() {
 		return at, false
 	}
-	return validUTC(at.Add(r.knownTime.Sub(known).Round(15 * time.Minute))), true
+	return validUTC(at.Add(r.lastZonedTime.Sub(known).Round(15 * time.Minute))), true
 }

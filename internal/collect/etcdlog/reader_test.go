@@ -138,7 +138,7 @@ func TestReadHandlesCompressedInput(t *testing.T) {
 }
 
 // A read error that occurs only once must not be lost during format detection.
-func TestReadKeepsErrorDuringFormatDetection(t *testing.T) {
+func TestIOErrorDuringFormatDetectionIsReported(t *testing.T) {
 	_, _, err := read(io.MultiReader(strings.NewReader(zapLine+"\n"), &failsOnce{}))
 	if !errors.Is(err, io.ErrNoProgress) {
 		t.Errorf("got %v", err)

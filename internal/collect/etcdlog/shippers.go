@@ -10,10 +10,10 @@ import (
 // shipperRecord holds the log line and its source, as found in a log shipper's JSON object. Layouts differ between
 // shippers, so the few common field names are searched for at any depth.
 type shipperRecord struct {
-	line   []byte
-	source []byte
-	rank   int  // the sourceRanks value of the label that source came from
-	nested bool // line came from a nested object
+	line       []byte
+	source     []byte
+	sourceRank int  // the sourceRanks value of the label that source came from
+	nested     bool // line came from a nested object
 }
 
 // sourceRanks ranks a log shipper's labels by how well they distinguish members; higher is better. Each key
@@ -27,14 +27,14 @@ var sourceRanks = map[string]int{
 	"filepath": 1, "filename": 1, "file": 1, "logstream": 1, "logstreamname": 1,
 }
 
-// maxName limits how many bytes of a parent object's name are examined for each of its fields.
-const maxName = 64
+// maxParentNameBytes limits how many bytes of a parent object's name are examined for each of its fields.
+const maxParentNameBytes = 64
 
 var messageFieldNames = map[string]bool{"message": true, "line": true, "textpayload": true, "body": true, "log": true, "raw": true, "shortmessage": true}
 
-// search scans a JSON object, which may be truncated, for the log line and its source. parent is the name of
+// findLineAndSource scans a JSON object, which may be truncated, for the log line and its source. parent is the name of
 // the field that contains the object, or "".
-func (s *shipperRecord) search(object []byte, parent string) {
+func (s *shipperRecord) findLineAndSource(object []byte, parent string) {
 	d := jsontext.NewDecoder(bytes.NewBuffer(object), lenientJSON...)
 	for path := []string{parent}; len(path) > 0; {
 		token, err := d.ReadToken()
@@ -67,7 +67,7 @@ func (s *shipperRecord) addField(parent, name string, value []byte, nested bool)
 	}
 
 	// A field name can itself be a path, such as k8s.pod.name.
-	parts := strings.Split(parent[max(0, len(parent)-maxName):]+"."+name, ".")
+	parts := strings.Split(parent[max(0, len(parent)-maxParentNameBytes):]+"."+name, ".")
 	last := normaliseName(parts[len(parts)-1])
 	rank := max(sourceRanks[last], sourceRanks[normaliseName(parts[len(parts)-2])+last], sourceRanks[strings.TrimPrefix(last, "kubernetes")])
 
@@ -75,9 +75,9 @@ func (s *shipperRecord) addField(parent, name string, value []byte, nested bool)
 	case messageFieldNames[last] && (s.line == nil || s.nested && !nested):
 		s.line, _ = jsontext.AppendUnquote(nil, value) // The only possible error is invalid UTF-8, which is replaced.
 		s.nested = nested
-	case rank > s.rank:
+	case rank > s.sourceRank:
 		s.source, _ = jsontext.AppendUnquote(nil, value)
-		s.rank = rank
+		s.sourceRank = rank
 	}
 }
 
@@ -98,7 +98,7 @@ func (r *reader) setSourceFromFields() {
 		switch name := f.name; {
 		case !f.isJSON:
 		case f.value[0] == '{':
-			found.search(f.value, string(name))
+			found.findLineAndSource(f.value, string(name))
 		case string(name) == "host" && (bytes.Contains(r.entry.Message, []byte("host")) || bytes.Contains(r.entry.Message, []byte("Host"))):
 			// In messages about hosts, etcd's own "host" field is an address that it resolved, not the log's source.
 		case hasAnyPrefix(name, "host", "pod", "node", "k8s.", "kubernetes", "_HOSTNAME"):

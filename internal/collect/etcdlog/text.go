@@ -33,9 +33,9 @@ func (r *reader) parseTextLine(line []byte, depth int) lineKind {
 	}
 
 	// An unrecognised log collector may have added a prefix, so look for an entry later in the line.
-	if start := bytes.Index(line, entryStart); start > 0 && depth < maxWrappers {
+	if start := bytes.Index(line, entryStart); start > 0 && depth < maxWrapperDepth {
 		r.setSourceFromPrefix(line[:start])
-		return r.unwrap(line[start:], maxWrappers)
+		return r.unwrap(line[start:], maxWrapperDepth)
 	}
 	if start := bytes.Index(line, []byte(" raft2")); start > 0 {
 		if at, message, ok := cutRaft(line[start+1:]); ok {
@@ -50,7 +50,7 @@ func (r *reader) parseTextLine(line []byte, depth int) lineKind {
 	}
 
 	if hasShape(line, plainTimeShape) {
-		r.wrapper.plainTime = line[:len(plainTimeShape)]
+		r.wrapper.zonelessTime = line[:len(plainTimeShape)]
 	}
 	if o, found := r.parseAfterPrefix(line, depth); found {
 		return o
@@ -165,7 +165,7 @@ type translation struct {
 }
 
 // translations are tried in order. {name} captures a field, and a pattern can match anywhere in a line.
-var translations = compile([][2]string{
+var translations = compileTranslations([][2]string{
 	{`request "{request}" with result "{response}" took too long ({took})`, "apply request took too long"},
 	{`request "{request}" took too long ({took})`, "apply request took too long"},
 	{"apply entries took too long [{took} for", "apply request took too long"},
@@ -217,7 +217,7 @@ var translations = compile([][2]string{
 	{"database space exceeded", ""},
 })
 
-func compile(patterns [][2]string) []translation {
+func compileTranslations(patterns [][2]string) []translation {
 	placeholder := regexp.MustCompile(`\{([a-z-]*)\}`)
 	all := make([]translation, len(patterns))
 	for i, p := range patterns {

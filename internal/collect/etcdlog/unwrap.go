@@ -13,25 +13,25 @@ type wrapper struct {
 	source, program []byte
 	isoTime         []byte
 	syslogTime      []byte
-	microseconds    []byte // Unix time in microseconds
-	plainTime       []byte // a date and time without a time zone
+	unixMicros      []byte // Unix time in microseconds
+	zonelessTime    []byte // a date and time without a time zone
 
-	message        []byte // the text after the host and program prefix
-	unlabelled     bool   // the line came with a log shipper's labels, which may name the member in an unknown field
-	prefixStripped bool   // an unknown prefix has been removed
+	message          []byte // the text after the host and program prefix
+	hasShipperLabels bool   // the line came with a log shipper's labels, which may name the member in an unknown field
+	prefixStripped   bool   // an unknown prefix has been removed
 }
 
-func (w *wrapper) zoned() bool { return w.isoTime != nil || w.microseconds != nil }
+func (w *wrapper) hasTimeZone() bool { return w.isoTime != nil || w.unixMicros != nil }
 
 func (w *wrapper) time(now time.Time) (at time.Time, zoned bool) {
-	if n, err := strconv.ParseInt(string(w.microseconds), 10, 64); err == nil {
+	if n, err := strconv.ParseInt(string(w.unixMicros), 10, 64); err == nil {
 		return validUTC(time.UnixMicro(n)), true
 	}
 	if w.isoTime != nil {
 		return parseTime(w.isoTime), true
 	}
 
-	if at, err := time.Parse(time.DateTime, string(w.plainTime)); err == nil && w.syslogTime == nil {
+	if at, err := time.Parse(time.DateTime, string(w.zonelessTime)); err == nil && w.syslogTime == nil {
 		return validUTC(at), false
 	}
 
@@ -49,8 +49,8 @@ func (w *wrapper) time(now time.Time) (at time.Time, zoned bool) {
 // lokiLabels matches the label set that Loki's logcli prints before a line. It starts with a brace but is not JSON.
 var lokiLabels = regexp.MustCompile(`^\{(\w+=|\} )`)
 
-// maxWrappers limits how deeply lines can be wrapped.
-const maxWrappers = 6
+// maxWrapperDepth limits how deeply lines can be wrapped.
+const maxWrapperDepth = 6
 
 // unwrap recursively strips the collectors' wrappers from a line and parses the remainder.
 func (r *reader) unwrap(raw []byte, depth int) lineKind {
@@ -69,7 +69,7 @@ func (r *reader) unwrap(raw []byte, depth int) lineKind {
 	switch {
 	case len(line) == 0:
 		return noEntry
-	case depth > maxWrappers:
+	case depth > maxWrapperDepth:
 		return notUnderstood
 	case bytes.IndexByte(bytes.TrimRight(line, "\n"), '\n') >= 0:
 		return r.parseMultiline(line, depth)
@@ -111,9 +111,9 @@ func (r *reader) parseAfterTime(at, rest []byte, depth int) lineKind {
 		tag, text, _ := bytes.Cut(after, []byte(" "))
 		switch {
 		case string(tag) == "P":
-			return r.bufferPart(text)
-		case len(r.parts) > 0 || r.partsTooLong:
-			return r.joinParts(text)
+			return r.bufferFragment(text)
+		case len(r.fragments) > 0 || r.fragmentsTooLong:
+			return r.joinFragments(text)
 		}
 		return r.unwrap(text, depth+1)
 	}
@@ -206,8 +206,8 @@ func (r *reader) parseCollectorObject(object []byte, depth int) lineKind {
 	const fieldsOfDocker = 3 // log, stream and time
 	var found shipperRecord
 	if e.Raw("MESSAGE") == nil && (e.Raw("log") == nil || e.Raw("stream") == nil || len(e.fields) > fieldsOfDocker) {
-		found.search(object, "")
-		r.wrapper.unlabelled = len(e.fields) > 1 || found.nested
+		found.findLineAndSource(object, "")
+		r.wrapper.hasShipperLabels = len(e.fields) > 1 || found.nested
 	}
 	if found.source != nil {
 		r.wrapper.source = found.source
@@ -217,16 +217,16 @@ func (r *reader) parseCollectorObject(object []byte, depth int) lineKind {
 		r.wrapper.isoTime = e.Text("time")
 		switch {
 		case len(text) >= dockerSplitSize && text[len(text)-1] != '\n':
-			return r.bufferPart(text)
-		case len(r.parts) > 0 || r.partsTooLong:
-			return r.joinParts(text)
+			return r.bufferFragment(text)
+		case len(r.fragments) > 0 || r.fragmentsTooLong:
+			return r.joinFragments(text)
 		}
 		return r.unwrap(bytes.TrimRight(text, "\r\n"), depth+1)
 	}
 
 	if text := e.Text("MESSAGE"); e.Raw("MESSAGE") != nil {
 		r.wrapper.source, r.wrapper.program = e.Text("_HOSTNAME"), e.Text("SYSLOG_IDENTIFIER")
-		r.wrapper.microseconds = e.Text("__REALTIME_TIMESTAMP")
+		r.wrapper.unixMicros = e.Text("__REALTIME_TIMESTAMP")
 		if text == nil { // Without --all, journalctl leaves out messages of more than 4096 bytes.
 			return tooLong
 		}
@@ -255,24 +255,24 @@ func fromByteArray(array []byte) []byte {
 // dockerSplitSize is the size in bytes at which Docker splits long lines.
 const dockerSplitSize = 16 << 10
 
-// bufferPart buffers a fragment of a line that the container runtime has split.
-func (r *reader) bufferPart(part []byte) lineKind {
-	r.partsTooLong = r.partsTooLong || len(r.parts)+len(part) > MaxLine
-	if !r.partsTooLong {
-		r.parts = append(r.parts, part...)
+// bufferFragment buffers a fragment of a line that the container runtime has split.
+func (r *reader) bufferFragment(part []byte) lineKind {
+	r.fragmentsTooLong = r.fragmentsTooLong || len(r.fragments)+len(part) > MaxLineBytes
+	if !r.fragmentsTooLong {
+		r.fragments = append(r.fragments, part...)
 	}
 	return noEntry
 }
 
-// joinParts appends the last fragment of a split line and parses the complete line.
-func (r *reader) joinParts(last []byte) lineKind {
-	r.bufferPart(last)
-	line, lost := r.parts, r.partsTooLong
-	r.parts, r.partsTooLong = nil, false
+// joinFragments appends the last fragment of a split line and parses the complete line.
+func (r *reader) joinFragments(last []byte) lineKind {
+	r.bufferFragment(last)
+	line, lost := r.fragments, r.fragmentsTooLong
+	r.fragments, r.fragmentsTooLong = nil, false
 	if lost {
 		return tooLong
 	}
-	return r.unwrap(bytes.TrimRight(line, "\r\n"), maxWrappers)
+	return r.unwrap(bytes.TrimRight(line, "\r\n"), maxWrapperDepth)
 }
 
 // cutWord returns the first word, and what follows the spaces after it.

@@ -16,10 +16,10 @@ import (
 // exitGracePeriod is how long a process that is no longer listed may take to release its sockets and locks.
 const exitGracePeriod = 200 * time.Millisecond
 
-// recheck lists the processes again, and discards sockets and locks that are inconsistent with the first
+// recheckProcesses lists the processes again, and discards sockets and locks that are inconsistent with the first
 // listing. It reports whether an etcd process has started or exited in the meantime.
-func (m *machine) recheck(ctx context.Context) (changed bool) {
-	contested := slices.ContainsFunc(m.Members, m.isContested)
+func (m *machine) recheckProcesses(ctx context.Context) (changed bool) {
+	contested := slices.ContainsFunc(m.Members, m.hasPortOrLockConflict)
 	if contested {
 		background.Sleep(ctx, exitGracePeriod)
 	}
@@ -32,8 +32,8 @@ func (m *machine) recheck(ctx context.Context) (changed bool) {
 	return len(started) > 0 || len(now) != len(m.processes)
 }
 
-// isContested reports whether another process seems to hold the database or a port of a member.
-func (m *machine) isContested(member *host.Member) bool {
+// hasPortOrLockConflict reports whether another process seems to hold the database or a port of a member.
+func (m *machine) hasPortOrLockConflict(member *host.Member) bool {
 	for _, l := range m.sockets {
 		mayBeItsOwn := member.Process != nil && (l.PID == 0 || l.PID == member.Process.PID)
 		if !mayBeItsOwn && member.Wants(l.Address) {

@@ -66,10 +66,10 @@ func (m *machine) findConnection(c *candidate, r networkInfo) {
 	if authority == "" && len(chain) > 0 {
 		authority = certFile
 	}
-	c.Connection.CA = c.pin(authority)
+	c.Connection.CA = c.pinFile(authority)
 	if trusted := c.resolvePath(s.Value("trusted-ca-file")); trusted != "" || s.On("client-cert-auth") {
 		p, accepted := c.clientPair(certFile, c.certificates(trusted))
-		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pin(p.cert), c.pin(p.key), !accepted
+		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pinFile(p.cert), c.pinFile(p.key), !accepted
 	}
 }
 
@@ -84,9 +84,9 @@ func (c *candidate) findTLSFilesForPeers(certFile string, chain []*x509.Certific
 	authority := c.findCAFile(certFile, chain)
 	trusted := cmp.Or(c.resolvePath(c.InUse().Value("trusted-ca-file")), authority)
 	if p, accepted := c.clientPair(certFile, c.certificates(trusted)); accepted {
-		c.Connection.Cert, c.Connection.Key = c.pin(p.cert), c.pin(p.key)
+		c.Connection.Cert, c.Connection.Key = c.pinFile(p.cert), c.pinFile(p.key)
 	}
-	c.Connection.CA, c.Connection.Denied = c.pin(authority), "" // Clear Denied, because this member is reachable without TLS files.
+	c.Connection.CA, c.Connection.Denied = c.pinFile(authority), "" // Clear Denied, because this member is reachable without TLS files.
 }
 
 // resolvePath translates a path in the member's settings into a path that this process can open. It returns "" if
@@ -95,7 +95,7 @@ func (c *candidate) resolvePath(name string) string {
 	if name == "" {
 		return ""
 	}
-	path, _ := c.locate(name)
+	path, _ := c.toHostPath(name)
 	return path
 }
 
@@ -178,7 +178,7 @@ func (m *machine) dialURLs(c *candidate, r networkInfo, listen []host.URL) (urls
 		}
 
 		socket, ok := u.Socket()
-		holds := slices.ContainsFunc(r.sockets, func(held netip.AddrPort) bool { return host.Overlap(held, socket) })
+		holds := slices.ContainsFunc(r.sockets, func(held netip.AddrPort) bool { return host.AddressesOverlap(held, socket) })
 		if !ok || !holds && (c.Foreign || c.Process != nil && c.Process.FileChanged && len(r.sockets) > 0) {
 			continue
 		}
@@ -274,16 +274,16 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 	return fallback, false
 }
 
-// pinned holds the files that were opened by pin, so that they stay open until the program exits.
-var pinned struct {
+// pinnedFiles holds the files that were opened by pin, so that they stay open until the program exits.
+var pinnedFiles struct {
 	sync.Mutex
 	files []*os.File
 }
 
-// pin returns a path at which the same file can safely be opened later. For a sandboxed member, it opens the
+// pinFile returns a path at which the same file can safely be opened later. For a sandboxed member, it opens the
 // file now and returns its /proc/self/fd path, because the original path may not be valid on the host, and
 // because the member's user could later replace it with a symlink to one of root's keys.
-func (c *candidate) pin(path string) string {
+func (c *candidate) pinFile(path string) string {
 	if !c.isSandboxed() || path == "" {
 		return path
 	}
@@ -292,8 +292,8 @@ func (c *candidate) pin(path string) string {
 	if err != nil {
 		return ""
 	}
-	pinned.Lock()
-	defer pinned.Unlock()
-	pinned.files = append(pinned.files, f)
+	pinnedFiles.Lock()
+	defer pinnedFiles.Unlock()
+	pinnedFiles.files = append(pinnedFiles.files, f)
 	return host.OwnFDPrefix + strconv.Itoa(int(f.Fd()))
 }

@@ -26,9 +26,9 @@ const (
 	podmanContainersDir = "/var/lib/containers/storage/overlay-containers"
 )
 
-// addContainer is a callback for a container that may be a member. runsEtcd is true if the container's
+// addContainerFunc is a callback for a container that may be a member. runsEtcd is true if the container's
 // command proves that it is one.
-type addContainer func(id string, runsEtcd bool, c host.Container)
+type addContainerFunc func(id string, runsEtcd bool, c host.Container)
 
 // findExitedContainers finds etcd containers that have exited recently. It reads the runtimes' state files,
 // which only root can write, and does not call their APIs.
@@ -39,7 +39,7 @@ func (m *machine) findExitedContainers() {
 	}
 
 	add := func(id string, runsEtcd bool, c host.Container) {
-		described := slices.ContainsFunc(m.found, func(known *candidate) bool {
+		described := slices.ContainsFunc(m.candidates, func(known *candidate) bool {
 			return slices.ContainsFunc(known.Log.Files, func(file string) bool { return strings.Contains(file, id) })
 		})
 		if described || strings.Contains(groups.String(), id) || len(m.Containers) == maxContainers {
@@ -56,8 +56,8 @@ func (m *machine) findExitedContainers() {
 	findExitedInPods(add)
 }
 
-// serverLine matches log lines that an etcd server writes, but etcdctl, etcdutl and the proxies do not.
-var serverLine = regexp.MustCompile(strings.Join([]string{
+// serverLogPattern matches log lines that an etcd server writes, but etcdctl, etcdutl and the proxies do not.
+var serverLogPattern = regexp.MustCompile(strings.Join([]string{
 	`(etcdmain/(etcd|config)|(embed|etcdserver|rafthttp)/\w+)\.go:\d`,
 	`\| (etcdmain|embed|etcdserver|rafthttp): `, // etcd 3.4
 	`etcd \[flags\]`,      // usage text after an invalid flag
@@ -72,7 +72,7 @@ func (m *machine) isServerLog(file string) bool {
 	if err != nil {
 		m.note("A container may be an etcd member, but its log was not read: %v.", err)
 	}
-	return serverLine.Match(text)
+	return serverLogPattern.Match(text)
 }
 
 // startsMember reports whether a command is known to run a member, directly or through a shell.
@@ -81,7 +81,7 @@ func startsMember(program string, args []string) bool {
 	for _, arg := range args {
 		command = append(command, host.Word{Text: arg})
 	}
-	_, ok := etcdIn(command, newEnvironment())
+	_, ok := findEtcdInvocation(command, newEnvironment())
 	return ok
 }
 
@@ -150,7 +150,7 @@ func (c *dockerContainer) describeExit() string {
 	return text
 }
 
-func findExitedInDocker(add addContainer) {
+func findExitedInDocker(add addContainerFunc) {
 	for _, file := range glob(dockerContainersDir() + "/*/config.v2.json") {
 		var c dockerContainer
 		if !readJSON(file, &c) || (!etcdProgram.MatchString(path.Base(c.Path)) && !isEtcdImage(c.Config.Image)) {
@@ -169,7 +169,7 @@ func findExitedInDocker(add addContainer) {
 
 // findExitedInPodman finds exited Podman containers by their log files, because Podman keeps container state in a
 // database. It misses containers that log to the journal.
-func findExitedInPodman(add addContainer) {
+func findExitedInPodman(add addContainerFunc) {
 	var all []struct {
 		ID, Metadata string
 		Names        []string
@@ -191,7 +191,7 @@ func findExitedInPodman(add addContainer) {
 }
 
 // findExitedInPods finds exited etcd containers from the kubelet's pod log files.
-func findExitedInPods(add addContainer) {
+func findExitedInPods(add addContainerFunc) {
 	for _, dir := range glob("/var/log/pods/*_*_*/etcd") {
 		pod := strings.Split(filepath.Base(filepath.Dir(dir)), "_") // namespace, name and UID
 		restarts := podRestarts(dir)

@@ -63,7 +63,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	if !d.HasLog && (walDir == "" || c.InUse().Get("wal-dir").Value.Unknown()) {
 		d.Unchecked = "the path of its write-ahead log is only known when etcd starts"
 	} else if c.Process == nil && d.LockedBy == 0 && !d.Missing && d.Mode.IsDir() {
-		if err := inspect(ctx, d, datadir.Identity); err != nil {
+		if err := readStoredData(ctx, d, datadir.Identity); err != nil {
 			d.Unchecked, d.Denied = err.Error(), errors.Is(err, os.ErrPermission)
 		}
 	}
@@ -96,9 +96,9 @@ func filesIn(dir, suffix string) (files []string) {
 	return files
 }
 
-// inspect reads the data directory into d.Stored. It fails if the files change during the read, because a
+// readStoredData reads the data directory into d.Stored. It fails if the files change during the read, because a
 // member that starts at that moment makes intact files look damaged.
-func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
+func readStoredData(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 	lastWritten := func() (times []int64) {
 		for _, file := range append(filesIn(d.WALDir, ".wal"), filepath.Join(d.OnHost, "member/snap/db")) {
 			if info, err := os.Stat(file); err == nil {
@@ -128,9 +128,9 @@ func dropPreJoinMemberList(stored host.Stored) host.Stored {
 	return stored
 }
 
-// Scan checks all the data of a stopped member for damage. This takes seconds for gigabytes of data, so use
+// ScanData checks all the data of a stopped member for damage. This takes seconds for gigabytes of data, so use
 // it only if nothing else explains why the member is down. On error, m is unchanged.
-func Scan(ctx context.Context, m *host.Member) error {
+func ScanData(ctx context.Context, m *host.Member) error {
 	if !m.Data.Stored.OK {
 		return nil
 	}
@@ -138,7 +138,7 @@ func Scan(ctx context.Context, m *host.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
 	copied := m.Data
-	scanned, err := runWithTimeout(ctx, scanTimeout, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Everything) })
+	scanned, err := runWithTimeout(ctx, scanTimeout, func() (*host.Data, error) { return &copied, readStoredData(ctx, &copied, datadir.Everything) })
 	if err != nil {
 		return fmt.Errorf("%s could not be scanned for damage: %w", m.Data.OnHost, err)
 	}
@@ -156,7 +156,7 @@ func ReadMemberList(ctx context.Context, m *host.Member) {
 	}
 
 	copied := m.Data
-	read, err := runWithTimeout(ctx, stageTimeout, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Identity) })
+	read, err := runWithTimeout(ctx, stageTimeout, func() (*host.Data, error) { return &copied, readStoredData(ctx, &copied, datadir.Identity) })
 	if err != nil {
 		return // Not reported, because the member is already reported as unresponsive.
 	}

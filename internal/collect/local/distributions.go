@@ -59,11 +59,11 @@ func platformOfManifest(content []byte) platform.Name {
 // service. The unit is nil if there is none.
 func (m *machine) unitOf(program string, commands ...string) (*unit, service) {
 	for _, u := range m.units {
-		if !u.runs(func(name string) bool { return name == program }) {
+		if !u.runsProgram(func(name string) bool { return name == program }) {
 			continue
 		}
 		s := m.serviceOf(u)
-		if len(s.command) > 1 && slices.Contains(commands, s.command[1].Text) && m.trusts(s.files...) {
+		if len(s.command) > 1 && slices.Contains(commands, s.command[1].Text) && m.areFilesTrusted(s.files...) {
 			return u, s
 		}
 	}
@@ -117,7 +117,7 @@ func (m *machine) rancherOf(name platform.Name) rancherServer {
 		text, ok := m.readDefinition(file)
 		if top, err := host.ParseYAML(file, []byte(text)); ok && err != nil {
 			m.note("%v.", err)
-		} else if ok && m.trusts(file) {
+		} else if ok && m.areFilesTrusted(file) {
 			r.read(file, top)
 		}
 	}
@@ -168,7 +168,7 @@ func (m *machine) findRancher(name platform.Name) {
 	db := r.dataDir + "/server/db"
 	_, err := os.ReadDir(db)
 	m.recordReadError(db, err)
-	if err != nil || slices.ContainsFunc(m.found, func(c *candidate) bool { return c.Site.Name == name }) {
+	if err != nil || slices.ContainsFunc(m.candidates, func(c *candidate) bool { return c.Site.Name == name }) {
 		return
 	}
 
@@ -209,7 +209,7 @@ func (m *machine) findRancher(name platform.Name) {
 	if p := m.k3sServer(); p != nil && name == platform.K3s {
 		c.attachProcess(p, c.Settings)
 	}
-	m.found = append(m.found, c)
+	m.candidates = append(m.candidates, c)
 }
 
 // hardCodedSettings returns the settings for flags that a platform hard-codes.
@@ -257,7 +257,7 @@ func (m *machine) findK0s() {
 		"--cert-file="+dir+"/pki/etcd/server.crt", "--key-file="+dir+"/pki/etcd/server.key")
 	c.Settings.Partial = true
 	if m.trustsDefinition(&candidate{Member: c.Member}, dir+"/etcd") {
-		m.found = append(m.found, c)
+		m.candidates = append(m.candidates, c)
 	}
 }
 
@@ -283,8 +283,8 @@ func (m *machine) findMicroK8s() {
 	var args []host.Word
 	revision, _ := filepath.EvalSymlinks(data) // This cannot fail, because a file under the path has just been read.
 	snap := newEnvironment(variables{{Text: "SNAP_DATA=" + revision}, {Text: "SNAP_COMMON=" + common}, {Text: "SNAP=/snap/microk8s/current"}}...)
-	for lines := newScript(host.Word{Text: text, Origin: host.Origin{File: file, Line: 1}}, snap); lines.rest != ""; {
-		line, _ := lines.command()
+	for lines := newScriptParser(host.Word{Text: text, Origin: host.Origin{File: file, Line: 1}}, snap); lines.rest != ""; {
+		line, _ := lines.nextCommand()
 		args = append(args, line...)
 	}
 
@@ -292,5 +292,5 @@ func (m *machine) findMicroK8s() {
 	c.Definition, c.Wanted, c.Settings, c.User = file, true, snap.settings(args), cluster.Known(host.User{Name: "root"})
 	c.Site = platform.Site{Name: platform.MicroK8s, Unit: "snap.microk8s.daemon-etcd"}
 	c.Log.Unit = c.Site.Unit
-	m.found = append(m.found, c)
+	m.candidates = append(m.candidates, c)
 }

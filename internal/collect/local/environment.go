@@ -34,10 +34,10 @@ type environment struct {
 	// even the known variables may be overridden, so that their values are only a guess.
 	incomplete, presumed bool
 
-	assigned variables
-	index    map[string]int  // position in assigned of each variable's effective value
-	used     map[string]bool // variables that the command refers to
-	expanded int             // total bytes substituted so far
+	assigned      variables
+	index         map[string]int  // position in assigned of each variable's effective value
+	used          map[string]bool // variables that the command refers to
+	expandedBytes int             // total bytes substituted so far
 }
 
 func newEnvironment(assignments ...host.Word) *environment {
@@ -79,10 +79,10 @@ func (e *environment) all() (all variables) {
 	return all
 }
 
-// reference returns the text to substitute for a variable. An unset variable expands to "" if certain is true
+// resolveVariable returns the text to substitute for a variable. An unset variable expands to "" if certain is true
 // and all variables are known, and is unresolved otherwise. The total size of all substitutions is capped,
 // because repeated references can expand a small file enormously.
-func (e *environment) reference(name string, certain bool) host.Word {
+func (e *environment) resolveVariable(name string, certain bool) host.Word {
 	i, ok := e.index[name]
 	if !ok && certain && !e.incomplete {
 		return host.Word{}
@@ -93,7 +93,7 @@ func (e *environment) reference(name string, certain bool) host.Word {
 
 	w := e.assigned[i]
 	e.used[name], w.Text = true, w.Text[len(name)+1:]
-	if e.expanded += len(w.Text); w.Unresolved || e.expanded > maxFileSize {
+	if e.expandedBytes += len(w.Text); w.Unresolved || e.expandedBytes > maxFileSize {
 		w.Text, w.Unresolved = unresolved, true
 	}
 	return w
@@ -117,7 +117,7 @@ func (e *environment) expand(w host.Word, references *regexp.Regexp) host.Word {
 		}
 
 		name := reference[2 : len(reference)-1]
-		value := e.reference(name, references == unitVariableRef && variableName.MatchString(name))
+		value := e.resolveVariable(name, references == unitVariableRef && variableName.MatchString(name))
 		if before, last := strings.CutSuffix(w.Text, reference); last && (before == "" || strings.HasSuffix(before, "=")) && value.Origin.Line > 0 {
 			w.Origin = value.Origin
 		}

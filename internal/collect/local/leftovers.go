@@ -57,7 +57,7 @@ func (m *machine) querySystemdForceFlags(ctx context.Context, unit string, outda
 	if unit == "" || !exists("/run/systemd/system") {
 		return r
 	}
-	r.global, r.unknown = host.NewSettings(nil, m.manager.all()).Get(host.ForceNewCluster), m.manager.incomplete
+	r.global, r.unknown = host.NewSettings(nil, m.systemdEnv.all()).Get(host.ForceNewCluster), m.systemdEnv.incomplete
 	if !outdated {
 		return r
 	}

@@ -43,22 +43,22 @@ const (
 type machine struct {
 	host.Host
 
-	accounts  accounts
-	manager   *environment // the environment that systemd passes to all units
-	units     []*unit
-	processes []*process
-	found     []*candidate
-	sockets   map[string]*host.Listener
+	accounts   accounts
+	systemdEnv *environment // the environment that systemd passes to all units
+	units      []*unit
+	processes  []*process
+	candidates []*candidate
+	sockets    map[string]*host.Listener
 }
 
 // candidate is a discovered member, together with the details needed to inspect its files.
 type candidate struct {
 	host.Member
 
-	program string   // the binary that the next start runs, if it is on the host
-	image   string   // the container image, for a static pod
-	dir     string   // its working directory
-	volumes []volume // nil if the member uses the host's file system directly
+	program    string   // the binary that the next start runs, if it is on the host
+	image      string   // the container image, for a static pod
+	workingDir string   // its working directory
+	volumes    []volume // nil if the member uses the host's file system directly
 	// preparedDirs lists the directories in which files may be created or chowned before each start.
 	preparedDirs []string
 	// viewMayDiffer is true if the member may see different files or have different permissions than we observe, even
@@ -97,15 +97,15 @@ func lookOnce(ctx context.Context) (_ *host.Host, changed bool) {
 	}
 
 	var all sync.WaitGroup
-	m.Members = make([]*host.Member, len(m.found))
-	failures := make([]error, len(m.found))
-	for i, c := range m.found {
+	m.Members = make([]*host.Member, len(m.candidates))
+	failures := make([]error, len(m.candidates))
+	for i, c := range m.candidates {
 		all.Go(func() { m.Members[i], failures[i] = m.inspect(ctx, *c) })
 	}
 	all.Wait()
 
 	m.identifySocketOwners()
-	changed = m.recheck(ctx)
+	changed = m.recheckProcesses(ctx)
 	m.listSockets()
 
 	for i, err := range failures {
@@ -120,7 +120,7 @@ func lookOnce(ctx context.Context) (_ *host.Host, changed bool) {
 
 // discoverMembers finds the members, and reads their definitions.
 func discoverMembers(manager *environment) *machine {
-	m := &machine{manager: manager, accounts: readAccounts()}
+	m := &machine{systemdEnv: manager, accounts: readAccounts()}
 	m.processes = readProcesses(m.accounts)
 	m.readNetwork()
 
@@ -141,7 +141,7 @@ func discoverMembers(manager *environment) *machine {
 		}
 		return cmp.Or(c.Definition, "~")
 	}
-	slices.SortStableFunc(m.found, func(a, b *candidate) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(m.candidates, func(a, b *candidate) int { return cmp.Compare(rank(a), rank(b)) })
 	return m
 }
 
@@ -166,7 +166,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		reach := m.networkInfoOf(&c)
 		look := func() {
 			m.readConfigFiles(&c)
-			c.noteUnknown()
+			c.noteUnknownSettings()
 			c.detectForceNewCluster(plain.Settings, inSystemd)
 			m.inspectFiles(&c)
 			m.inspectData(ctx, &c)

@@ -84,7 +84,7 @@ func (m *machine) attributeSockets(p *process) {
 // descriptors, and a node can have a million of them, so it scans the members first and other processes only
 // if necessary.
 func (m *machine) identifySocketOwners() {
-	for _, c := range m.found {
+	for _, c := range m.candidates {
 		if c.process != nil {
 			m.attributeSockets(c.process)
 		}

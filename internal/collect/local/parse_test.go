@@ -21,7 +21,7 @@ func outline(words []host.Word) string {
 func commandOf(text string) []host.Word {
 	u := &unit{name: "etcd@a", service: map[string][]host.Word{}}
 	u.parse("unit", text)
-	return (&machine{manager: newEnvironment()}).serviceOf(u).command
+	return (&machine{systemdEnv: newEnvironment()}).serviceOf(u).command
 }
 
 func TestUnitExecStartIsSplitAndExpanded(t *testing.T) {
@@ -44,7 +44,7 @@ func TestParseEnvironmentFile(t *testing.T) {
 	}
 }
 
-func TestEtcdInDetectsDirectAndShellInvocations(t *testing.T) {
+func TestEtcdIsDetectedInCommandsAndScripts(t *testing.T) {
 	for _, c := range []struct {
 		command []string
 		name    string // "" if it runs no member, "?" if it is only known later
@@ -70,7 +70,7 @@ func TestEtcdInDetectsDirectAndShellInvocations(t *testing.T) {
 		}
 
 		got := ""
-		if l, ok := etcdIn(command, newEnvironment()); ok {
+		if l, ok := findEtcdInvocation(command, newEnvironment()); ok {
 			got = map[bool]string{true: "?", false: l.settings.Value("name")}[l.settings.Get("name").Value.Unknown() || l.settings.Presumed]
 		}
 		if got != c.name {
@@ -95,7 +95,7 @@ func FuzzDefinitions(f *testing.F) {
 			t.Errorf("%q is not within %d lines", outline(words), lines)
 		}
 
-		etcdIn(commandOf(text), newEnvironment(environment...))
+		findEtcdInvocation(commandOf(text), newEnvironment(environment...))
 		etcdInScript(host.Word{Text: text, Origin: host.Origin{File: "file"}}, newEnvironment(environment...))
 		parseSocket(text)
 		unwrapK0sLines([]byte(text))

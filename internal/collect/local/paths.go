@@ -29,15 +29,15 @@ func (c *candidate) noteUnchecked(what string, err error) {
 // additional user is trusted and that reserved disk space counts as available.
 func (c *candidate) userOrRoot() host.User { return c.User.Or(host.User{}) }
 
-// locate translates a path in the member's settings into a path that this process can open, and returns the
+// toHostPath translates a path in the member's settings into a path that this process can open, and returns the
 // volume that contains it. The path is "" if no host volume contains it. For a member without mounts, the
 // volume is the root directory.
-func (c *candidate) locate(name string) (string, volume) {
-	if !filepath.IsAbs(name) && c.dir == unresolved {
+func (c *candidate) toHostPath(name string) (string, volume) {
+	if !filepath.IsAbs(name) && c.workingDir == unresolved {
 		return "", volume{mountPath: unresolved}
 	}
 	if !filepath.IsAbs(name) && !c.isSandboxed() {
-		name = filepath.Join("/", c.dir, name)
+		name = filepath.Join("/", c.workingDir, name)
 	}
 	if c.volumes == nil {
 		return name, volume{onHost: "/"}
@@ -64,7 +64,7 @@ type requiredAccess struct {
 // etcd requires there. If it is missing and created is true, etcd must be able to create it in the nearest
 // existing parent directory.
 func (m *machine) inspectPath(c *candidate, name string, created bool, needs func(path string) []requiredAccess) host.Path {
-	at, v := c.locate(name)
+	at, v := c.toHostPath(name)
 	p := host.Path{Name: name, OnHost: at, ReadOnly: v.readOnly}
 	if at == "" {
 		if v.mountPath == unresolved {
@@ -160,7 +160,7 @@ func (m *machine) firstDeniedAccess(user host.User, base string, needed []requir
 // running process.
 func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
-	if file, text, ok := m.addKeys(c, &c.Settings); ok {
+	if file, text, ok := m.addConfigFileKeys(c, &c.Settings); ok {
 		c.Files["config-file"] = file
 		if !c.Generated && !c.isSandboxed() && host.CanAppendKeys(text) && m.mayAccessFor(c, file.OnHost, writeAccess) {
 			c.Site.ConfigFile = file.OnHost
@@ -170,13 +170,13 @@ func (m *machine) readConfigFiles(c *candidate) {
 		return
 	}
 
-	if file, _, ok := m.addKeys(c, &c.Process.Settings); ok && !c.Generated {
+	if file, _, ok := m.addConfigFileKeys(c, &c.Process.Settings); ok && !c.Generated {
 		info, err := os.Stat(file.OnHost)
 		c.Process.FileChanged = err != nil || info.ModTime().Sub(c.Process.Started) > clockSlack && !c.Process.Started.IsZero()
 	}
 }
 
-func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content []byte, named bool) {
+func (m *machine) addConfigFileKeys(c *candidate, s *host.Settings) (_ host.File, content []byte, named bool) {
 	setting, named := s.ConfigFile()
 	name, known := setting.Value.Text()
 	if !known {

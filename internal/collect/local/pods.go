@@ -34,7 +34,7 @@ type volume struct {
 func (m *machine) findStaticPods() {
 	dirs := []string{defaultManifestDir}
 	if text, err := readFile(kubeletConfig); err == nil {
-		if top, err := host.ParseYAML(kubeletConfig, text); err == nil && m.trusts(kubeletConfig) {
+		if top, err := host.ParseYAML(kubeletConfig, text); err == nil && m.areFilesTrusted(kubeletConfig) {
 			dirs[0] = cmp.Or(host.At(top, "staticPodPath").Value, defaultManifestDir)
 		}
 	}
@@ -59,11 +59,11 @@ func (m *machine) findStaticPods() {
 			case pod == "" && len(byPod) > 0: // An invalid copy, which the kubelet ignores.
 			case byPod[""] != nil: // The kubelet runs this manifest instead of the invalid one.
 				c.Flaws = append(c.Flaws, host.Flaw{Text: byPod[""].Flaws[0].Text, Mend: "Correct that file, or move it out of the kubelet's directory."})
-				m.found = slices.DeleteFunc(m.found, func(broken *candidate) bool { return broken == byPod[""] })
+				m.candidates = slices.DeleteFunc(m.candidates, func(broken *candidate) bool { return broken == byPod[""] })
 				delete(byPod, "")
 				fallthrough
 			default:
-				byPod[pod], m.found = c, append(m.found, c)
+				byPod[pod], m.candidates = c, append(m.candidates, c)
 			}
 		}
 	}
@@ -166,13 +166,13 @@ func (c *candidate) readContainer(container *yaml.Node) bool {
 		command = append(command, env.expand(word(n, ""), podVariableRef))
 	}
 
-	l, ok := etcdIn(command, env)
+	l, ok := findEtcdInvocation(command, env)
 	if !ok {
 		return false
 	}
-	c.Settings, c.Flaws, c.Prepared, c.dir = l.settings, flaws, l.scripted, host.At(container, "workingDir").Value
+	c.Settings, c.Flaws, c.Prepared, c.workingDir = l.settings, flaws, l.scripted, host.At(container, "workingDir").Value
 	if _, fromFile := c.Settings.ConfigFile(); l.scripted { // The script may write files, even outside the volumes.
-		c.Settings.Presumed, c.dir, c.volumes = c.Settings.Presumed || fromFile, unresolved, []volume{{mountPath: "/"}}
+		c.Settings.Presumed, c.workingDir, c.volumes = c.Settings.Presumed || fromFile, unresolved, []volume{{mountPath: "/"}}
 	}
 	if all := env.all(); all.value("ETCDCTL_CERT") != "" {
 		c.clientPairs = []keyPair{{cert: all.value("ETCDCTL_CERT"), key: all.value("ETCDCTL_KEY"), memberPaths: true}}
@@ -267,7 +267,7 @@ func (m *machine) findParkedManifest() {
 	defined := func(c *candidate) bool { // Only a member with kubeadm's port or data directory can have replaced the manifest.
 		return !c.isSandboxed() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.DefaultDataDir)
 	}
-	if slices.ContainsFunc(m.found, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {
+	if slices.ContainsFunc(m.candidates, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {
 		return
 	}
 
@@ -279,7 +279,7 @@ func (m *machine) findParkedManifest() {
 				Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,
 				Mend: "If the member should be running, move that file to " + defaultManifestDir + ".",
 			})
-			m.found = append(m.found, c)
+			m.candidates = append(m.candidates, c)
 			return
 		}
 	}

@@ -103,13 +103,13 @@ func (p *process) sharesNamespace(namespace string) bool {
 	return err != nil || its == ours
 }
 
-// systemUnit matches the cgroup of a system service. It is anchored at the root, because users can create
+// systemCgroupPattern matches the cgroup of a system service. It is anchored at the root, because users can create
 // cgroups of any name under their own.
-var systemUnit = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
+var systemCgroupPattern = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
 
 // unit returns the name of the systemd service in which the process runs, or "" if there is none.
 func (p *process) unit() string {
-	if match := systemUnit.FindStringSubmatch(p.readProcFile("cgroup")); match != nil {
+	if match := systemCgroupPattern.FindStringSubmatch(p.readProcFile("cgroup")); match != nil {
 		return match[1]
 	}
 	return ""
@@ -157,14 +157,14 @@ func (c *candidate) fillFromProcess() {
 	if c.Generated || c.Settings.Presumed { // The next start's settings are not reliably known, so assume that they stay the same.
 		c.Settings = c.Process.Settings
 	}
-	if dir, err := os.Readlink(c.process.path("cwd")); err == nil && c.dir == unresolved && c.volumes == nil {
-		c.dir = dir
+	if dir, err := os.Readlink(c.process.path("cwd")); err == nil && c.workingDir == unresolved && c.volumes == nil {
+		c.workingDir = dir
 	}
 }
 
-// noteUnknown adds a note about the settings that cannot be checked because their values are only known when
+// noteUnknownSettings adds a note about the settings that cannot be checked because their values are only known when
 // etcd starts.
-func (c *candidate) noteUnknown() {
+func (c *candidate) noteUnknownSettings() {
 	var names []string
 	for _, s := range c.Settings.Unknown() {
 		names = append(names, "--"+s.Name)
@@ -188,7 +188,7 @@ func (m *machine) findProcesses() {
 	}
 
 	for least := matchUnit; least >= matchUserOnly; least-- {
-		for _, c := range m.found {
+		for _, c := range m.candidates {
 			for _, p := range members {
 				if c.process == nil && !p.matched && c.matchLevel(p) >= least {
 					c.attachProcess(p, p.settings())
@@ -215,7 +215,7 @@ func (m *machine) findProcesses() {
 				continue
 			}
 		}
-		m.found = append(m.found, c)
+		m.candidates = append(m.candidates, c)
 	}
 }
 
@@ -287,7 +287,7 @@ func candidateFromProcess(p *process) *candidate {
 		c.Site.Name = platform.RKE1
 	}
 	if !c.isSandboxed() {
-		c.dir, _ = os.Readlink(p.path("cwd")) // On error, relative paths are resolved against "/".
+		c.workingDir, _ = os.Readlink(p.path("cwd")) // On error, relative paths are resolved against "/".
 	}
 	return c
 }

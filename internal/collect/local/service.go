@@ -14,12 +14,12 @@ import (
 
 // service is the resolved command line and environment of a unit.
 type service struct {
-	command     []host.Word
-	prefixes    string // the special prefixes of ExecStart=, such as "-" or "+"
-	environment variables
-	env         *environment
-	files       []string // the unit, drop-in and environment files that were read
-	flaws       []host.Flaw
+	command      []host.Word
+	execPrefixes string // the special prefixes of ExecStart=, such as "-" or "+"
+	environment  variables
+	env          *environment
+	files        []string // the unit, drop-in and environment files that were read
+	flaws        []host.Flaw
 }
 
 // setBySystemd are the variables that systemd may set by itself (systemd.exec(5), "Environment Variables in
@@ -33,9 +33,9 @@ func (m *machine) serviceOf(u *unit) service {
 	s := service{files: slices.Clone(u.files), env: newEnvironment()}
 	env := s.env
 	env.presumed = u.hasUnreadFile
-	env.incomplete = m.manager.incomplete || u.runsScripts() || u.last("PAMName").Text != ""
+	env.incomplete = m.systemdEnv.incomplete || u.runsScripts() || u.last("PAMName").Text != ""
 
-	for _, w := range m.manager.all() {
+	for _, w := range m.systemdEnv.all() {
 		w.Unresolved = w.Unresolved || u.runsScripts() // The scripts may call systemctl set-environment.
 		env.set(w)
 	}
@@ -115,19 +115,19 @@ func (s *service) readCommand(written []host.Word) {
 	}
 	program, args := written[0], written[1:]
 	program.Text = strings.TrimLeft(program.Text, "@-:+!|")
-	s.command, s.prefixes = []host.Word{program}, strings.TrimSuffix(written[0].Text, program.Text)
+	s.command, s.execPrefixes = []host.Word{program}, strings.TrimSuffix(written[0].Text, program.Text)
 
-	if strings.Contains(s.prefixes, "@") { // With "@", systemd passes the first argument as argv[0].
+	if strings.Contains(s.execPrefixes, "@") { // With "@", systemd passes the first argument as argv[0].
 		args = args[min(len(args), 1):]
 	}
-	s.env.presumed = s.env.presumed || strings.Contains(s.prefixes, "|") // With "|", the user's shell runs the command.
+	s.env.presumed = s.env.presumed || strings.Contains(s.execPrefixes, "|") // With "|", the user's shell runs the command.
 
 	for _, w := range args {
 		switch name, whole := strings.CutPrefix(w.Text, "$"); {
-		case strings.Contains(s.prefixes, ":"):
+		case strings.Contains(s.execPrefixes, ":"):
 			s.command = append(s.command, w)
 		case whole && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$"):
-			s.command = append(s.command, splitWords(s.env.reference(name, variableName.MatchString(name)))...)
+			s.command = append(s.command, splitWords(s.env.resolveVariable(name, variableName.MatchString(name)))...)
 		default:
 			s.command = append(s.command, s.env.expand(w, unitVariableRef))
 		}
@@ -145,13 +145,13 @@ var simplePrograms = []string{"mkdir", "chown", "chgrp", "chmod", "rm", "sleep",
 
 // runsScripts reports whether a command that runs before etcd could have arbitrary side effects.
 func (u *unit) runsScripts() bool {
-	runs, known := u.scripts.Get()
+	runs, known := u.runsScriptsCache.Get()
 	if !known {
 		runs = slices.ContainsFunc(u.preStartCommands(), func(command host.Word) bool {
 			program, _, _ := strings.Cut(strings.TrimLeft(command.Text, "@-:+!"), " ")
 			return !slices.Contains(simplePrograms, filepath.Base(program)) || strings.ContainsAny(command.Text, "$"+unresolved)
 		})
-		u.scripts = cluster.Known(runs)
+		u.runsScriptsCache = cluster.Known(runs)
 	}
 	return runs
 }

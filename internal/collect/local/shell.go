@@ -13,11 +13,11 @@ import (
 // likely settings still help to find the member.
 
 var (
-	// keywords can precede a command. Loops are unsupported, because they can change a variable after it is used.
-	keywords = []string{"if", "then", "elif", "else", "fi", "{", "}", "!"}
-	loops    = []string{"while", "until", "do"}
-	// separators end a command that runs in the current shell rather than in a subshell.
-	separators = []string{"", "\n", ";", "&&", "||"}
+	// shellKeywords can precede a command. Loops are unsupported, because they can change a variable after it is used.
+	shellKeywords = []string{"if", "then", "elif", "else", "fi", "{", "}", "!"}
+	loopKeywords  = []string{"while", "until", "do"}
+	// commandSeparators end a command that runs in the current shell rather than in a subshell.
+	commandSeparators = []string{"", "\n", ";", "&&", "||"}
 	// inertCommands change no variable. Any other name may be a builtin that does.
 	inertCommands = slices.Concat(simplePrograms, strings.Fields(": [ cat cd cp etcdctl etcdutl exit false install ln mv touch ulimit umask"))
 
@@ -36,12 +36,12 @@ var (
 // of an if, it returns the last one and marks its settings as uncertain.
 func etcdInScript(text host.Word, env *environment) (found etcdInvocation, ok bool) {
 	const maxLaunches = 8
-	s, launches, scripted := newScript(text, env), 0, false
+	s, launches, scripted := newScriptParser(text, env), 0, false
 	for s.rest != "" && launches < maxLaunches {
-		command, operator := s.command()
+		command, operator := s.nextCommand()
 		env.markUncertainUnless(operator != "(" && !s.quoted)
-		for len(command) > 0 && slices.Contains(slices.Concat(keywords, loops), command[0].Text) {
-			env.markUncertainUnless(slices.Contains(keywords, command[0].Text))
+		for len(command) > 0 && slices.Contains(slices.Concat(shellKeywords, loopKeywords), command[0].Text) {
+			env.markUncertainUnless(slices.Contains(shellKeywords, command[0].Text))
 			command, scripted = command[1:], true
 		}
 
@@ -62,8 +62,8 @@ func etcdInScript(text host.Word, env *environment) (found etcdInvocation, ok bo
 }
 
 // applyOperator records how the operator after a command affects the commands that follow.
-func (s *script) applyOperator(command []host.Word, operator string) {
-	s.env.markUncertainUnless(slices.Contains(separators, operator))
+func (s *scriptParser) applyOperator(command []host.Word, operator string) {
+	s.env.markUncertainUnless(slices.Contains(commandSeparators, operator))
 
 	mayFail := slices.ContainsFunc(command, func(w host.Word) bool { return w.Unresolved })
 	if operator == "||" || (operator == "&&" && mayFail) {
@@ -73,7 +73,7 @@ func (s *script) applyOperator(command []host.Word, operator string) {
 
 // applyAssignments applies a command's effect on variables. It returns false if the command does anything else, in
 // which case it is unknown which of the later commands run.
-func (s *script) applyAssignments(command []host.Word, conditional bool) bool {
+func (s *scriptParser) applyAssignments(command []host.Word, conditional bool) bool {
 	first := slices.IndexFunc(command, func(w host.Word) bool { return !isAssignment(w) })
 	switch name := command[0].Text; {
 	case first < 0:
@@ -93,7 +93,7 @@ func (s *script) applyAssignments(command []host.Word, conditional bool) bool {
 	return true
 }
 
-func (s *script) assign(assignments []host.Word, exported, conditional bool) {
+func (s *scriptParser) assign(assignments []host.Word, exported, conditional bool) {
 	for _, w := range assignments {
 		name, _, hasValue := strings.Cut(w.Text, "=")
 		readByEtcd := strings.HasPrefix(name, "ETCD_") || strings.HasSuffix(strings.ToUpper(name), "_PROXY")
@@ -109,8 +109,8 @@ func (s *script) assign(assignments []host.Word, exported, conditional bool) {
 	}
 }
 
-// script is a tokenizer for a shell script. Its rest field holds the unread text.
-type script struct {
+// scriptParser is a tokenizer for a shell script. Its rest field holds the unread text.
+type scriptParser struct {
 	wordBuilder
 
 	rest        string
@@ -121,19 +121,19 @@ type script struct {
 	conditional bool            // later commands may be skipped
 }
 
-func newScript(text host.Word, env *environment) *script {
-	return &script{wordBuilder: wordBuilder{at: text.Origin}, rest: text.Text, env: env}
+func newScriptParser(text host.Word, env *environment) *scriptParser {
+	return &scriptParser{wordBuilder: wordBuilder{position: text.Origin}, rest: text.Text, env: env}
 }
 
 // take consumes and returns up to n bytes.
-func (s *script) take(n int) string {
+func (s *scriptParser) take(n int) string {
 	taken := s.rest[:min(n, len(s.rest))]
-	s.rest, s.at.Line = s.rest[len(taken):], s.at.Line+strings.Count(taken, "\n")
+	s.rest, s.position.Line = s.rest[len(taken):], s.position.Line+strings.Count(taken, "\n")
 	return taken
 }
 
 // takeUntil consumes the text up to and including the delimiter end, and returns it without the delimiter.
-func (s *script) takeUntil(end string) string {
+func (s *scriptParser) takeUntil(end string) string {
 	before, _, found := strings.Cut(s.rest, end)
 	s.env.markUncertainUnless(found || end == "\n")
 	s.take(len(before) + len(end))
@@ -141,17 +141,17 @@ func (s *script) takeUntil(end string) string {
 }
 
 // takeWhile consumes and returns the leading bytes that belong to the given set.
-func (s *script) takeWhile(among string) string {
+func (s *scriptParser) takeWhile(among string) string {
 	return s.take(len(s.rest) - len(strings.TrimLeft(s.rest, among)))
 }
 
-// command returns the words up to the next operator, without redirections.
-func (s *script) command() (_ []host.Word, operator string) {
+// nextCommand returns the words up to the next operator, without redirections.
+func (s *scriptParser) nextCommand() (_ []host.Word, operator string) {
 	s.words, s.assigned = nil, map[string]bool{}
 	for s.rest != "" {
 		switch c := s.take(1); {
 		case c == `\`:
-			s.escape()
+			s.parseEscape()
 		case c == "$":
 			s.substitute()
 		case c == "`":
@@ -167,11 +167,11 @@ func (s *script) command() (_ []host.Word, operator string) {
 			s.add(s.takeUntil("'"))
 		case c == " ", c == "\t":
 			s.endWord()
-		case c == "#" && !s.begun:
+		case c == "#" && !s.inWord:
 			s.takeUntil("\n")
 			return s.words, "\n"
 		case c == "<", c == ">", c == "&" && strings.HasPrefix(s.rest, ">"):
-			s.redirect(c)
+			s.parseRedirect(c)
 		case strings.Contains("\n;&|()", c):
 			s.endWord()
 			return s.words, c + s.takeWhile("&|")
@@ -184,9 +184,9 @@ func (s *script) command() (_ []host.Word, operator string) {
 }
 
 // addUnquoted adds an unquoted character, which may start a glob pattern or a brace expansion.
-func (s *script) addUnquoted(c string) {
+func (s *scriptParser) addUnquoted(c string) {
 	spaceFollows := s.rest != "" && strings.Contains(" \t\n", s.rest[:1])
-	wholeWord := !s.begun && spaceFollows
+	wholeWord := !s.inWord && spaceFollows
 	switch {
 	case wholeWord && (c == "{" || c == "["):
 		s.add(c)
@@ -202,8 +202,8 @@ func (s *script) addUnquoted(c string) {
 	}
 }
 
-func (s *script) endWord() {
-	if s.begun && s.redirected {
+func (s *scriptParser) endWord() {
+	if s.inWord && s.redirected {
 		s.redirected = false
 		s.drop()
 	}
@@ -213,7 +213,7 @@ func (s *script) endWord() {
 	s.end()
 }
 
-func (s *script) escape() {
+func (s *scriptParser) parseEscape() {
 	switch next := s.take(1); {
 	case next == "\n":
 	case s.quoted && !strings.Contains("$`\"\\", next):
@@ -225,7 +225,7 @@ func (s *script) escape() {
 
 const digits = "0123456789"
 
-func (s *script) redirect(first string) {
+func (s *scriptParser) parseRedirect(first string) {
 	if strings.Trim(s.text.String(), digits) == "" && !s.redirected { // The digits are a file descriptor number.
 		s.drop()
 	}
@@ -236,9 +236,9 @@ func (s *script) redirect(first string) {
 	s.redirected, s.env.presumed = true, s.env.presumed || strings.HasPrefix(operator, "<<")
 }
 
-// parameter consumes the expression after a dollar sign. For a simple variable reference, it returns the
+// parseParameter consumes the expression after a dollar sign. For a simple variable reference, it returns the
 // variable's name.
-func (s *script) parameter() string {
+func (s *scriptParser) parseParameter() string {
 	name := s.takeWhile("ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz" + digits)
 	switch {
 	case name != "":
@@ -262,11 +262,11 @@ func (s *script) parameter() string {
 
 // substitute expands the expression after a dollar sign. Anything but a variable with a known value becomes
 // unresolved.
-func (s *script) substitute() {
-	alone := !s.begun
+func (s *scriptParser) substitute() {
+	alone := !s.inWord
 	s.add("")
-	name, before := s.parameter(), s.text.String()
-	value := s.env.reference(name, false)
+	name, before := s.parseParameter(), s.text.String()
+	value := s.env.resolveVariable(name, false)
 	if (before == "" || strings.HasSuffix(before, "=")) && value.Origin.Line > 0 {
 		s.origin = value.Origin
 	}
@@ -291,7 +291,7 @@ func (s *script) substitute() {
 }
 
 // addFields splits the value of an unquoted variable into words. The text that follows may continue the last word.
-func (s *script) addFields(value host.Word) {
+func (s *scriptParser) addFields(value host.Word) {
 	isBlank := func(r rune) bool { return strings.ContainsRune(" \t\n", r) }
 	s.drop()
 	for field := range strings.FieldsFuncSeq(value.Text, isBlank) {

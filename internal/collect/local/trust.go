@@ -124,9 +124,9 @@ func (m *machine) addAuthors(c *candidate, file string) (doubt string) {
 	return ""
 }
 
-// trusts reports whether only root and the current user can write the files. This stricter check is for files
+// areFilesTrusted reports whether only root and the current user can write the files. This stricter check is for files
 // that determine where to look for members.
-func (m *machine) trusts(files ...string) bool {
+func (m *machine) areFilesTrusted(files ...string) bool {
 	for _, file := range files {
 		var c candidate
 		if !m.trustsDefinition(&c, file) {

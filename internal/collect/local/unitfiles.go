@@ -13,9 +13,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// unitPath lists the directories in which systemd looks for units, highest priority first (systemd.unit(5),
+// unitSearchPath lists the directories in which systemd looks for units, highest priority first (systemd.unit(5),
 // "Unit File Load Path").
-var unitPath = []string{
+var unitSearchPath = []string{
 	"/etc/systemd/system.control", "/run/systemd/system.control", "/run/systemd/transient", "/etc/systemd/system", "/run/systemd/system",
 	"/run/systemd/generator", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system",
 }
@@ -30,8 +30,8 @@ type unit struct {
 	enabled       bool
 	hasUnreadFile bool // one of its files could not be read
 	// service maps each key in [Service] to its assignments. An empty assignment resets the list.
-	service map[string][]host.Word
-	scripts cluster.Opt[bool] // cached result of runsScripts
+	service          map[string][]host.Word
+	runsScriptsCache cluster.Opt[bool] // cached result of runsScripts
 }
 
 func (u *unit) last(key string) host.Word {
@@ -59,7 +59,7 @@ func (u *unit) isTrue(key string) bool {
 // readUnits reads the service units that may be related to etcd.
 func (m *machine) readUnits() (units []*unit) {
 	files, enabled := map[string]string{}, map[string]bool{}
-	for _, dir := range slices.Backward(unitPath) {
+	for _, dir := range slices.Backward(unitSearchPath) {
 		for _, file := range glob(dir + "/*.service") {
 			files[filepath.Base(file)] = file
 		}
@@ -100,7 +100,7 @@ func (m *machine) readUnit(name, file string, enabled bool) *unit {
 	}
 
 	dropIns := map[string]string{}
-	for _, dir := range slices.Backward(unitPath) {
+	for _, dir := range slices.Backward(unitSearchPath) {
 		for _, of := range append(slices.Clip(owners), filepath.Base(file), name) {
 			for _, dropIn := range glob(dir + "/" + strings.ReplaceAll(of, `\`, `\\`) + ".d/*.conf") {
 				dropIns[filepath.Base(dropIn)] = dropIn
@@ -139,7 +139,7 @@ func (u *unit) parse(file, text string) {
 		}
 
 		var joined strings.Builder
-		for continues(line) {
+		for hasLineContinuation(line) {
 			joined.WriteString(strings.TrimSuffix(line, `\`) + "\n")
 			for i++; i < len(lines) && isComment(strings.TrimSpace(lines[i])); i++ {
 				joined.WriteString("\n")
@@ -156,7 +156,7 @@ func (u *unit) parse(file, text string) {
 			section = key
 		case section != "[Service]":
 		case strings.HasPrefix(key, "--"): // The previous line lacks its backslash, or has a space after it.
-			u.service[strayFlags] = append(u.service[strayFlags], host.Word{Text: strings.Fields(key)[0], Origin: origin})
+			u.service[strayFlagsKey] = append(u.service[strayFlagsKey], host.Word{Text: strings.Fields(key)[0], Origin: origin})
 		case assigns && strings.TrimSpace(value) == "":
 			delete(u.service, key)
 		case assigns:
@@ -165,15 +165,17 @@ func (u *unit) parse(file, text string) {
 	}
 }
 
-// continues reports whether a line ends with a backslash that is not escaped itself.
-func continues(line string) bool { return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1 }
+// hasLineContinuation reports whether a line ends with a backslash that is not escaped itself.
+func hasLineContinuation(line string) bool {
+	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
+}
 
-// strayFlags is the key in unit.service for flag lines that were meant to continue a command but do not.
-const strayFlags = "--"
+// strayFlagsKey is the key in unit.service for flag lines that were meant to continue a command but do not.
+const strayFlagsKey = "--"
 
 func isComment(line string) bool { return strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";") }
 
-var specifier = regexp.MustCompile(`%[%a-zA-Z]`)
+var specifierPattern = regexp.MustCompile(`%[%a-zA-Z]`)
 
 // expandSpecifiers expands specifiers such as %i; see systemd.unit(5). Unsupported specifiers become unresolved.
 func (u *unit) expandSpecifiers(w host.Word) host.Word {
@@ -189,6 +191,6 @@ func (u *unit) expandSpecifiers(w host.Word) host.Word {
 		"%S": "/var/lib", "%E": "/etc", "%t": "/run", "%L": "/var/log",
 	}
 
-	w.Text = specifier.ReplaceAllStringFunc(w.Text, func(s string) string { return cmp.Or(known[s], unresolved) })
+	w.Text = specifierPattern.ReplaceAllStringFunc(w.Text, func(s string) string { return cmp.Or(known[s], unresolved) })
 	return w
 }

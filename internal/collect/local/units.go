@@ -15,26 +15,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// runs reports whether the given predicate accepts any program name in the unit's ExecStart= line, before
+// runsProgram reports whether the given predicate accepts any program name in the unit's ExecStart= line, before
 // variable expansion.
-func (u *unit) runs(is func(name string) bool) bool {
+func (u *unit) runsProgram(is func(name string) bool) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(u.last("ExecStart").Text, func(r rune) bool { return strings.ContainsRune(" \t\n\"'", r) }),
 		func(word string) bool { return is(filepath.Base(word)) })
 }
 
 // findInUnit adds the member that a unit runs, if it runs one.
 func (m *machine) findInUnit(u *unit) {
-	if !u.runs(etcdProgram.MatchString) {
+	if !u.runsProgram(etcdProgram.MatchString) {
 		return
 	}
 	s := m.serviceOf(u)
-	if l, ok := etcdIn(s.command, s.env); ok {
+	if l, ok := findEtcdInvocation(s.command, s.env); ok {
 		m.addUnit(u, s, l)
 	}
 }
 
-// memberUnit matches the names of units that run a member, as opposed to units such as backup jobs.
-var memberUnit = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
+// memberUnitPattern matches the names of units that run a member, as opposed to units such as backup jobs.
+var memberUnitPattern = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
 
 // findScriptWrappedUnits adds the members of units that start etcd through a wrapper script. The script is not
 // read and may start a container, so a unit without its own etcd process is added only if no other etcd on
@@ -42,10 +42,10 @@ var memberUnit = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
 func (m *machine) findScriptWrappedUnits(running []*process) {
 	for _, u := range m.units {
 		i := slices.IndexFunc(running, func(p *process) bool { return !p.matched && p.unit() == u.name && p.sharesNamespace("mnt") })
-		found := slices.ContainsFunc(m.found, func(c *candidate) bool { return c.Site.Unit == u.name })
+		found := slices.ContainsFunc(m.candidates, func(c *candidate) bool { return c.Site.Unit == u.name })
 		accountedFor := slices.ContainsFunc(running, func(p *process) bool { return !p.matched }) ||
-			slices.ContainsFunc(m.found, func(c *candidate) bool { return !u.enabled || c.AtUsualPort() || c.Settings.Partial })
-		if found || i < 0 && (accountedFor || !memberUnit.MatchString(u.name)) {
+			slices.ContainsFunc(m.candidates, func(c *candidate) bool { return !u.enabled || c.AtUsualPort() || c.Settings.Partial })
+		if found || i < 0 && (accountedFor || !memberUnitPattern.MatchString(u.name)) {
 			continue
 		}
 
@@ -59,7 +59,7 @@ func (m *machine) findScriptWrappedUnits(running []*process) {
 
 // addUnit adds and returns the member that a unit defines. It returns nil if the unit is not trusted.
 func (m *machine) addUnit(u *unit, s service, l etcdInvocation) *candidate {
-	c := &candidate{program: l.program, dir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
+	c := &candidate{program: l.program, workingDir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
 	c.Definition, c.Wanted, c.Settings, c.Flaws = u.files[0], u.enabled, l.settings, s.flaws
 	c.Site = platform.Site{Name: m.platformOfUnit(u, s), Unit: u.name}
 	m.findUser(c, u)
@@ -67,7 +67,7 @@ func (m *machine) addUnit(u *unit, s service, l etcdInvocation) *candidate {
 		return nil
 	}
 
-	if strings.ContainsAny(s.prefixes, "+!") { // With these prefixes, the program must drop privileges itself.
+	if strings.ContainsAny(s.execPrefixes, "+!") { // With these prefixes, the program must drop privileges itself.
 		c.User = cluster.Known(host.User{Name: "root"})
 	}
 	c.readExecEnvironment(u)
@@ -85,7 +85,7 @@ func (m *machine) addUnit(u *unit, s service, l etcdInvocation) *candidate {
 	}
 
 	c.checkUnit(u)
-	m.found = append(m.found, c)
+	m.candidates = append(m.candidates, c)
 	return c
 }
 
@@ -98,8 +98,8 @@ func (c *candidate) markScriptUncertainty(u *unit, l etcdInvocation) {
 	if wrapped || l.scripted {
 		c.Prepared, c.preparedDirs = true, []string{"/"}
 	}
-	if wrapped || l.scripted || c.dir == "~" || strings.Contains(c.dir, unresolved) {
-		c.dir = unresolved
+	if wrapped || l.scripted || c.workingDir == "~" || strings.Contains(c.workingDir, unresolved) {
+		c.workingDir = unresolved
 	}
 
 	if file, named := c.Settings.ConfigFile(); wrapped || (named && (l.scripted || u.mayWrite(file.Value.String()))) {
@@ -161,7 +161,7 @@ func (c *candidate) checkUnit(u *unit) {
 	if len(u.service["ExecStart"]) > 1 && u.last("Type").Text != "oneshot" {
 		fatal(command, "its unit has a second ExecStart=", "Add an empty ExecStart= line before "+command.Origin.String()+".")
 	}
-	for _, stray := range u.service[strayFlags][:min(len(u.service[strayFlags]), 1)] {
+	for _, stray := range u.service[strayFlagsKey][:min(len(u.service[strayFlagsKey]), 1)] {
 		c.Flaws = append(c.Flaws, host.Flaw{
 			Origin: stray.Origin, Text: "systemd ignores " + stray.Text + " and the flags after it because the previous line is not continued",
 			Mend: "End the line before " + stray.Origin.String() + " with a backslash, and nothing after it.",

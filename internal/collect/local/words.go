@@ -13,23 +13,23 @@ const unresolved = "\x00"
 
 // wordBuilder collects words and records the line on which each one begins.
 type wordBuilder struct {
-	at    host.Origin // position of the next character
-	words []host.Word
+	position host.Origin // position of the next character
+	words    []host.Word
 
 	text   strings.Builder
-	begun  bool
+	inWord bool
 	origin host.Origin
 }
 
 func (b *wordBuilder) add(text string) {
-	if !b.begun {
-		b.begun, b.origin = true, b.at
+	if !b.inWord {
+		b.inWord, b.origin = true, b.position
 	}
 	b.text.WriteString(text)
 }
 
 func (b *wordBuilder) end() {
-	if text := b.text.String(); b.begun {
+	if text := b.text.String(); b.inWord {
 		b.words = append(b.words, host.Word{Text: text, Origin: b.origin, Unresolved: strings.Contains(text, unresolved)})
 	}
 	b.drop()
@@ -37,13 +37,13 @@ func (b *wordBuilder) end() {
 
 func (b *wordBuilder) drop() {
 	b.text.Reset()
-	b.begun = false
+	b.inWord = false
 }
 
 // splitWords splits a value at unquoted whitespace, as systemd does. Only escaped quotes and backslashes are
 // decoded; other escapes become unresolved.
 func splitWords(value host.Word) []host.Word {
-	b, text := wordBuilder{at: value.Origin}, value.Text
+	b, text := wordBuilder{position: value.Origin}, value.Text
 	var quote byte
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
@@ -67,7 +67,7 @@ func splitWords(value host.Word) []host.Word {
 		}
 
 		if text[i] == '\n' {
-			b.at.Line++
+			b.position.Line++
 		}
 	}
 	b.end()
@@ -82,8 +82,8 @@ type etcdInvocation struct {
 	scripted bool
 }
 
-// etcdIn returns how a command runs etcd, directly or through a shell. ok is false if it does not.
-func etcdIn(command []host.Word, env *environment) (_ etcdInvocation, ok bool) {
+// findEtcdInvocation returns how a command runs etcd, directly or through a shell. ok is false if it does not.
+func findEtcdInvocation(command []host.Word, env *environment) (_ etcdInvocation, ok bool) {
 	if len(command) == 0 || !slices.Contains([]string{"sh", "bash", "dash", "ash"}, path.Base(command[0].Text)) {
 		return etcdInCommand(command, env)
 	}
@@ -103,7 +103,7 @@ func etcdIn(command []host.Word, env *environment) (_ etcdInvocation, ok bool) {
 // wrapperCommands are programs that only run the command in their arguments.
 var wrapperCommands = []string{"exec", "env", "nice", "ionice", "taskset", "chrt", "numactl", "nohup", "stdbuf"}
 
-// etcdInCommand is like etcdIn, for a command that does not involve a shell.
+// etcdInCommand is like findEtcdInvocation, for a command that does not involve a shell.
 func etcdInCommand(command []host.Word, env *environment) (_ etcdInvocation, ok bool) {
 	at := slices.IndexFunc(command, func(w host.Word) bool { return !isAssignment(w) && etcdProgram.MatchString(path.Base(w.Text)) })
 	if at < 0 {

@@ -37,7 +37,7 @@ process_max_fds NaN
 unknown_metric{a="\"}"} 1
 `
 
-func TestParseBuildsDigest(t *testing.T) {
+func TestMemberMetricsAreParsedIntoDigest(t *testing.T) {
 	e, err := parse(strings.NewReader(example))
 	if err != nil || e.member != 0x8e9e05c52164694d || e.quota.OK {
 		t.Fatalf("member %v, quota %v, err %v", e.member, e.quota, err)
@@ -71,8 +71,8 @@ func TestParseBuildsDigest(t *testing.T) {
 	}
 }
 
-// TestParseSkipsOnlyZerosOfSameMetric: only further zeros of the same metric are skipped.
-func TestParseSkipsOnlyZerosOfSameMetric(t *testing.T) {
+// TestParserSkipsOnlyRepeatedZeroSamples: only further zeros of the same metric are skipped.
+func TestParserSkipsOnlyRepeatedZeroSamples(t *testing.T) {
 	const zero = `grpc_server_handled_total{grpc_code="Aborted"} 0` + "\n"
 	for line, want := range map[string]cluster.DigestValue{
 		`grpc_server_handled_total{grpc_code="OK"} 10`: {Name: "grpc_requests_total", Value: 10},

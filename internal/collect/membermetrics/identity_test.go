@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestMetricsURLKeepsItsMemberUntilExpired(t *testing.T) {
+func TestMetricsURLRejectsOtherMemberUntilExpiry(t *testing.T) {
 	const url = "http://127.0.0.1:1" // Nothing is dialled.
 	r := New(Options{})
 	defer r.Close()

@@ -113,7 +113,7 @@ func TestDigestFollowsReplacedMember(t *testing.T) {
 // Two URLs that lead to the same member are read one after the other. Only the newer digest
 // counts: if either could be returned, counters would seem to go backwards, which Prometheus
 // takes for a restart.
-func TestOneDigestPerMember(t *testing.T) {
+func TestMemberWithTwoMetricsURLsHasOneDigest(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var reads atomic.Int64
 		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -135,7 +135,7 @@ func TestOneDigestPerMember(t *testing.T) {
 
 // Metrics URLs do not identify the member. A request for the metrics of one member
 // identifies it first, and does not wait for a URL that does not respond.
-func TestMetricsURLsAreIdentifiedOnDemand(t *testing.T) {
+func TestMetricsURLIsMatchedToMemberOnDemand(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		f.Expose(example + quotaMetric + " 1e+09\n")

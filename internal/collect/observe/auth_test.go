@@ -86,7 +86,7 @@ func TestQuorumIsUnknownWithoutCredentials(t *testing.T) {
 	}
 }
 
-func TestPasswordAuthentication(t *testing.T) {
+func TestObserverHandlesPasswordAuthAndItsFailures(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Auth: users})
@@ -190,7 +190,7 @@ func keptToken(t *testing.T, e *etcdtest.Cluster) {
 }
 
 // A user who authenticates with a certificate can do so without a quorum.
-func TestClientCertificateAuthentication(t *testing.T) {
+func TestObserverAuthenticatesWithClientCert(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	trap, err := net.Listen("tcp", "127.0.0.1:0")

@@ -158,7 +158,7 @@ func TestRevisionCheckTimesOutOnSilentMembers(t *testing.T) {
 }
 
 // A background request that times out becomes a blind spot.
-func TestBackgroundTimeoutBecomesBlindSpot(t *testing.T) {
+func TestTimedOutBackgroundCheckIsReported(t *testing.T) {
 	for _, test := range []struct {
 		subject cluster.Subject
 		after   time.Duration

@@ -110,7 +110,7 @@ func TestSetEndpointsRejectsInvalidURL(t *testing.T) {
 
 // A round that ends late may still report a member that has been replaced. That
 // does not mean that there is a load balancer.
-func TestLateRoundDoesNotImplyLoadBalancer(t *testing.T) {
+func TestStaleMemberIDDoesNotImplyLoadBalancer(t *testing.T) {
 	t.Parallel()
 	began, e := time.Now(), &endpoint{}
 	answers := func(id cluster.ID) cluster.Answer {

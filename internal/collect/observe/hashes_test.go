@@ -48,7 +48,7 @@ func (h *hashRecorder) at(i int, do func(context.Context) error) fake.Script {
 
 // While a member hashes its keyspace, it applies nothing. So members are asked
 // one at a time, the leader last, and none after one that takes too long.
-func TestHashesQueriesSequentiallyLeaderLast(t *testing.T) {
+func TestHashCheckQueriesMembersInTurnLeaderLast(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		soon := func(ctx context.Context) error { background.Sleep(ctx, 5*time.Millisecond); return nil }
 		hangs := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
@@ -111,7 +111,7 @@ func TestHashesMatchOnRealEtcd(t *testing.T) {
 
 // A member that is ahead may have compacted the other members' revision long ago, so retrying would
 // not help.
-func TestHashesDoesNotBlameCompactionIfDiverged(t *testing.T) {
+func TestHashCheckDoesNotBlameCompactionIfDiverged(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ctx, e := t.Context(), etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
@@ -132,7 +132,7 @@ func TestHashesDoesNotBlameCompactionIfDiverged(t *testing.T) {
 
 // etcd reads the revision and the applied index of a status at different moments, so under load
 // they can contradict those of another member.
-func TestHashesReportsCompactionUnderLoad(t *testing.T) {
+func TestHashCheckReportsCompactionUnderLoad(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())

@@ -204,7 +204,7 @@ func wantSafeLabels(t *testing.T, v cluster.Verdict) {
 
 // The cost of a list grows with its length, not with its square, because the
 // observer is locked meanwhile. Parsing a URL takes an allocation or two.
-func TestSharedMemberURLsHaveLinearCost(t *testing.T) {
+func TestFindingSharedClientURLsTakesLinearTime(t *testing.T) {
 	var list []cluster.ListedMember
 	for id := range maxMembers {
 		m := cluster.ListedMember{ID: cluster.ID(id + 1), Name: "m"}

@@ -63,7 +63,7 @@ func TestUnlistedPeersGetNoCredentials(t *testing.T) {
 	}
 }
 
-func TestAskUnlistedPeersRequiresDiscovery(t *testing.T) {
+func TestUnlistedPeersAreNotAskedWithoutDiscovery(t *testing.T) {
 	peers := []cluster.UnlistedPeer{{Name: "m2"}}
 	if err := AskUnlistedPeers(t.Context(), config.Cluster{}, peers); err == nil {
 		t.Error("nothing says that the peers were not asked")

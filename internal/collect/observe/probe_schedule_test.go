@@ -41,7 +41,7 @@ func probeFor(t *testing.T, c *Observer, o ProbeOptions, slots int) *samples {
 	return s
 }
 
-func TestProbeSchedule(t *testing.T) {
+func TestProbesFollowTheirSchedule(t *testing.T) {
 	simulate(t, "spread", probesAreSpread)
 	simulate(t, "configured only", probeConfigured)
 	simulate(t, "beside scrapes", probesBesideScrapes)

@@ -99,8 +99,8 @@ var often = ProbeOptions{Interval: 2 * time.Second, Samples: 10, Key: "/etcd-mon
 const slot = 200 * ms
 
 // This test checks the load that probes put on real members and the data that they leave behind.
-// TestProbeSchedule checks their timing.
-func TestProbeLoadAndWritesOnRealEtcd(t *testing.T) {
+// TestProbesFollowTheirSchedule checks their timing.
+func TestProbesStayWithinBudgetOnRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})

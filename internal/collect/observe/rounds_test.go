@@ -152,7 +152,7 @@ func TestCallersShareTheNextRound(t *testing.T) {
 
 // Whatever the load, no caller gets a round that started before the call, or
 // waits for more than one other round.
-func TestNoCallerGetsAnOldRound(t *testing.T) {
+func TestRoundNeverPredatesItsCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const took = 70 * ms
 		l := newRoundLog(took)

@@ -17,7 +17,7 @@ import (
 
 // A caller with a short deadline gets the answers so far, and does not shorten
 // the round of the others.
-func TestShortDeadlineDoesNotAffectOthers(t *testing.T) {
+func TestShortDeadlineDoesNotAffectOtherCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(10*ms, 3*time.Second)
 		hasty, patient := &arrival{at: ms, deadline: 500 * ms}, &arrival{at: 2 * ms, deadline: 5 * time.Second}
@@ -62,7 +62,7 @@ func TestTimedOutCallerGetsNewestPartialRound(t *testing.T) {
 }
 
 // PartialRound starts no round, and returns the answers of a running one.
-func TestPartialRoundDoesNotStartRound(t *testing.T) {
+func TestAskingForPartialResultsStartsNoRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(time.Second)
 		if _, ok := l.rounds.partial(); ok || len(l.starts) != 0 {
@@ -158,7 +158,7 @@ func TestDiscoveredMembersNeedNoExtraCalls(t *testing.T) {
 // has changed but not the term, Status may have been answered before the read,
 // and all members are asked again. The following round costs the same as any
 // other.
-func TestElectionRepeatsStatusOnlyIfInconsistent(t *testing.T) {
+func TestStatusIsRequeriedOnlyIfMembersDisagree(t *testing.T) {
 	const first, again = 3, 6
 	lags := func(leader, term uint64) fake.Script {
 		return fake.Script{Status: func(r *pb.StatusResponse) { r.Leader, r.RaftTerm = leader, term }}

@@ -116,10 +116,10 @@ func TestSevenMembersTolerateThreeFailures(t *testing.T) {
 	})
 }
 
-// TestSharedAdvertisedURLLeavesOthersUnknown: all members advertise the same name, which is also
+// TestSharedClientURLLeavesOtherMembersUnknown: all members advertise the same name, which is also
 // the configured one. It leads to one of them, and does not show the state of the
 // others.
-func TestSharedAdvertisedURLLeavesOthersUnknown(t *testing.T) {
+func TestSharedClientURLLeavesOtherMembersUnknown(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, s := range f.Servers() {

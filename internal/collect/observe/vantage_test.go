@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
 
-// TestUnreachedPeerStateDependsOnVantage has only the endpoint of that member, and peers that have never answered.
-func TestUnreachedPeerStateDependsOnVantage(t *testing.T) {
+// TestSilentPeerStateDependsOnWhereMonitorRuns has only the endpoint of that member, and peers that have never answered.
+func TestSilentPeerStateDependsOnWhereMonitorRuns(t *testing.T) {
 	kill := func(_ *testing.T, s *fake.Server) { s.Kill() }
 	freeze := func(_ *testing.T, s *fake.Server) { s.Freeze() }
 	drop := func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.SetConnMode(fake.Hang)) }

@@ -91,7 +91,7 @@ func (in *inspection) checkSockets() {
 
 			// etcd serves http and https clients on one socket if both URLs have the same address and port.
 			twice := slices.IndexFunc(earlier, func(o opened) bool {
-				return host.Overlap(o.socket, socket) && (o.by.Name != flag || o.socket != socket || flag != "listen-client-urls")
+				return host.AddressesOverlap(o.socket, socket) && (o.by.Name != flag || o.socket != socket || flag != "listen-client-urls")
 			})
 			switch holder, held := in.here.Holder(socket); {
 			case in.lacksAddress(socket.Addr()):
@@ -206,7 +206,7 @@ func (in *inspection) mayServe(listenFlag string, u host.URL) bool {
 
 	return slices.ContainsFunc(in.Settings.URLs(listenFlag), func(l host.URL) bool {
 		its, _ := l.Socket()
-		return l.Scheme == u.Scheme && host.Overlap(its, socket)
+		return l.Scheme == u.Scheme && host.AddressesOverlap(its, socket)
 	})
 }
 

@@ -57,5 +57,5 @@ func runningWith(s host.Setting) string {
 	if s.Value.Absent() {
 		return "without it"
 	}
-	return "with " + strings.Replace(s.Quoted(), host.Hidden, "a different one", 1)
+	return "with " + strings.Replace(s.Quoted(), host.SecretPlaceholder, "a different one", 1)
 }

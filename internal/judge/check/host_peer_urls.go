@@ -121,7 +121,7 @@ func (in *inspection) mayListenAt(s host.Settings, url string, moved bool) bool 
 
 	return slices.ContainsFunc(s.URLs(listenForPeers), func(l host.URL) bool {
 		its, ok := l.Socket()
-		return l.Scheme == u.Scheme && l.Port == u.Port && (!numeric || !ok || host.Overlap(its, socket))
+		return l.Scheme == u.Scheme && l.Port == u.Port && (!numeric || !ok || host.AddressesOverlap(its, socket))
 	})
 }
 

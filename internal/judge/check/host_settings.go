@@ -124,7 +124,7 @@ func (in *inspection) wouldMisleadChecks(s host.Setting) bool {
 
 // minor returns the minor version to look up in the flag table, or "" if the member's flags are unknown.
 func (in *inspection) minor() string {
-	if slices.Contains(host.Minors, in.Minor()) {
+	if slices.Contains(host.KnownMinorVersions, in.Minor()) {
 		return in.Minor()
 	}
 	return ""
@@ -132,11 +132,11 @@ func (in *inspection) minor() string {
 
 // newerThan reports whether the member is known to have the flags of a later minor version.
 func (in *inspection) newerThan(minor string) bool {
-	return slices.Index(host.Minors, in.minor()) > slices.Index(host.Minors, minor)
+	return slices.Index(host.KnownMinorVersions, in.minor()) > slices.Index(host.KnownMinorVersions, minor)
 }
 
 func (in *inspection) hasFlag(flag string) bool {
-	minors := host.MinorsWith(flag)
+	minors := host.VersionsWithFlag(flag)
 	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
 }
 
@@ -154,19 +154,19 @@ func (in *inspection) lacksFlag(flag string) bool {
 	}
 
 	newer := in.Version != "" && in.minor() == ""
-	return !in.hasFlag(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
+	return !in.hasFlag(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.VersionsWithFlag(flag), "3.5"))
 }
 
 // readsSetting reports whether the member's version certainly uses a setting. etcd rejects an unknown flag, but
 // ignores an unknown environment variable or configuration key.
 func (in *inspection) readsSetting(s host.Setting) bool {
-	switch minors := host.MinorsReading(s); {
+	switch minors := host.VersionsThatRead(s); {
 	case in.minor() != "":
 		return slices.Contains(minors, in.minor())
 	case s.Form == host.Flag:
 		return len(minors) > 0
 	default:
-		return len(minors) == len(host.Minors)
+		return len(minors) == len(host.KnownMinorVersions)
 	}
 }
 
@@ -175,7 +175,7 @@ func (in *inspection) readsSetting(s host.Setting) bool {
 func (in *inspection) hint(s host.Setting) string {
 	spell := func(flag string) string { return s.Form.Write(flag, "") }
 
-	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.MinorsWith(s.Name)
+	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.VersionsWithFlag(s.Name)
 	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
 	case stable != s.Name && in.hasFlag(stable):
 		return "; it is now called " + spell(stable)
@@ -237,7 +237,7 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 // quoteUnlessSecret formats a stray argument for a message, or returns "" if the argument may be a secret.
 func quoteUnlessSecret(s, previous host.Setting) string {
 	text := s.Value.String()
-	if previous.Quoted() == host.Hidden || strings.Contains(text, "password") || strings.Contains(text, "token") {
+	if previous.Quoted() == host.SecretPlaceholder || strings.Contains(text, "password") || strings.Contains(text, "token") {
 		return ""
 	}
 	return ": " + config.Quote(text)

@@ -18,13 +18,13 @@ import (
 // TestDiagnoseFindsSingleHostFaults tries each spoil on one of the layouts and of the versions that we pin, in turn.
 func TestDiagnoseFindsSingleHostFaults(t *testing.T) {
 	suite.Integration(t)
-	spoilOneThing(t, host.Minors[1:], func(spoil, combination int) bool { return spoil%9 == combination })
+	spoilOneThing(t, host.KnownMinorVersions[1:], func(spoil, combination int) bool { return spoil%9 == combination })
 }
 
 // TestSoakDiagnoseSingleHostFaults injects each fault with every layout and etcd version.
 func TestSoakDiagnoseSingleHostFaults(t *testing.T) {
 	suite.Soak(t, "starts etcd some thousand times")
-	spoilOneThing(t, host.Minors, func(int, int) bool { return true })
+	spoilOneThing(t, host.KnownMinorVersions, func(int, int) bool { return true })
 }
 
 // tally counts the members that failed, and those of which the first finding has named the cause.

@@ -125,7 +125,7 @@ func TestSoakEtcdRejectsSettingsReportedAsFatal(t *testing.T) {
 }
 
 func whatCannotStart(t *testing.T, starts []start) {
-	for _, minor := range host.Minors {
+	for _, minor := range host.KnownMinorVersions {
 		t.Run(minor, func(t *testing.T) {
 			t.Parallel()
 			etcd := binaryOf(t, minor)
