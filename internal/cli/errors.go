@@ -39,7 +39,7 @@ func Fail(stderr io.Writer, err error) int {
 	}
 	if problems, ok := errors.AsType[config.Problems](err); ok {
 		for _, p := range problems {
-			if p.Origin.Source != config.InFile { // problems in a file begin with file:line:column, which editors parse
+			if p.Origin.Source != config.InFile { // No prefix before file:line:column, so that editors can parse it.
 				fmt.Fprint(stderr, "etcd-monitor: ")
 			}
 			fmt.Fprintln(stderr, p.Error())

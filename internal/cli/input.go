@@ -102,7 +102,8 @@ func (in *Input) Ignored(rows ...NoEffect) []config.Warning {
 		}
 	}
 
-	// Skip rules that match all flags ("*"), which mean that the variables are intended for another command.
+	// For environment variables, skip rules that match all flags ("*"). If no flag has an effect, the
+	// variables were set for another command.
 	for _, flag := range slices.Sorted(maps.Keys(in.variables)) {
 		if i := slices.IndexFunc(rows, func(r NoEffect) bool { return r.When && r.Covers(flag) && !strings.HasPrefix(r.Flags, "*") }); i >= 0 {
 			list = append(list, NoEffectWarning(config.Origin{Source: config.Environment, Name: in.variables[flag]}, rows[i].Why))
@@ -119,8 +120,9 @@ func NoEffectWarning(o config.Origin, why string) config.Warning {
 // Warn prints a warning for each given flag that has no effect.
 func (in *Input) Warn(stderr io.Writer, rows ...NoEffect) { in.Print(stderr, in.Ignored(rows...)) }
 
-// WarnUnusedKeys warns about configuration keys in the given sections that have no effect. Keys in other sections
-// belong to other commands, whose flags may supply what those keys need.
+// WarnUnusedKeys warns about configuration keys in the given sections that have no effect. Other sections are
+// not checked, because they belong to other commands, and a key there may take effect with those commands'
+// flags.
 func (in *Input) WarnUnusedKeys(stderr io.Writer, file *config.File, sections ...string) {
 	in.Print(stderr, slices.DeleteFunc(file.Ignored(), func(w config.Warning) bool {
 		return !slices.ContainsFunc(sections, func(s string) bool {

@@ -43,7 +43,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	for i, h := range hosts {
 		m := h.Members[0]
 		members[clusters[i].Name] = m
-		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Plain HTTP needs no TLS files, and the container's files are open only in this process.
+		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Plain HTTP does not need the container's TLS files, which only this process can open.
 			clusters[i].TLS = file.Clusters()[0].TLS
 		}
 
@@ -60,8 +60,8 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	return file.WithClusters(clusters), members, found, nil
 }
 
-// Clusters returns the clusters that have a member on this host. It sets DefaultSilent on each of them if no
-// etcd is at the default endpoint.
+// Clusters returns one Host for each cluster that has a member on this host. If no etcd is listening at the
+// default endpoint, it sets DefaultSilent on each of them.
 func Clusters(ctx context.Context, here *host.Host) []*host.Host {
 	hosts, silent := here.Clusters(), here.MemberAt(host.DefaultSocket) == nil
 
@@ -109,8 +109,8 @@ func LocalHint(ctx context.Context, file *config.File, encrypted bool) string {
 		". Set --endpoints, or add --local to use the etcd on this host."
 }
 
-// defaultProbeTimeout is the timeout for probing the default endpoint. It allows one round trip through a tunnel, and
-// uses only half of the one second in which diagnose reports on a member that fails to start.
+// defaultProbeTimeout is the timeout for probing the default endpoint. It is long enough for one round trip
+// through a tunnel, and short enough for diagnose to report a member that fails to start within one second.
 const defaultProbeTimeout = 500 * time.Millisecond
 
 // DefaultEndpointResponds reports whether a gRPC server is listening at the default endpoint. If encrypted is true,

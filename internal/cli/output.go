@@ -50,7 +50,7 @@ type helpWriter struct{ to io.Writer }
 
 // Write implements io.Writer.
 func (h helpWriter) Write(p []byte) (int, error) {
-	_, _ = h.to.Write(p) // Output remembers the error
+	_, _ = h.to.Write(p) // The underlying Output records any error.
 	return len(p), nil
 }
 

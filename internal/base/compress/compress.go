@@ -11,9 +11,9 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// compressors pools gzip writers, because each one uses hundreds of kilobytes. They use the fastest level,
-// since the next level takes twice as long for 10 % less output. The standard library's gzip takes twice as
-// long and uses 50 % more memory.
+// compressors pools gzip writers, because each one uses hundreds of kilobytes. They use the fastest
+// compression level, since level 2 takes twice as long for 10 % less output. They do not come from the
+// standard library, whose gzip takes twice as long and uses 50 % more memory.
 var compressors = sync.Pool{New: func() any {
 	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
 	return z

@@ -6,16 +6,17 @@ import (
 	"strings"
 )
 
-// heredocShellArgs makes a shell read its script from file descriptor 3, so that interactive commands can still read
-// the terminal. A subshell is unsuitable because it inherits the operator's aliases and ignores -e if the
-// caller tests its exit status.
+// heredocShellArgs makes a new shell read its script from file descriptor 3, so that interactive commands can
+// still read the terminal. A new shell is used instead of a ( ... ) subshell, which would inherit the
+// operator's aliases and would ignore -e if the caller tested its exit status.
 const heredocShellArgs = " -eu /dev/fd/3 3<<"
 
 // controlEscapePattern matches the escape sequences that [ShellQuote] produces for control characters. They need $'...'
 // quoting, which dash does not support.
 var controlEscapePattern = regexp.MustCompile(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
 
-// defineFail is the first line of every block.
+// defineFail defines the shell function fail, which prints a message and exits. It is the first line of every
+// [Block].
 const defineFail = `fail() { printf '%s\n' "$*" >&2; exit 1; }`
 
 // Block returns a here-document command that runs lines in a separate shell and stops at the first failure.
@@ -45,8 +46,9 @@ func IsBlock(command string) bool {
 
 const lastStatusPrefix = "LAST_STATUS=$? "
 
-// skipAfterFailure exits a block if the previous command failed. It prints an explanation, because that
-// command may be an unrelated one that the operator typed between two blocks.
+// skipAfterFailure is a script line that aborts a [Block] if the shell's previous command failed. It prints
+// how to run the block anyway, because the failed command may be an unrelated one that the operator typed
+// between two blocks.
 const skipAfterFailure = `[ "$LAST_STATUS" = 0 ] || fail 'Skipped, because the last command failed. To run this step anyway, first enter: true'`
 
 // SkipIfLastFailed changes a block so that it fails without running if the previous command failed. The block still
@@ -77,7 +79,8 @@ func Function(name string, commands ...string) string {
 	return name + "() {\n" + strings.Join(Indented(commands...), "\n") + "\n}"
 }
 
-// Indented indents only the first line of each command, because later lines may be inside a quoted string.
+// Indented returns the commands, indented by one level. Only the first line of each command is indented,
+// because later lines may be inside a quoted string.
 func Indented(commands ...string) []string {
 	lines := make([]string, len(commands))
 	for i, command := range commands {

@@ -21,7 +21,7 @@ func OneLine(command string) string {
 	case IsBlock(command):
 		shell, _, _ := strings.Cut(command, heredocShellArgs)
 		return runLines(shell, lines[1:len(lines)-1])
-	case strings.Contains(command, evalArgsFlags): // Already converted, as when it was read back from JSON.
+	case strings.Contains(command, evalArgsFlags): // The command is already OneLine output, e.g. from JSON.
 		return command
 	case needsBash:
 		return runLines("bash", lines)

@@ -10,11 +10,12 @@ import (
 type Step struct {
 	Text     string   `json:"text"`
 	Commands []string `json:"commands"`
-	// Released holds the commands that earlier releases printed, if those may be wrong for this platform.
-	// They are kept for scripts that still expect them.
+	// Released holds the commands that earlier etcd-monitor releases printed for this step, for scripts that
+	// still expect them in JSON output. It is set only if those commands may be wrong for this platform.
 	Released []string `json:"-"`
-	// Outline is the step's line in a plan summary: which machine is affected and what changes there. It must
-	// not repeat the wording of Text, because scripts search for that wording to find a step.
+	// Outline is a one-line summary for the overview of a plan: which machine is affected and what changes
+	// there. It must not repeat phrases from Text, because users' scripts find a step by searching the output
+	// for them.
 	Outline string `json:"-"`
 }
 

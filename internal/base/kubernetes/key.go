@@ -46,7 +46,8 @@ func ControlPlanes(keys []string) []ControlPlane {
 
 	var found []ControlPlane
 	for _, prefix := range slices.Compact(prefixes) {
-		// A custom resource or a namespace can be called namespaces too.
+		// A key that ends in /namespaces/kube-system may just be an object in an enclosing control plane,
+		// whose custom resource or namespace happens to be named "namespaces".
 		isObject := func(outer ControlPlane) bool {
 			name, ok := outer.Name(prefix + "namespaces/kube-system")
 			return ok && (name.Resource.Group != "" || builtInResources[name.Resource])

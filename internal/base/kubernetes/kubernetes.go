@@ -18,8 +18,9 @@ var WellKnownKeys = []string{"compact_rev_key", "/registry/namespaces/kube-syste
 // resources.
 var calicoPrefix = []byte("/calico/resources/")
 
-// WroteRevision reports whether Kubernetes wrote the revision of key whose parsed value is o. A database counts as a
-// Kubernetes database if this is true for any of its revisions, including superseded ones.
+// WroteRevision reports whether a stored value was written by Kubernetes, given its key and the result of
+// [Parse]. A database counts as a Kubernetes database if this is true for any of its revisions, including
+// superseded ones.
 func WroteRevision(key []byte, o Object) bool {
 	switch {
 	case o.Encrypted, slices.ContainsFunc(WellKnownKeys, func(fixed string) bool { return fixed == string(key) }):
@@ -28,8 +29,8 @@ func WroteRevision(key []byte, o Object) bool {
 		return len(o.Kind) > 0
 	}
 
-	// Other programs store manifests too, but not in a directory named after the kind. Ignore the kind's last
-	// letter, which may change in the plural (policy, policies).
+	// Other programs also store JSON manifests, so require the key's resource directory to match the object's
+	// kind. Ignore the kind's last letter, which may change in the plural (policy, policies).
 	resource, ok := o.Resource(key)
 	return ok && !bytes.HasPrefix(key, calicoPrefix) && bytes.HasPrefix(resource, bytes.ToLower(o.Kind[:len(o.Kind)-1]))
 }

@@ -12,7 +12,7 @@ type Resource struct {
 	Group string // empty for the core group
 }
 
-// Core resources for which a census gives specific advice.
+// Core resources for which the database analysis (package census) gives specific advice.
 var (
 	Events  = Resource{Name: "events"}
 	Secrets = Resource{Name: "secrets"}
@@ -78,7 +78,7 @@ var builtInByDirectory = func() map[string]Resource {
 func BuiltIn(directory, objectGroup string) (r Resource, ok bool) {
 	r, ok = builtInByDirectory[directory]
 	switch objectGroup {
-	case r.Group, "", "extensions", "events.k8s.io": // the last two are other views of the same objects
+	case r.Group, "", "extensions", "events.k8s.io": // The two named groups are aliases for built-in resources.
 		return r, ok
 	}
 	return Resource{}, false

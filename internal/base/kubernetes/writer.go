@@ -12,8 +12,8 @@ import (
 const (
 	// maxManagerNameLen is the maximum length of a field manager name that the API server accepts, in bytes.
 	maxManagerNameLen = 128
-	// maxWriters is the maximum number of tied managers that Writer returns. With more candidates, the result
-	// would be a guess.
+	// maxWriters is the maximum number of field managers with the same latest timestamp that Writer lists. If
+	// more are tied, Writer returns "", because the list would say little about who wrote the value.
 	maxWriters = 3
 )
 

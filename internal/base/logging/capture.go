@@ -12,7 +12,7 @@ import (
 func Capture(logger *slog.Logger) (release func()) {
 	before, writer, flags := slog.Default(), log.Writer(), log.Flags()
 	slog.SetDefault(logger)
-	log.SetOutput(libraryWriter{logger}) // slog would use the text as the message, at level info
+	log.SetOutput(libraryWriter{logger}) // Otherwise slog would log the raw text as an info message.
 	log.SetFlags(0)
 
 	return func() {

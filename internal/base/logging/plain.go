@@ -15,8 +15,8 @@ import (
 	"unicode/utf8"
 )
 
-// maxValueBytes is the maximum length of a value, in bytes. Remote errors are logged, and may be
-// megabytes long. A stack trace fits.
+// maxValueBytes is the length in bytes at which a logged value is truncated, because errors from remote
+// servers can be megabytes long. The limit is large enough for a stack trace.
 const maxValueBytes = 16 << 10
 
 // toPrintable converts v to a type that both encoders can always print: nil, a boolean, a finite

@@ -118,7 +118,7 @@ func (q *Queue) drain(line []byte) {
 	for more := true; more; {
 		_, err := q.to.Write(line)
 
-		// The line is still in the queue, so Flush also waits for what OnGap logs.
+		// Call OnGap before removing the line from the queue, so that Flush cannot return before OnGap has logged.
 		if gap := q.noteProgress(err); gap > 0 && q.OnGap != nil {
 			q.OnGap(gap)
 		}
@@ -126,8 +126,8 @@ func (q *Queue) drain(line []byte) {
 	}
 }
 
-// noteProgress records the outcome of a write. If that write was for the last queued line, it returns and
-// resets the count of dropped lines not yet reported.
+// noteProgress records the outcome of a write. If the writer has caught up with the queue, it returns the
+// number of lines dropped since the last OnGap call, and resets that count.
 func (q *Queue) noteProgress(err error) (gap uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

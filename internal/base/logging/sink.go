@@ -60,8 +60,8 @@ func (s *sink) flush() error {
 	return fmt.Errorf("%d log lines could not be written; the first error was: %w", s.lost, s.firstErr)
 }
 
-// builtinValue makes the value of a built-in field printable. Our messages are constant, but messages from
-// net/http may contain anything.
+// builtinValue makes the value of a built-in field, such as time or msg, printable. Strings are sanitised
+// because, although our own messages are constant, messages from net/http may contain anything.
 func builtinValue(v any) any {
 	switch x := v.(type) {
 	case time.Time:
@@ -69,7 +69,7 @@ func builtinValue(v any) any {
 	case string:
 		return sanitize(x)
 	}
-	return v // the level
+	return v // The only other built-in value is the log level.
 }
 
 // attrKey sanitises an attribute key. A key that collides with a built-in field gets a prefix, because

@@ -13,8 +13,8 @@ import (
 const RestoreOverhead = 64_000_000 + 65_536
 
 // MoveAside returns script lines that move the member directory out of dataDir, or fail if the data is in
-// use. dataDir itself and its ownership are kept, because it may be a mount point. The before lines run
-// between the check and the move.
+// use. dataDir itself and its ownership are kept, because it may be a mount point. Any lines passed in before
+// run after the in-use check and before the move.
 func MoveAside(dataDir string, before ...string) []string {
 	return slices.Concat([]string{Call("require_unused", dataDir)}, before, MoveToNew(dataDir+"/member", dataDir+".old"))
 }

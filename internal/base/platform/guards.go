@@ -72,7 +72,8 @@ func (b Backup) require(s Site, next string) []string {
 func (s Site) StopsInWords() bool { return slices.ContainsFunc(s.Stop(), display.IsInstruction) }
 
 // Mark is the path of an empty marker directory, which records that a plan has already changed the data on a
-// machine. Running the plan again would discard everything written since.
+// machine. It prevents the plan from running twice, which would discard everything written since the first
+// run.
 type Mark string
 
 // MarkOf returns the marker path for a plan. The marker is next to the data directory rather than in it,

@@ -22,7 +22,7 @@ const enterBlock = "case $- in *e*) in_block= ;; esac # Run the whole block, in 
 var safeLinePattern = regexp.MustCompile(strings.Join([]string{
 	`^([#()]|(if|else|fi|case|esac)\b|\w+=)|;;$`,              // shell syntax
 	`^(require_|is_|read_back |fail )|\|\| fail '[^|]*'$|^! `, // guards and reads
-	`^etcd-monitor ctl `, // It has its own guards, and asks before it changes anything.
+	`^etcd-monitor ctl `, // ctl runs its own safety checks and asks for confirmation
 }, "|"))
 
 // confineToBlock splits commands into lines and prefixes [onlyInBlock] to each line that may change something.

@@ -27,7 +27,7 @@ func RecoversRemotely(s Site) bool {
 
 // procedureInput holds the plan-specific values for a platform's own procedure.
 type procedureInput struct {
-	Backup // A recovery sets only Size, as a lower bound.
+	Backup // For a quorum recovery, only Size is set: the minimum database size.
 
 	guard []string
 }
@@ -87,7 +87,7 @@ func (s Site) expandCommand(command string, in procedureInput) []string {
 	case requireBackup:
 		return in.Require(s)
 	case verifyBackupIfPresent:
-		if in.SHA256 == "" || in.Live { // A live database differs on every server.
+		if in.SHA256 == "" || in.Live { // A live database has a different hash on every server.
 			return nil
 		}
 

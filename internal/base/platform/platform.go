@@ -44,8 +44,8 @@ type Platform struct {
 	// DetectedBy describes how the platform's members are detected on their host. It is empty if they cannot
 	// be detected.
 	DetectedBy string
-	// signature matches paths, URLs and names that are specific to this platform. If other platforms have copied
-	// them, secondSignature is set and must match one of the clues too.
+	// signature matches paths, URLs and names that identify this platform; see [Infer]. If other platforms
+	// use the same paths, secondSignature is set too, and both patterns must find a match.
 	signature, secondSignature *regexp.Regexp
 	// Tested is true if our tests run the steps on the real platform. Otherwise the steps were derived from
 	// the platform's source code.
@@ -63,10 +63,11 @@ type Platform struct {
 	Renew []string
 	// Configure tells the user where to set etcd's flags.
 	Configure string
-	// form is how etcd receives its settings, if the platform dictates that.
+	// form is how the platform passes settings to etcd (flags, variables or a file), or UnknownForm if that varies.
 	form Form
 
-	// These steps are set only if the platform has its own procedure and the generic etcd steps would do harm.
+	// Restore, Recover and Replace are the platform's own procedures for restoring a backup, recovering from
+	// quorum loss and replacing a member. Each is set only if the generic etcd procedure would do harm.
 	Restore, Recover, Replace display.Step
 }
 

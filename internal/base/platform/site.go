@@ -14,8 +14,8 @@ import (
 type Site struct {
 	Name                    Name
 	Unit, Manifest, DataDir string
-	// ConfigFile is etcd's --config-file, provided that a command can append a key to it. When etcd has a
-	// configuration file, it ignores all flags and environment variables.
+	// ConfigFile is the path of etcd's --config-file. It is set only if a shell command can append a setting
+	// to the file. When etcd has a configuration file, it ignores all flags and environment variables.
 	ConfigFile string
 	// ServerConfig is the configuration file of k3s or RKE2, if that is known.
 	ServerConfig string
@@ -126,8 +126,8 @@ func (s Site) Restart() []string {
 	return slices.Concat(s.Stop(), s.Start())
 }
 
-// StartForced calls [Site.ForceNewCluster] for the member on the local host. The afterwards result is always
-// nil. External programs can reach this method through the exported benchmark.Config.
+// StartForced calls [Site.ForceNewCluster] for the member on the local host. The second result is always nil.
+// The method is part of the public API, because external programs can reach it through benchmark.Config.
 func (s Site) StartForced() (start, afterwards []string) {
 	return s.ForceNewCluster("etcd-monitor ctl --local get any-key"), nil
 }
@@ -139,15 +139,17 @@ func (s Site) ForceNewCluster(readyCheck string) []string {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	switch p := s.Name.row(); {
 	case p.Manifest != "":
-		// The kubelet does not report when etcd has started, and it restarts the pod once the flag is removed.
+		// Removing the flag makes the kubelet restart the pod, so etcd must have started first. The kubelet
+		// does not report that, so poll readyCheck.
 		force := s.fillPlaceholders([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`})[0]
 		return []string{
 			s.fillPlaceholders([]string{`sed -i --follow-symlinks '/^ *- --force-new-cluster/d' {parked}`})[0],
 			withCleanup(s.Start()[0], force, Await(readyCheck)),
 		}
 	case p.Unit != "" && s.ConfigFile != "":
-		// The file may already contain the key, either set to false or left by an earlier attempt. systemd
-		// considers a Type=simple unit started before etcd has read the file.
+		// First remove any force-new-cluster line, which may be set to false or left by an earlier attempt.
+		// Poll readyCheck too, because systemd considers a Type=simple unit started before etcd has read the
+		// file.
 		file := quoted(s.ConfigFile)
 		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
 		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file

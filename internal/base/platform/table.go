@@ -30,9 +30,9 @@ const (
 	requireReplaceSpace = "{room instead}" // checks for space to restore after the old data is moved out
 	requireSpaceInCwd   = "{room here}"    // checks that the database fits into the current directory
 
-	requireBackup         = "{same backup}"       // checks that the machine has the backup that the plan has read
-	verifyBackupIfPresent = "{no other backup}"   // checks the backup only if it exists, before stopping a machine that may not need it
-	keepEarlierCopy       = "{keep earlier copy}" // moves aside the database that an earlier attempt has fetched
+	requireBackup         = "{same backup}"       // checks that the machine has the backup that the plan is based on
+	verifyBackupIfPresent = "{no other backup}"   // checks the backup file if this machine has one
+	keepEarlierCopy       = "{keep earlier copy}" // moves aside the ./db file that an earlier attempt downloaded
 )
 
 const defaultManifest = "/etc/kubernetes/manifests/etcd.yaml"
@@ -208,7 +208,7 @@ func systemdPlatform(p Platform) Platform {
 
 	p.Status, p.Log = []string{"systemctl status {unit}"}, []string{"journalctl -u {unit} -n 1000 | etcd-monitor explain"}
 	p.Stop, p.Reload = []string{"systemctl stop {unit}"}, []string{"systemctl daemon-reload"}
-	p.Start = []string{"systemctl start --no-block {unit}"} // A member is not ready until enough peers are running.
+	p.Start = []string{"systemctl start --no-block {unit}"} // Waiting would block until enough peers are running.
 	return p
 }
 

@@ -65,8 +65,9 @@ func (s Availability) Or(other Availability) Availability {
 	return s.merge(other)
 }
 
-// and combines two operands that are both required. It lists no missing series if one operand would be empty
-// even with all series present, as when a rule reads its own earlier result.
+// and combines two operands that are both required, so the result is empty if either one is. If an operand is
+// empty for a reason other than missing series, as when a rule reads its own earlier result, no missing
+// series are listed, because adding them would not help.
 func (s Availability) and(other Availability) Availability {
 	if s.Empty && len(s.Missing) == 0 || other.Empty && len(other.Missing) == 0 {
 		return Availability{Empty: true}

@@ -16,20 +16,20 @@ const DefaultJobMatcher = `job=~".*etcd.*"`
 // their job name. A site's selector replaces both matchers.
 const excludeCompanionJobs = `, job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"`
 
-// Options selects the slots that [QueryForm] inserts in addition to the slots for label names.
+// Options selects which placeholders (slots) [QueryForm] inserts in addition to those for label names.
 type Options struct {
 	// Native marks a query on etcd's own metrics. Its scraped series are restricted to the site's etcd targets.
 	Native bool
-	// KeepMatcher is a matcher template such as `,LABEL=%q`. It is appended to each matcher on the cluster label,
-	// once per kept label.
+	// KeepMatcher is a matcher template such as `,LABEL=%q`. It is appended to each matcher on the cluster
+	// label, once for each label in [Site.Keep].
 	KeepMatcher string
 	// Limits maps each threshold name to its default value, which must appear exactly once on the right of >
 	// or >= in the query.
 	Limits map[string]float64
 }
 
-// QueryForm converts a query to a form, with slots for [Site.Fill] to fill in. The query may contain Grafana
-// variables.
+// QueryForm converts a query to a form: the same query with placeholders (slots) for the site-specific parts,
+// which [Site.Fill] fills in. The query may contain Grafana variables.
 func QueryForm(query string, o Options) (string, error) {
 	expr, err := parseQuery(query)
 	if err != nil {
@@ -103,9 +103,9 @@ func (f *queryForm) rewriteGroupings() {
 			}
 		}
 
-		// Cluster and member names can repeat across sites, so a join on either also needs the kept labels. A
-		// join on the exporter's target must not use them, because its `up` series lacks the labels that come
-		// from a cluster.
+		// Cluster and member names need not be globally unique, so a join on either must also match on the
+		// Site.Keep labels. A join on the exporter's own job or instance must not, because the exporter's
+		// `up` series lacks the per-cluster labels.
 		identifies := has[Cluster] || (f.Native && (has["job"] || has["instance"]))
 		if (keyword.Typ == parser.BY && len(list) > 0) || (keyword.Typ == parser.ON && identifies) {
 			f.insert(end, KeepSlot(", LABEL"))

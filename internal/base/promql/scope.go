@@ -28,8 +28,8 @@ func Unscope(query string) (rest string, scope Selector) {
 	return expr.String(), scope
 }
 
-// scopeMatchers returns the matchers that the chart added. They select the release, its clusters (or series without
-// a cluster), or its namespace and Service.
+// scopeMatchers returns the matchers that the Helm chart added to restrict a query to one release. They match
+// the release label, the release's cluster names (or an empty cluster label), or its namespace and Service.
 func scopeMatchers(matchers []*labels.Matcher) []*labels.Matcher {
 	var added, target []*labels.Matcher
 	for _, m := range matchers {

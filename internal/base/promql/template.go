@@ -143,7 +143,8 @@ func (f *templateForm) rewriteQuery(command *parse.CommandNode) error {
 		f.replace(int(text.Pos), text.Quoted, strconv.Quote(form))
 	}
 
-	// Each %q consumes one argument, so counting the verbs before a slot shows where to insert its arguments.
+	// Each %q consumes one printf argument, so the number of %q verbs before a slot gives the position at
+	// which to insert the slot's arguments.
 	values, before := command.Args[2:], strings.Split(form, KeepSlot(pin))
 	verbs := 0
 	for _, part := range before[:len(before)-1] {

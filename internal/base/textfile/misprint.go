@@ -125,7 +125,7 @@ func FindLookalikeInCommands(text string) (line, column int, message string) {
 		begins := quote == 0 && !comment && unicode.IsSpace(before)
 		switch {
 		case before == '\\' && quote != '\'':
-			r = 'x' // escaped
+			r = 'x' // Treat a backslash-escaped character as an ordinary letter.
 		case begins && strings.ContainsRune(curlyQuotes+dashes, r):
 			return line, column, describeLookalike(r)
 		case begins && r == '#':

@@ -109,7 +109,7 @@ func asn1SequenceBody(der string) string {
 		return ""
 	}
 	header := 2
-	if der[1] > 0x80 { // the number of bytes that hold the length
+	if der[1] > 0x80 { // Long form: the low 7 bits give the size of the length field.
 		header += int(der[1] - 0x80)
 	}
 	return der[min(header, len(der)):]
@@ -118,9 +118,9 @@ func asn1SequenceBody(der string) string {
 // MaxPEM is the maximum size of a file with certificates or keys, in bytes.
 const MaxPEM = 1 << 20
 
-// readPEMFile reads a file that is reloaded for each TLS handshake. It rejects pipes, except for inherited
-// ones such as --cacert=<(...). An inherited pipe is empty on the second read, but does not block waiting for
-// a new writer.
+// readPEMFile reads a file that is reloaded for each TLS handshake. It rejects named pipes, because reopening
+// one blocks until it has a writer. Inherited pipes such as --cacert=<(...) are allowed: they are empty on
+// the second read, but do not block.
 func readPEMFile(name string) ([]byte, error) {
 	inherited := name == "/dev/stdin" || strings.HasPrefix(name, "/dev/fd/") || strings.HasPrefix(name, "/proc/self/fd/")
 	if inherited {

@@ -10,9 +10,9 @@ import (
 const (
 	// accessTimeout is the timeout for accessing a small file.
 	accessTimeout = 5 * time.Second
-	// maxBlockedAccesses is the maximum number of timed-out accesses to one file that may still be blocked. Each holds
-	// an OS thread, so further accesses fail immediately. A limit of one would prevent reading a new file
-	// that has replaced the blocked one.
+	// maxBlockedAccesses is the maximum number of timed-out accesses to one path that may still be blocked.
+	// Each holds an OS thread, so further accesses fail immediately. The limit is above one so that the path
+	// can be read again after the hanging file has been replaced.
 	maxBlockedAccesses = 8
 )
 

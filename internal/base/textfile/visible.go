@@ -40,7 +40,7 @@ func needsEscape(r rune) bool {
 type VisibleWriter struct {
 	To io.Writer
 
-	mu          sync.Mutex // guards rest, and the order of writes
+	mu          sync.Mutex // guards partialRune and the order of writes
 	partialRune []byte     // incomplete UTF-8 sequence from the previous write
 }
 

@@ -26,7 +26,7 @@ type run struct {
 
 	// The job's goroutine owns the fields below.
 	confirmed     bool               // the decision was confirmed under the cluster's lock
-	before, after map[string]float64 // the figures before and after the remedy; see measure
+	before, after map[string]float64 // the cluster's measurements before and after the remedy; see measure
 }
 
 // Errors returned by Approve.
@@ -113,7 +113,7 @@ func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run)
 	ctrl.mu.Lock()
 	r.job = job.ID
 	ctrl.mu.Unlock()
-	background.Wake(ctrl.changed) // A reload may have disallowed the remedy before there was a job to cancel.
+	background.Wake(ctrl.changed) // Let Run cancel the job if a reload disallowed it while it was starting.
 	return job, nil
 }
 
@@ -183,7 +183,7 @@ func checkResolved(view *fleet.View, p config.Policy) error {
 // finish records and publishes the outcome of a remedy, and allows the next remedy to start.
 func (ctrl *Controller) finish(ctx context.Context, login config.Cluster, r *run, err error) {
 	if r.confirmed && r.after == nil {
-		if view, err := fleet.AwaitView(ctx, ctrl.View, login.Name); err == nil { // Otherwise, the figures stay unknown.
+		if view, err := fleet.AwaitView(ctx, ctrl.View, login.Name); err == nil { // On error, r.after stays nil.
 			r.after = measure(&view)
 		}
 	}
@@ -221,7 +221,7 @@ func (r *run) recordResult(err error, now time.Time, interval time.Duration) (re
 	stopping := errors.Is(err, context.Canceled) || errors.Is(err, ops.ErrStopping)
 
 	switch {
-	case r.confirmed: // The cooldown applies, unless the attempt could not be recorded.
+	case r.confirmed: // The remedy started, so the cooldown delays a retry if the attempt was recorded.
 		if !c.record.hasAttemptSince(policy, r.claimed) {
 			c.tracker.Postpone(policy, failure, now.Add(retryPause))
 		}

@@ -8,7 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// noMember means that the cluster does not have a trigger's problem, regardless of the policy's figures.
+// noMember is what a detector returns if the cluster does not have the trigger's problem, whatever the
+// policy's thresholds are.
 const noMember = cluster.ID(0)
 
 // allMembers means that a problem affects the whole cluster.
@@ -44,9 +45,9 @@ func allMembersIf(exists bool) cluster.ID {
 	return noMember
 }
 
-// unlessNoSpace returns allMembers unless a NOSPACE alarm is active. A full database is left to the nospace
-// trigger, whose action does more. Otherwise, a less urgent remedy would start the cooldown and delay that
-// action.
+// unlessNoSpace returns allMembers, or noMember while a NOSPACE alarm is active. The nospace trigger handles
+// a full database with a more thorough action, which a less urgent remedy would delay by starting the
+// cooldown.
 func unlessNoSpace(_ *fleet.View, f *ops.Facts) cluster.ID { return allMembersIf(!f.NoSpace()) }
 
 // minSpeedup is how many times faster a follower's disk must be than the leader's. A leadership transfer

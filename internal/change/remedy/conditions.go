@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Conditions returns the figures that a policy compares, and reports whether its conditions currently hold.
-// An unknown figure never satisfies a condition.
+// Conditions returns the measurements that a policy compares with its thresholds, and reports whether the
+// policy's conditions currently hold. An unknown measurement never satisfies a condition.
 func Conditions(view *fleet.View, p config.Policy) ([]Figure, bool) {
 	list, holds := evaluate(view, p)
 	return list, cluster.IsTrue(holds)
@@ -36,7 +36,7 @@ func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	return list, cluster.Known(true)
 }
 
-// triggered reports whether the cluster has the problem that a trigger detects, ignoring the policy's figures.
+// triggered reports whether the cluster has the problem that a trigger detects, ignoring the policy's thresholds.
 func triggered(view *fleet.View, trigger string) cluster.Opt[bool] {
 	f := ops.Facts{Verdict: view.Verdict, Now: view.Verdict.Start} // No trigger needs other facts.
 	found := detectors[trigger](view, &f) != noMember

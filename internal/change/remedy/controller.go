@@ -125,8 +125,9 @@ func (ctrl *Controller) Run(ctx context.Context) {
 	}
 }
 
-// nextDecision returns the earliest time at which all blockers of a remedy expire, or latest if that is
-// earlier. Processes that backed off from the lock together therefore retry at different times.
+// nextDecision returns when to evaluate the policies next: the earliest time at which a remedy becomes
+// unblocked, but no later than latest. Waking at that exact time preserves the random back-off, so that
+// processes which collided on the lock retry at different times.
 func (ctrl *Controller) nextDecision(latest time.Time) time.Time {
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
@@ -159,7 +160,7 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 		}
 		current[name] = c
 
-		if !hasLogin[name] { // A reload may have removed the credentials, so the record would go stale.
+		if !hasLogin[name] { // Without credentials the cached record cannot be refreshed, so drop it.
 			c.record, c.readAt = Record{}, time.Time{}
 		}
 
@@ -171,7 +172,7 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 	}
 
 	for name, c := range ctrl.clusters {
-		if current[name] == nil && c.running != nil { // Its remedy must still be stopped.
+		if current[name] == nil && c.running != nil { // Keep a removed cluster so that its remedy can be cancelled.
 			current[name], c.report = c, Report{Cluster: name}
 		}
 	}
@@ -214,14 +215,14 @@ func (ctrl *Controller) operableClusters() []config.Cluster {
 	return slices.DeleteFunc(slices.Clone(ctrl.Clusters()), func(c config.Cluster) bool { return !c.Operations.Enabled })
 }
 
-// idleRecordMaxAge is how often a cluster's record is read while no decision depends on it. Each read costs a
-// login and two Raft entries.
+// idleRecordMaxAge is how often a cluster's [Record] (its remedy history and lock) is read while no decision
+// depends on it. Each read costs an etcd authentication and two Raft entries.
 const idleRecordMaxAge = time.Minute
 
 // recordMaxAge returns the age at which the cached record must be read again.
 func (c *clusterState) recordMaxAge(interval time.Duration) time.Duration {
 	if c.tracker.hasActiveProblem() || len(c.record.Holders) > 0 {
-		return interval / 2 // Half, so that every round reads it despite timing jitter.
+		return interval / 2 // A full interval could skip a round because of timing jitter.
 	}
 	return idleRecordMaxAge
 }

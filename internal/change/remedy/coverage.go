@@ -17,7 +17,7 @@ type Coverage struct {
 	Proposals int
 	Tested    time.Duration // 0 if the policy could not be tested at all
 	Untested  []Untested
-	// Idle is how long the conditions held while the action had nothing to do.
+	// Idle is how long the policy's conditions held although its action would have changed nothing.
 	Idle time.Duration
 }
 

@@ -59,7 +59,7 @@ func (p *Proposal) event() store.Event {
 	}
 }
 
-// triggerReasons holds the text that Summary uses for triggers that need no figure.
+// triggerReasons maps each trigger that has no numeric condition to the reason that Summary gives for it.
 var triggerReasons = map[string]string{"nospace": "the NOSPACE alarm is active", "learner": "a learner has caught up"}
 
 // Summary describes the proposal in one line.
@@ -94,7 +94,7 @@ func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change)
 
 	if failure != "" {
 		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" failed: "+failure
-		e.Data["command"] = p.Command // Running this command finishes the remaining steps.
+		e.Data["command"] = p.Command // The user can run this command to finish the remedy.
 		c.Outcome, c.Reason = store.Failed, failure+"; "+c.Reason
 	}
 	return e, c

@@ -10,16 +10,17 @@ import (
 // Prometheus server scrapes it.
 const minFailureReportTime = 5 * time.Minute
 
-// failureTracker decides how long a policy's last failure is reported. The period starts when this process learns
-// of the failure, which can be much later: the outage that makes a remedy fail also makes the record
-// unreadable, and a killed remedy appears to be running until its lock is released.
+// failureTracker decides how long a policy's last failure is reported. The period starts when this process
+// learns of the failure, which can be long after it happened: an outage that makes a remedy fail also makes
+// the cluster's Record unreadable, and a remedy whose process was killed appears to be running until its lock
+// is released.
 type failureTracker struct {
 	unrecorded Outcome // a local failure that may be missing from the cluster's record
 
 	last        Outcome   // the last known failure
 	reportUntil time.Time // the failure is always reported until this time
 	resolved    bool      // the problem was seen to be gone after reportUntil
-	unconfirmed bool      // the failure predates this process, and the conditions have been unknown since
+	unconfirmed bool      // the failure predates this process, which has not yet evaluated the conditions
 	recordRead  bool      // the record has been read at least once
 }
 
@@ -53,8 +54,8 @@ func (f *failureTracker) next(r *Report, policy string, holds cluster.Opt[bool],
 	return Outcome{}, false
 }
 
-// isLastFailure reports whether o is the last known failure. The start times need not be equal, because the cluster's
-// record has a slightly later one than this process noted.
+// isLastFailure reports whether o is the same attempt as f.last. The start times need not be equal, because
+// the one stored in the cluster is slightly later than the one that this process noted.
 func (f *failureTracker) isLastFailure(o Outcome) bool {
 	return f.last.Result != "" && !o.Begun.Before(f.last.Begun) && !o.Begun.After(lastActivity(f.last.Attempt))
 }

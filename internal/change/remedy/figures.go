@@ -18,8 +18,8 @@ type Figure struct {
 	Member string // label of the member on which Value was measured
 }
 
-// holds reports whether the comparison is true. If complete is false, a member without a value might have the
-// highest one, so the result is known only if Value exceeds the limit.
+// holds reports whether the comparison is true. complete is false if some members reported no value. One of
+// them might have the highest value, so the result is then known only if Value already exceeds the limit.
 func (f Figure) holds(complete bool) cluster.Opt[bool] {
 	value, known := f.Value.Get()
 	switch {

@@ -73,8 +73,8 @@ func dataDiffer(c *Case, f *ops.Facts) bool {
 	return c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) || slices.ContainsFunc(f.Findings, ofMember)
 }
 
-// revisionRollback returns a blocker if the cluster's revision went backwards. The key history may still be needed to
-// find out what was lost.
+// revisionRollback returns a blocker if the cluster's revision went backwards, because compacting would
+// discard the key history that shows what was lost.
 func revisionRollback(f *ops.Facts) []blocker {
 	for _, finding := range f.Findings {
 		if finding.Member == 0 {
@@ -84,8 +84,8 @@ func revisionRollback(f *ops.Facts) []blocker {
 	return nil
 }
 
-// recentElection returns a blocker if the leader changed recently or may have done so. etcd does not report when
-// the leader was elected, so a process that has just started must wait.
+// recentElection returns a blocker if the leader changed recently or may have done so. etcd does not report
+// when the leader was elected, so after startup etcd-monitor must first watch the leader for minLeaderAge.
 func recentElection(c *Case) []blocker {
 	track := c.View.Track
 	if since, changed := track.LeaderSince.Get(); changed && c.Now.Sub(since) < minLeaderAge {
@@ -129,7 +129,7 @@ func backupInProgress(f *ops.Facts) string {
 		case counted && active > 0:
 			return "a backup is being taken from " + m.Label
 		case counted, m.Status == nil: // Another guard covers members that are not responding.
-		case !read || d.LacksValues(): // Complete metrics lack the counter only until the first backup.
+		case !read || d.LacksValues(): // A missing counter alone just means that no backup was taken yet.
 			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
 		}
 	}

@@ -18,7 +18,7 @@ type Record struct {
 	Err  error // error of the last read; if set, the data is from an earlier read
 	Busy bool  // this process is running an operation on the cluster
 
-	noLogin bool // without operations credentials, no record can be read and no remedy can run
+	noLogin bool // the cluster has no operations credentials, so no remedy can run
 }
 
 // Possible results of a remedy.
@@ -39,9 +39,10 @@ type Outcome struct {
 func (r *Record) outcomes() []Outcome {
 	list := make([]Outcome, len(r.Attempts))
 	for i, a := range r.Attempts {
-		// A process takes the lock before it records an attempt, so the attempt's own lock is never newer
-		// than the attempt. Clock skew can make another host's lock look just as old, so the user and host
-		// must match too. Release 0.1.0 did not record who acted.
+		// holds reports whether h is the lock of attempt a. A process takes the lock before it records an
+		// attempt, so that lock is never newer than the attempt. With clock skew, another host's lock can
+		// pass this test too, so the user and host must also match, unless release 0.1.0 wrote the attempt
+		// without them.
 		holds := func(h ops.Holder) bool {
 			return !h.Since.After(a.Begun) && (a.By == "" || h.By == a.By && h.Host == a.Host)
 		}

@@ -49,7 +49,7 @@ func (r *Replay) Next(p store.Point) []Proposal {
 	switch {
 	case r.Points == 0:
 		length, r.roleEvents = r.Interval, slices.DeleteFunc(slices.Clone(r.Events), func(e store.Event) bool { return !changesRole(e.Type) })
-	case length <= 0: // Consecutive queries both return the point on their shared boundary.
+	case length <= 0: // Skip a duplicate point on the boundary between two history queries.
 		return nil
 	case length > r.maxPointGap():
 		length = r.Interval
@@ -157,7 +157,7 @@ func (r *Replay) view(p store.Point) fleet.View {
 
 	for label, full := range r.noSpace {
 		listed := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Label == label })
-		if full && !listed { // Events lack the member ID, but no policy needs it.
+		if full && !listed { // Alarm events lack the member ID, which no policy needs.
 			v.StrayAlarms = []cluster.Alarm{{Member: cluster.NoMember, Type: cluster.NoSpace}}
 		}
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// maxGap is how long a policy's conditions may be unknown before the time for which they have held is
-	// reset. Short gaps occur because a round has no figures for a member that responds too late.
+	// maxGap is how long a policy's conditions may be unknown and still count as holding continuously. Short
+	// gaps are normal, because a member that responds too late has no measurements in that round.
 	maxGap = time.Minute
 )
 
@@ -27,7 +27,7 @@ type policyState struct {
 	policy      config.Policy
 	first, last time.Time // when its conditions were first and last seen to hold; zero if they do not
 	proposed    bool      // a proposal has been made for the current problem
-	unblocked   bool      // an unblocked proposal has been made for it
+	unblocked   bool      // an unblocked proposal has been made for the current problem
 
 	retry    blocker // delays the retry after an attempt that could not start
 	failures failureTracker

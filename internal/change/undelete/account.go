@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// accountForKeys lists, by reason, the missing keys for which the chooser returned no entry. A key of a chosen
-// deletion that matches no other reason is listed as unavailable, so that no key is dropped silently.
+// accountForKeys returns the missing keys that will not be restored, in one list per reason. A key from a
+// chosen deletion that fits no other reason is listed as unavailable, so that no key is omitted silently.
 func (p *Prepared) accountForKeys(r Request, c *Choice) []ops.KeyList {
 	handled := map[string]bool{}
 	for _, stage := range c.Stages {
@@ -65,7 +65,8 @@ func keyList(name, title string, keys []string) ops.KeyList {
 	return list
 }
 
-// CountUnavailableIn returns how many of the keys that p creates cannot be restored from the source that other uses.
+// CountUnavailableIn returns how many keys p can restore that other cannot, because other's source lacks
+// their values.
 func (p Prepared) CountUnavailableIn(other Prepared) (n int) {
 	for _, stage := range p.Stages {
 		for _, k := range stage.Keys {

@@ -61,7 +61,8 @@ type Scope struct {
 	Uncounted string
 	// NeedsBackup is true if a compaction has removed, or may have removed, the requested data.
 	NeedsBackup bool
-	// Search is the range of deletions to look for in backups. If it is zero, Span is used.
+	// Search is the revision range in which to look for deletions when backups are searched. If it is zero,
+	// Span is used.
 	Search Span
 }
 
@@ -99,9 +100,9 @@ type Entry struct {
 	outdated    bool // The value is from the backup and differs from the key's value at deletion.
 }
 
-// entry builds the Entry for a key. deleted is the last known version before the deletion. If inBackup is
-// true, the value is taken from saved instead. The lease always comes from deleted, because the lease in the
-// backup may have been replaced.
+// entry builds the Entry for a key. The value comes from saved, the backup's version, if inBackup is true,
+// and otherwise from deleted, the last known version before the deletion. The lease always comes from
+// deleted, because the key may have got a new lease since the backup.
 func (r Request) entry(key string, deleted, saved Version, inBackup bool) Entry {
 	if !inBackup {
 		return Entry{Key: key, Version: deleted, notInBackup: r.Backup != nil}

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// withoutChurn removes the candidates that look like churn, that is, routine creation and deletion of keys
-// before the latest deletion. series is the series that contains the latest deletion.
+// withoutChurn removes the candidates that look like churn: keys that an application routinely creates and
+// deletes. candidates are the deletions before the latest one that the user may have meant. series spans the
+// run of consecutive deletions that includes the latest one; see [Choice.series].
 func withoutChurn(candidates, deletions []deletion, series Span) []deletion {
 	latest, usual := deletions[0], usualChurnSize(deletions[1:])
 	if backupFavoursEarlier(candidates, latest) {
@@ -23,20 +24,22 @@ func withoutChurn(candidates, deletions []deletion, series Span) []deletion {
 		case !harmful, latest.routineReason != "", latest.continuesLoop(d, series):
 			return false
 		case latest.deletedAll && latest.firstCreateRev < d.First:
-			return true // d spared keys that the latest deletion then removed along with all the rest.
+			return true // d was selective: it left keys that the latest deletion then wiped out.
 		}
 		return d.shortLived && !latest.shortLived && d.single()
 	})
 }
 
-// backupFavoursEarlier reports whether the backup contains keys of an earlier candidate but no key of the latest
-// deletion. The latest deletion must then be larger than all candidates combined to count as unambiguous.
+// backupFavoursEarlier reports whether the backup contains keys of an earlier candidate but no key of the
+// latest deletion, which suggests that the user means the earlier one. In that case, the latest deletion is
+// chosen without asking only if it is larger than all candidates combined.
 func backupFavoursEarlier(candidates []deletion, latest deletion) bool {
 	return !latest.inBackup && slices.ContainsFunc(candidates, func(d deletion) bool { return d.inBackup })
 }
 
-// usualChurnSize returns the number of keys in the second-largest deletion of short-lived keys, or 0 if there are
-// fewer than two such deletions.
+// usualChurnSize estimates how many keys a routine deletion removes. It returns the size of the
+// second-largest deletion of short-lived keys, so that one outlier does not count, or 0 if there are fewer
+// than two such deletions.
 func usualChurnSize(deletions []deletion) (second int) {
 	var largest int
 	for _, d := range deletions {
@@ -47,8 +50,9 @@ func usualChurnSize(deletions []deletion) (second int) {
 	return second
 }
 
-// maxSimultaneousLoss returns the largest number of these deletions' missing keys that existed at the same time. A
-// single mistake cannot have deleted more than that, no matter how many keys came and went.
+// maxSimultaneousLoss returns the peak number of keys that existed at the same time, among the keys that
+// these deletions removed and that are still to be restored. It is an upper bound on what a single mistake
+// can have deleted.
 func maxSimultaneousLoss(deletions []deletion) (largest int) {
 	type step struct {
 		revision int64
@@ -86,7 +90,7 @@ func withoutTrailingChurn(r Request, deletions []deletion) []deletion {
 	for _, d := range later {
 		alike := d.single() == meant.single()
 		if meant.undated {
-			alike = d.lastCreation <= meant.Last // The individual requests are unknown, but a creation ends a loop.
+			alike = d.lastCreation <= meant.Last // An undated deletion has no known size. Any creation ends a loop.
 		}
 
 		sameLoop := alike && d.pending > 0 && d.firstCreateRev <= meant.Last
@@ -98,8 +102,9 @@ func withoutTrailingChurn(r Request, deletions []deletion) []deletion {
 		}
 	}
 
-	// The intended deletion must be at least as large as the unusual later ones. If it lies within the
-	// backup's own history, it must also be larger than the later churn.
+	// Choose the earlier deletion only if it is at least as large as the later deletions that are not churn.
+	// If it happened before the backup was taken, it must also be larger than all later deletions, including
+	// churn.
 	if size < max(maxSimultaneousLoss(unusual), 1) || (meant.First <= r.backupEnd() && size <= maxSimultaneousLoss(later)) {
 		return deletions
 	}

@@ -34,7 +34,8 @@ type Database struct {
 
 	name   string // identifies the database in messages
 	reader *census.Reader
-	// lastWrites marks which of the last maxLoopLookback compacted revisions are known to have written a key.
+	// lastWrites is the set of revisions that are known to be puts rather than deletions, among the last
+	// maxLoopLookback compacted revisions.
 	lastWrites map[int64]bool
 }
 

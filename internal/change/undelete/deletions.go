@@ -30,16 +30,16 @@ type deletion struct {
 	createRevs     []int64
 	firstCreateRev int64
 
-	undated         bool // It covers all keys that vanished between the backup and the cluster's compaction.
+	undated         bool // The revision is unknown: the keys vanished in compacted history after the backup.
 	compacted       bool // Neither database contains the values from before the deletion.
 	oneObject       bool // The request deleted one Kubernetes object other than a namespace or CRD.
 	oneOfMany       bool // The request deleted one key or object, but the selection can match others.
-	continuesSeries bool // No selected key was created, nor the backup taken, since the previous deletion.
+	continuesSeries bool // Since the previous deletion, no selected key was created and no backup was taken.
 	shortLived      bool // No other selected key was created or deleted while the deleted keys existed.
 	deletedAll      bool // The request deleted all selected keys and was not aimed at a single key.
 	inBackup        bool // At least one of the deleted keys is in the backup.
-	// routineReason explains why the deletion is probably not a mistake, as a phrase that completes a sentence. It
-	// is empty if the deletion may be a mistake.
+	// routineReason explains why the deletion is probably not a mistake, for example "only has keys whose
+	// lease is gone". It is empty if the deletion may be a mistake.
 	routineReason string
 	// ambiguity explains why the deletion must not be chosen by default. It is empty if there is no such reason.
 	ambiguity string
@@ -62,9 +62,9 @@ type liveState struct {
 	withoutLease bool
 }
 
-// readLiveState reads the cluster's leases and finds earlier undelete runs by their lock keys. A run always
-// follows the deletion that it undoes, so its lock stays in the history at least as long as that deletion.
-// Near the quota, the lock is not stored as a key, so the run leaves no trace.
+// readLiveState reads the cluster's leases, and finds earlier undelete runs from the history of their lock
+// keys. A run comes after the deletion that it undoes, so compaction never removes the run's lock before that
+// deletion. Runs on a nearly full database are not found, because they store no lock key.
 func readLiveState(ctx context.Context, r Request, live Keys) (liveState, error) {
 	leases, err := r.Live.reader.Leases()
 	if err != nil {
@@ -151,9 +151,9 @@ func (d *deletion) ownsCreations(creations []int64) bool {
 	})
 }
 
-// pickDeletions selects the deletions to undo and returns a Choice without any keys yet. It selects the deletions
-// given by --deletion, otherwise those after --rev, and otherwise the latest deletion. first is the first
-// revision after the state that --rev requests.
+// pickDeletions selects the deletions to undo and returns a Choice without any keys yet. It selects the
+// deletions given by --deletion, otherwise those after --rev, and otherwise the latest deletion. first is the
+// earliest revision to undo if --rev is set.
 func pickDeletions(r Request, deletions []deletion, first int64) Choice {
 	c := Choice{Scope: Scope{Span: r.Deletion}, deletions: deletions}
 	switch {

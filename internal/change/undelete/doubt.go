@@ -20,8 +20,9 @@ const partlyRestoredMessage = "some of the deleted keys are already back, " +
 	"and the compacted history no longer shows when the others were deleted. An earlier run may have skipped them on purpose; " +
 	"use --force to restore them too"
 
-// maxLoopLookback is how many revisions before a deletion are searched for a compacted iteration of the same
-// deletion loop. Without this limit, every single-key deletion would be ambiguous in a cluster that compacts.
+// maxLoopLookback limits the search for a deletion loop, such as a script that deletes keys one by one. A
+// deletion can continue a loop from the compacted history only if it is within this many revisions of that
+// history. Without the limit, every single-key deletion would be ambiguous in a cluster that compacts.
 const maxLoopLookback = 10
 
 // chooseLatest selects deletions[0], and sets Doubt and Options if the user may have meant another deletion.
@@ -74,10 +75,10 @@ func (c *Choice) chooseLatest(r Request, deletions []deletion) {
 	}
 }
 
-// mayEndCompactedLoop reports whether d may be the last in a series of deletions that began in hidden, a
-// range of compacted revisions. This requires the last creation of a selected key to lie within that range. A
-// later creation would have ended the series, and after an earlier one the backup would reveal the keys that
-// vanished in the range.
+// mayEndCompactedLoop reports whether d may be the last of several one-by-one deletions that began in the
+// compacted revision range hidden. That is possible only if the last creation of a selected key lies within
+// the range. A creation after the range would have ended the loop. If the last creation was before the range,
+// the backup contains all the keys, and so shows which ones were deleted.
 func (d *deletion) mayEndCompactedLoop(r Request, hidden Span) bool {
 	if !d.oneOfMany || d.pending == 0 || d.undoneAt > 0 || !hidden.contains(max(d.lastCreation, 1)) {
 		return false
@@ -91,8 +92,8 @@ func (d *deletion) mayEndCompactedLoop(r Request, hidden Span) bool {
 	return false
 }
 
-// continuesLoop reports whether d may be a later iteration of the same deletion loop as earlier. series is the
-// series that contains d.
+// continuesLoop reports whether d and the earlier deletion may come from the same loop, such as a script that
+// deletes keys one by one. series spans the run of consecutive deletions that includes d.
 func (d *deletion) continuesLoop(earlier deletion, series Span) bool {
 	return earlier.overlaps(series) && (d.single() || !earlier.single())
 }
@@ -102,9 +103,9 @@ func onlyExpired(deletions []deletion) bool {
 	return !slices.ContainsFunc(deletions, func(d deletion) bool { return d.routineReason == "" || d.pending > 0 || d.undoneAt > 0 })
 }
 
-// earlierCandidates returns the earlier deletions that may be the mistake or part of it. If the user undid a
-// deletion before the latest one happened, they chose to leave the older deletions in place, so those are
-// excluded unless they are partly undone themselves.
+// earlierCandidates returns the deletions before the latest one that the user may want to undo. If the user
+// already undid one of them before the latest deletion happened, any older deletions are assumed to be
+// intentional, and are excluded unless they are partly undone.
 func earlierCandidates(deletions []deletion) (candidates []deletion) {
 	latest, settled := deletions[0], false
 	for _, d := range deletions[1:] {
@@ -129,8 +130,8 @@ func skippedDeletionAmbiguity(deletions []deletion) string {
 		deletions[i].describe(), latest.describe())
 }
 
-// candidateAmbiguity explains why the user may have meant one of the candidates instead of the latest deletion,
-// or returns "". series is the series that contains the latest deletion.
+// candidateAmbiguity explains why the user may have meant one of the earlier candidates instead of the latest
+// deletion, or returns "". series spans the run of consecutive deletions that includes the latest one.
 func candidateAmbiguity(latest deletion, candidates []deletion, series Span) string {
 	if len(candidates) == 0 {
 		return ""
@@ -172,8 +173,8 @@ func candidateAmbiguity(latest deletion, candidates []deletion, series Span) str
 		latest.describe(), what, display.Count(open, "key"), display.Count(len(candidates), "earlier deletion"))
 }
 
-// series returns the span of the series that contains member. A series is a run of consecutive deletions with
-// no creation of a selected key and no backup between them.
+// series returns the revision range of the series that includes the given deletion. A series is a run of
+// consecutive deletions during which no selected key was created and no backup was taken.
 func (c *Choice) series(member deletion) Span {
 	var s Span
 	for _, d := range c.deletions {

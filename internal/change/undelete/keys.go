@@ -79,7 +79,8 @@ func (b ByKey) choose(ctx context.Context, r Request) (Choice, error) {
 	return c, nil
 }
 
-// chooseAmong chooses among the selected keys of the cluster and of the backup.
+// chooseAmong decides which deletions to undo and which versions to restore, given the selected keys in the
+// cluster (now) and in the backup (saved).
 func (b ByKey) chooseAmong(r Request, now liveState, saved Keys) Choice {
 	state := r.Revision
 	switch {
@@ -140,7 +141,8 @@ func (b ByKey) explainNoDeletion(r Request, live Keys) Choice {
 	return Choice{Refusals: []string{"the history has no deletion of " + b.describe()}}
 }
 
-// deletionsOf returns one deletion for each revision at which the timeline keys contains tombstones, latest first.
+// deletionsOf returns one deletion for each revision that deleted any of the keys, latest first. keys holds
+// the combined history of the backup and the cluster.
 func (b ByKey) deletionsOf(r Request, now liveState, keys, saved Keys) []deletion {
 	byRevision := map[int64]*deletion{}
 	var creations []int64
@@ -197,8 +199,8 @@ func markDeletedAll(deletions []deletion, keys Keys) {
 	}
 }
 
-// placeInTimeline marks d as compacted, undated or suspect, depending on where it lies relative to the
-// compacted revisions. keys is the timeline of the selected keys.
+// placeInTimeline marks d as compacted, undated or ambiguous, depending on where it lies relative to the
+// compacted revisions. keys holds the combined history of the selected keys.
 func (d *deletion) placeInTimeline(r Request, keys Keys) {
 	switch gap := r.gap(); {
 	case d.First <= r.timelineStart():
@@ -214,9 +216,10 @@ func (d *deletion) placeInTimeline(r Request, keys Keys) {
 	}
 }
 
-// earlierRunSkippedKeys reports whether an earlier undelete appears to have deliberately skipped keys whose deletion has
-// since been compacted. A run writes keys in sorted order, so an interrupted run leaves only the last keys
-// missing. Missing keys at the end therefore count as skipped only if the compaction came after the run.
+// earlierRunSkippedKeys reports whether an earlier undelete appears to have skipped some keys on purpose,
+// rather than being interrupted. Only keys deleted in the compacted gap are considered. A run writes keys in
+// sorted order, so a missing key that sorts before a restored one was skipped. Missing keys after the last
+// restored one count as skipped only if the run itself has been compacted.
 func earlierRunSkippedKeys(keys Keys, gap Span) bool {
 	var undated, skipped int
 	var lastCreated int64

@@ -147,7 +147,7 @@ func (o objectSource) version(key string, revision int64) (v Version, inBackup b
 func (o objectSource) deletions() (deletions []deletion) {
 	now := o.now
 	if o.request.Origin.Foreign != "" {
-		now.runs = nil // The runs' revisions are not comparable with those of a foreign backup.
+		now.runs = nil // Ignore earlier undelete runs: a foreign backup has unrelated revisions.
 	}
 
 	for _, g := range o.found.Groups {

@@ -90,8 +90,8 @@ func planeOf(key string, planes []kubernetes.ControlPlane) kubernetes.ControlPla
 	return kubernetes.ControlPlane{key}
 }
 
-// nameOf returns the object name for a key. If the key has an unknown layout, its directory serves as the
-// resource, and no encryption key will be found in use for that resource.
+// nameOf returns the name of the object stored under key. If the key has an unknown layout, its directory is
+// used as the resource name. [cascade.CheckEncryption] then finds no encryption key in use for that resource.
 func nameOf(key string, plane kubernetes.ControlPlane) kubernetes.Name {
 	if name, ok := plane.Name(key); ok {
 		return name

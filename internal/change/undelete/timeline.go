@@ -82,8 +82,8 @@ func (r Request) timeline(saved, live Keys) Keys {
 		versions := slices.Clone(k.Versions)
 		v, exists := now.At(resumes)
 		survived := exists && (v.Created <= end || r.Origin.Foreign != "")
-		// Compaction keeps the tombstones at the compaction revision itself. They can reveal deleted keys
-		// that were created after the backup.
+		// Compaction keeps the tombstones at the compaction revision itself. Such a tombstone can be the only
+		// trace of a key that was created after the backup.
 		unsaved := len(versions) == 0 && !gap.IsZero() && now.LastDeletion() == gap.Last
 		if unsaved || (k.Exists() && !survived) {
 			versions = append(versions, Version{Revision: end + 1, Deleted: true})

@@ -62,7 +62,7 @@ type Options struct {
 	// collector follows Watch.Probe.
 	Collectors map[string]bool
 
-	// Throttled is passed on to the fleet; see fleet.Options. It may be nil.
+	// Throttled returns how long a CPU limit has throttled this process since the previous call. It may be nil.
 	Throttled func() (length time.Duration, known bool)
 
 	// LocalTimeout and LinearizableTimeout are the timeouts of requests to etcd; 0 means
@@ -228,16 +228,16 @@ func (a *App) Addrs() []net.Addr { return a.server.Addrs() }
 // Run monitors and serves until ctx ends. Then it shuts down gracefully: it accepts no new
 // requests, completes the running ones, cleans up after probes, and closes connections.
 func (a *App) Run(ctx context.Context) error {
-	defer a.startHistoryWriter()() // after everything else has stopped
+	defer a.startHistoryWriter()() // Deferred first, so that the writer stops last.
 	defer a.fleet.Stop()
 	defer a.alertmanager.Close()
 	a.fleet.Start()
 
 	ctx, cancel := context.WithCancel(ctx)
 	var background sync.WaitGroup
-	defer background.Wait() // benchmarks must clean up
+	defer background.Wait() // Wait for running benchmarks to clean up.
 	defer a.operations.Stop()
-	defer cancel() // the server also returns if a listener fails
+	defer cancel() // Stop the goroutines even if a listener fails before ctx ends.
 
 	background.Go(func() { a.benchmarks.Keep(ctx) })
 	background.Go(func() { a.remedies.Run(ctx) })

@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// naming returns the label naming scheme, which is fixed for the life of the process. assemble later makes it
-// read cluster labels from the fleet, so that label values follow reloads.
+// naming returns the label naming scheme. The label names are fixed for the life of the process. The label
+// values follow reloads, because [assemble] connects the scheme to the fleet.
 func (c Configuration) naming() *config.Naming {
 	if c.File == nil {
 		return &config.Naming{}

@@ -19,10 +19,10 @@ import (
 
 // storage holds the backends for persistent history. The zero value stores nothing.
 type storage struct {
-	history *sql.History  // nil if etcd-monitor stores nothing itself
-	archive store.Archive // nil if there is no stored history to read
-	points  store.Keeper  // nil if storage is off or the samples are in Prometheus
-	records store.Keeper  // nil if there is no database
+	history *sql.History  // the SQL database; nil if etcd-monitor stores nothing itself
+	archive store.Archive // reads stored history; nil if there is none
+	points  store.Keeper  // writes samples; nil if storage is off or they are in Prometheus
+	records store.Keeper  // writes records such as events; nil if there is no database
 }
 
 // openStorage opens the configured storage. A file that is not writable is an error.
@@ -65,7 +65,7 @@ func checkStorage(c config.Storage) error {
 // discard closes a storage that will not be used.
 func (s storage) discard() {
 	if s.history != nil {
-		_ = s.history.Close() // nothing was written
+		_ = s.history.Close() // Nothing was written, so an error loses no data.
 	}
 }
 

@@ -68,8 +68,8 @@ func endpoints(c *v1alpha1.EtcdCluster) []string {
 
 var errNoCredentials = errors.New("the Secret contains no credentials: add a ca.crt, tls.crt or username key")
 
-// entry returns the target's entry for the `clusters` list in the configuration. It adds the credential files
-// that the entry references to files.
+// entry returns the target's entry for the `clusters` list in the configuration. As a side effect, it stores
+// the target's credential files in the files map.
 func (t *target) entry(files map[string][]byte) (map[string]any, error) {
 	entry := map[string]any{"name": t.label(), "endpoints": endpoints(&t.EtcdCluster), "labels": map[string]string{"namespace": t.Namespace}}
 	if t.secret == nil {

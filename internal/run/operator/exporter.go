@@ -106,7 +106,7 @@ func (e Exporter) tlsConfig(address *url.URL) (*tls.Config, error) {
 	case e.CAFile == "" && e.ServerName != "":
 		return nil, errors.New("--exporter.server-name needs --exporter.ca-file")
 	case e.CAFile == "":
-		return &tls.Config{InsecureSkipVerify: true}, nil // newClient warns if that matters.
+		return &tls.Config{InsecureSkipVerify: true}, nil // newClient warns unless the address is loopback.
 	case address.Scheme != "https":
 		return nil, errors.New("--exporter.ca-file needs an --exporter.url that begins with https")
 	}
@@ -134,8 +134,8 @@ func (c *client) configurationHash(ctx context.Context) (string, error) {
 // cluster fetches the exporter's report on a cluster. It returns errNotLoaded if the cluster is not monitored
 // yet. The error rate and the thresholds are fetched only if withRates is true.
 func (c *client) cluster(ctx context.Context, name string, withRates bool) (*clusterReport, error) {
-	// The order matters: two of the responses contain members, and the later one, which has all the fields,
-	// overwrites the earlier one.
+	// All responses are decoded into one struct, so the order matters: two of them list members, and the
+	// complete list must come later so that it overwrites the partial one.
 	paths := []string{"thresholds", "metrics/current", "cluster/members", "cluster/status"}
 	if !withRates {
 		paths = paths[2:]

@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// assignFaults marks the targets that cause a configuration's problems as invalid. It returns false if all
-// targets were invalid already. own is the number of base clusters that precede the targets in the
-// configuration.
+// assignFaults finds the targets that caused the configuration problems and marks them as invalid. It returns
+// false if no valid target was left to mark. own is the number of clusters from the base configuration, which
+// precede the targets in the cluster list.
 func (v *volume) assignFaults(problems config.Problems, base []byte, own int, targets []*target) bool {
 	written := validTargets(targets)
 	found := false
@@ -39,8 +39,8 @@ func (v *volume) assignFaults(problems config.Problems, base []byte, own int, ta
 }
 
 // bisect finds and marks the targets that make a configuration invalid on their own, and reports whether it
-// found any. It is needed because some problems, such as a typographic quote in an endpoint, do not identify
-// a key.
+// found any. It is needed because some errors, such as a typographic quote in an endpoint, do not name the
+// configuration key, and so cannot be traced to a target.
 func (v *volume) bisect(base []byte, targets []*target) bool {
 	files, _, err := renderFiles(base, targets)
 	if err == nil {

@@ -24,13 +24,13 @@ const renewDeadline = 10 * time.Second
 const exporterGrace = 2 * time.Minute
 
 // lead takes part in the leader election until ctx is cancelled, and writes the status of all objects while
-// it holds the lease. If the exporter is down, the instance competes for the lease only once, after
-// exporterGrace. That way, objects do not keep reporting healthy clusters when no other instance has taken
-// over.
+// it holds the lease. An instance whose exporter is down stays out of the election, except for one attempt
+// after exporterGrace. If no other instance has taken over by then, it wins and marks the clusters' health as
+// unknown, so that their statuses do not stay healthy forever.
 func (o *operator) lead(ctx context.Context) {
 	reported, silentSince, toldSilence := "", time.Now(), false
 	for ctx.Err() == nil {
-		pause(ctx, retryInterval, nil) // Also before the first attempt, while the exporter is starting.
+		pause(ctx, retryInterval, nil) // The first pause gives the exporter time to start.
 
 		_, err := o.exporter.configurationHash(ctx)
 		if err == nil || !toldSilence && time.Since(silentSince) > exporterGrace {

@@ -24,9 +24,9 @@ const (
 	loadWorkers = 8
 	// secretTimeout is the timeout for reading one Secret.
 	secretTimeout = 10 * time.Second
-	// readsPerSecond limits the rate at which Secrets are polled. The operator is not allowed to watch them,
-	// because that would expose every Secret in their namespaces. The limit leaves most of the client's rate
-	// limit for objects that have changed.
+	// readsPerSecond limits the rate at which Secrets are polled. They are polled because permission to watch
+	// them would expose every Secret in their namespaces. The value leaves most of the Kubernetes client's
+	// rate limit for reading the Secrets of changed objects.
 	readsPerSecond = 15
 )
 
@@ -124,7 +124,7 @@ func (o *operator) addSecret(ctx context.Context, t *target, before *secret, las
 		t.readFailure.reason = "Forbidden"
 	}
 	if t.readFailure.reason == lastFailure.reason {
-		t.readFailure = lastFailure // The error text may vary, and every change would be published.
+		t.readFailure = lastFailure // Keep the old text, since any change would republish the target.
 	}
 
 	if before != nil && before.Name == name {

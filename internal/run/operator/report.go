@@ -147,8 +147,8 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		from.AddRateLimited(key)
 	default:
 		from.Forget(key)
-		// Keep refreshing inspections even if their cluster is gone. The other queue may still write a result
-		// from before the deletion, and the cache may not show that write yet.
+		// Keep refreshing inspections even if their cluster is gone. A worker on the other queue may still
+		// write a stale result from before the deletion, and only a later refresh would correct it.
 		if r.clusters.get(key) != nil || len(r.inspections.forCluster(key)) > 0 {
 			r.periodic.AddAfter(key, jitteredPeriod(r.interval, r.loadedCount(), reportsPerSecond))
 		}
@@ -220,8 +220,8 @@ func (r *reporter) fetchReport(ctx context.Context, object *unstructured.Unstruc
 	}
 
 	// The exporter needs a moment to restart or load a new configuration, and longer for its first
-	// observation. Writing an interim status would double the number of writes just when they are most
-	// expensive.
+	// observation. Wait instead of writing an interim status, which would double the number of API writes
+	// when many objects change at once.
 	_, down := errors.AsType[*net.OpError](err)
 	age := time.Since(t.publishedAt)
 	loading := errors.Is(err, errNotLoaded) && age < r.interval || errors.Is(err, errNotObserved) && age < 12*r.interval

@@ -51,9 +51,9 @@ func (a *clusterReport) message() string {
 	return text
 }
 
-// status builds an EtcdCluster's status from the exporter's report a, or from err if there is no report. The
-// previous status only supplies the conditions' transition times, and messages that differ in nothing but
-// their measurements.
+// status builds an EtcdCluster's status from the exporter's report a, or from err if there is no report. From
+// the previous status it keeps only the conditions' transition times, and any message whose only change is a
+// measured value; see setCondition.
 func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus {
 	s := v1alpha1.EtcdClusterStatus{Phase: v1alpha1.PhaseUnknown, Conditions: slices.Clone(t.Status.Conditions)}
 	set := func(kind string, is metav1.ConditionStatus, reason, message string) {

@@ -50,7 +50,7 @@ func (v *volume) write(base []byte, targets []*target) error {
 	}
 	if _, err := v.check(alone); err != nil {
 		if _, invalid := errors.AsType[config.Problems](err); !invalid {
-			return err // The volume may be full.
+			return err // An I/O error, such as a full volume.
 		}
 		return errors.Join(err, v.writeInvalidConfig(alone[configFile]))
 	}

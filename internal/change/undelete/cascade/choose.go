@@ -12,7 +12,8 @@ import (
 type Request struct {
 	Selector
 	Plane kubernetes.ControlPlane
-	// Cluster is the history of the running cluster. If Backup is nil, the objects are restored from Cluster.
+	// Cluster and Backup are the histories of the running cluster and of the backup. If Backup is nil, the
+	// objects are restored from Cluster.
 	Cluster, Backup *History
 	// Foreign is true if the backup's revisions are not comparable with the cluster's.
 	Foreign bool
@@ -80,7 +81,7 @@ func Find(r Request) (*Found, error) {
 	for key, versions := range h.Keys {
 		name, isObject := r.Plane.Name(key)
 		for i, v := range versions {
-			first := !v.Deleted && (i == 0 || v.Created != versions[i-1].Created) // The creation itself may be compacted.
+			first := !v.Deleted && (i == 0 || v.Created != versions[i-1].Created) // The first surviving version stands in for a compacted creation.
 			if isObject && first && s.selects(name) && !s.isRoutine(Object{Name: name, Version: v}) {
 				f.Creations = append(f.Creations, v.Created)
 			}

@@ -89,7 +89,7 @@ func (d *deletion) replaceWith(next Version) {
 	}
 }
 
-// cascadesTo reports whether d, the deletion of a parent, explains a deletion that began later.
+// cascadesTo reports whether d, the deletion of a parent object, can have caused the later deletion.
 func (d *deletion) cascadesTo(later *deletion) bool {
 	return later.created <= d.ended && later.began < d.replaced && !later.boundToDifferentUID(d.Object)
 }
@@ -100,9 +100,9 @@ type causeIndex struct {
 	byIdentity map[identity]*deletion
 }
 
-// add sets d.cause and adds d to the index. The cause is the earliest cascade that deleted one of the
-// object's parents or the last of its owners. An object that the garbage collector was about to delete anyway
-// therefore does not count as part of its namespace's deletion.
+// add sets d.cause and adds d to the index. The possible causes are the cascades that deleted d's parents
+// (such as its namespace) and its last remaining owner, and the earliest one wins. So an object that was
+// already waiting for garbage collection is not attributed to a later deletion of its namespace.
 func (c causeIndex) add(d *deletion) {
 	var parents []*deletion
 	for _, name := range d.parents() {

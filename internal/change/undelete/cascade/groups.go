@@ -9,7 +9,8 @@ import (
 
 // Group is a cascading deletion, or the selected part of one.
 type Group struct {
-	// Cause is the object that was deleted first. In an undated group, it is an arbitrary one of the deleted objects.
+	// Cause is the object whose deletion started the cascade. If UndatedUntil is set, the order is unknown,
+	// and Cause is any one of the deleted objects.
 	Cause    kubernetes.Name
 	CauseKey string
 	// Before is the last revision before the deletion began.
@@ -17,8 +18,8 @@ type Group struct {
 	// Objects lists the objects as they were before the deletion, sorted by key. An object's Version is zero
 	// if that state is unknown.
 	Objects []Object
-	// UndatedUntil is set only for the undated group, which contains all objects that vanished in the
-	// compacted revisions after the end of the backup. It is the last of those revisions.
+	// UndatedUntil is the last compacted revision if the group holds the objects that vanished at an unknown
+	// time between the end of the backup and that revision. It is 0 for all other groups.
 	UndatedUntil int64
 	// Compacted is true if the state before the deletion is in neither database.
 	Compacted bool
@@ -31,8 +32,8 @@ type Group struct {
 	Pruned bool
 }
 
-// groups returns, latest first, the cascades that include a selected, non-routine object for which counts
-// returns true.
+// groups groups the deletions into cascades, latest first. It returns only the cascades that deleted at least
+// one object that is selected, is not routine (see isRoutine) and is accepted by the counts callback.
 func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bool) []Group {
 	byBegin := map[int64][]*deletion{}
 	for _, d := range all {
@@ -70,9 +71,10 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 	return found
 }
 
-// isRoutine reports whether an object is of a kind that is created and deleted all the time, so that its
-// deletions would hide a mistake. If the object's versions are compacted, only its resource can be used to
-// decide. Nothing is routine if a resource was selected.
+// isRoutine reports whether an object is of a kind that is created and deleted all the time, such as a Pod
+// with a controller. Such deletions are ignored, because they would bury an accidental one. If the object's
+// versions are compacted, it is judged by its resource alone. Nothing is routine if the user selected a
+// resource.
 func (s selection) isRoutine(o Object) bool {
 	likely := o.Revision == 0 && shortLived(o.Resource)
 	return s.Resource == "" && (o.Leased || o.replaceable() || likely)

@@ -69,7 +69,7 @@ func (p *planner) positionOf(o Object, places map[string]position) position {
 	at := position{phase: phaseReadable, rootKey: o.Key}
 	switch {
 	case o.Resource == serviceAccounts, o.Resource == crds:
-		// The token controller deletes a Secret whose ServiceAccount is missing.
+		// Write these first. For example, the token controller deletes a Secret whose ServiceAccount is missing.
 		at.rank = -1
 	case o.Resource == namespaces:
 		at.phase = phaseNamespace

@@ -19,7 +19,7 @@ type planner struct {
 
 	// allocated maps each address and node port to the Service that currently holds it.
 	allocated map[string]kubernetes.Name
-	// leftOut groups the objects that cannot be restored by reason.
+	// leftOut maps each reason to the objects that cannot be restored for that reason.
 	leftOut map[string][]Object
 }
 
@@ -120,7 +120,8 @@ func (p *planner) obstacle(o Object) string {
 	return ""
 }
 
-// risk returns a reason not to restore an object that --force can override, or "" if there is none.
+// risk returns why restoring an object is risky, or "" if it is not. Unlike an obstacle, a risk can be
+// overridden with --force.
 func (p *planner) risk(o Object) string {
 	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.toRestore.ownersOf(o)) == 0 {
 		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, "+

@@ -11,9 +11,10 @@ type gap struct{ first, last int64 }
 
 func (g gap) contains(revision int64) bool { return g.first <= revision && revision <= g.last }
 
-// timeline joins the backup's history with the cluster's later history. An object that vanished in the gap
-// between the two gets a tombstone at the first revision of the gap. A foreign backup is followed only by a
-// one-revision gap, and not by the cluster's history.
+// timeline joins the backup's history with the cluster's later history. An object that vanished in the
+// compacted gap between the two gets a tombstone at the first revision of the gap. If the backup is from
+// another cluster, the revisions are unrelated, so the result is the backup's history plus a one-revision
+// gap.
 func (r Request) timeline() *History {
 	if r.Backup == nil {
 		return r.Cluster
@@ -44,8 +45,8 @@ func (r Request) timeline() *History {
 	}
 
 	for key, versions := range r.Cluster.Keys {
-		// Compaction keeps the tombstones at the compaction revision itself. They can reveal deleted objects
-		// that were created after the backup.
+		// Compaction keeps the tombstones at the compaction revision itself. Such a tombstone can be the only
+		// trace of an object that was created after the backup.
 		v, exists := r.Cluster.At(key, resumes)
 		name, _ := r.Plane.Name(key)
 		unsaved := v.Revision == h.gap.last && len(h.Keys[key]) == 0 && !shortLived(name.Resource)
