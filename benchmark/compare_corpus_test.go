@@ -65,7 +65,7 @@ func readRecordedRun(t *testing.T, file string) Report {
 
 // The machine's speed drifted between the runs. Most of the equal pairs that are rejected differ as much as a
 // staged loss does, and the staged losses that pass follow a baseline that was as slow.
-func TestCompareRejectionCountsOnRecordedRuns(t *testing.T) {
+func TestCompareAccuracyOnRecordedRuns(t *testing.T) {
 	for half, want := range map[string]map[string]int{
 		tuningHalf:    {"equal": 4, "slow-tail": 12, "less-throughput": 10, "errors": 12},
 		reportingHalf: {"equal": 3, "slow-tail": 12, "less-throughput": 11, "errors": 12},

@@ -181,7 +181,7 @@ func TestCompareDetectsSteadyThroughputLoss(t *testing.T) {
 }
 
 // Programs written for 1.2.0 index the figures and encode them as JSON, which has no NaN.
-func TestComparisonFiguresStayCompatible(t *testing.T) {
+func TestComparisonFiguresKeepOrderAndAvoidNaN(t *testing.T) {
 	c, _ := mustCompare(t, steadyReport(), steadyReport())
 
 	var names []string
@@ -227,7 +227,7 @@ func TestReadReportRejectsConcatenatedReports(t *testing.T) {
 }
 
 // A damaged report must not decide how much memory a comparison takes.
-func TestSplitIntoTenthsBoundsItsOutput(t *testing.T) {
+func TestCorruptReportCannotInflateCompareMemory(t *testing.T) {
 	if n := len(splitIntoTenths([]Point{{Seconds: 1e15, Ops: 1}})); n > 100 {
 		t.Errorf("one slice became %d", n)
 	}

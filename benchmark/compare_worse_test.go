@@ -92,7 +92,7 @@ func (s slicedRun) report() Report {
 	return r
 }
 
-func TestRejectedRunStaysRejectedWhenSlower(t *testing.T) {
+func TestSlowingARegressedRunNeverMakesItPass(t *testing.T) {
 	rng := suite.Random(t)
 	checked := 0
 	for range 600 {

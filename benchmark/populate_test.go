@@ -25,7 +25,7 @@ func findsEveryKey(request *pb.RangeRequest, response *pb.RangeResponse) {
 	}
 }
 
-func TestPreparationIsPaced(t *testing.T) {
+func TestKeyPreparationIsRateLimited(t *testing.T) {
 	for name, test := range map[string]struct {
 		rate       float64
 		valueSize  int
@@ -108,7 +108,7 @@ func confirmDeletions(kind string) *fake.Fault {
 	return &fake.Fault{Answer: func(context.Context) ([]byte, error) { return encode(&pb.DeleteRangeResponse{Deleted: 1}), nil }}
 }
 
-func TestPacedDeletePreparesOnlyNeededKeys(t *testing.T) {
+func TestRateLimitedDeletePreparesOnlyNeededKeys(t *testing.T) {
 	for name, test := range map[string]struct {
 		change             func(*Config)
 		prepared, keySpace int64

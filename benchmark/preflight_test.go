@@ -74,9 +74,9 @@ func TestFuseReadsQuotaFromMetrics(t *testing.T) {
 	}
 }
 
-// TestNoEndpointsErrorNamesTheSource: without endpoints, the error says where they were expected,
+// TestNoEndpointsErrorNamesDiscoverySource: without endpoints, the error says where they were expected,
 // and does not mention the quorum.
-func TestNoEndpointsErrorNamesTheSource(t *testing.T) {
+func TestNoEndpointsErrorNamesDiscoverySource(t *testing.T) {
 	for want, c := range map[string]config.Cluster{
 		"no endpoints were found in the targets file t.yml": {TargetsFile: "t.yml"},
 		"no endpoints were found at example.com (dns_srv)":  {DNSSRV: "example.com"},

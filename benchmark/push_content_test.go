@@ -95,7 +95,7 @@ const missedEarlier = `{"data": [{
 }]}`
 
 // PUT replaces a group, and POST adds to it.
-func TestPushReplacesOrKeepsEarlierResults(t *testing.T) {
+func TestPushUsesPUTToReplaceAndPOSTToAdd(t *testing.T) {
 	for name, test := range map[string]struct {
 		groups      string
 		outcome     Outcome

@@ -41,7 +41,7 @@ func TestFindRateFindsHighestSustainableRate(t *testing.T) {
 }
 
 // If the first rate is not achieved, there is no lower one to try, however good the latency is.
-func TestFindRateStopsIfFirstRateIsMissed(t *testing.T) {
+func TestRateSearchStopsIfLowestRateIsNotReached(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).SetScript(withLatency(100 * time.Millisecond))
 		cfg.Clients, cfg.SLO.P99Seconds = 4, 60 // Eight clients manage 80 operations a second.

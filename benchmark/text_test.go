@@ -54,7 +54,7 @@ func TestSettingsDiffPrintsNoExponent(t *testing.T) {
 	}
 }
 
-func TestMissedSLONeverPrintsEqualValues(t *testing.T) {
+func TestMissedSLOPrintsValueDistinctFromTarget(t *testing.T) {
 	t.Parallel()
 	for name, direction := range map[string]float64{"write_throughput": -1, "p99_latency": 1, "error_rate": 1} {
 		for _, target := range []float64{0.001, 0.05, 0.5, 1, 10, 50, 100, 1000, 20_000} {

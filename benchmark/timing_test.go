@@ -188,8 +188,8 @@ func TestConnectionsMoveToNewLeader(t *testing.T) {
 	})
 }
 
-// TestFuseStopsRunAtNextObservation: the load ends within a second, and the report keeps its results.
-func TestFuseStopsRunAtNextObservation(t *testing.T) {
+// TestFuseStopsRunOnLeaderChangeOrFullDatabase: the load ends within a second, and the report keeps its results.
+func TestFuseStopsRunOnLeaderChangeOrFullDatabase(t *testing.T) {
 	full := fake.Script{Status: func(r *pb.StatusResponse) { r.DbSize = r.DbSizeQuota / 10 * 9 }}
 	for reason, change := range map[string]func(*fake.Cluster){
 		"the leader changed": func(c *fake.Cluster) { c.Elect(1) },

@@ -38,7 +38,7 @@ func TestRequestTemplateIsPatchedCorrectly(t *testing.T) {
 	}
 }
 
-func TestVarintField(t *testing.T) {
+func TestVarintFieldIsReadFromRangeResponse(t *testing.T) {
 	for count, more := range map[int64]bool{0: false, 1: true, 12345: true} {
 		m, err := proto.Marshal(&pb.RangeResponse{
 			Header: &pb.ResponseHeader{Revision: 4, MemberId: 9}, Count: count, More: more,

@@ -91,8 +91,8 @@ func TestScheduledBenchmarksRunSequentially(t *testing.T) {
 	<-done
 }
 
-// TestScheduledBenchmarkOnEtcd runs a scheduled benchmark on a real etcd, as serve does.
-func TestScheduledBenchmarkOnEtcd(t *testing.T) {
+// TestScheduledBenchmarkRunsAgainstRealEtcd runs a scheduled benchmark on a real etcd, as serve does.
+func TestScheduledBenchmarkRunsAgainstRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	url, seen := pushTarget(t)

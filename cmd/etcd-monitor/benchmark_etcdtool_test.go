@@ -28,7 +28,7 @@ func TestUpstreamBenchmarkFlagsGetMigrationHint(t *testing.T) {
 	}
 }
 
-func TestBenchmarkSuggestsOurFlagsForEtcdctlLogin(t *testing.T) {
+func TestBenchmarkGivesHintForEtcdctlAuthFlags(t *testing.T) {
 	for line, ours := range map[string]string{
 		"benchmark read --rate=20 --user=shop:secret":             "--username",
 		"benchmark read --rate=20 --user shop:secret":             "--username",

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestProgressAnnouncesSlowPopulateWithoutTTY(t *testing.T) {
+func TestSlowKeyPreparationIsAnnouncedWithoutTTY(t *testing.T) {
 	populate := func(elapsed time.Duration, done int64, left float64) benchmark.Progress {
 		return benchmark.Progress{Phase: "populate", Elapsed: elapsed, Done: done, Total: 10_000, Left: left}
 	}
@@ -55,7 +55,7 @@ func TestProgressAnnouncesSlowPopulateWithoutTTY(t *testing.T) {
 }
 
 // Scripts parse the output of "benchmark --format=json >file 2>&1".
-func TestAnnouncementStaysOutOfJSONReport(t *testing.T) {
+func TestProgressMessagesStayOutOfJSONReport(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	args := strings.Fields("benchmark read --format=json --rate=50 --duration=1s --key-space=4500 --endpoints=" + c.Member(0).Endpoint())

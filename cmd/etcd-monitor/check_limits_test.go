@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-func TestCheckConfigReportsRoundedNativeLimits(t *testing.T) {
+func TestCheckConfigReportsLimitsRoundedToBuckets(t *testing.T) {
 	const want = "prometheus.native_limits.wal_fsync_p99_seconds_critical: 300ms acts like 512ms"
 	file := filepath.Join(t.TempDir(), "etcd-monitor.yml")
 	write(t, file, "prometheus: {native_limits: {wal_fsync_p99_seconds_critical: 300ms}}")

@@ -8,7 +8,7 @@ import (
 )
 
 // manPage patches kingpin's template by matching its text, which a new version of kingpin may change.
-func TestManPageTemplateIsPatched(t *testing.T) {
+func TestManPagePatchesApplyToKingpinTemplate(t *testing.T) {
 	got := manPage(kingpin.ManPageTemplate)
 	for _, want := range []string{`.TH ETCD-MONITOR 1 "" "etcd-monitor `, `\- monitor and operate`, `\&{{.Help}}`} {
 		if !strings.Contains(got, want) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestCommandsOfAlerts: the command in an alert is complete, and its program accepts it.
-func TestCommandsOfAlerts(t *testing.T) {
+// TestCommandsOfAlertsAreCompleteAndValid: the command in an alert is complete, and its program accepts it.
+func TestCommandsOfAlertsAreCompleteAndValid(t *testing.T) {
 	f, p := newLineFinder(), newLineParser(t)
 
 	var lines []shownLine

@@ -141,7 +141,7 @@ func (f *lineFinder) inFiles(t *testing.T) []shownLine {
 				continue
 			}
 
-			if strings.Contains(line, "command: '$VALUE") { // TestCommandsOfAlerts reads each of its branches.
+			if strings.Contains(line, "command: '$VALUE") { // TestCommandsOfAlertsAreCompleteAndValid reads each of its branches.
 				continue
 			}
 

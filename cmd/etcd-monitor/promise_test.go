@@ -57,7 +57,7 @@ func accepts(now, before string) bool {
 	return true
 }
 
-func TestAcceptsDetectsIncompatibleFlagChanges(t *testing.T) {
+func TestIncompatibleFlagChangesAreDetected(t *testing.T) {
 	for _, c := range []struct {
 		before, now string
 		want        bool

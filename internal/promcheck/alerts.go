@@ -59,7 +59,7 @@ func (j *judgement) possibleAlerts() (all []possibleAlert) {
 
 		// Trace the alerts whose rules are loaded. If the server lists none of the set's rules, trace all
 		// bundled alerts except the helper alerts.
-		followed := filter(set.writers[alertsMetric], func(r *rule) bool { return len(j.copies[r]) > 0 || !loaded && !r.isHelper() })
+		followed := filter(set.writers[alertsMetric], func(r *rule) bool { return len(j.loadedCopies[r]) > 0 || !loaded && !r.isHelper() })
 		for _, c := range clusters {
 			members := c.memberLabels()
 			for _, r := range followed {
@@ -91,8 +91,8 @@ func (j *judgement) alertsOf(r *rule, c *scrapedCluster, members []labels) (all 
 		members = members[:1] // One member only, or this helper alert's variants would outnumber all other alerts.
 	}
 
-	copies := filter(j.copies[r], func(one loadedCopy) bool { return j.covers(one, c.markers[0]) })
-	if len(j.copies[r]) == 0 {
+	copies := filter(j.loadedCopies[r], func(one loadedCopy) bool { return j.covers(one, c.markers[0]) })
+	if len(j.loadedCopies[r]) == 0 {
 		copies = []loadedCopy{{loadedRule: loadedRule{Labels: r.Labels}}}
 	}
 
@@ -178,7 +178,7 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 		}
 		alert[name] = labelTemplate.ReplaceAllStringFunc(value, copied)
 		if strings.Contains(alert[name], "{{") {
-			j.skip(subjectAlertLabels, "this check cannot evaluate the template in the rules' %s label", name)
+			j.reportUnchecked(subjectAlertLabels, "this check cannot evaluate the template in the rules' %s label", name)
 			alert[name] = result[name]
 		}
 	}
@@ -222,8 +222,8 @@ func (j *judgement) sentAlerts(chosen func(*rule) bool) []possibleAlert {
 	return filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && chosen(a.rule) })
 }
 
-// namesOf returns the distinct names of the alerts, sorted.
-func namesOf(all []possibleAlert) (names []string) {
+// alertNames returns the distinct names of the alerts, sorted.
+func alertNames(all []possibleAlert) (names []string) {
 	for _, a := range all {
 		names = append(names, a.rule.Alert)
 	}

@@ -60,7 +60,7 @@ func newFacts(site promql.Site) (*facts, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.sets = append(f.sets, &setFacts{ruleSet: set, present: map[string][]sample{}})
+		f.sets = append(f.sets, &setFacts{ruleSet: set, presentInputs: map[string][]sample{}})
 	}
 
 	delivery, err := rules.Alertmanager(config.Alerts{}, rules.DeliveryOptions{Site: site})
@@ -96,7 +96,7 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 	for _, set := range f.sets {
 		set.err = p.collectSeries(ctx, set, slices.ContainsFunc(f.rules.value, set.owns))
 	}
-	f.up = answerOf(p.up(ctx, f.sets))
+	f.up = answerOf(p.queryUpSeries(ctx, f.sets))
 	f.proseDisabled = answerOf(p.query(ctx, proseDisabledQuery))
 
 	if o.Alertmanager.URL != "" {

@@ -17,11 +17,11 @@ import (
 // most of those should remain free for rule evaluation.
 const maxParallelQueries = 4
 
-// queries is a batch of PromQL queries, each keyed by a pointer to the slice that receives its result.
-type queries map[*[]sample]string
+// queryBatch is a batch of PromQL queries, each keyed by a pointer to the slice that receives its result.
+type queryBatch map[*[]sample]string
 
 // runQueries runs the queries concurrently and stops at the first error.
-func (p *prometheus) runQueries(ctx context.Context, all queries) error {
+func (p *prometheus) runQueries(ctx context.Context, all queryBatch) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
@@ -46,7 +46,7 @@ func (p *prometheus) runQueries(ctx context.Context, all queries) error {
 func (p *prometheus) collectSeries(ctx context.Context, set *setFacts, loaded bool) (err error) {
 	if !loaded {
 		records := filter(slices.Collect(maps.Keys(set.writers)), func(name string) bool { return name != alertsMetric })
-		set.recorded, err = p.query(ctx, "group by (__name__) ({"+oneOf(nameLabel, records)+"})")
+		set.recorded, err = p.query(ctx, "group by (__name__) ({"+matcherForValues(nameLabel, records)+"})")
 		// Skip the apiserver set if it is unused. Nearly every site has API servers with many series, but few
 		// load these rules.
 		if err != nil || set.name == rules.APIServer && len(set.recorded) == 0 {
@@ -81,14 +81,14 @@ func (p *prometheus) markerQuery(set, name string) string {
 
 func (p *prometheus) collectInputs(ctx context.Context, set *setFacts) error {
 	// Every program exposes metrics such as process_open_fds, so restrict the queries to the set's jobs.
-	all, scope := queries{}, []string{oneOf("job", valuesOf("job", set.markers))}
+	all, scope := queryBatch{}, []string{matcherForValues("job", labelValues("job", set.markers))}
 	switch set.name {
 	case rules.Exporter:
-		all[&set.starts] = memberStart
-		all[&set.failures] = "{" + oneOf(nameLabel, []string{statusFailed, metricsFailed, quorumUnknown}) + "}"
+		all[&set.startTimes] = memberStart
+		all[&set.failures] = "{" + matcherForValues(nameLabel, []string{statusFailedMetric, digestErrorMetric, quorumUnknownMetric}) + "}"
 	case rules.Native:
 		scope = append(scope, p.site.Selector)
-		all[&set.starts] = selector(serverStart, scope...)
+		all[&set.startTimes] = selector(serverStart, scope...)
 		// Count only members that have been the leader for five minutes. Right after an election, the latest
 		// scrapes may show both the old leader and the new one.
 		all[&set.leaders] = fmt.Sprintf("%[1]s and min_over_time(%[1]s[5m]) == 1", selector(serverIsLeader, scope...))
@@ -105,7 +105,7 @@ func (p *prometheus) collectInputs(ctx context.Context, set *setFacts) error {
 
 	err := p.runQueries(ctx, all)
 	for i, input := range set.inputs {
-		set.present[input] = results[i]
+		set.presentInputs[input] = results[i]
 	}
 	return err
 }
@@ -129,26 +129,26 @@ func (p *prometheus) countByTarget(selector string) string {
 // excludeRelatedJobs excludes jobs that have "etcd" in their name but scrape other programs, such as operators.
 const excludeRelatedJobs = `job!~".*etcd.*(operator|backup|defrag|druid).*"`
 
-// up queries the `up` series of targets that may be etcd-monitor or etcd. Every server provides these series,
+// queryUpSeries queries the `up` series of targets that may be etcd-monitor or etcd. Every server provides these series,
 // but not every server has a target list.
-func (p *prometheus) up(ctx context.Context, sets []*setFacts) (up upSeries, err error) {
+func (p *prometheus) queryUpSeries(ctx context.Context, sets []*setFacts) (up upSeries, err error) {
 	const seen = "group by (job, instance) (last_over_time(%s[1d]) or last_over_time(%s[1d]))"
-	all := queries{
-		&up.seen:    fmt.Sprintf(seen, buildInfo, selector(serverID, p.site.Selector)),
-		&up.guessed: selector("up", promql.DefaultJobMatcher, excludeRelatedJobs) + ` or up{instance=~".*:(2379|2381)"}`,
+	all := queryBatch{
+		&up.recentlySeen: fmt.Sprintf(seen, buildInfo, selector(serverID, p.site.Selector)),
+		&up.likelyEtcd:   selector("up", promql.DefaultJobMatcher, excludeRelatedJobs) + ` or up{instance=~".*:(2379|2381)"}`,
 	}
 	if p.site.Selector != "" {
-		all[&up.selected], all[&up.guessed] = selector("up", p.site.Selector), `up{job=~".*etcd.monitor.*"}`
+		all[&up.selected], all[&up.likelyEtcd] = selector("up", p.site.Selector), `up{job=~".*etcd.monitor.*"}`
 	}
 	if err := p.runQueries(ctx, all); err != nil {
 		return upSeries{}, err
 	}
 
 	for _, set := range sets {
-		up.seen = append(up.seen, set.markers...)
+		up.recentlySeen = append(up.recentlySeen, set.markers...)
 	}
-	if len(up.seen) > 0 {
-		up.inSameJobs, err = p.query(ctx, selector("up", oneOf("job", valuesOf("job", up.seen))))
+	if len(up.recentlySeen) > 0 {
+		up.inSameJobs, err = p.query(ctx, selector("up", matcherForValues("job", labelValues("job", up.recentlySeen))))
 	}
 	return up, err
 }
@@ -161,8 +161,8 @@ func selector(name string, matchers ...string) string {
 	return name
 }
 
-// oneOf returns a matcher for exactly these values.
-func oneOf(label string, values []string) string {
+// matcherForValues returns a matcher for exactly these values.
+func matcherForValues(label string, values []string) string {
 	var quoted []string
 	for _, value := range unique(values) {
 		quoted = append(quoted, regexp.QuoteMeta(value))
@@ -170,8 +170,8 @@ func oneOf(label string, values []string) string {
 	return fmt.Sprintf("%s=~%q", label, strings.Join(quoted, "|"))
 }
 
-// valuesOf returns the distinct values of a label, including "" if any sample lacks the label.
-func valuesOf(label string, samples []sample) []string {
+// labelValues returns the distinct values of a label, including "" if any sample lacks the label.
+func labelValues(label string, samples []sample) []string {
 	var values []string
 	for _, s := range samples {
 		values = append(values, s.Labels[label])

@@ -147,7 +147,7 @@ func TestJudgeRoutes(t *testing.T) {
 	})
 }
 
-func TestJudgeMuting(t *testing.T) {
+func TestJudgeReportsOverbroadInhibitRules(t *testing.T) {
 	const cross, others = "inhibitions_cross_clusters", "inhibitions_by_others"
 	stack, inhibitor, forInfo := inhibited(stackInhibitions), foreignRule(infoInhibitor, alertsMetric), routedFirst("{match: {severity: info}}")
 	ofWarnings := func(source, equal string) func(*facts) {
@@ -205,7 +205,7 @@ func TestJudgeMultipleHelmReleases(t *testing.T) {
 	})
 }
 
-func TestJudgeServers(t *testing.T) {
+func TestJudgeChecksServerVersionsAndIntervals(t *testing.T) {
 	const old = "version_unsupported"
 	scraped := func(interval, timeout string) func(*facts) {
 		return func(f *facts) {

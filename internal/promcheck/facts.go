@@ -65,21 +65,21 @@ type setFacts struct {
 	// markers holds the series that identify clusters (see markerSeries). starts holds the process start
 	// times. leaders holds the series that show which member is the leader. All three keep their target
 	// labels.
-	markers, starts, leaders []sample
+	markers, startTimes, leaders []sample
 	// failures holds the series in which the exporter reports why it could not read from etcd.
 	failures []sample
-	// present maps each input metric to one sample for every target and cluster that exposes it.
-	present map[string][]sample
+	// presentInputs maps each input metric to one sample for every target and cluster that exposes it.
+	presentInputs map[string][]sample
 }
 
 // upSeries holds the `up` series of targets that may be etcd-monitor or etcd.
 type upSeries struct {
 	// selected holds the targets that match the site's selector, and guessed those whose job name or port
 	// suggests etcd.
-	selected, guessed []sample
-	// seen holds the job and instance of each target that exposed etcd-monitor or etcd metrics in the last
+	selected, likelyEtcd []sample
+	// recentlySeen holds the job and instance of each target that exposed etcd-monitor or etcd metrics in the last
 	// day. inSameJobs holds all targets in those jobs.
-	seen, inSameJobs []sample
+	recentlySeen, inSameJobs []sample
 }
 
 // sample is one element of an instant query's result.

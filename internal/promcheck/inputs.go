@@ -35,8 +35,8 @@ var markerSeries = map[string][]string{
 // added input cannot go missing unnoticed.
 type inputException struct {
 	prefixes string
-	// needs names the prerequisite for an optional series, such as "etcd 3.6".
-	needs string
+	// prerequisite names the prerequisite for an optional series, such as "etcd 3.6".
+	prerequisite string
 	// onlyDuringFault is true if the series exists only during a fault, so its absence is not a problem.
 	onlyDuringFault bool
 	// applies reports whether the exception applies to a cluster. If it is nil, the exception applies to all
@@ -44,45 +44,47 @@ type inputException struct {
 	applies func(*scrapedCluster) bool
 }
 
-// memoryLimit selects the memory threshold. It is the only threshold without a default, so it may be absent
+// memoryLimitSelector selects the memory threshold. It is the only threshold without a default, so it may be absent
 // and is tracked as a separate input metric.
-const memoryLimit = `etcd_monitor_threshold{name="memory_bytes"}`
+const memoryLimitSelector = `etcd_monitor_threshold{name="memory_bytes"}`
 
-// probeDuration is the probe latency histogram. A series with exactly this name exists only if Prometheus
+// probeDurationMetric is the probe latency histogram. A series with exactly this name exists only if Prometheus
 // stores native histograms.
-const probeDuration = "etcd_monitor_probe_duration_seconds"
+const probeDurationMetric = "etcd_monitor_probe_duration_seconds"
 
 // inputExceptions lists the input metrics that may be absent. The first matching entry applies.
 var inputExceptions = []inputException{
-	{prefixes: "etcd_debugging_server_alarms", needs: "etcd 3.6", applies: (*scrapedCluster).hasMemberBefore36},
+	{prefixes: "etcd_debugging_server_alarms", prerequisite: "etcd 3.6", applies: (*scrapedCluster).hasMemberOlderThanV36},
 	{prefixes: "etcd_debugging_server_alarms etcd_network_snapshot_send_failures etcd_request_errors_total", onlyDuringFault: true},
 	{prefixes: "etcd_monitor_member_unreachable etcd_monitor_member_digest_error", onlyDuringFault: true},
 	{prefixes: "etcd_monitor_cluster_quorum_unknown etcd_monitor_cluster_finding etcd_monitor_cluster_cause", onlyDuringFault: true},
 	{
-		prefixes: "etcd_network_peer_ etcd_network_active_peers etcd_monitor_member_peer_ etcd_monitor_member_data_differs",
-		needs:    "a second member", applies: (*scrapedCluster).isSingleMember,
+		prefixes:     "etcd_network_peer_ etcd_network_active_peers etcd_monitor_member_peer_ etcd_monitor_member_data_differs",
+		prerequisite: "a second member", applies: (*scrapedCluster).isSingleMember,
 	},
-	{prefixes: "grpc_server_handling_seconds etcd_server_request_duration_seconds", needs: "etcd 3.7, or --metrics=extensive"},
+	{prefixes: "grpc_server_handling_seconds etcd_server_request_duration_seconds", prerequisite: "etcd 3.7, or --metrics=extensive"},
 	{
-		prefixes: "go_sched_gomaxprocs_threads etcd_monitor_member_gomaxprocs etcd_monitor_member_downgrade_enabled",
-		needs:    "etcd 3.6", applies: func(c *scrapedCluster) bool { return c.hasMemberBefore36() || len(c.versions) == 0 },
+		prefixes:     "go_sched_gomaxprocs_threads etcd_monitor_member_gomaxprocs etcd_monitor_member_downgrade_enabled",
+		prerequisite: "etcd 3.6", applies: func(c *scrapedCluster) bool { return c.hasMemberOlderThanV36() || len(c.versions) == 0 },
 	},
-	{prefixes: "etcd_monitor_member_advertised_reachable", needs: "member discovery"},
+	{prefixes: "etcd_monitor_member_advertised_reachable", prerequisite: "member discovery"},
 	{
-		prefixes: "etcd_monitor_probe_wait_seconds", needs: "native histograms",
-		applies: func(c *scrapedCluster) bool { return !c.has(probeDuration) || c.has(probeDuration+"_bucket") },
+		prefixes: "etcd_monitor_probe_wait_seconds", prerequisite: "native histograms",
+		applies: func(c *scrapedCluster) bool {
+			return !c.has(probeDurationMetric) || c.has(probeDurationMetric+"_bucket")
+		},
 	},
-	{prefixes: "etcd_monitor_member_db_seconds_to_quota", needs: "a minute of history"},
-	{prefixes: "etcd_monitor_member_wal_fsync_p99_ etcd_monitor_member_backend_commit_p99_", needs: "recent writes"},
-	{prefixes: "etcd_monitor_cluster_hash_", needs: "the hash collector"},
-	{prefixes: "etcd_monitor_certificate_", needs: "TLS"},
-	{prefixes: "etcd_monitor_snapshot", needs: "backups"},
-	{prefixes: "etcd_monitor_census_", needs: "a census"},
-	{prefixes: "etcd_monitor_benchmark_ push_", needs: "benchmarks"},
-	{prefixes: "etcd_monitor_storage_", needs: "history in a database"},
-	{prefixes: "etcd_monitor_remed etcd_monitor_operation_lock_", needs: "remediation"},
-	{prefixes: memoryLimit, needs: "a memory threshold"},
-	{prefixes: "apiserver_resource_size_estimate_bytes etcd_requests_total", needs: "a newer Kubernetes"},
+	{prefixes: "etcd_monitor_member_db_seconds_to_quota", prerequisite: "a minute of history"},
+	{prefixes: "etcd_monitor_member_wal_fsync_p99_ etcd_monitor_member_backend_commit_p99_", prerequisite: "recent writes"},
+	{prefixes: "etcd_monitor_cluster_hash_", prerequisite: "the hash collector"},
+	{prefixes: "etcd_monitor_certificate_", prerequisite: "TLS"},
+	{prefixes: "etcd_monitor_snapshot", prerequisite: "backups"},
+	{prefixes: "etcd_monitor_census_", prerequisite: "a census"},
+	{prefixes: "etcd_monitor_benchmark_ push_", prerequisite: "benchmarks"},
+	{prefixes: "etcd_monitor_storage_", prerequisite: "history in a database"},
+	{prefixes: "etcd_monitor_remed etcd_monitor_operation_lock_", prerequisite: "remediation"},
+	{prefixes: memoryLimitSelector, prerequisite: "a memory threshold"},
+	{prefixes: "apiserver_resource_size_estimate_bytes etcd_requests_total", prerequisite: "a newer Kubernetes"},
 }
 
 // exceptionFor returns the exception that lets the cluster lack an input, or the zero value if the input is required.
@@ -101,8 +103,8 @@ func hasPrefix(name string, prefixes ...string) bool {
 
 // inputOf returns the name of the input metric that a selector reads.
 func inputOf(s promql.Selector) string {
-	if strings.HasPrefix(memoryLimit, s.Name) && s.String() == memoryLimit {
-		return memoryLimit
+	if strings.HasPrefix(memoryLimitSelector, s.Name) && s.String() == memoryLimitSelector {
+		return memoryLimitSelector
 	}
 	return s.Name
 }

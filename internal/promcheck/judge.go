@@ -14,12 +14,12 @@ import (
 type judgement struct {
 	*facts
 
-	report  Report
-	allowed []string
-	// copies maps each bundled rule to its copies that are loaded in Prometheus.
-	copies map[*rule][]loadedCopy
-	// broken is the set of rules that are missing or failing.
-	broken map[*rule]bool
+	report         Report
+	allowUnchecked []string
+	// loadedCopies maps each bundled rule to its copies that are loaded in Prometheus.
+	loadedCopies map[*rule][]loadedCopy
+	// brokenRules is the set of rules that are missing or failing.
+	brokenRules map[*rule]bool
 	// clusters lists the clusters found by the rule sets that are in use.
 	clusters []*scrapedCluster
 
@@ -36,7 +36,7 @@ type judgement struct {
 func judge(f *facts, allowUnchecked []string) Report { return runJudgement(f, allowUnchecked).report }
 
 func runJudgement(f *facts, allowUnchecked []string) *judgement {
-	j := &judgement{facts: f, allowed: allowUnchecked, copies: map[*rule][]loadedCopy{}, broken: map[*rule]bool{}}
+	j := &judgement{facts: f, allowUnchecked: allowUnchecked, loadedCopies: map[*rule][]loadedCopy{}, brokenRules: map[*rule]bool{}}
 	j.report = Report{
 		Findings: []Finding{}, NotChecked: []Unchecked{}, Targets: []Target{},
 		Rules: []RuleCount{}, Clusters: []Cluster{}, Routes: []Route{}, OtherRoutes: []Route{},
@@ -51,11 +51,11 @@ func runJudgement(f *facts, allowUnchecked []string) *judgement {
 	}
 	j.judgeCoverage()
 	j.judgeLabels()
-	j.judgeNames()
+	j.judgeClusterNames()
 	j.judgeForeignRules()
 	j.judgeDelivery()
 
-	j.report.conclude()
+	j.report.finalise()
 	return j
 }
 
@@ -70,13 +70,13 @@ func (j *judgement) addFinding(f Finding, items ...string) {
 	(*all)[i].Items = append((*all)[i].Items, items...)
 }
 
-func (j *judgement) skip(subject, format string, args ...any) {
+func (j *judgement) reportUnchecked(subject, format string, args ...any) {
 	j.addUnchecked(Unchecked{Subject: subject, Reason: fmt.Sprintf(format, args...)})
 }
 
 func (j *judgement) addUnchecked(u Unchecked) {
 	u.Reason = sanitize(u.Reason)
-	u.Allowed = u.Allowed || slices.Contains(j.allowed, u.Subject)
+	u.Allowed = u.Allowed || slices.Contains(j.allowUnchecked, u.Subject)
 	if !slices.Contains(j.report.NotChecked, u) {
 		j.report.NotChecked = append(j.report.NotChecked, u)
 	}
@@ -89,8 +89,8 @@ func criticalIf(condition bool) cluster.Severity {
 	return cluster.Warning
 }
 
-// conclude orders the findings, and sets the health and the summary.
-func (r *Report) conclude() {
+// finalise orders the findings, and sets the health and the summary.
+func (r *Report) finalise() {
 	for i, f := range r.Findings {
 		r.Findings[i].Items = unique(f.Items)
 	}

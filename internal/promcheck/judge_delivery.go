@@ -16,9 +16,9 @@ func (j *judgement) judgeDelivery() {
 	elsewhere := len(j.report.Rules) == 0 && slices.ContainsFunc(j.sets, func(s *setFacts) bool { return len(s.recorded) > 0 })
 	switch {
 	case j.alertmanagers.err != nil:
-		j.skip(subjectAlertmanagers, "cannot check whether Prometheus sends alerts: %v", j.alertmanagers.err)
+		j.reportUnchecked(subjectAlertmanagers, "cannot check whether Prometheus sends alerts: %v", j.alertmanagers.err)
 	case elsewhere:
-		j.skip(subjectAlertmanagers, "cannot check whether alerts are sent, because another server may evaluate the rules")
+		j.reportUnchecked(subjectAlertmanagers, "cannot check whether alerts are sent, because another server may evaluate the rules")
 	case len(j.alertmanagers.value) == 0:
 		j.addFinding(Finding{
 			Code: codeNoAlertmanager, Severity: cluster.Critical, Text: "Prometheus has no Alertmanager, so its alerts reach nobody.",
@@ -30,7 +30,7 @@ func (j *judgement) judgeDelivery() {
 	case j.routing == nil:
 		j.addUnchecked(Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not set", Allowed: true})
 	case j.routing.err != nil:
-		j.skip(subjectRoutes, "%v", j.routing.err)
+		j.reportUnchecked(subjectRoutes, "%v", j.routing.err)
 	default:
 		j.destRelabelling = j.relabellingOfDestination()
 		j.alerts = j.possibleAlerts()
@@ -38,15 +38,15 @@ func (j *judgement) judgeDelivery() {
 
 		j.judgeAlertArrival()
 		if slices.ContainsFunc(j.alerts, j.goesToOtherAlertmanager) {
-			j.skip(subjectAlertLabels, "relabelling sends some alerts only to another Alertmanager; check that one too")
+			j.reportUnchecked(subjectAlertLabels, "relabelling sends some alerts only to another Alertmanager; check that one too")
 			j.alerts = slices.DeleteFunc(j.alerts, j.goesToOtherAlertmanager)
 		}
 		j.judgeIdenticalAlerts()
 		j.judgeRoutes()
 		j.judgeTelegram()
-		j.judgeHelpers()
+		j.judgeHelperAlerts()
 		j.judgeWatchdog()
-		j.judgeMuting(j.judgeMutedPages())
+		j.judgeMuting(j.judgeMutedCriticalAlerts())
 		j.judgeSilences()
 		j.judgeMissingInhibitions()
 	}
@@ -66,7 +66,7 @@ func (j *judgement) relabellingOfDestination() *promql.Relabelling {
 		return all[0].Relabelling
 	}
 	if slices.ContainsFunc(all, func(d alertmanagerConfig) bool { return d.Relabelling != nil }) {
-		j.skip(subjectAlertLabels, "this check ignores per-Alertmanager alert_relabel_configs, "+
+		j.reportUnchecked(subjectAlertLabels, "this check ignores per-Alertmanager alert_relabel_configs, "+
 			"because --alertmanager.url does not match exactly one configured Alertmanager")
 	}
 	return nil
@@ -123,7 +123,7 @@ type routeGroup struct {
 
 func (j *judgement) judgeRoutes() {
 	if len(j.clusters) == 0 {
-		j.skip(subjectRoutes, "no cluster was found, so there are no alert labels to test the routes with")
+		j.reportUnchecked(subjectRoutes, "no cluster was found, so there are no alert labels to test the routes with")
 	}
 
 	for _, severity := range severities {
@@ -170,14 +170,14 @@ func (j *judgement) coverageOf(ends []route) coverage {
 
 	when, err := j.routing.value.coverage(ends, j.now)
 	if err != nil {
-		j.skip(subjectRoutes, "%v", err)
+		j.reportUnchecked(subjectRoutes, "%v", err)
 	}
 	j.coverages[key] = when
 	return when
 }
 
 func (j *judgement) routeOf(severity cluster.Severity, w routeGroup) Route {
-	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.routes), Alerts: namesOf(w.alerts), Example: w.alerts[0].labels}
+	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.routes), Alerts: alertNames(w.alerts), Example: w.alerts[0].labels}
 	for _, a := range w.alerts {
 		r.Clusters = append(r.Clusters, a.cluster)
 	}
@@ -196,7 +196,7 @@ func (j *judgement) judgeRouteGroup(severity cluster.Severity, w routeGroup) {
 	subject := map[cluster.Severity]string{cluster.Critical: "Critical alerts", cluster.Warning: "Warnings", Info: "Info alerts"}
 	switch when := j.coverageOf(w.routes); {
 	case when == never:
-		w.alerts = j.judgeTurnedOff(w.alerts)
+		w.alerts = j.judgeDisabledAlerts(w.alerts)
 		if len(w.alerts) == 0 {
 			return
 		}
@@ -209,7 +209,7 @@ func (j *judgement) judgeRouteGroup(severity cluster.Severity, w routeGroup) {
 				"a notification channel, using a route that is not muted.", labels(r.Example)),
 		}, r.Clusters...)
 		return
-	case when == atTimes && severity == cluster.Critical: // Less severe alerts can wait until the morning.
+	case when == sometimes && severity == cluster.Critical: // Less severe alerts can wait until the morning.
 		j.addFinding(Finding{
 			Code: codePagesMutedAtTimes, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("At certain times, critical alerts reach nobody: %s. They go to %s.", joinTruncated(r.Alerts), describeReceivers(r.Receivers)),
@@ -219,13 +219,13 @@ func (j *judgement) judgeRouteGroup(severity cluster.Severity, w routeGroup) {
 	j.delivered = append(j.delivered, w.alerts...)
 }
 
-// judgeHelpers reports loaded helper alerts (severity none) that would trigger notifications.
-func (j *judgement) judgeHelpers() {
+// judgeHelperAlerts reports loaded helper alerts (severity none) that would trigger notifications.
+func (j *judgement) judgeHelperAlerts() {
 	routes := j.routing.value
 	for _, a := range j.sentAlerts((*rule).isHelper) {
 		ends := filter(j.routesFor(a), routes.notifies)
 		if a.rule.Alert == rules.WatchdogAlert {
-			ends = filter(ends, func(end route) bool { return !routes.isHeartbeat(end, a.labels) })
+			ends = filter(ends, func(end route) bool { return !routes.isWatchdogRoute(end, a.labels) })
 		}
 		if len(ends) == 0 {
 			continue
@@ -257,7 +257,7 @@ func (j *judgement) judgeWatchdog() {
 
 	switch when, err := routes.coverage(ends, j.now); {
 	case err != nil:
-		j.skip(subjectRoutes, "%v", err)
+		j.reportUnchecked(subjectRoutes, "%v", err)
 	case len(all) > 0 && when != always:
 		j.addFinding(Finding{
 			Code: codeWatchdogLost, Severity: cluster.Warning,

@@ -9,9 +9,9 @@ import (
 
 // The series in which the exporter reports why other series are missing.
 const (
-	statusFailed  = "etcd_monitor_member_unreachable"
-	metricsFailed = "etcd_monitor_member_digest_error"
-	quorumUnknown = "etcd_monitor_cluster_quorum_unknown"
+	statusFailedMetric  = "etcd_monitor_member_unreachable"
+	digestErrorMetric   = "etcd_monitor_member_digest_error"
+	quorumUnknownMetric = "etcd_monitor_cluster_quorum_unknown"
 )
 
 const diagnoseAdvice = "Run `etcd-monitor diagnose` with the exporter's configuration."
@@ -44,13 +44,13 @@ func (c *scrapedCluster) failureOfExporter(exporter string) exporterFailure {
 	reported := func(name string) []sample {
 		return filter(c.failures, func(s sample) bool { return s.Labels[nameLabel] == name && s.Labels.address() == exporter })
 	}
-	status, metrics, quorum := reported(statusFailed), reported(metricsFailed), reported(quorumUnknown)
+	status, metrics, quorum := reported(statusFailedMetric), reported(digestErrorMetric), reported(quorumUnknownMetric)
 
 	// A single responding member is enough to produce each series, so a failure matters only if it affects
 	// all members.
 	switch {
 	case c.affectsAllMembers(status):
-		reasons := valuesOf("reason", status)
+		reasons := labelValues("reason", status)
 		return exporterFailure{text: "The exporter's requests to etcd are failing: " + describeReasons(reasons) + ".", advice: accessAdvice(reasons)}
 	case len(quorum) > 0:
 		reason := quorum[0].Labels["reason"]
@@ -58,7 +58,7 @@ func (c *scrapedCluster) failureOfExporter(exporter string) exporterFailure {
 		return exporterFailure{text: strings.TrimSpace(text), advice: accessAdvice([]string{reason})}
 	case c.affectsAllMembers(metrics) && !c.has(memberStart):
 		return exporterFailure{
-			text:   "The exporter cannot read the members' own metrics: " + describeReasons(valuesOf("reason", metrics)) + ".",
+			text:   "The exporter cannot read the members' own metrics: " + describeReasons(labelValues("reason", metrics)) + ".",
 			advice: "Check the exporter's --metrics-urls. " + diagnoseAdvice,
 		}
 	}
@@ -73,8 +73,8 @@ func (c *scrapedCluster) affectsAllMembers(failures []sample) bool {
 
 	// A metrics URL that has never responded has no member label. It could belong to any member, so assume
 	// that all members are affected.
-	failing := valuesOf("member", failures)
-	if failures[0].Labels[nameLabel] == metricsFailed && slices.Contains(failing, "") {
+	failing := labelValues("member", failures)
+	if failures[0].Labels[nameLabel] == digestErrorMetric && slices.Contains(failing, "") {
 		return true
 	}
 

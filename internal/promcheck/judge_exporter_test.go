@@ -15,12 +15,12 @@ func TestMissingSeriesFindingCitesExporterFailure(t *testing.T) {
 		exporters      int    // those that report it, of three
 		says           string
 	}{
-		"its certificate":     {series: statusFailed, reason: "tls_client_cert_rejected", members: "a b", exporters: 3, says: "--cert and --key"},
-		"its password":        {series: quorumUnknown, reason: "auth", members: "a", exporters: 3, says: "--password-file"},
-		"a permission":        {series: statusFailed, reason: "denied", members: "a b", exporters: 3, says: "permission denied"},
-		"the metrics port":    {series: metricsFailed, reason: "refused", members: "a b", exporters: 3, says: "--metrics-urls"},
-		"one member is down":  {series: statusFailed, reason: "refused", members: "a", exporters: 3, says: filters},
-		"one exporter is out": {series: quorumUnknown, reason: "tls", members: "a", exporters: 1, says: filters},
+		"its certificate":     {series: statusFailedMetric, reason: "tls_client_cert_rejected", members: "a b", exporters: 3, says: "--cert and --key"},
+		"its password":        {series: quorumUnknownMetric, reason: "auth", members: "a", exporters: 3, says: "--password-file"},
+		"a permission":        {series: statusFailedMetric, reason: "denied", members: "a b", exporters: 3, says: "permission denied"},
+		"the metrics port":    {series: digestErrorMetric, reason: "refused", members: "a b", exporters: 3, says: "--metrics-urls"},
+		"one member is down":  {series: statusFailedMetric, reason: "refused", members: "a", exporters: 3, says: filters},
+		"one exporter is out": {series: quorumUnknownMetric, reason: "tls", members: "a", exporters: 1, says: filters},
 	} {
 		f := healthyFacts(t)
 		f.drop(ofExporter, "etcd_monitor_member_")
@@ -28,7 +28,7 @@ func TestMissingSeriesFindingCitesExporterFailure(t *testing.T) {
 		for i, member := range []string{"a", "b", "b"} {
 			set.markers[i].Labels["member"] = member
 		}
-		for _, exporter := range set.starts[:c.exporters] {
+		for _, exporter := range set.startTimes[:c.exporters] {
 			for member := range strings.FieldsSeq(c.members) {
 				failure := mergeLabels(exporter.Labels, labels{nameLabel: c.series, "member": member, "reason": c.reason})
 				set.failures = append(set.failures, sample{Labels: failure, Value: 1})

@@ -21,8 +21,8 @@ func (a possibleAlert) siblingAlert(r *rule) possibleAlert {
 	return other
 }
 
-// judgeMutedPages reports the inhibition rules that can mute a critical alert, and returns their indexes.
-func (j *judgement) judgeMutedPages() (found []int) {
+// judgeMutedCriticalAlerts reports the inhibition rules that can mute a critical alert, and returns their indexes.
+func (j *judgement) judgeMutedCriticalAlerts() (found []int) {
 	if j.foreignAlerts.err != nil {
 		j.skipOptional(subjectRoutes, "alerts from other sources", j.foreignAlerts.err)
 	}

@@ -38,7 +38,7 @@ func (j *judgement) judgeMuting(reported []int) {
 			j.addFinding(Finding{
 				Code: codeAlertsAlwaysMuted, Severity: highestSeverity(muted), Advice: "In each rule, " + exemptAdvice + ".",
 				Text: "These alerts reach nobody, because an always-firing alert mutes them.",
-			}, i.findingItem(n, namesOf(muted)))
+			}, i.findingItem(n, alertNames(muted)))
 			continue
 		}
 
@@ -50,7 +50,7 @@ func (j *judgement) judgeMuting(reported []int) {
 			j.addFinding(Finding{
 				Code: codeInhibitionsCrossClusters, Severity: criticalIf(highestSeverity(crossed) == cluster.Critical), Advice: separate,
 				Text: "Inhibition rules let an alert about one cluster mute alerts about another.",
-			}, i.findingItem(n, namesOf(crossed)))
+			}, i.findingItem(n, alertNames(crossed)))
 			continue
 		}
 
@@ -62,7 +62,7 @@ func (j *judgement) judgeMuting(reported []int) {
 			j.addFinding(Finding{
 				Code: codeInhibitionsCrossClusters, Severity: Info, Advice: separate,
 				Text: "If you add a second cluster, one cluster's alerts could mute the other's.",
-			}, i.findingItem(n, namesOf(muted)))
+			}, i.findingItem(n, alertNames(muted)))
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	case deliberate:
 		f.Severity = Info
 	}
-	j.addFinding(f, i.findingItem(n, namesOf(muted)))
+	j.addFinding(f, i.findingItem(n, alertNames(muted)))
 	return true
 }
 
@@ -218,6 +218,6 @@ func (j *judgement) judgeSilences() {
 		if highestSeverity(silenced) == cluster.Critical && s.EndsAt.Sub(j.now) > 2*day {
 			f.Severity, f.Text = cluster.Warning, "Critical alerts are silenced for more than two days."
 		}
-		j.addFinding(f, fmt.Sprintf("%s, until %s: %s", sanitize(s.ID), s.EndsAt.UTC().Format(time.RFC3339), joinTruncated(namesOf(silenced))))
+		j.addFinding(f, fmt.Sprintf("%s, until %s: %s", sanitize(s.ID), s.EndsAt.UTC().Format(time.RFC3339), joinTruncated(alertNames(silenced))))
 	}
 }

@@ -17,7 +17,7 @@ func (c *scrapedCluster) hasLabel(name string) bool {
 // are missing.
 func (j *judgement) judgeLabels() {
 	if j.settings.err != nil {
-		j.skip(subjectAlertLabels, "external labels and alert relabelling are unknown, so this check ignores them: %v", j.settings.err)
+		j.reportUnchecked(subjectAlertLabels, "external labels and alert relabelling are unknown, so this check ignores them: %v", j.settings.err)
 	}
 	label, external := j.site.Label(), j.settings.value.Global.ExternalLabels
 
@@ -69,13 +69,13 @@ func (j *judgement) judgeExporterLabels(c *scrapedCluster) {
 	}
 }
 
-// judgeNames reports clusters that appear under two names, and different clusters that share a name.
-func (j *judgement) judgeNames() {
+// judgeClusterNames reports clusters that appear under two names, and different clusters that share a name.
+func (j *judgement) judgeClusterNames() {
 	byID, byName := map[string][]*scrapedCluster{}, map[string][]*scrapedCluster{}
 	for _, c := range j.clusters {
 		if len(c.members) == 0 {
 			if c.set.name != rules.APIServer { // API server metrics do not identify etcd members.
-				j.skip(subjectNames, "cannot identify a cluster's members, because the %s series is missing", markerSeries[c.set.name][0])
+				j.reportUnchecked(subjectNames, "cannot identify a cluster's members, because the %s series is missing", markerSeries[c.set.name][0])
 			}
 			continue
 		}

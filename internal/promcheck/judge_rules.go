@@ -25,7 +25,7 @@ func (s *ruleSet) owns(l loadedRule) bool {
 // judgeRules compares the loaded rules with the bundled rules, and returns the sets whose series should be checked.
 func (j *judgement) judgeRules() (used []*setFacts) {
 	if j.rules.err != nil {
-		j.skip(subjectRules, "%v", j.rules.err)
+		j.reportUnchecked(subjectRules, "%v", j.rules.err)
 	}
 
 	var idle []*setFacts
@@ -35,10 +35,10 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 			j.compareRules(set, j.extractScopes(loaded))
 			used = append(used, set)
 		case len(set.recorded) > 0:
-			j.skip(subjectRules, "this server has the recorded series but not their rules: check the server that evaluates the rules")
+			j.reportUnchecked(subjectRules, "this server has the recorded series but not their rules: check the server that evaluates the rules")
 			used = append(used, set)
 		case set.err != nil:
-			j.skip(subjectSeries, "%v", set.err)
+			j.reportUnchecked(subjectSeries, "%v", set.err)
 		case len(set.markers) > 0:
 			idle = append(idle, set)
 		}
@@ -63,7 +63,7 @@ func (j *judgement) judgeNoRules() {
 	case j.rules.err != nil:
 	case len(j.rules.value) == 0 && j.settings.err != nil:
 		// VictoriaMetrics without -vmalert.proxyURL returns an empty list, whatever vmalert has loaded.
-		j.skip(subjectRules, "this server lists no rules at all: check the server that evaluates them")
+		j.reportUnchecked(subjectRules, "this server lists no rules at all: check the server that evaluates them")
 	case j.prometheus.reloadFailed.value:
 		j.addFinding(Finding{Code: codeNoRules, Severity: cluster.Critical, Text: none, Advice: "Fix the failed reload first."})
 	default:
@@ -94,9 +94,9 @@ const (
 	same
 )
 
-// isQuota reports whether this is the recording rule for the database quota, whose expression is a value
+// recordsQuota reports whether this is the recording rule for the database quota, whose expression is a value
 // supplied by the user.
-func (r *rule) isQuota() bool { return r.Record != "" && len(r.query.Selectors()) == 0 }
+func (r *rule) recordsQuota() bool { return r.Record != "" && len(r.query.Selectors()) == 0 }
 
 // similarityTo compares a loaded rule with r. It ignores annotations, which contain site-specific links. It also
 // ignores extra labels, because the Helm chart adds the namespace and Thanos adds external labels.
@@ -112,11 +112,11 @@ func (r *rule) similarityTo(l loadedRule) similarity {
 	keep := cmp.Or(l.KeepFiringFor, l.VMKeepFiringFor)
 	waits := l.Duration == time.Duration(r.For).Seconds() && (keep == nil || *keep == time.Duration(r.KeepFiringFor).Seconds())
 	switch {
-	case r.isQuota(), theirs == r.normal && waits:
+	case r.recordsQuota(), theirs == r.normalForms && waits:
 		return same
-	case theirs == r.normal:
+	case theirs == r.normalForms:
 		return sameQuery
-	case err == nil && theirs.Shape == r.normal.Shape && waits:
+	case err == nil && theirs.Shape == r.normalForms.Shape && waits:
 		return sameShape
 	}
 	return sameLabels
@@ -125,7 +125,7 @@ func (r *rule) similarityTo(l loadedRule) similarity {
 // normalize returns the normal form of a query. It skips parsing if the query is identical to the rule's expression.
 func (r *rule) normalize(query string) (promql.NormalForms, error) {
 	if query == r.Expr {
-		return r.normal, nil
+		return r.normalForms, nil
 	}
 	return promql.Normalize(query)
 }
@@ -172,7 +172,7 @@ func (s *ruleSet) matchLoadedRules(loaded []loadedRule) map[*rule][]loadedCopy {
 // expectedRules returns the rules that must be loaded. It infers from the loaded rules whether helper alerts were
 // omitted, because Helm chart users have no configuration file to pass to the check.
 func (j *judgement) expectedRules(set *ruleSet) []*rule {
-	loaded := func(r *rule) bool { return len(j.copies[r]) > 0 }
+	loaded := func(r *rule) bool { return len(j.loadedCopies[r]) > 0 }
 	if slices.ContainsFunc(set.rules, func(r *rule) bool { return r.isHelper() && r.Alert != rules.WatchdogAlert && loaded(r) }) {
 		return set.rules
 	}
@@ -181,7 +181,7 @@ func (j *judgement) expectedRules(set *ruleSet) []*rule {
 
 func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 	copies := set.matchLoadedRules(loaded)
-	maps.Copy(j.copies, copies)
+	maps.Copy(j.loadedCopies, copies)
 	expected := j.expectedRules(set.ruleSet)
 	count := RuleCount{Set: set.name, Expected: len(expected)}
 	var missing []string
@@ -196,9 +196,9 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 		case copies[r][0].similarity == same:
 			count.Current++
 		}
-		j.judgeCopies(set.name, r, copies[r])
+		j.judgeLoadedCopies(set.name, r, copies[r])
 		if r.Alert != "" || !scoped { // Recording rules have no release label, so one copy per release would look like a duplicate.
-			j.judgeDuplicates(set, copies[r])
+			j.judgeDuplicateRules(set, copies[r])
 		}
 	}
 	j.report.Rules = append(j.report.Rules, count)
@@ -211,15 +211,15 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 	}
 	// Mark rules as broken only if the loaded rules are from this version. Alerts from another version may
 	// not need the same recorded series.
-	if otherVersion := j.judgeDifferences(set.name, copies); !otherVersion {
-		maps.Copy(j.broken, broken)
+	if otherVersion := j.judgeRuleDifferences(set.name, copies); !otherVersion {
+		maps.Copy(j.brokenRules, broken)
 	}
 }
 
 func (l loadedRule) isFailing() bool { return l.Health == "err" || l.LastError != "" }
 
-// judgeCopies reports loaded copies of a rule that are failing or were rendered without a quota.
-func (j *judgement) judgeCopies(set string, r *rule, copies []loadedCopy) {
+// judgeLoadedCopies reports loaded copies of a rule that are failing or were rendered without a quota.
+func (j *judgement) judgeLoadedCopies(set string, r *rule, copies []loadedCopy) {
 	for _, c := range copies {
 		switch {
 		case c.isFailing():
@@ -228,9 +228,9 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []loadedCopy) {
 				Advice: "If the error is about duplicate series, scrape each target only once, or keep the label that distinguishes the series.",
 			}, r.title()+": "+sanitize(c.LastError))
 		case c.Health != "ok":
-			j.skip(subjectRules, "some have not been evaluated yet: try again in a minute")
+			j.reportUnchecked(subjectRules, "some have not been evaluated yet: try again in a minute")
 		}
-		if r.isQuota() && strings.TrimSpace(c.Query) == strings.TrimSpace(r.Expr) {
+		if r.recordsQuota() && strings.TrimSpace(c.Query) == strings.TrimSpace(r.Expr) {
 			j.addFinding(Finding{
 				Code: codeNoQuota, Severity: cluster.Warning, Advice: renderAdvice(set),
 				Text: "The rules were rendered without a quota, so the database size alerts cannot fire.",
@@ -239,9 +239,9 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []loadedCopy) {
 	}
 }
 
-// judgeDifferences reports loaded rules that differ from the bundled rules. It returns true if different
+// judgeRuleDifferences reports loaded rules that differ from the bundled rules. It returns true if different
 // settings cannot explain the differences.
-func (j *judgement) judgeDifferences(set string, copies map[*rule][]loadedCopy) (otherVersion bool) {
+func (j *judgement) judgeRuleDifferences(set string, copies map[*rule][]loadedCopy) (otherVersion bool) {
 	differences := map[similarity]string{
 		unrelated: "not part of this version", sameName: "different labels", sameLabels: "different expression",
 		sameShape: "different labels or numbers in the expression", sameQuery: "different `for` or `keep_firing_for`",

@@ -18,7 +18,7 @@ const filterAdvice = "Make sure that `metric_relabel_configs` and any remote wri
 // judgeSeries reports the alerts in a rule set that cannot fire because series are missing.
 func (j *judgement) judgeSeries(set *setFacts) {
 	if set.err != nil {
-		j.skip(subjectSeries, "%v", set.err)
+		j.reportUnchecked(subjectSeries, "%v", set.err)
 		return
 	}
 
@@ -35,7 +35,7 @@ func (j *judgement) judgeSeries(set *setFacts) {
 	}
 
 	for _, c := range clusters {
-		verdict := c.judge(j.broken)
+		verdict := c.judge(j.brokenRules)
 		j.judgeInoperativeAlerts(c, verdict)
 		j.judgeUnevenSeries(c)
 		j.report.Clusters, j.clusters = append(j.report.Clusters, verdict), append(j.clusters, c)
@@ -57,7 +57,7 @@ func (c *scrapedCluster) judge(broken map[*rule]bool) Cluster {
 		d := now[title]
 		_, d.Optional = atBest[title]
 		for _, input := range atBest[title].Lacks {
-			d.Needs = append(d.Needs, exceptionFor(input, c).needs)
+			d.Needs = append(d.Needs, exceptionFor(input, c).prerequisite)
 		}
 		d.Needs = filter(unique(d.Needs), func(need string) bool { return need != "" })
 		d.Lacks = filter(d.Lacks, func(input string) bool { return d.Optional || !restored[input] })
@@ -86,7 +86,7 @@ func (c *scrapedCluster) classifyAbsentInputs(v *Cluster) map[string]bool {
 			v.DisplayOnly = append(v.DisplayOnly, input)
 		case e.onlyDuringFault:
 			v.OnlyDuringFault = append(v.OnlyDuringFault, input)
-		case e.needs != "":
+		case e.prerequisite != "":
 			v.Optional = append(v.Optional, input)
 		default:
 			v.Missing = append(v.Missing, input)
@@ -104,7 +104,7 @@ func (s *ruleSet) inoperativeAlerts(absent map[string]bool, broken map[*rule]boo
 
 	supplies, all := map[string]promql.Availability{}, map[string]InoperativeAlert{}
 	for _, r := range s.writers[alertsMetric] {
-		supply := s.supply(r, absent, broken)
+		supply := s.availability(r, absent, broken)
 		if earlier, ok := supplies[r.title()]; ok {
 			supply = supply.Or(earlier)
 		}

@@ -16,17 +16,17 @@ import (
 
 // Supported versions, intervals and timeouts, as documented in docs/stability.md and docs/prometheus.md.
 const (
-	oldestPrometheus   = "2.42"
-	oldestAlertmanager = "0.25"
-	shortestInterval   = model.Duration(5 * time.Second)
-	longestInterval    = model.Duration(2 * time.Minute)
-	shortestTimeout    = model.Duration(8 * time.Second)
+	minPrometheusVersion   = "2.42"
+	minAlertmanagerVersion = "0.25"
+	shortestInterval       = model.Duration(5 * time.Second)
+	longestInterval        = model.Duration(2 * time.Minute)
+	minScrapeTimeout       = model.Duration(8 * time.Second)
 )
 
 const (
-	// lookback is Prometheus's default lookback delta. Series have gaps if samples are further apart than this.
-	lookback = model.Duration(5 * time.Minute)
-	day      = 24 * time.Hour
+	// lookbackDelta is Prometheus's default lookback delta. Series have gaps if samples are further apart than this.
+	lookbackDelta = model.Duration(5 * time.Minute)
+	day           = 24 * time.Hour
 )
 
 // judgeServers reports failed configuration reloads and unsupported versions, which are often the cause of
@@ -36,10 +36,10 @@ func (j *judgement) judgeServers() {
 	if j.settings.err != nil && own.reloadFailed.err != nil {
 		own.version.err = errNotReported // Compatible servers report their own version numbers, or a fake one for Grafana.
 	}
-	j.judgeServer("Prometheus", own, oldestPrometheus, "promtool check config")
+	j.judgeServer("Prometheus", own, minPrometheusVersion, "promtool check config")
 
 	if j.routing != nil && j.routing.err == nil {
-		j.judgeServer("Alertmanager", j.alertmanager, oldestAlertmanager, "amtool check-config")
+		j.judgeServer("Alertmanager", j.alertmanager, minAlertmanagerVersion, "amtool check-config")
 	}
 }
 
@@ -92,7 +92,7 @@ func (j *judgement) judgeIntervals() {
 		for _, l := range j.rules.value {
 			if l.interval > longestInterval && set.owns(l) {
 				j.addFinding(Finding{
-					Code: codeEvaluationInterval, Severity: criticalIf(l.interval >= lookback),
+					Code: codeEvaluationInterval, Severity: criticalIf(l.interval >= lookbackDelta),
 					Text:   fmt.Sprintf("The evaluation interval of these groups is %s, so alerts are late or do not fire.", l.interval),
 					Advice: fmt.Sprintf("Set `evaluation_interval`, or the `interval` of the groups, to at most %s.", longestInterval),
 				}, sanitize(l.group))
@@ -100,7 +100,7 @@ func (j *judgement) judgeIntervals() {
 		}
 	}
 
-	ours, exporters := addresses(slices.Concat(j.ourTargets(), j.up.value.seen)), addresses(j.exporters())
+	ours, exporters := targetAddressSet(slices.Concat(j.ourTargets(), j.up.value.recentlySeen)), targetAddressSet(j.exporters())
 	listed := filter(j.targets.value, func(t target) bool {
 		// With a long scrape interval, an exporter may have no series yet, so also recognise it by its job name.
 		awaited := t.Health != "up" && strings.HasSuffix(t.Labels["job"], "etcd-monitor")
@@ -132,18 +132,18 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 	job := t.Labels.only("job").String()
 	if interval < shortestInterval || interval > longestInterval {
 		j.addFinding(Finding{
-			Code: codeScrapeInterval, Severity: criticalIf(interval >= lookback),
+			Code: codeScrapeInterval, Severity: criticalIf(interval >= lookbackDelta),
 			Text:   fmt.Sprintf("The scrape interval of these jobs is %s, which the rules do not support.", interval),
 			Advice: fmt.Sprintf("Set `scrape_interval` to between %s and %s.", shortestInterval, longestInterval),
 		}, job)
 	}
 
 	// Prometheus does not allow a timeout longer than the scrape interval, so never ask for one.
-	if isExporter && timeout < min(shortestTimeout, interval) {
+	if isExporter && timeout < min(minScrapeTimeout, interval) {
 		j.addFinding(Finding{
 			Code: codeScrapeTimeout, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("The scrape timeout of these jobs is %s, but a scrape takes longer when the quorum is lost.", timeout),
-			Advice: fmt.Sprintf("Set `scrape_timeout` to at least %s.", shortestTimeout),
+			Advice: fmt.Sprintf("Set `scrape_timeout` to at least %s.", minScrapeTimeout),
 		}, job)
 	}
 }
@@ -158,8 +158,8 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 
 	switch {
 	case j.proseDisabled.err != nil:
-		j.skip(subjectServers, "whether the exporter's labels fit label_value_length_limit: %v", j.proseDisabled.err)
-	case !addresses(j.proseDisabled.value)[exporter.Labels.address()]:
+		j.reportUnchecked(subjectServers, "whether the exporter's labels fit label_value_length_limit: %v", j.proseDisabled.err)
+	case !targetAddressSet(j.proseDisabled.value)[exporter.Labels.address()]:
 		j.addFinding(Finding{
 			Code: codeScrapeLimit, Severity: cluster.Critical,
 			Text: fmt.Sprintf("These jobs limit label values to %d bytes, "+
@@ -172,7 +172,7 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 
 // exporters returns the `up` series of the etcd-monitor targets.
 func (j *judgement) exporters() []sample {
-	known := addresses(j.sets[slices.Index(rules.Names, rules.Exporter)].markers)
+	known := targetAddressSet(j.sets[slices.Index(rules.Names, rules.Exporter)].markers)
 	return filter(j.ourTargets(), func(s sample) bool { return known[s.Labels.address()] })
 }
 

@@ -12,7 +12,7 @@ func (f *facts) targetKey(l labels) string {
 	return l.only(append(f.site.Identity(), "job", "instance")...).String()
 }
 
-func addresses(samples []sample) map[string]bool {
+func targetAddressSet(samples []sample) map[string]bool {
 	all := map[string]bool{}
 	for _, s := range samples {
 		all[s.Labels.address()] = true
@@ -24,11 +24,11 @@ func addresses(samples []sample) map[string]bool {
 // is included if its job name or port suggests etcd, or if it is in a job where only etcd-monitor or etcd
 // responds.
 func (f *facts) ourTargets() []sample {
-	up, seen := f.up.value, addresses(f.up.value.seen)
+	up, seen := f.up.value, targetAddressSet(f.up.value.recentlySeen)
 	other := func(s sample) bool { return s.Value != 0 && !seen[s.Labels.address()] }
-	shared := valuesOf("job", filter(up.inSameJobs, other))
+	shared := labelValues("job", filter(up.inSameJobs, other))
 
-	guessed := filter(up.guessed, func(s sample) bool { return !other(s) })
+	guessed := filter(up.likelyEtcd, func(s sample) bool { return !other(s) })
 	ofJobs := filter(up.inSameJobs, func(s sample) bool {
 		return seen[s.Labels.address()] || f.site.Selector == "" && !slices.Contains(shared, s.Labels["job"])
 	})
@@ -49,12 +49,12 @@ func sortedValues[T any](m map[string]T) (values []T) {
 
 func (j *judgement) judgeTargets() {
 	if j.up.err != nil {
-		j.skip(subjectTargets, "%v", j.up.err)
+		j.reportUnchecked(subjectTargets, "%v", j.up.err)
 		return
 	}
 	ours := j.ourTargets()
 	if len(ours) == 0 {
-		j.skip(subjectTargets, "the server has no `up` series for etcd-monitor or etcd")
+		j.reportUnchecked(subjectTargets, "the server has no `up` series for etcd-monitor or etcd")
 	}
 
 	failing := map[string]target{}
@@ -90,7 +90,7 @@ func (j *judgement) reportDownTarget(t *Target, listed target, severity cluster.
 		c, t.Error = classifyScrapeError(listed), sanitize(listed.LastError)
 		item += ": " + t.Error
 	case j.targets.err != nil:
-		j.skip(subjectTargets, "cannot determine why they are down: %v", j.targets.err)
+		j.reportUnchecked(subjectTargets, "cannot determine why they are down: %v", j.targets.err)
 	}
 
 	t.Reason = c.reason
@@ -108,8 +108,8 @@ func (j *judgement) judgeEmptyTargets() {
 	}
 
 	up := j.up.value
-	useful, ours, guessed := addresses(witnesses), addresses(slices.Concat(up.seen, up.selected)), addresses(up.guessed)
-	for _, s := range slices.Concat(up.selected, up.guessed, up.inSameJobs) {
+	useful, ours, guessed := targetAddressSet(witnesses), targetAddressSet(slices.Concat(up.recentlySeen, up.selected)), targetAddressSet(up.likelyEtcd)
+	for _, s := range slices.Concat(up.selected, up.likelyEtcd, up.inSameJobs) {
 		address := s.Labels.address()
 		if s.Value == 0 || useful[address] || !ours[address] && !guessed[address] {
 			continue

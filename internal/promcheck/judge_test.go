@@ -32,7 +32,7 @@ func emptyFacts(t testing.TB, site promql.Site) *facts {
 
 	f := &facts{site: site, inhibitions: bundled.inhibitions}
 	for _, set := range bundled.sets {
-		f.sets = append(f.sets, &setFacts{ruleSet: set.ruleSet, present: map[string][]sample{}})
+		f.sets = append(f.sets, &setFacts{ruleSet: set.ruleSet, presentInputs: map[string][]sample{}})
 	}
 	return f
 }
@@ -68,15 +68,15 @@ func (f *facts) scrape(set int, own labels, id string, started sampleValue) {
 		name := fmt.Sprint(id, i)
 		at := mergeLabels(own, labels{"job": s.name, "instance": name})
 		info := labels{nameLabel: markerSeries[s.name][0], "server_id": name, "member_id": name, "cluster_id": id}
-		s.markers, s.starts = append(s.markers, sample{mergeLabels(at, info), 1}), append(s.starts, sample{at, started})
+		s.markers, s.startTimes = append(s.markers, sample{mergeLabels(at, info), 1}), append(s.startTimes, sample{at, started})
 		if i == 0 {
 			s.leaders = append(s.leaders, sample{at, 1})
 		}
 		for _, input := range s.inputs {
-			s.present[input] = append(s.present[input], sample{at, 1})
+			s.presentInputs[input] = append(s.presentInputs[input], sample{at, 1})
 		}
 		up := &f.up.value
-		up.seen, up.inSameJobs = append(up.seen, sample{at, 1}), append(up.inSameJobs, sample{mergeLabels(at, labels{nameLabel: "up"}), 1})
+		up.recentlySeen, up.inSameJobs = append(up.recentlySeen, sample{at, 1}), append(up.inSameJobs, sample{mergeLabels(at, labels{nameLabel: "up"}), 1})
 		f.targets.value = append(f.targets.value, target{Labels: at, ScrapeInterval: "2m", ScrapeTimeout: "8s"})
 	}
 }
@@ -95,7 +95,7 @@ func (f *facts) loaded(name string) *loadedRule {
 }
 
 func (f *facts) drop(set int, prefixes ...string) {
-	maps.DeleteFunc(f.sets[set].present, func(name string, _ []sample) bool { return hasPrefix(name, prefixes...) })
+	maps.DeleteFunc(f.sets[set].presentInputs, func(name string, _ []sample) bool { return hasPrefix(name, prefixes...) })
 }
 
 func (f *facts) addTarget(job, instance string, up sampleValue) {
@@ -248,7 +248,7 @@ func TestJudgeSeries(t *testing.T) {
 		},
 		{
 			name: "native histograms without the timeouts", codes: "series_missing", says: "etcd_monitor_probe_wait_seconds",
-			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_probe_wait", probeDuration+"_bucket") },
+			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_probe_wait", probeDurationMetric+"_bucket") },
 		},
 		{
 			name: "no alarm yet", says: "exported only during a fault",
@@ -256,7 +256,7 @@ func TestJudgeSeries(t *testing.T) {
 		},
 		{name: "etcd 3.5", says: "only with etcd 3.6: EtcdServerAlarmActive", change: func(f *facts) {
 			f.drop(ofNative, "etcd_debugging_server_alarms")
-			version := &f.sets[ofNative].present[serverVersion][0]
+			version := &f.sets[ofNative].presentInputs[serverVersion][0]
 			version.Labels = mergeLabels(version.Labels, labels{"server_version": "3.5.1"})
 		}},
 		{
@@ -267,11 +267,11 @@ func TestJudgeSeries(t *testing.T) {
 			},
 		},
 		{name: "one of three members", codes: "series_uneven", says: `instance="a0"`, change: func(f *facts) {
-			f.sets[ofNative].present["process_open_fds"] = f.sets[ofNative].present["process_open_fds"][1:]
+			f.sets[ofNative].presentInputs["process_open_fds"] = f.sets[ofNative].presentInputs["process_open_fds"][1:]
 		}},
 		{name: "unreachable", codes: "cluster_unreachable", change: func(f *facts) {
 			s := f.sets[ofExporter]
-			s.markers = append(s.markers, sample{Labels: mergeLabels(s.starts[0].Labels, labels{nameLabel: clusterUp})})
+			s.markers = append(s.markers, sample{Labels: mergeLabels(s.startTimes[0].Labels, labels{nameLabel: clusterUp})})
 		}},
 		{name: "a query fails", codes: "series?", change: func(f *facts) {
 			f.drop(ofNative, "")
@@ -281,7 +281,7 @@ func TestJudgeSeries(t *testing.T) {
 }
 
 // A critical alert reads its own ALERTS series to keep firing, but that branch cannot make it start firing.
-func TestLatchingAlertsCannotFireWithoutInput(t *testing.T) {
+func TestSelfReferencingAlertsNeedTheirInputs(t *testing.T) {
 	t.Parallel()
 	set := healthyFacts(t).sets[ofExporter]
 	for alert, input := range map[string]string{

@@ -6,9 +6,9 @@ import "slices"
 // of these is firing, so turning one off can hide an outage.
 var outageKinds = []string{"alarm_active", "cluster_unreachable", "monitor_down", "quorum_lost", "quorum_unknown", "split_brain"}
 
-// judgeTurnedOff examines undelivered alerts of one severity. It reports those that the site has deliberately
+// judgeDisabledAlerts examines undelivered alerts of one severity. It reports those that the site has deliberately
 // turned off by name, and returns the rest.
-func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possibleAlert) {
+func (j *judgement) judgeDisabledAlerts(undelivered []possibleAlert) (lost []possibleAlert) {
 	// Find the clusters for which some alert of this severity is still delivered. If none is, the alerts
 	// count as lost, even if each was turned off by name.
 	notified := map[string]bool{}
@@ -33,7 +33,7 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 		j.addFinding(Finding{
 			Code: codeAlertsTurnedOff, Severity: Info, Text: "Some alerts are turned off by name.",
 			Advice: "If that is not intended, route them to a receiver with a channel.",
-		}, namesOf(off)...)
+		}, alertNames(off)...)
 	}
 	return lost
 }

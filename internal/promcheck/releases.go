@@ -37,8 +37,8 @@ func (f *facts) covers(c loadedCopy, series sample) bool {
 	return c.scope == nil || c.scope.MayMatch(labels{f.site.Label(): series.Labels[f.site.Label()]})
 }
 
-// judgeDuplicates reports rules that one server evaluates more than once for the same cluster.
-func (j *judgement) judgeDuplicates(set *setFacts, copies []loadedCopy) {
+// judgeDuplicateRules reports rules that one server evaluates more than once for the same cluster.
+func (j *judgement) judgeDuplicateRules(set *setFacts, copies []loadedCopy) {
 	// Thanos lists the rules of all its servers, which differ in their external labels.
 	servers := map[string][]loadedCopy{}
 	for _, c := range filter(copies, func(c loadedCopy) bool { return c.similarity == same }) {
@@ -69,7 +69,7 @@ func (j *judgement) judgeCoverage() {
 	for _, c := range j.clusters {
 		covers := func(one loadedCopy) bool { return j.covers(one, c.markers[0]) }
 		forOthers := func(r *rule) bool {
-			return r.isCritical() && len(j.copies[r]) > 0 && !slices.ContainsFunc(j.copies[r], covers)
+			return r.isCritical() && len(j.loadedCopies[r]) > 0 && !slices.ContainsFunc(j.loadedCopies[r], covers)
 		}
 		if !slices.ContainsFunc(c.set.rules, forOthers) {
 			covered[c.identity.String()] = true

@@ -103,9 +103,9 @@ func (r routing) isRoutedByLabel(alert labels, name string) bool {
 	return slices.ContainsFunc(r.Route.matchingRoutes(alert, ""), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
 }
 
-// isHeartbeat reports whether a route is intended for the watchdog alert. Such a route either matches the
+// isWatchdogRoute reports whether a route is intended for the watchdog alert. Such a route either matches the
 // alert's name or kind, or matches its severity and leads only to a webhook.
-func (r routing) isHeartbeat(end route, watchdog labels) bool {
+func (r routing) isWatchdogRoute(end route, watchdog labels) bool {
 	return r.dependsOn(end, watchdog, "alertname", "kind") ||
 		r.dependsOn(end, watchdog, "severity") && slices.Equal(r.channels(end.Receiver), []string{"webhook"})
 }

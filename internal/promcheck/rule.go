@@ -26,9 +26,9 @@ type rule struct {
 	Labels        map[string]string `yaml:"labels"`
 	Annotations   map[string]string `yaml:"annotations"`
 
-	group  string
-	query  promql.Query
-	normal promql.NormalForms
+	group       string
+	query       promql.Query
+	normalForms promql.NormalForms
 	// fixedLabels holds the labels, including __name__, that are the same on every series that the rule produces.
 	fixedLabels labels
 	// labelCache caches, by label name, whether the rule's result can have that label.
@@ -67,7 +67,7 @@ func (r *rule) prepare(group string) (err error) {
 	if r.query, err = promql.Parse(query); err != nil {
 		return err
 	}
-	r.normal, err = promql.Normalize(r.Expr)
+	r.normalForms, err = promql.Normalize(r.Expr)
 	return err
 }
 
@@ -169,10 +169,10 @@ func (s *ruleSet) sources(selector promql.Selector) []*rule {
 	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.MayMatch(r.fixedLabels) })
 }
 
-// supply determines whether a rule can still produce a result without the absent inputs and the broken rules.
+// availability determines whether a rule can still produce a result without the absent inputs and the broken rules.
 // path holds the rules already visited. They do not count as sources, because a rule that reads its own
 // output can keep a result alive but cannot create one.
-func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Availability {
+func (s *ruleSet) availability(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Availability {
 	path = append(path, r)
 	return r.query.Availability(func(selector promql.Selector) promql.Availability {
 		if !isRuleOutput(selector.Name) {
@@ -189,7 +189,7 @@ func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool,
 			case broken[source]:
 				supply = supply.Or(promql.Availability{Empty: true, Missing: []string{source.name()}})
 			default:
-				supply = supply.Or(s.supply(source, absent, broken, path...))
+				supply = supply.Or(s.availability(source, absent, broken, path...))
 			}
 		}
 		return supply

@@ -52,8 +52,8 @@ func (c *scrapedCluster) isSingleMember() bool {
 	return !slices.ContainsFunc(c.members, func(m member) bool { return m.id != c.members[0].id })
 }
 
-// hasMemberBefore36 reports whether any member is known to run an etcd version older than 3.6.
-func (c *scrapedCluster) hasMemberBefore36() bool {
+// hasMemberOlderThanV36 reports whether any member is known to run an etcd version older than 3.6.
+func (c *scrapedCluster) hasMemberOlderThanV36() bool {
 	return slices.ContainsFunc(c.versions, func(version string) bool { return hasPrefix(version, "3.3.", "3.4.", "3.5.") })
 }
 
@@ -68,7 +68,7 @@ func (f *facts) identity(set string, l labels) labels {
 
 // clustersOf groups a rule set's series by cluster.
 func (f *facts) clustersOf(set *setFacts) []*scrapedCluster {
-	starts, leaders := byMember(set.starts), byMember(set.leaders)
+	starts, leaders := valuesByMember(set.startTimes), valuesByMember(set.leaders)
 	all := map[string]*scrapedCluster{}
 	for _, w := range set.markers {
 		identity := f.identity(set.name, w.Labels)
@@ -110,7 +110,7 @@ func (f *facts) markPresentInputs(set *setFacts, clusters map[string]*scrapedClu
 		}
 	}
 
-	for input, samples := range set.present {
+	for input, samples := range set.presentInputs {
 		for _, s := range samples {
 			address, own := s.Labels.address(), clusters[f.identity(set.name, s.Labels).String()]
 			var owners []*scrapedCluster
@@ -149,7 +149,7 @@ func memberKey(l labels) string {
 	return l.without(nameLabel, "server_id", "member_id", "cluster_id", "version", "storage_version").String()
 }
 
-func byMember(samples []sample) map[string]float64 {
+func valuesByMember(samples []sample) map[string]float64 {
 	values := map[string]float64{}
 	for _, s := range samples {
 		values[memberKey(s.Labels)] = float64(s.Value)

@@ -88,7 +88,7 @@ func FuzzAnswers(f *testing.F) {
 			Rules  []loadedRule
 		}
 		if (&client{}).decode([]byte(text), &data) == nil {
-			all.sets[ofNative].markers, all.up.value.guessed = data.Result, data.Result
+			all.sets[ofNative].markers, all.up.value.likelyEtcd = data.Result, data.Result
 		}
 		all.rules.value = append(data.Rules, loadedRule{Name: "etcd_server:keys_fell", Query: text})
 		all.settings, all.routing = answerOf(parsePromConfig(text)), new(answerOf(parseRouting(text)))

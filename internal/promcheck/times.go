@@ -21,7 +21,7 @@ type coverage int
 
 const (
 	never coverage = iota
-	atTimes
+	sometimes
 	always
 )
 
@@ -53,7 +53,7 @@ func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 	first := slices.ContainsFunc(ends, open)
 	for ; at.Sub(now) < 366*day; at = at.Add(step) {
 		if slices.ContainsFunc(ends, open) != first {
-			return atTimes, nil
+			return sometimes, nil
 		}
 		if at.Sub(now) > 7*day {
 			step = time.Hour

@@ -127,7 +127,7 @@ func pause(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
 }
 
 // Both engines measure the true latency of each call, also if it overtakes a slow one.
-func TestEnginesAgreeOnLatency(t *testing.T) {
+func TestBothEnginesMeasurePerCallLatency(t *testing.T) {
 	const total, interval = 50, 8 * time.Millisecond
 	delays := []time.Duration{150 * time.Millisecond, 30 * time.Millisecond, 0}
 
@@ -159,7 +159,7 @@ func TestEnginesAgreeOnLatency(t *testing.T) {
 }
 
 // Receive appends to a list that already has calls, and still reports the end of the connection.
-func TestReceiveAppendsInBothEngines(t *testing.T) {
+func TestReceiveAppendsToExistingCallList(t *testing.T) {
 	_, url := grpcServer(t, echoKV)
 	for _, e := range engines() {
 		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: url, Timeout: time.Minute, InFlight: 1})

@@ -149,7 +149,7 @@ func TestDialFailsIfTLSDoesNotNegotiateHTTP2(t *testing.T) {
 }
 
 // Connections survive a freeze of their member, and end when it is stopped or killed.
-func TestConnectionSurvivesFreezeButNotExit(t *testing.T) {
+func TestConnectionSurvivesEtcdPauseButNotExit(t *testing.T) {
 	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	m := cl.Member(0)

@@ -301,7 +301,7 @@ func TestEncoderRespectsPeerHeaderTableSize(t *testing.T) {
 }
 
 // The peer decodes the headers of each call correctly, whatever was sent before.
-func TestRequestHeadersFollowMethodAndToken(t *testing.T) {
+func TestHeadersStayCorrectAsMethodAndTokenChange(t *testing.T) {
 	type seen struct{ path, token string }
 	got := make(chan seen, 1)
 	var token string

@@ -51,8 +51,8 @@ type Counts interface {
 
 const (
 	defaultMaxChanges = 1000
-	// maxTracked limits the number of tracked alerts. Above the limit, the least recently updated alerts are evicted.
-	maxTracked = 2000
+	// maxTrackedAlerts limits the number of tracked alerts. Above the limit, the least recently updated alerts are evicted.
+	maxTrackedAlerts = 2000
 	// maxNotificationDelay is the longest expected delay of a notification. A "firing" notification within
 	// this time after the resolution is treated as stale. Delays arise in an Alertmanager cluster, where each
 	// instance waits a multiple of 15 s for its peers.
@@ -65,17 +65,17 @@ const (
 // Receiver handles webhook notifications from Alertmanager and tracks the state of each alert. It is safe for
 // concurrent use.
 type Receiver struct {
-	opts  Options
-	slots chan struct{} // limits the number of requests that are read at the same time
+	opts         Options
+	requestSlots chan struct{} // limits the number of requests that are read at the same time
 	// rejectionLogLimit rate-limits the logging of rejected requests, because any client can cause them.
 	rejectionLogLimit *rate.Limiter
 
 	mu sync.Mutex // guards what follows
-	// unstored holds the state changes that the storage has not confirmed yet, keyed by fingerprint.
-	unstored map[string][]store.Record
-	tracked  map[string]*Alert
-	changes  []Alert // oldest first
-	notified bool    // whether any valid alert has been received
+	// pendingRecords holds the state changes that the storage has not confirmed yet, keyed by fingerprint.
+	pendingRecords map[string][]store.Record
+	tracked        map[string]*Alert
+	changes        []Alert // oldest first
+	hasReceived    bool    // whether any valid alert has been received
 }
 
 // New returns a Receiver with no alerts, using defaults for the options that are not set.
@@ -85,8 +85,8 @@ func New(o Options) *Receiver {
 		o.Now = time.Now
 	}
 	return &Receiver{
-		opts: o, slots: make(chan struct{}, maxRequests), rejectionLogLimit: rate.NewLimiter(rate.Every(time.Minute), 1),
-		tracked: map[string]*Alert{}, unstored: map[string][]store.Record{},
+		opts: o, requestSlots: make(chan struct{}, maxConcurrentRequests), rejectionLogLimit: rate.NewLimiter(rate.Every(time.Minute), 1),
+		tracked: map[string]*Alert{}, pendingRecords: map[string][]store.Record{},
 	}
 }
 
@@ -104,7 +104,7 @@ func (r *Receiver) Changes() []Alert {
 func (r *Receiver) HasReceived() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.notified
+	return r.hasReceived
 }
 
 // Firing returns the alerts that Alertmanager has not reported as resolved, newest first. The maps of the
@@ -134,7 +134,7 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	r.notified = true
+	r.hasReceived = true
 	before := r.tracked[a.Fingerprint]
 	if before != nil && before.Firing {
 		// An alert stays with the cluster in which it started firing, even if a reload has since changed that
@@ -154,7 +154,7 @@ func (r *Receiver) update(a Alert) (Alert, bool) {
 		r.tracked[a.Fingerprint] = &a
 	}
 
-	if len(r.tracked) > maxTracked {
+	if len(r.tracked) > maxTrackedAlerts {
 		r.evictOldest()
 	}
 	if changed {
@@ -192,7 +192,7 @@ func (r *Receiver) evictOldest() {
 		}
 	}
 	delete(r.tracked, oldest.Fingerprint)
-	delete(r.unstored, oldest.Fingerprint)
+	delete(r.pendingRecords, oldest.Fingerprint)
 }
 
 func eventOf(a Alert) store.Event {
@@ -235,7 +235,7 @@ func (r *Receiver) queueForStorage(a Alert) {
 		return
 	}
 	if record, err := recordOf(a); err == nil { // cannot fail: all fields can be encoded as JSON
-		r.unstored[a.Fingerprint] = append(r.unstored[a.Fingerprint], record)
+		r.pendingRecords[a.Fingerprint] = append(r.pendingRecords[a.Fingerprint], record)
 	}
 }
 
@@ -246,7 +246,7 @@ func (r *Receiver) commit(ctx context.Context, alerts []Alert) error {
 	storage, unstored := r.opts.Storage, map[string][]store.Record{}
 	var records []store.Record
 	for _, a := range alerts {
-		if waiting := r.unstored[a.Fingerprint]; unstored[a.Fingerprint] == nil && len(waiting) > 0 {
+		if waiting := r.pendingRecords[a.Fingerprint]; unstored[a.Fingerprint] == nil && len(waiting) > 0 {
 			unstored[a.Fingerprint] = waiting
 			records = append(records, waiting...)
 		}
@@ -265,10 +265,10 @@ func (r *Receiver) commit(ctx context.Context, alerts []Alert) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for fingerprint, stored := range unstored {
-		waiting := r.unstored[fingerprint]
-		r.unstored[fingerprint] = waiting[min(len(stored), len(waiting)):]
-		if len(r.unstored[fingerprint]) == 0 {
-			delete(r.unstored, fingerprint)
+		waiting := r.pendingRecords[fingerprint]
+		r.pendingRecords[fingerprint] = waiting[min(len(stored), len(waiting)):]
+		if len(r.pendingRecords[fingerprint]) == 0 {
+			delete(r.pendingRecords, fingerprint)
 		}
 	}
 	return nil

@@ -206,20 +206,20 @@ func TestReceiverKeepsOnlyLatestChanges(t *testing.T) {
 }
 
 // Beyond the limit, resolved alerts are dropped first, then the oldest ones.
-func TestOldAlertsAreDropped(t *testing.T) {
+func TestReceiverEvictsResolvedThenOldestAlerts(t *testing.T) {
 	r := newReceiver(t, func(o *Options) { o.Console = false })
 	r.sends(resolved("ended", epoch, epoch))
-	for i := range maxTracked {
+	for i := range maxTrackedAlerts {
 		r.now = r.now.Add(time.Second)
 		r.sends(firing(fmt.Sprint("A", i), epoch))
 	}
-	if f := r.Firing(); len(f) != maxTracked {
-		t.Errorf("%d alerts firing, want %d: resolved ones are dropped first", len(f), maxTracked)
+	if f := r.Firing(); len(f) != maxTrackedAlerts {
+		t.Errorf("%d alerts firing, want %d: resolved ones are dropped first", len(f), maxTrackedAlerts)
 	}
 	r.now = r.now.Add(time.Second)
 	r.sends(firing("new", epoch))
 	f := r.Firing()
-	if len(f) != maxTracked || slices.ContainsFunc(f, func(a Alert) bool { return a.Labels["alertname"] == "A0" }) {
+	if len(f) != maxTrackedAlerts || slices.ContainsFunc(f, func(a Alert) bool { return a.Labels["alertname"] == "A0" }) {
 		t.Errorf("%d alerts firing: the oldest one was not dropped", len(f))
 	}
 	if r.log.Len() > 0 {
@@ -288,12 +288,12 @@ func TestReceiverHandlesMalformedBodies(t *testing.T) {
 		"no alerts":        {`{"version":"4"}`, 400, "", 0},
 		"deep":             {deep, 400, "", 0},
 		"deeply nested":    {`{"x":` + deep + `}`, 400, "", 0},
-		"too large":        {`{"alerts":[],"x":"` + strings.Repeat("x", maxBody) + `"}`, 413, "", 0},
+		"too large":        {`{"alerts":[],"x":"` + strings.Repeat("x", maxBodyBytes) + `"}`, 413, "", 0},
 		"incomplete":       {`{"alerts":[` + good, 400, "", 0},
 		"none":             {`{"alerts":[]}`, 202, "", 0},
 		"another version":  {`{"version":"5","alerts":[` + good + `]}`, 202, "A", 0},
 		"truncated":        {`{"truncatedAlerts":7,"alerts":[` + good + `]}`, 202, "A", 7},
-		"impossible count": {`{"truncatedAlerts":18446744073709551615,"alerts":[` + good + `]}`, 202, "A", maxTruncated},
+		"impossible count": {`{"truncatedAlerts":18446744073709551615,"alerts":[` + good + `]}`, 202, "A", maxTruncatedAlerts},
 		"negative":         {`{"truncatedAlerts":-7,"alerts":[` + good + `]}`, 400, "", 0},
 		"twice in one":     {`{"alerts":[` + good + `,` + good + `]}`, 202, "A", 0},
 		"one valid alert":  {`{"alerts":[null,{},1,"x",{"status":"odd","labels":{"alertname":"B"}},{"status":"firing","labels":{"alertname":""}},` + good + `]}`, 202, "A", 6},
@@ -405,14 +405,14 @@ func TestReceiverReturns503AboveConcurrencyLimit(t *testing.T) {
 	r := newReceiver(t)
 	s := stalled{make(chan struct{}), make(chan struct{})}
 	var wg sync.WaitGroup
-	for range maxRequests {
+	for range maxConcurrentRequests {
 		wg.Go(func() {
 			if code := r.post(s); code != http.StatusBadRequest {
 				t.Errorf("status %d, want 400", code)
 			}
 		})
 	}
-	for range maxRequests {
+	for range maxConcurrentRequests {
 		<-s.begun
 	}
 	if code := r.post(strings.NewReader(`{"alerts":[]}`)); code != http.StatusServiceUnavailable {

@@ -20,8 +20,8 @@ const (
 	requestTimeout = 5 * time.Second
 	// cacheTTL is how long a response is cached.
 	cacheTTL = 3 * time.Second
-	// maxResponse is the maximum size of a response, in bytes.
-	maxResponse = 16 << 20
+	// maxResponseBytes is the maximum size of a response, in bytes.
+	maxResponseBytes = 16 << 20
 	// originFilter selects the alerts of the bundled rules, as Alertmanager may have thousands of others.
 	originFilter = `origin=~"exporter|native|apiserver"`
 	// helperAlertFilter excludes EtcdFaultKnown and EtcdServerFaultKnown. These helper alerts only duplicate
@@ -51,10 +51,10 @@ type Alertmanager struct {
 
 // cachedResponse caches a response. Concurrent callers wait for the same request.
 type cachedResponse[T any] struct {
-	mu    sync.Mutex // guards the fields below; held during a request
-	at    time.Time
-	value T
-	err   error
+	mu        sync.Mutex // guards the fields below; held during a request
+	fetchedAt time.Time
+	value     T
+	err       error
 }
 
 // NewAlertmanager returns a client for the Alertmanager instances at urls, or nil if urls is empty.
@@ -63,7 +63,7 @@ func NewAlertmanager(urls []string, naming *config.Naming) *Alertmanager {
 		return nil
 	}
 	limit := requestTimeout / time.Duration(len(urls)) // so that a hung instance leaves time for the next
-	client := webclient.New(http.DefaultTransport, limit, maxResponse)
+	client := webclient.New(http.DefaultTransport, limit, maxResponseBytes)
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return &Alertmanager{urls: urls, naming: naming, client: client, log: slog.New(slog.DiscardHandler)}
 }
@@ -82,12 +82,12 @@ func (a *Alertmanager) Close() {
 // Alerts returns the current alerts of the bundled rules, including silenced ones. The result is cached for a
 // few seconds. The maps of the alerts are shared and must not be modified.
 func (a *Alertmanager) Alerts() ([]Active, error) {
-	return fetch(a, &a.alerts, "/api/v2/alerts?"+url.Values{"filter": {originFilter, helperAlertFilter}}.Encode(), a.activeOf)
+	return fetchCached(a, &a.alerts, "/api/v2/alerts?"+url.Values{"filter": {originFilter, helperAlertFilter}}.Encode(), a.activeOf)
 }
 
 // Silences returns all silences, including expired ones.
 func (a *Alertmanager) Silences() ([]Silence, error) {
-	return fetch(a, &a.silences, "/api/v2/silences", func(s Silence) Silence {
+	return fetchCached(a, &a.silences, "/api/v2/silences", func(s Silence) Silence {
 		s.naming = a.naming
 		return s
 	})
@@ -113,12 +113,12 @@ func (a *Alertmanager) activeOf(g gettableAlert) Active {
 	}
 }
 
-// fetch returns the cached response if it is recent enough. Otherwise it tries the instances in order until
+// fetchCached returns the cached response if it is recent enough. Otherwise it tries the instances in order until
 // one responds, since all instances of an Alertmanager cluster have the same data.
-func fetch[From, To any](a *Alertmanager, last *cachedResponse[[]To], path string, of func(From) To) ([]To, error) {
+func fetchCached[From, To any](a *Alertmanager, last *cachedResponse[[]To], path string, of func(From) To) ([]To, error) {
 	last.mu.Lock()
 	defer last.mu.Unlock()
-	if time.Since(last.at) < cacheTTL {
+	if time.Since(last.fetchedAt) < cacheTTL {
 		return last.value, last.err
 	}
 
@@ -137,7 +137,7 @@ func fetch[From, To any](a *Alertmanager, last *cachedResponse[[]To], path strin
 		if last.err != nil {
 			a.log.Info("alertmanager is responding again", "path", path)
 		}
-		last.value, last.err, last.at = make([]To, len(list)), nil, time.Now()
+		last.value, last.err, last.fetchedAt = make([]To, len(list)), nil, time.Now()
 		for i := range list {
 			last.value[i] = of(list[i])
 		}
@@ -147,7 +147,7 @@ func fetch[From, To any](a *Alertmanager, last *cachedResponse[[]To], path strin
 	if last.err == nil {
 		a.log.Warn("request to alertmanager failed", "err", errors.Join(errs...))
 	}
-	last.value, last.err, last.at = nil, errors.Join(errs...), time.Now()
+	last.value, last.err, last.fetchedAt = nil, errors.Join(errs...), time.Now()
 	return nil, last.err
 }
 

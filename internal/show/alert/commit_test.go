@@ -55,7 +55,7 @@ func TestAlertIsAcceptedOnlyOnceStored(t *testing.T) {
 			t.Errorf("%s %s with %v: status %d and %v, want %d and %v", step.name, step.status, step.err, code, s.stored, step.code, step.stored)
 		}
 	}
-	if len(r.unstored) != 0 {
-		t.Errorf("%d alerts still wait", len(r.unstored))
+	if len(r.pendingRecords) != 0 {
+		t.Errorf("%d alerts still wait", len(r.pendingRecords))
 	}
 }

@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// maxBody is the maximum size of a notification, enough for several thousand alerts.
-	maxBody = 5 << 20
-	// maxRequests is the maximum number of request bodies that are read concurrently, to limit memory usage.
-	maxRequests = 4
+	// maxBodyBytes is the maximum size of a notification, enough for several thousand alerts.
+	maxBodyBytes = 5 << 20
+	// maxConcurrentRequests is the maximum number of request bodies that are read concurrently, to limit memory usage.
+	maxConcurrentRequests = 4
 )
 
 // These are the request results that are passed to Counts.Notification.
@@ -60,21 +60,21 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result str
 	}
 
 	select {
-	case r.slots <- struct{}{}:
-		defer func() { <-r.slots }()
+	case r.requestSlots <- struct{}{}:
+		defer func() { <-r.requestSlots }()
 	default:
 		w.Header().Set("Retry-After", "1")
 		return resultBusy, http.StatusServiceUnavailable, "too many concurrent notifications"
 	}
 
-	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
+	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxBodyBytes))
 	if err != nil {
 		if _, large := errors.AsType[*http.MaxBytesError](err); large {
 			return resultTooLarge, http.StatusRequestEntityTooLarge, "the request body is larger than 5 MiB"
 		}
 		return resultMalformed, http.StatusBadRequest, "the request body is incomplete"
 	}
-	alerts, missing, err := parse(body, r.opts.Naming, r.opts.Now())
+	alerts, missing, err := parseNotification(body, r.opts.Naming, r.opts.Now())
 	if err != nil {
 		return resultMalformed, http.StatusBadRequest, err.Error()
 	}

@@ -59,9 +59,9 @@ const (
 	maxValueBytes = 4 << 10
 )
 
-// maxTruncated caps the number of truncated alerts that a notification may report, because the number is
+// maxTruncatedAlerts caps the number of truncated alerts that a notification may report, because the number is
 // untrusted input and is added to a counter.
-const maxTruncated = 100_000
+const maxTruncatedAlerts = 100_000
 
 // notification is the request body from Alertmanager, without the fields that we do not need. The
 // version is ignored. An invalid alert does not affect the others.
@@ -81,9 +81,9 @@ type rawAlert struct {
 	GeneratorURL string            `json:"generatorURL"`
 }
 
-// parse parses a notification. It returns its alerts, and how many are missing because Alertmanager
+// parseNotification parses a notification. It returns its alerts, and how many are missing because Alertmanager
 // truncated them or because they are invalid. It returns an error if the whole body is invalid.
-func parse(body []byte, naming *config.Naming, now time.Time) (alerts []Alert, missing uint64, err error) {
+func parseNotification(body []byte, naming *config.Naming, now time.Time) (alerts []Alert, missing uint64, err error) {
 	var n notification
 	if err := json.Unmarshal(body, &n); err != nil {
 		return nil, 0, fmt.Errorf("not a notification from Alertmanager: %w", err)
@@ -92,7 +92,7 @@ func parse(body []byte, naming *config.Naming, now time.Time) (alerts []Alert, m
 		return nil, 0, errors.New("not a notification from Alertmanager: the alerts field is missing")
 	}
 
-	missing = min(n.TruncatedAlerts, maxTruncated)
+	missing = min(n.TruncatedAlerts, maxTruncatedAlerts)
 	for _, raw := range n.Alerts {
 		var t rawAlert
 		if json.Unmarshal(raw, &t) != nil || t.Labels["alertname"] == "" || t.Status != "firing" && t.Status != "resolved" {

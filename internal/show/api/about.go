@@ -17,7 +17,7 @@ var openAPI []byte
 
 // serveOpenAPI serves the OpenAPI description, from which clients can be generated.
 func (a *api) serveOpenAPI(*apiRequest) (any, error) {
-	return content{contentType: "application/yaml", body: openAPI}, nil
+	return typedBody{contentType: "application/yaml", body: openAPI}, nil
 }
 
 // health reports the health of this process, not of the clusters, because restarting etcd-monitor does not
@@ -33,7 +33,7 @@ func (a *api) health(w http.ResponseWriter, r *http.Request) error {
 		Version   string    `json:"version"`
 		Uptime    float64   `json:"uptime_seconds"`
 		Timestamp time.Time `json:"timestamp"`
-	}{status, "etcd-monitor-api", version.Version, time.Since(a.startTime).Truncate(time.Second).Seconds(), timeOf(time.Now())})
+	}{status, "etcd-monitor-api", version.Version, time.Since(a.startTime).Truncate(time.Second).Seconds(), toUTCMillis(time.Now())})
 	if err != nil {
 		return err
 	}

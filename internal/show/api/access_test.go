@@ -289,8 +289,8 @@ func TestReadAccessFollowsConfiguredMode(t *testing.T) {
 	}
 }
 
-// TestChangeRequiresFlagLoginRoleAndOperations tests that changes require four conditions.
-func TestChangeRequiresFlagLoginRoleAndOperations(t *testing.T) {
+// TestMutationsRequireAdminAPIAndOperatorRole tests that changes require four conditions.
+func TestMutationsRequireAdminAPIAndOperatorRole(t *testing.T) {
 	t.Parallel()
 	const path = "/api/v1/performance/benchmark"
 	for _, c := range []struct {

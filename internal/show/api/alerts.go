@@ -50,8 +50,8 @@ type alertSource struct {
 func alertOf(a *alert.Alert, from string) alertJSON {
 	line := alertJSON{
 		Level: a.Labels["severity"], Type: a.Labels["type"], Name: a.Labels["alertname"], Cluster: a.Cluster, Member: a.Labels["member"],
-		Message: a.Annotations["summary"], Details: a.Annotations["description"], StartsAt: timeOf(a.StartsAt), EndsAt: nullableTime(a.EndsAt), Resolved: !a.Firing,
-		LastSeen: timeOf(a.ReceivedAt), State: "active", SilencedBy: []string{}, InhibitedBy: []string{}, Labels: a.Labels, Annotations: a.Annotations,
+		Message: a.Annotations["summary"], Details: a.Annotations["description"], StartsAt: toUTCMillis(a.StartsAt), EndsAt: nullableTime(a.EndsAt), Resolved: !a.Firing,
+		LastSeen: toUTCMillis(a.ReceivedAt), State: "active", SilencedBy: []string{}, InhibitedBy: []string{}, Labels: a.Labels, Annotations: a.Annotations,
 		Fingerprint: a.Fingerprint, RunbookURL: a.Annotations["runbook_url"], Source: from, Check: check.OfKind(a.Labels["kind"]),
 	}
 	if line.Resolved {
@@ -126,7 +126,7 @@ func (a *api) alertHistory(q *apiRequest) (any, error) {
 	clusters, wants := q.alertFilter()
 	since, until := q.timeParam("since"), q.timeParam("until")
 	limit := q.intParam("limit", 100, 1000)
-	if err := q.check(); err != nil {
+	if err := q.validateParams(); err != nil {
 		return nil, err
 	}
 
@@ -194,7 +194,7 @@ func (a *api) silences(q *apiRequest) (any, error) {
 		}
 		line := silence{
 			ID: s.ID, State: s.Status.State, Matchers: []string{}, Comment: s.Comment, CreatedBy: s.CreatedBy,
-			StartsAt: timeOf(s.StartsAt), EndsAt: timeOf(s.EndsAt),
+			StartsAt: toUTCMillis(s.StartsAt), EndsAt: toUTCMillis(s.EndsAt),
 		}
 		for _, m := range s.Matchers {
 			line.Matchers = append(line.Matchers, m.Name+m.Operator()+strconv.Quote(m.Value))

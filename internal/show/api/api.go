@@ -90,7 +90,7 @@ type api struct {
 	cache         responseCache
 	eventStreams  *concurrencyLimiter // limits event streams
 	pageStreams   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
-	scopes        *scopes
+	scopes        *scopedHandlerCache
 }
 
 // New returns the handler for all routes.
@@ -98,14 +98,14 @@ func New(o Options) http.Handler { return newAPI(o).handler() }
 
 func newAPI(o Options) *api {
 	o.Settings.Timeout = cmp.Or(max(o.Settings.Timeout, 0), defaultTimeout)
-	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultConcurrent)
+	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultMaxConcurrent)
 	if o.Ctl == nil {
 		o.Ctl = func(string) string { return "etcd-monitor ctl" }
 	}
 
 	return &api{
-		Options: o, startTime: time.Now(), proxySlots: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
-		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopes{},
+		Options: o, startTime: time.Now(), proxySlots: make(chan struct{}, maxConcurrentProxyReads), limits: newLimits(o.Settings),
+		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopedHandlerCache{},
 	}
 }
 
@@ -138,9 +138,9 @@ func ExemptFromHostCheck(prefix string) func(*http.Request) bool {
 }
 
 const (
-	defaultTimeout    = 30 * time.Second
-	defaultConcurrent = 256
-	apiRoot           = "/api/v1"
+	defaultTimeout       = 30 * time.Second
+	defaultMaxConcurrent = 256
+	apiRoot              = "/api/v1"
 )
 
 // route is an HTTP route with its handler and the permission that it requires.
@@ -150,8 +150,8 @@ type route struct {
 	permission permission
 	// perCluster is true if the route is about one cluster and is also served under /api/v1/clusters/{cluster}.
 	perCluster bool
-	// page is true if the route is for browsers and is not listed in openapi.yaml.
-	page bool
+	// isPage is true if the route is for browsers and is not listed in openapi.yaml.
+	isPage bool
 }
 
 func (a *api) routes() []route {
@@ -195,7 +195,7 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/openapi.yaml", permission: permRead, handler: read(a.serveOpenAPI)},
 		{pattern: "POST " + WebhookPath, permission: permSendAlerts, handler: a.Alerts},
 
-		{pattern: "GET /-/healthy", permission: permNone, handler: http.HandlerFunc(healthy)},
+		{pattern: "GET /-/healthy", permission: permNone, handler: http.HandlerFunc(serveHealthy)},
 		{pattern: "GET /-/ready", permission: permNone, handler: http.HandlerFunc(a.ready)},
 		{pattern: "POST /-/reload", permission: permReload, handler: httpserver.Handler(a.Logger, a.reload)},
 	}
@@ -214,7 +214,7 @@ func (a *api) exportRoutes() []route {
 	if a.NoExport {
 		var table []route
 		for _, path := range []string{"/metrics", "/probe", "/sd", "/proxy"} {
-			table = append(table, route{pattern: "GET " + path, handler: http.HandlerFunc(notExported)})
+			table = append(table, route{pattern: "GET " + path, handler: http.HandlerFunc(serveExportDisabled)})
 		}
 		return table
 	}
@@ -229,7 +229,7 @@ func (a *api) exportRoutes() []route {
 	}
 }
 
-func notExported(w http.ResponseWriter, _ *http.Request) {
+func serveExportDisabled(w http.ResponseWriter, _ *http.Request) {
 	http.Error(w, "Metrics are not served: features.prometheus_export is false in the configuration.", http.StatusNotFound)
 }
 
@@ -282,7 +282,7 @@ func (a *api) handler() http.Handler {
 	}
 	csrf.SetDenyHandler(a.errorsByPath(deny))
 
-	everything := csrf.Handler(a.forCaller(a.newMux()))
+	everything := csrf.Handler(a.withCallerScope(a.newMux()))
 	shared := withRequestID(withCORS(a.Settings.CORS, everything))
 	return a.withPrefix(splitByAPI(shared, everything))
 }
@@ -306,7 +306,7 @@ func splitByAPI(apiHandler, others http.Handler) http.Handler {
 // isAPIPath reports whether a path belongs to the API, where every error is JSON.
 func isAPIPath(path string) bool { return strings.HasPrefix(path, "/api/") || path == "/health" }
 
-func healthy(w http.ResponseWriter, _ *http.Request) {
+func serveHealthy(w http.ResponseWriter, _ *http.Request) {
 	_, _ = fmt.Fprintln(w, "etcd-monitor is healthy.")
 }
 

@@ -277,14 +277,14 @@ func TestSlowClientsDoNotHoldProxySlots(t *testing.T) {
 	const path = "/proxy?cluster=live&member=1"
 	began, end := make(chan struct{}), make(chan struct{})
 	var wg sync.WaitGroup
-	for range maxProxied + 1 {
+	for range maxConcurrentProxyReads + 1 {
 		wg.Go(func() {
 			h.ServeHTTP(&unread{httptest.NewRecorder(), began, end}, httptest.NewRequest(http.MethodGet, path, http.NoBody))
 		})
 		<-began
 	}
 	if code, body, _ := get(h, path); code != http.StatusOK {
-		t.Errorf("with %d clients that do not read: %d %s", maxProxied+1, code, body)
+		t.Errorf("with %d clients that do not read: %d %s", maxConcurrentProxyReads+1, code, body)
 	}
 	close(end)
 	wg.Wait()

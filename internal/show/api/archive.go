@@ -13,9 +13,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// defaultPoints is the approximate number of points per series to read from the archive if the request
+// defaultPointsPerSeries is the approximate number of points per series to read from the archive if the request
 // specifies no step.
-const defaultPoints = 1000
+const defaultPointsPerSeries = 1000
 
 // readArchive reads the archive, and adds the latest points, which are only in memory.
 func (a *api) readArchive(q *apiRequest, span store.Span, points []store.Point) (store.Past, error) {
@@ -55,7 +55,7 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 	// roughly, and the second refines the result.
 	partial := past.Partial
 	for range 2 {
-		rough, err := a.readArchive(q, store.Span{Cluster: span.Cluster, From: whole.From, To: whole.To, Most: defaultPoints}, nil)
+		rough, err := a.readArchive(q, store.Span{Cluster: span.Cluster, From: whole.From, To: whole.To, Most: defaultPointsPerSeries}, nil)
 		if err != nil {
 			return past, false, err
 		}

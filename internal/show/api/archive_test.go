@@ -107,7 +107,7 @@ func TestOlderDataIsServedFromArchive(t *testing.T) {
 type ended struct{ archived }
 
 func (ended) Past(_ context.Context, s store.Span) (store.Past, error) {
-	past := store.Past{Source: "sqlite", Step: cmp.Or(s.Step, s.To.Sub(s.From)/defaultPoints), Until: s.To}
+	past := store.Past{Source: "sqlite", Step: cmp.Or(s.Step, s.To.Sub(s.From)/defaultPointsPerSeries), Until: s.To}
 	last := lastEnded()
 	for at := last.Add(-time.Hour); at.Before(last); at = at.Add(time.Minute) {
 		if !at.Before(s.From) && at.Before(s.To) {
@@ -228,9 +228,9 @@ func (endless) Records(_ context.Context, f store.RecordFilter) ([]store.Record,
 	return slices.Repeat([]store.Record{{ID: "1-x", Kind: f.Kind, Body: []byte(`{"ID":1}`)}}, f.Limit), nil
 }
 
-// TestStoredEventSearchIsBounded tests that a search for rare events ends. Clients that read page by
+// TestArchiveEventSearchStopsAtScanLimit tests that a search for rare events ends. Clients that read page by
 // page are told that some are missing; the others get the newest ones.
-func TestStoredEventSearchIsBounded(t *testing.T) {
+func TestArchiveEventSearchStopsAtScanLimit(t *testing.T) {
 	t.Parallel()
 	o := options(t, &stub{views: []fleet.View{named("lab")}})
 	o.Archive = endless{}

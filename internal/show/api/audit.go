@@ -42,7 +42,7 @@ func (a *Auditor) Refused(r *http.Request, e *httpserver.Error) {
 	if isReadOnly(r.Method) {
 		return
 	}
-	c := changeOf(r, r.Method+" "+truncate(r.URL.Path))
+	c := newAuditRecord(r, r.Method+" "+truncate(r.URL.Path))
 	c.Outcome, c.Status, c.Reason = outcomeOf(e.Status), e.Status, e.Message
 	a.record(r.Context(), c)
 }
@@ -60,10 +60,10 @@ func (a *Auditor) record(ctx context.Context, c *store.Change) {
 		"outcome", string(c.Outcome), "status", c.Status, "reason", c.Reason, "request_id", c.Request)
 }
 
-type changeKey struct{}
+type auditRecordKey struct{}
 
-// changeOf returns a new audit record for a request.
-func changeOf(r *http.Request, action string) *store.Change {
+// newAuditRecord returns a new audit record for a request.
+func newAuditRecord(r *http.Request, action string) *store.Change {
 	caller := httpserver.CallerOf(r.Context())
 	c := &store.Change{Time: time.Now().UTC(), Action: action, From: httpserver.HostOf(r.RemoteAddr)}
 	if caller.Known {
@@ -75,7 +75,7 @@ func changeOf(r *http.Request, action string) *store.Change {
 // auditRecordOf returns the audit record of a request. If the request is not audited, it returns a throwaway
 // record, so that callers need no nil check.
 func auditRecordOf(r *http.Request) *store.Change {
-	if c, ok := r.Context().Value(changeKey{}).(*store.Change); ok {
+	if c, ok := r.Context().Value(auditRecordKey{}).(*store.Change); ok {
 		return c
 	}
 	return &store.Change{}
@@ -85,7 +85,7 @@ func auditRecordOf(r *http.Request) *store.Change {
 // do not change a cluster, so they are recorded only if they are rejected.
 func (a *api) audited(pattern string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		c := changeOf(r, pattern)
+		c := newAuditRecord(r, pattern)
 		answer := &httpserver.Recorder{ResponseWriter: w}
 		defer func() { // deferred, so that aborted requests are recorded too
 			c.Status, c.Outcome, c.Request = answer.Status, outcomeOf(answer.Status), w.Header().Get(requestIDHeader)
@@ -94,7 +94,7 @@ func (a *api) audited(pattern string, next http.Handler) http.Handler {
 			}
 			a.Auditor.record(r.Context(), c)
 		}()
-		next.ServeHTTP(answer, r.WithContext(context.WithValue(r.Context(), changeKey{}, c)))
+		next.ServeHTTP(answer, r.WithContext(context.WithValue(r.Context(), auditRecordKey{}, c)))
 	})
 }
 
@@ -138,7 +138,7 @@ func (a *api) auditLog(q *apiRequest) (any, error) {
 	seen := map[changeJSON]bool{}
 	collect := func(c store.Change) {
 		line := changeJSON{
-			Time: timeOf(c.Time), User: c.User, Auth: c.Way, Action: c.Action, Cluster: c.Cluster, From: c.From,
+			Time: toUTCMillis(c.Time), User: c.User, Auth: c.Way, Action: c.Action, Cluster: c.Cluster, From: c.From,
 			Outcome: c.Outcome, Status: c.Status, Reason: c.Reason, RequestID: c.Request,
 		}
 		if !seen[line] && (may.hasRoleOnAll(config.Admin) || administered[c.Cluster]) {

@@ -118,7 +118,7 @@ func (a *api) authorize(r *http.Request, n permission) error {
 	case permRead:
 		return may.require(may.canReadAll || len(may.bindings) > 0, "read access must be granted in the configuration (api.auth)")
 	case permChange:
-		return a.checkChangeAny(may)
+		return a.requireOperatorOnAny(may)
 	case permAudit:
 		return may.require(may.hasRoleOnAny(config.Admin), "this request requires the admin role (api.auth.bindings)")
 	case permProfile:
@@ -147,9 +147,9 @@ func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) e
 	return nil
 }
 
-// checkChangeAny returns nil if the caller may change at least one cluster. Requests from this host get no special
+// requireOperatorOnAny returns nil if the caller may change at least one cluster. Requests from this host get no special
 // permission.
-func (a *api) checkChangeAny(may *rights) error {
+func (a *api) requireOperatorOnAny(may *rights) error {
 	if !a.Settings.Admin {
 		return newProblem(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
 	}
@@ -161,13 +161,13 @@ func (a *api) authorizeChange(r *http.Request, name string) error {
 	if slices.Contains(a.Fleet.Names(), name) {
 		auditRecordOf(r).Cluster = name
 	}
-	return a.checkChangeCluster(rightsOf(r), name)
+	return a.requireOperatorOn(rightsOf(r), name)
 }
 
-// checkChangeCluster returns nil if the caller may change the named cluster. It assumes that the caller has
+// requireOperatorOn returns nil if the caller may change the named cluster. It assumes that the caller has
 // read access to the cluster.
-func (a *api) checkChangeCluster(may *rights, name string) error {
-	if err := a.checkChangeAny(may); err != nil {
+func (a *api) requireOperatorOn(may *rights, name string) error {
+	if err := a.requireOperatorOnAny(may); err != nil {
 		return err
 	}
 	c, ok := a.configOf(name)
@@ -198,7 +198,7 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 			return nil
 		}
 
-		if rt.page && a.Login != nil && strings.Contains(r.Header.Get("Accept"), "text/html") {
+		if rt.isPage && a.Login != nil && strings.Contains(r.Header.Get("Accept"), "text/html") {
 			switch caller := rightsOf(r).caller; {
 			case caller.Method == httpserver.ByOIDC:
 				return a.Login.ShowForbidden(w, caller.Name)

@@ -58,9 +58,9 @@ func TestBackupsReturn503UnlessLocationWasRead(t *testing.T) {
 	}
 }
 
-// TestBackupsListExistingAndDeletedOnce tests that backups are listed once: those on disk with their current state,
+// TestBackupListMergesFilesAndArchive tests that backups are listed once: those on disk with their current state,
 // and deleted ones as the archive knows them.
-func TestBackupsListExistingAndDeletedOnce(t *testing.T) {
+func TestBackupListMergesFilesAndArchive(t *testing.T) {
 	t.Parallel()
 	day := func(n int) time.Time { return time.Date(2026, 5, n, 1, 17, 0, 0, time.UTC) }
 	proven := store.Backup{Time: day(3), Cluster: "lab", File: "c.db", By: "root@job", Size: 3, SHA256: "aa", Revision: 9, Keys: 2, Proven: day(4)}

@@ -30,8 +30,8 @@ type Benchmarks interface {
 
 const (
 	// These limits apply to benchmarks started through the API, in addition to the limit on the number of operations.
-	maxBenchmarkClients = 1000 // concurrent requests
-	maxBenchmarkValue   = 64 << 10
+	maxBenchmarkClients    = 1000 // concurrent requests
+	maxBenchmarkValueBytes = 64 << 10
 )
 
 // benchmarkRequest is the body of a request to start a benchmark. Omitted settings take their defaults from
@@ -90,17 +90,17 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 	case int64(c.Connections)*int64(c.Clients) > maxBenchmarkClients:
 		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
 			"connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients).withDetail("param", "clients")
-	case c.ValueSize > maxBenchmarkValue:
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValue).withDetail("param", "value_size")
+	case c.ValueSize > maxBenchmarkValueBytes:
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValueBytes).withDetail("param", "value_size")
 	}
 	if err := c.Validate(); err != nil {
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "%s", fieldNames.Replace("\n" + err.Error())[1:])
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "%s", fieldNameReplacer.Replace("\n" + err.Error())[1:])
 	}
 	return c, nil
 }
 
-// fieldNames rewrites the setting names in benchmark.Config errors to the field names of the request.
-var fieldNames = strings.NewReplacer(
+// fieldNameReplacer rewrites the setting names in benchmark.Config errors to the field names of the request.
+var fieldNameReplacer = strings.NewReplacer(
 	"\nrate: ", "\nrate_limit: ",
 	"\nkey size: ", "\nkey_size: ",
 	"\nvalue size: ", "\nvalue_size: ",

@@ -26,7 +26,7 @@ func (e endlessRun) Runs() []jobs.Run {
 	return []jobs.Run{{Progress: &jobs.Progress{Phase: phase}}}
 }
 
-func TestBenchmarkWaitExcludesRateLimitedPopulate(t *testing.T) {
+func TestBenchmarkWaitTimeoutExcludesKeyPreparation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for paced, want := range map[bool]time.Duration{false: 9 * time.Second, true: 22 * time.Second} {
 			began := time.Now()

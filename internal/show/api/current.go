@@ -159,7 +159,7 @@ func (f metricSpec) requiresMember(m *cluster.Member) bool {
 func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) {
 	v := &view.Verdict
 	members, unavailable := []map[string]any{}, unknownFields{}
-	answer := map[string]any{"cluster": v.Cluster, "timestamp": timeOf(v.Start)}
+	answer := map[string]any{"cluster": v.Cluster, "timestamp": toUTCMillis(v.Start)}
 
 	clients := map[string]diagnose.Clients{}
 	for _, c := range diagnose.ClientsOf(view) {
@@ -279,6 +279,6 @@ func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
 	}{
 		Cluster: view.Verdict.Cluster, Read: latencyWindowOf(view, observe.OpReadLinearizable, reasonTooFewSamples),
 		Serializable: latencyWindowOf(view, observe.OpReadSerializable, reasonTooFewSamples), Write: latencyWindowOf(view, observe.OpWrite, reasonNoWriteSamples),
-		Requests: diagnose.RequestLatenciesOf(view), Network: network, Unavailable: unavailable, Timestamp: timeOf(view.Verdict.Start),
+		Requests: diagnose.RequestLatenciesOf(view), Network: network, Unavailable: unavailable, Timestamp: toUTCMillis(view.Verdict.Start),
 	}, nil
 }

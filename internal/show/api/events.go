@@ -34,7 +34,7 @@ type eventJSON struct {
 
 func eventOf(e *store.Event) eventJSON {
 	line := eventJSON{
-		ID: strconv.FormatUint(e.ID, 10), Time: timeOf(e.Time), Type: e.Type, Severity: e.Severity,
+		ID: strconv.FormatUint(e.ID, 10), Time: toUTCMillis(e.Time), Type: e.Type, Severity: e.Severity,
 		Cluster: e.Cluster, Member: e.Member, Message: e.Message, Data: e.Data,
 	}
 	if line.Data == nil {
@@ -70,7 +70,7 @@ func eventTypes() []string {
 func (q *apiRequest) eventID(name, id string) uint64 {
 	n, err := strconv.ParseUint(id, 10, 64)
 	if err != nil && id != "" {
-		q.invalid(name, "is not a valid event ID")
+		q.rejectParam(name, "is not a valid event ID")
 	}
 	return n
 }
@@ -82,7 +82,7 @@ func (a *api) events(q *apiRequest) (any, error) {
 	filter.Since, filter.Until = q.timeParam("since"), q.timeParam("until")
 	filter.Before = q.eventID("before", q.stringParam("before"))
 	limit, format := q.intParam("limit", 100, 1000), q.enumParam("format", "json", "csv")
-	if err := q.check(); err != nil {
+	if err := q.validateParams(); err != nil {
 		return nil, err
 	}
 
@@ -167,7 +167,7 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 	if last := r.Header.Get("Last-Event-ID"); last != "" {
 		filter.After = q.eventID("Last-Event-ID", last)
 	}
-	if err := q.check(); err != nil {
+	if err := q.validateParams(); err != nil {
 		return err
 	}
 

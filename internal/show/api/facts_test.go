@@ -136,9 +136,9 @@ func TestAPIAgreesWithMetrics(t *testing.T) {
 	})
 }
 
-// TestDeadClusterStatusIs200UnlessStrict tests that the status of a dead cluster is returned with 200, unless
+// TestStatusOfDownClusterIs200UnlessStrict tests that the status of a dead cluster is returned with 200, unless
 // fail_on_unhealthy is set.
-func TestDeadClusterStatusIs200UnlessStrict(t *testing.T) {
+func TestStatusOfDownClusterIs200UnlessStrict(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		h := serve(t, watching(t, nil, map[string][]string{"dead": {"http://127.0.0.1:1"}}))

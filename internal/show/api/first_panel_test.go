@@ -24,7 +24,7 @@ import (
 )
 
 // For each example of the catalogue, the dashboards begin with the same finding as diagnose.
-func TestFirstPanelsAgreeWithDiagnose(t *testing.T) {
+func TestDashboardsLeadWithSameFindingAsDiagnose(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	var views []fleet.View

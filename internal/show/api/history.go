@@ -59,7 +59,7 @@ func (q *apiRequest) period() (from, to time.Time) {
 		from = to.Add(-length)
 	}
 	if !from.Before(to) {
-		q.invalid("from", "must be earlier than parameter \"to\"")
+		q.rejectParam("from", "must be earlier than parameter \"to\"")
 	}
 	return from, to
 }
@@ -78,7 +78,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 	aggregate := q.enumParam("aggregate", "avg", "min", "max", "last", "p95")
 	format, source := q.enumParam("format", "json", "csv"), q.enumParam("source", "auto", "memory", "storage")
 	name := q.cluster()
-	if err := q.check(); err != nil {
+	if err := q.validateParams(); err != nil {
 		return nil, err
 	}
 
@@ -92,7 +92,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 		return nil, q.mapError(err)
 	}
 
-	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPoints), Aggregate: store.Aggregate(aggregate)}
+	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPointsPerSeries), Aggregate: store.Aggregate(aggregate)}
 	past, truncated := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), from, step)}, false
 	if a.Archive != nil && (source == "storage" || source != "memory" && !store.CoversSince(points, from)) {
 		past, truncated, err = a.readNewest(q, span, points)
@@ -102,7 +102,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 	}
 
 	answer := historyResponse{
-		Source: past.Source, Cluster: name, From: timeOf(from), To: timeOf(to), Step: past.Step.Seconds(),
+		Source: past.Source, Cluster: name, From: toUTCMillis(from), To: toUTCMillis(to), Step: past.Step.Seconds(),
 		Truncated: truncated, Partial: past.Partial, Series: []series{},
 	}
 	for i := range historyMetrics {
@@ -124,7 +124,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 	return answer, nil
 }
 
-func (h *historyResponse) csv() (content, error) {
+func (h *historyResponse) csv() (typedBody, error) {
 	rows := [][]string{{"time", "cluster", "member", "metric", "value"}}
 	for _, s := range h.Series {
 		for _, p := range s.Points {
@@ -139,7 +139,7 @@ func (h *historyResponse) csv() (content, error) {
 
 // encodeCSV encodes rows as CSV. It escapes non-numeric cells so that a spreadsheet does not interpret them
 // as formulas.
-func encodeCSV(rows [][]string) (content, error) {
+func encodeCSV(rows [][]string) (typedBody, error) {
 	for _, row := range rows {
 		for i, cell := range row {
 			if _, err := strconv.ParseFloat(cell, 64); err != nil {
@@ -149,5 +149,5 @@ func encodeCSV(rows [][]string) (content, error) {
 	}
 	var buf bytes.Buffer
 	err := csv.NewWriter(&buf).WriteAll(rows)
-	return content{contentType: "text/csv; charset=utf-8", body: buf.Bytes()}, err
+	return typedBody{contentType: "text/csv; charset=utf-8", body: buf.Bytes()}, err
 }

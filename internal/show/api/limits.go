@@ -93,23 +93,23 @@ type limits struct {
 type concurrencyLimiter struct {
 	limit int
 
-	mu    sync.Mutex     // guards what follows
-	used  map[string]int // number of slots held by each client
-	total int
+	mu            sync.Mutex     // guards what follows
+	slotsByClient map[string]int // number of slots held by each client
+	total         int
 }
 
 func newConcurrencyLimiter(limit int) *concurrencyLimiter {
-	return &concurrencyLimiter{limit: limit, used: map[string]int{}}
+	return &concurrencyLimiter{limit: limit, slotsByClient: map[string]int{}}
 }
 
 // acquire takes a slot, and returns false if there is none.
 func (p *concurrencyLimiter) acquire(client string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.total >= p.limit && (p.used[client] > 0 || p.total >= 2*p.limit) {
+	if p.total >= p.limit && (p.slotsByClient[client] > 0 || p.total >= 2*p.limit) {
 		return false
 	}
-	p.used[client]++
+	p.slotsByClient[client]++
 	p.total++
 	return true
 }
@@ -118,9 +118,9 @@ func (p *concurrencyLimiter) release(client string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.total--
-	p.used[client]--
-	if p.used[client] == 0 {
-		delete(p.used, client)
+	p.slotsByClient[client]--
+	if p.slotsByClient[client] == 0 {
+		delete(p.slotsByClient, client)
 	}
 }
 

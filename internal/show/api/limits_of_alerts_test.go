@@ -47,7 +47,7 @@ func sharedLimits() []sharedLimit {
 	}
 }
 
-func TestEveryAlertThresholdHasAComparisonCase(t *testing.T) {
+func TestEveryAlertThresholdIsCoveredByATest(t *testing.T) {
 	limits := sharedLimits()
 	for _, c := range check.All() {
 		for _, name := range c.Thresholds {

@@ -52,7 +52,7 @@ func (a *api) members(_ *apiRequest, view *fleet.View) (any, error) {
 		Members     []member      `json:"members"`
 		Unavailable unknownFields `json:"unavailable"`
 		Timestamp   time.Time     `json:"timestamp"`
-	}{Cluster: view.Verdict.Cluster, MemberCount: len(view.Verdict.Members), Members: []member{}, Unavailable: unknownFields{}, Timestamp: timeOf(view.Verdict.Start)}
+	}{Cluster: view.Verdict.Cluster, MemberCount: len(view.Verdict.Members), Members: []member{}, Unavailable: unknownFields{}, Timestamp: toUTCMillis(view.Verdict.Start)}
 	answer.QuorumSize = nullable(&answer.Unavailable, "quorum_size", view.Verdict.QuorumSize, reasonNoMemberList)
 	for i := range view.Verdict.Members {
 		answer.Members = append(answer.Members, memberOf(view, &view.Verdict.Members[i]))
@@ -125,7 +125,7 @@ func certificateExpiry(view *fleet.View, urls []string) cluster.Opt[time.Time] {
 			first = c.NotAfter
 		}
 	}
-	return cluster.Opt[time.Time]{V: timeOf(first), OK: !first.IsZero()}
+	return cluster.Opt[time.Time]{V: toUTCMillis(first), OK: !first.IsZero()}
 }
 
 type leaderChange struct {
@@ -163,7 +163,7 @@ func (a *api) leader(q *apiRequest) (any, error) {
 		History         []leaderChange `json:"history"` // newest first
 		Unavailable     unknownFields  `json:"unavailable"`
 		Timestamp       time.Time      `json:"timestamp"`
-	}{Cluster: v.Cluster, ChangesLastHour: countSince(changes, v.Start.Add(-time.Hour)), History: []leaderChange{}, Unavailable: unknownFields{}, Timestamp: timeOf(v.Start)}
+	}{Cluster: v.Cluster, ChangesLastHour: countSince(changes, v.Start.Add(-time.Hour)), History: []leaderChange{}, Unavailable: unknownFields{}, Timestamp: toUTCMillis(v.Start)}
 
 	g := &answer.Unavailable
 	answer.LeaderID, answer.LeaderName = leaderOf(g, v)
@@ -177,7 +177,7 @@ func (a *api) leader(q *apiRequest) (any, error) {
 	if n := len(changes); !since.OK && n > 0 && v.Leader.Term > 0 && changes[n-1].To.Term == v.Leader.Term {
 		since = cluster.Known(changes[n-1].At)
 	}
-	answer.LeaderSince = nullable(g, "leader_since", cluster.Map(since, timeOf), "no leader change has been observed yet")
+	answer.LeaderSince = nullable(g, "leader_since", cluster.Map(since, toUTCMillis), "no leader change has been observed yet")
 
 	names, _ := a.Fleet.Labels(v.Cluster)
 	slices.Reverse(changes)
@@ -187,7 +187,7 @@ func (a *api) leader(q *apiRequest) (any, error) {
 	changes = slices.DeleteFunc(changes, func(c cluster.Change) bool { return c.To.Leader == 0 })
 	for _, c := range changes[:min(len(changes), limit)] {
 		answer.History = append(answer.History, leaderChange{
-			Timestamp: timeOf(c.At), Term: c.To.Term,
+			Timestamp: toUTCMillis(c.At), Term: c.To.Term,
 			OldLeaderID: c.From.Leader.String(), OldLeaderName: cmp.Or(names[c.From.Leader], c.From.Leader.String()),
 			NewLeaderID: c.To.Leader.String(), NewLeaderName: cmp.Or(names[c.To.Leader], c.To.Leader.String()),
 		})

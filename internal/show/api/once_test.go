@@ -50,7 +50,7 @@ func openings(t *testing.T, c Cluster) (headline string, texts map[string]string
 	}
 }
 
-func TestNoExampleRepeatsAFindingOrAFigure(t *testing.T) {
+func TestOutputNeverRepeatsFindingOrMeasurement(t *testing.T) {
 	t.Parallel()
 	for _, e := range Examples {
 		headline, texts := openings(t, e.Cluster)

@@ -167,7 +167,7 @@ func TestDocumentedRoutesMatchServedRoutes(t *testing.T) {
 	}
 	var served, listed []string
 	for _, r := range newAPI(options(t, &stub{})).routes() {
-		if !r.page {
+		if !r.isPage {
 			served = append(served, r.pattern)
 		}
 	}

@@ -16,13 +16,13 @@ import (
 // pageRoutes returns the routes for browsers: the status page, dashboards and the login.
 func (a *api) pageRoutes() (table []route) {
 	add := func(pattern string, needs permission, h http.Handler) {
-		table = append(table, route{pattern: pattern, permission: needs, handler: h, page: true})
+		table = append(table, route{pattern: pattern, permission: needs, handler: h, isPage: true})
 	}
 
 	o := page.Options{
 		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager,
 		Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report, Findings: a.findings,
-		MayChange: func(r *http.Request, cluster string) bool { return a.checkChangeCluster(rightsOf(r), cluster) == nil },
+		MayChange: func(r *http.Request, cluster string) bool { return a.requireOperatorOn(rightsOf(r), cluster) == nil },
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).canReadAll },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
 	}

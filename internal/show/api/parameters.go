@@ -9,8 +9,8 @@ import (
 
 // These limits bound the logging of ignored parameters.
 const (
-	maxParameters    = 20 // maximum number of distinct parameter names logged
-	maxParameterName = 64 // maximum length of a logged name, in bytes
+	maxLoggedParameters   = 20 // maximum number of distinct parameter names logged
+	maxParameterNameBytes = 64 // maximum length of a logged name, in bytes
 )
 
 // parameterLogger logs each unknown scrape parameter once. Such parameters, for example the collect[] of other
@@ -35,10 +35,10 @@ func (p *parameterLogger) logUnknown(next http.Handler, names ...string) http.Ha
 }
 
 func (p *parameterLogger) logIgnored(path, name string) {
-	name = name[:min(len(name), maxParameterName)]
+	name = name[:min(len(name), maxParameterNameBytes)]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if slices.Contains(p.logged, name) || len(p.logged) >= maxParameters {
+	if slices.Contains(p.logged, name) || len(p.logged) >= maxLoggedParameters {
 		return
 	}
 	p.logged = append(p.logged, name)

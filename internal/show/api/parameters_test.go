@@ -28,10 +28,10 @@ func TestUnknownScrapeParametersAreLoggedOnce(t *testing.T) {
 		!strings.Contains(got, message+"path=/metrics parameter=collect[]\n") || !strings.Contains(got, message+"path=/probe parameter=module\n") {
 		t.Errorf("log:\n%s", got)
 	}
-	for i := range 2 * maxParameters {
+	for i := range 2 * maxLoggedParameters {
 		get(h, fmt.Sprintf("/metrics?%s%d=", strings.Repeat("x", i), i))
 	}
-	if n := strings.Count(log.String(), message); n != maxParameters {
-		t.Errorf("%d parameters were logged, want %d", n, maxParameters)
+	if n := strings.Count(log.String(), message); n != maxLoggedParameters {
+		t.Errorf("%d parameters were logged, want %d", n, maxLoggedParameters)
 	}
 }

@@ -16,25 +16,25 @@ func (a *api) pprofRoutes() []route {
 	}
 
 	profile := func(path string, h http.HandlerFunc) route {
-		return route{pattern: "GET /debug/pprof/" + path, permission: permProfile, page: true, handler: checkSeconds(httpserver.UntilShutdown(h))}
+		return route{pattern: "GET /debug/pprof/" + path, permission: permProfile, isPage: true, handler: validateSecondsParam(httpserver.UntilShutdown(h))}
 	}
 	return []route{
 		profile("", pprof.Index), // It also serves the named profiles, such as heap and goroutine.
 		profile("profile", pprof.Profile),
 		profile("trace", pprof.Trace),
 		profile("symbol", pprof.Symbol),
-		profile("cmdline", noCommandLine),
+		profile("cmdline", rejectCmdline),
 	}
 }
 
-// noCommandLine responds with 404 in place of pprof.Cmdline, because flags may contain secrets. The route
+// rejectCmdline responds with 404 in place of pprof.Cmdline, because flags may contain secrets. The route
 // exists because pprof's index page links to it.
-func noCommandLine(w http.ResponseWriter, _ *http.Request) {
+func rejectCmdline(w http.ResponseWriter, _ *http.Request) {
 	http.Error(w, "The command line is not served, because flags may contain secrets.", http.StatusNotFound)
 }
 
-// checkSeconds rejects an invalid duration, which package pprof would replace with its default.
-func checkSeconds(next http.Handler) http.Handler {
+// validateSecondsParam rejects an invalid duration, which package pprof would replace with its default.
+func validateSecondsParam(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()
 		seconds, err := strconv.ParseInt(query.Get("seconds"), 10, 32)

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// parameter returns the value of a parameter that must be given exactly once.
-func parameter(q url.Values, name string) (string, error) {
+// requiredParam returns the value of a parameter that must be given exactly once.
+func requiredParam(q url.Values, name string) (string, error) {
 	switch v := q[name]; len(v) {
 	case 0:
 		return "", fmt.Errorf("parameter %s is missing", name)
@@ -28,27 +28,27 @@ func parameter(q url.Values, name string) (string, error) {
 // exporter. The cluster must be configured: etcd-monitor never connects to an address taken from the URL.
 func (a *api) probe(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	name, err := parameter(q, "target")
+	name, err := requiredParam(q, "target")
 	if len(q["cluster"]) > 0 {
 		if len(q["target"]) > 0 {
 			http.Error(w, "the target and cluster parameters are synonyms: use only one of them", http.StatusBadRequest)
 			return
 		}
-		name, err = parameter(q, "cluster")
+		name, err = requiredParam(q, "cluster")
 	}
 	switch {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	case !slices.Contains(a.Fleet.Names(), name):
-		a.unknownCluster(w)
+		a.sendUnknownCluster(w)
 	default:
-		a.metricsOf(name).ServeHTTP(w, r)
+		a.clusterMetricsHandler(name).ServeHTTP(w, r)
 	}
 }
 
-// metricsOf returns the handler for the metrics of one cluster. Concurrent scrapes of it
+// clusterMetricsHandler returns the handler for the metrics of one cluster. Concurrent scrapes of it
 // share an observation. Handlers are kept for every name that was ever configured.
-func (a *api) metricsOf(name string) http.Handler {
+func (a *api) clusterMetricsHandler(name string) http.Handler {
 	if h, ok := a.probeHandlers.Load(name); ok {
 		return h.(http.Handler)
 	}
@@ -65,9 +65,9 @@ func (a *api) metricsOf(name string) http.Handler {
 	return h.(http.Handler)
 }
 
-// unknownCluster responds with 404 and the list of configured clusters. It does not echo the requested name,
+// sendUnknownCluster responds with 404 and the list of configured clusters. It does not echo the requested name,
 // which is untrusted input.
-func (a *api) unknownCluster(w http.ResponseWriter) {
+func (a *api) sendUnknownCluster(w http.ResponseWriter) {
 	names := slices.Sorted(slices.Values(a.Fleet.Names()))
 	http.Error(w, "there is no cluster with this name; configured clusters: "+strings.Join(names, ", "), http.StatusNotFound)
 }

@@ -75,7 +75,7 @@ func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, er
 	auditRecordOf(r).Reason = e.Message
 	v := errorResponse{
 		Error: cmp.Or(e.Message, http.StatusText(e.Status)), Code: cmp.Or(defaultErrorCodes[e.Status], "internal"),
-		RequestID: w.Header().Get(requestIDHeader), Timestamp: timeOf(time.Now()),
+		RequestID: w.Header().Get(requestIDHeader), Timestamp: toUTCMillis(time.Now()),
 	}
 	if p, ok := errors.AsType[*problem](err); ok {
 		v.Code, v.Details = cmp.Or(p.code, v.Code), p.details

@@ -13,17 +13,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// maxProxied is the maximum number of members whose metrics are read concurrently for
+// maxConcurrentProxyReads is the maximum number of members whose metrics are read concurrently for
 // /proxy.
-const maxProxied = 16
+const maxConcurrentProxyReads = 16
 
 // proxy forwards the metrics of a member. It uses the credentials of etcd-monitor, so
 // Prometheus needs no credentials for etcd. Member and cluster must be known;
 // etcd-monitor never connects to an address from the URL.
 func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	name, err := parameter(q, "cluster")
-	id, idErr := parameter(q, "member")
+	name, err := requiredParam(q, "cluster")
+	id, idErr := requiredParam(q, "member")
 	err = errors.Join(err, idErr)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -40,7 +40,7 @@ func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 	body, err := a.memberMetrics(r.WithContext(ctx), name, cluster.ID(member))
 	switch {
 	case errors.Is(err, fleet.ErrUnknownCluster):
-		a.unknownCluster(w)
+		a.sendUnknownCluster(w)
 	case errors.Is(err, fleet.ErrUnknownMember):
 		http.Error(w, err.Error(), http.StatusNotFound)
 	case errors.Is(err, errBusy):

@@ -122,7 +122,7 @@ func (a *api) remedies(_ *apiRequest, view *fleet.View) (any, error) {
 func (a *api) approveRemedy(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
 	name := q.cluster()
-	if err := q.check(); err != nil {
+	if err := q.validateParams(); err != nil {
 		return err
 	}
 	if _, err := a.clusterToChange(r, name, false); err != nil {

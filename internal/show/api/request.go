@@ -23,8 +23,8 @@ import (
 // maxObservationAge is the maximum age of the observation in a response.
 const maxObservationAge = time.Second
 
-// maxBody is the maximum size of the body of a request, in bytes.
-const maxBody = 64 << 10
+// maxBodyBytes is the maximum size of the body of a request, in bytes.
+const maxBodyBytes = 64 << 10
 
 // apiRequest is a request to the API. Its methods parse the parameters and record the first error. A handler
 // must call check before it changes anything.
@@ -41,15 +41,15 @@ func (a *api) newRequest(r *http.Request) *apiRequest {
 	return &apiRequest{Request: r, api: a, params: r.URL.Query(), readParams: map[string]bool{}}
 }
 
-func (q *apiRequest) invalid(name, format string, args ...any) {
+func (q *apiRequest) rejectParam(name, format string, args ...any) {
 	if q.err == nil {
 		q.err = newProblem(http.StatusBadRequest, "invalid_parameter", "parameter "+name+" "+format, args...).withDetail("param", name)
 	}
 }
 
-// check returns the first error in the parameters. An unknown parameter is an error, because ignoring it
+// validateParams returns the first error in the parameters. An unknown parameter is an error, because ignoring it
 // would give a response that the caller does not expect.
-func (q *apiRequest) check() error {
+func (q *apiRequest) validateParams() error {
 	if q.err != nil {
 		return q.err
 	}
@@ -68,7 +68,7 @@ func truncate(s string) string { return strings.ToValidUTF8(s[:min(len(s), 64)],
 func (q *apiRequest) stringParam(name string) string {
 	q.readParams[name] = true
 	if n := len(q.params[name]); n > 1 {
-		q.invalid(name, "is given %d times", n)
+		q.rejectParam(name, "is given %d times", n)
 	}
 	return q.params.Get(name)
 }
@@ -79,11 +79,11 @@ func (q *apiRequest) listParam(name string, allowed ...string) []string {
 	q.readParams[name] = true
 	list := strings.FieldsFunc(strings.Join(q.params[name], ","), func(r rune) bool { return r == ',' })
 	if len(list) > 100 {
-		q.invalid(name, "has more than 100 values")
+		q.rejectParam(name, "has more than 100 values")
 		return nil
 	}
 	if slices.ContainsFunc(list, func(w string) bool { return !matchesFilter(allowed, w) }) {
-		q.invalid(name, "must be one of %s", strings.Join(allowed, ", "))
+		q.rejectParam(name, "must be one of %s", strings.Join(allowed, ", "))
 	}
 	return list
 }
@@ -97,7 +97,7 @@ func matchesFilter(filter []string, v string) bool {
 func (q *apiRequest) enumParam(name string, allowed ...string) string {
 	v := cmp.Or(q.stringParam(name), allowed[0])
 	if !slices.Contains(allowed, v) {
-		q.invalid(name, "must be one of %s", strings.Join(allowed, ", "))
+		q.rejectParam(name, "must be one of %s", strings.Join(allowed, ", "))
 	}
 	return v
 }
@@ -110,7 +110,7 @@ func (q *apiRequest) intParam(name string, def, limit int) int {
 	}
 	n, err := strconv.ParseUint(v, 10, 64)
 	if err != nil && !errors.Is(err, strconv.ErrRange) || n == 0 {
-		q.invalid(name, "must be a positive integer")
+		q.rejectParam(name, "must be a positive integer")
 	}
 	return int(min(n, uint64(limit)))
 }
@@ -125,7 +125,7 @@ func (q *apiRequest) durationParam(name string, def time.Duration) time.Duration
 	}
 	d, err := time.ParseDuration(v)
 	if err != nil || d <= 0 || d > 10*366*24*time.Hour {
-		q.invalid(name, "must be a duration such as 90s or 1h30m")
+		q.rejectParam(name, "must be a duration such as 90s or 1h30m")
 	}
 	return d
 }
@@ -141,7 +141,7 @@ func (q *apiRequest) timeParam(name string) time.Time {
 	}
 	seconds, err := strconv.ParseFloat(v, 64)
 	if err != nil || !(seconds >= 0 && seconds < 1e11) { // also false for NaN
-		q.invalid(name, "must be a time such as 2026-01-31T12:00:00Z or 1769860800")
+		q.rejectParam(name, "must be a time such as 2026-01-31T12:00:00Z or 1769860800")
 		return time.Time{}
 	}
 	return time.UnixMilli(int64(seconds * 1000))
@@ -239,7 +239,7 @@ func (q *apiRequest) parseBody(w http.ResponseWriter, body any, name *string) er
 	if *name == "" {
 		*name = q.cluster()
 	}
-	return q.check()
+	return q.validateParams()
 }
 
 // readJSON parses a body strictly: a single object without unknown or duplicate keys.
@@ -247,7 +247,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any) error {
 	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" || r.Header.Get("Content-Encoding") != "" {
 		return newProblem(http.StatusUnsupportedMediaType, "", "the body must be uncompressed application/json")
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 	if err != nil {
 		if _, large := errors.AsType[*http.MaxBytesError](err); large {
 			return newProblem(http.StatusRequestEntityTooLarge, "", "the body is larger than 64 KiB")

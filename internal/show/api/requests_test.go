@@ -80,9 +80,9 @@ func TestInvalidRequestsGetStableErrorCodes(t *testing.T) {
 	}
 }
 
-// TestConditionalRequests tests that an unchanged response is not sent again, and that HEAD
+// TestUnchangedResponseIsNotResent tests that an unchanged response is not sent again, and that HEAD
 // returns the same headers.
-func TestConditionalRequests(t *testing.T) {
+func TestUnchangedResponseIsNotResent(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{views: []fleet.View{seen("prod")}})
 	first := send(h, "GET", "/api/v1/cluster/status")

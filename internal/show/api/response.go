@@ -18,8 +18,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// content is a response body with its content type. Handlers return it for responses that are not JSON.
-type content struct {
+// typedBody is a response body with its content type. Handlers return it for responses that are not JSON.
+type typedBody struct {
 	contentType string
 	body        []byte
 	partial     bool // the history is incomplete; reported in a response header
@@ -39,7 +39,7 @@ func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
 		defer cancel()
 		q := a.newRequest(r.WithContext(ctx))
 		v, err := f(q)
-		if err := cmp.Or(q.check(), err); err != nil {
+		if err := cmp.Or(q.validateParams(), err); err != nil {
 			return err
 		}
 
@@ -63,7 +63,7 @@ func (a *api) jsonErrors(f func(http.ResponseWriter, *http.Request) error) http.
 
 // encodedResponse is a response body with its headers.
 type encodedResponse struct {
-	content
+	typedBody
 	etag    string
 	expires time.Time // when the cached response expires
 }
@@ -71,16 +71,16 @@ type encodedResponse struct {
 var etagSeed = maphash.MakeSeed()
 
 func encode(v any) (*encodedResponse, error) {
-	t, ok := v.(content)
+	t, ok := v.(typedBody)
 	if !ok {
 		body, err := json.Marshal(v)
 		if err != nil {
 			return nil, fmt.Errorf("encode the response: %w", err)
 		}
-		t = content{contentType: "application/json", body: append(body, '\n')}
+		t = typedBody{contentType: "application/json", body: append(body, '\n')}
 	}
 	// A weak tag, because the same response may be sent compressed.
-	return &encodedResponse{content: t, etag: fmt.Sprintf(`W/"%016x"`, maphash.Bytes(etagSeed, t.body))}, nil
+	return &encodedResponse{typedBody: t, etag: fmt.Sprintf(`W/"%016x"`, maphash.Bytes(etagSeed, t.body))}, nil
 }
 
 // minCompressSize is the minimum size of a response that is compressed, in bytes.
@@ -121,9 +121,9 @@ func etagMatches(list, tag string) bool {
 const (
 	// These three limits bound the cache, because clients can vary
 	// their requests without limit.
-	maxCacheEntries = 256
-	maxCachedBody   = 64 << 10
-	maxCacheKey     = 256
+	maxCacheEntries    = 256
+	maxCachedBodyBytes = 64 << 10
+	maxCacheKeyBytes   = 256
 	// minCacheTime is the minimum time for which a response is cached. Without a quorum, an observation round
 	// takes seconds, so responses would otherwise expire immediately.
 	minCacheTime = 100 * time.Millisecond
@@ -143,7 +143,7 @@ func (a *responseCache) get(key string) (*encodedResponse, bool) {
 }
 
 func (a *responseCache) put(key string, e *encodedResponse, seen time.Time) {
-	if len(key) > maxCacheKey || len(e.body) > maxCachedBody {
+	if len(key) > maxCacheKeyBytes || len(e.body) > maxCachedBodyBytes {
 		return
 	}
 	e.expires = seen.Add(maxObservationAge)
@@ -216,12 +216,12 @@ func nullableTime(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
-	return new(timeOf(t))
+	return new(toUTCMillis(t))
 }
 
-// timeOf converts t to UTC with millisecond precision, for fields that are never null. It keeps a zero time,
+// toUTCMillis converts t to UTC with millisecond precision, for fields that are never null. It keeps a zero time,
 // which remote input may contain.
-func timeOf(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
+func toUTCMillis(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 
 // orEmpty turns nil into an empty list, because null means unknown.
 func orEmpty[T any](list []T) []T {

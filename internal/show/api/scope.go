@@ -24,17 +24,17 @@ import (
 // maxScopes is the maximum number of distinct sets of visible clusters for which a handler is cached.
 const maxScopes = 64
 
-// scopes caches the API handlers for callers that may not see every cluster. Each handler serves all routes,
+// scopedHandlerCache caches the API handlers for callers that may not see every cluster. Each handler serves all routes,
 // but its data sources contain only the visible clusters, so no route can reveal another cluster or needs its
 // own check. Only gaps in the event IDs reveal that other clusters exist.
-type scopes struct {
+type scopedHandlerCache struct {
 	mu       sync.Mutex // guards what follows
 	handlers map[string]http.Handler
 }
 
-// forCaller returns a handler that determines the caller's permissions and serves the API restricted to the
+// withCallerScope returns a handler that determines the caller's permissions and serves the API restricted to the
 // clusters that the caller may see.
-func (a *api) forCaller(whole http.Handler) http.Handler {
+func (a *api) withCallerScope(whole http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, outer *http.Request) {
 		may := newRights(a.Access(), httpserver.CallerOf(outer.Context()))
 		ctx := context.WithValue(outer.Context(), rightsKey{}, may)
@@ -44,12 +44,12 @@ func (a *api) forCaller(whole http.Handler) http.Handler {
 			whole.ServeHTTP(w, r)
 			return
 		}
-		a.scope(may).ServeHTTP(w, r)
+		a.scopedHandler(may).ServeHTTP(w, r)
 	})
 }
 
-// scope returns the api for a caller who may not see every cluster.
-func (a *api) scope(may *rights) http.Handler {
+// scopedHandler returns the api for a caller who may not see every cluster.
+func (a *api) scopedHandler(may *rights) http.Handler {
 	visible := clusterSet{}
 	var names []string
 	for _, c := range a.Fleet.Configs() {
@@ -213,7 +213,7 @@ type scopedAlerts scoped[Alerts]
 func clusterOfAlert(a *alert.Alert) string { return a.Cluster }
 
 func (s scopedAlerts) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.all.ServeHTTP(w, r) }
-func (s scopedAlerts) HasReceived() bool                                      { return s.all.HasReceived() }
+func (s scopedAlerts) HasReceived() bool                                { return s.all.HasReceived() }
 func (s scopedAlerts) Firing() []alert.Alert {
 	return filterVisible(s.visible, s.all.Firing(), clusterOfAlert)
 }

@@ -25,7 +25,7 @@ func stallsOf(g *unknownFields, view *fleet.View, id cluster.ID) (*uint64, *stal
 		count, why = cluster.Known(stalls.Count()), "the member has not stalled since etcd-monitor started"
 	}
 	if s := stalls.Last; s.Length > 0 {
-		last = cluster.Known(stall{Time: timeOf(s.Ended), Seconds: s.Length.Round(time.Millisecond).Seconds(), Cause: s.Cause})
+		last = cluster.Known(stall{Time: toUTCMillis(s.Ended), Seconds: s.Length.Round(time.Millisecond).Seconds(), Cause: s.Cause})
 	}
 	return nullable(g, "stalls", count, why), nullable(g, "last_stall", last, why)
 }

@@ -66,7 +66,7 @@ func comparisonOf(r *fleet.HashReport) *dataComparison {
 	if r == nil {
 		return nil
 	}
-	return &dataComparison{Time: timeOf(r.At), Members: cluster.CountComparable(r.Hashes), Differs: r.Mismatch.Ptr()}
+	return &dataComparison{Time: toUTCMillis(r.At), Members: cluster.CountComparable(r.Hashes), Differs: r.Mismatch.Ptr()}
 }
 
 type reason struct {
@@ -124,7 +124,7 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	v, h := &view.Verdict, view.Health
 	s := clusterStatus{
 		Cluster: v.Cluster, State: h.State, Healthy: h.State == cluster.Healthy, Degraded: h.State == cluster.Degraded, Summary: h.Summary(),
-		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: errorsOf(v), Unavailable: unknownFields{}, LastCheck: timeOf(v.Start),
+		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: errorsOf(v), Unavailable: unknownFields{}, LastCheck: toUTCMillis(v.Start),
 	}
 	s.Findings = a.findings(view)
 	s.Causes, s.VersionFindings = diagnose.CausesOf(view, s.Findings), diagnose.VersionsOf(s.Findings)
@@ -179,7 +179,7 @@ func (a *api) findings(view *fleet.View) []check.Finding {
 
 	findings := view.Findings(connection, a.Ctl(name), time.Now())
 	for i := range findings {
-		findings[i].Since, findings[i].Ended = timeOf(findings[i].Since), timeOf(findings[i].Ended)
+		findings[i].Since, findings[i].Ended = toUTCMillis(findings[i].Since), toUTCMillis(findings[i].Ended)
 	}
 	return findings
 }
@@ -297,7 +297,7 @@ type clusterSummary struct {
 // clusters lists the clusters, optionally filtered by label and state.
 func (a *api) clusters(q *apiRequest) (any, error) {
 	states, labels := q.listParam("state", "healthy", "degraded", "unhealthy", "unknown"), q.listParam("label")
-	if q.check() != nil {
+	if q.validateParams() != nil {
 		return nil, nil // q has recorded the parameter error, which is sent instead
 	}
 	views, list := a.Fleet.Recent(q.Context(), maxObservationAge), []clusterSummary{}

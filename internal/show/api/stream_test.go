@@ -192,8 +192,8 @@ func memory() int64 {
 	return int64(m.HeapInuse + m.StackInuse)
 }
 
-// TestEveryStreamIsLimited finds the streams among all routes, by their content type.
-func TestEveryStreamIsLimited(t *testing.T) {
+// TestEveryStreamRouteHasConcurrencyLimit finds the streams among all routes, by their content type.
+func TestEveryStreamRouteHasConcurrencyLimit(t *testing.T) {
 	const most = 2
 	fill := strings.NewReplacer("{cluster}", "prod", "{member}", "m0", "{$}", "")
 	limit := func(a *api) {

@@ -28,8 +28,8 @@ func TestRandomRequestsCauseNoInternalError(t *testing.T) {
 	})
 }
 
-// TestSoakRequests does it for ten minutes.
-func TestSoakRequests(t *testing.T) {
+// TestSoakRandomRequestsCauseNoInternalError does it for ten minutes.
+func TestSoakRandomRequestsCauseNoInternalError(t *testing.T) {
 	end := time.Now().Add(suite.SoakFor(t, 10*time.Minute))
 	walkRoutes(t, 5*time.Second, func(int) bool { return time.Now().Before(end) })
 }

@@ -55,7 +55,7 @@ func TestMarkdownRendersNamesLiterally(t *testing.T) {
 	}
 }
 
-func TestMarkdownLinksToEtcd(t *testing.T) {
+func TestMarkdownRendersEtcdDocsURLAsLink(t *testing.T) {
 	const link = "https://etcd.io/docs/v3.6/upgrades/upgrade_3_6/"
 	if tags, _ := rendered(t, link); !slices.Contains(tags, `<a href="`+link+`">`) {
 		t.Errorf("no link in %s", tags)

@@ -49,9 +49,9 @@ func (r Report) displayReport() display.Report {
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.cautionSection(), r.hostSummarySection(), r.whySection(faults), r.nextSteps(allFaults), r.exporterSection(),
+			r.cautionSection(), r.hostSummarySection(), r.faultSection(faults), r.nextSteps(allFaults), r.exporterSection(),
 			r.memberSection(), blindSpotSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r), requestSection(r),
-			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
+			r.dataComparisonSection(), r.certificateSection(), backupSection(r), r.knownIssuesSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
 	}
 }
@@ -65,18 +65,18 @@ func (r Report) cautionSection() display.Section {
 	return display.Section{Items: []display.Item{{Text: "Caution: " + r.Caution}}}
 }
 
-// firstScreenLines is the maximum number of lines for the findings and their supporting measurements, so that
+// maxFindingLines is the maximum number of lines for the findings and their supporting measurements, so that
 // the first recommended step is visible on a 24-line screen. Measurements that do not fit appear only in the
 // JSON.
-const firstScreenLines = 12
+const maxFindingLines = 12
 
-func (r Report) whySection(faults []check.Finding) display.Section {
+func (r Report) faultSection(faults []check.Finding) display.Section {
 	s := display.Section{Title: "Why"}
 	if len(r.Reasons) == 0 {
 		s.Items = []display.Item{{Text: r.Summary}}
 	}
 
-	room := firstScreenLines - len(faults)
+	room := maxFindingLines - len(faults)
 	for _, f := range faults {
 		// Do not repeat the caution printed a few lines above, unless the finding is part of a chain of
 		// causes and effects.
@@ -148,7 +148,7 @@ func (r Report) failingEndpoints() display.Section {
 	return s
 }
 
-func (r Report) dataSection() display.Section {
+func (r Report) dataComparisonSection() display.Section {
 	s := display.Section{Title: "Data"}
 	switch {
 	case r.Data == nil:
@@ -195,7 +195,7 @@ func (r Report) shouldHideSteps(remark check.Finding) bool {
 	return r.hasUrgentFault() && remark.Severity == cluster.Info && !mayBear
 }
 
-func (r Report) defectSection(remarks []check.Finding) display.Section {
+func (r Report) knownIssuesSection(remarks []check.Finding) display.Section {
 	s := display.Section{Title: "Known issues in these versions (as of " + r.VersionsAsOf + ")"}
 	all := filterFindings(remarks, IsVersionFinding)
 	var steps []display.Step

@@ -21,8 +21,8 @@ const (
 	// These are the maximum numbers of findings and event groups in the text report, which keeps the most
 	// severe ones.
 	maxRecentFindings, maxRecentEvents = 5, 8
-	// frequentElections is the number of leader changes per hour at which the report shows a caution.
-	frequentElections = 3
+	// electionCautionThreshold is the number of leader changes per hour at which the report shows a caution.
+	electionCautionThreshold = 3
 )
 
 // Exporter holds the findings and events that the exporter on this host reports for a cluster.
@@ -121,8 +121,8 @@ func clockTime(t, now time.Time) string {
 type eventGroup struct {
 	ExporterEvent
 
-	count int
-	first time.Time
+	count     int
+	firstSeen time.Time
 }
 
 // groupEvents groups events by type and member. The groups are sorted by severity, then newest first.
@@ -138,8 +138,8 @@ func groupEvents(newestFirst []ExporterEvent) []eventGroup {
 		}
 
 		groups[i].count++
-		groups[i].first = e.Time
-		if election && groups[i].count >= frequentElections {
+		groups[i].firstSeen = e.Time
+		if election && groups[i].count >= electionCautionThreshold {
 			groups[i].Severity = cluster.Warning
 		}
 	}
@@ -151,7 +151,7 @@ func groupEvents(newestFirst []ExporterEvent) []eventGroup {
 func (g eventGroup) sentence(now time.Time) string {
 	text := clockTime(g.Time, now) + ": " + strings.TrimSuffix(g.Message, ".")
 	if g.count > 1 {
-		text += fmt.Sprintf(" (%d such events since %s)", g.count, clockTime(g.first, now))
+		text += fmt.Sprintf(" (%d such events since %s)", g.count, clockTime(g.firstSeen, now))
 	}
 	return text + "."
 }

@@ -88,15 +88,15 @@ func formatID(id check.ID) string {
 	return " [" + string(id) + "]"
 }
 
-// firstScreenLines is the maximum number of lines for the findings and their evidence. It keeps the first
+// maxFindingLines is the maximum number of lines for the findings and their evidence. It keeps the first
 // recommended step visible on a 24-line screen, even though quoted log lines are long.
-const firstScreenLines = 7
+const maxFindingLines = 7
 
 // faultSections returns two sections: the findings with as much evidence as fits on the first screen, and the
 // remaining evidence.
 func faultSections(faults []check.Finding) (why, details display.Section) {
 	why.Title, details.Title = "Why", "Details"
-	room := firstScreenLines - len(faults)
+	room := maxFindingLines - len(faults)
 	for _, f := range faults {
 		item, shown := itemOf(f), min(len(f.Figures), max(room, 0))
 		item.Details, room = f.Figures[:shown], room-shown

@@ -15,7 +15,7 @@ import (
 type Progress struct {
 	Total int64 // total input size in bytes; 0 if unknown
 
-	read atomic.Int64
+	bytesRead atomic.Int64
 }
 
 // Count wraps r in a reader that adds the bytes read to p, and that fails once ctx is done.
@@ -25,7 +25,7 @@ func (p *Progress) Count(ctx context.Context, r io.Reader) io.Reader {
 			return 0, err
 		}
 		n, err := r.Read(b)
-		p.read.Add(int64(n))
+		p.bytesRead.Add(int64(n))
 		return n, err
 	})
 }
@@ -64,7 +64,7 @@ func (p *Progress) Show(terminal io.Writer, interval time.Duration) (stop func()
 }
 
 func (p *Progress) line() string {
-	read := p.read.Load()
+	read := p.bytesRead.Load()
 	if p.Total == 0 {
 		return "Read " + display.Bytes(float64(read)) + "; waiting for the end of the input"
 	}

@@ -14,14 +14,14 @@ import (
 // alertCache caches the alerts and silences of Alertmanager while a page is open. A
 // page never waits for Alertmanager.
 type alertCache struct {
-	received     Alerts
-	alertmanager Alertmanager // nil for none
+	webhookAlerts Alerts
+	alertmanager  Alertmanager // nil for none
 
-	mu       sync.Mutex // guards what follows
-	at       time.Time
-	active   []alert.Active
-	silences []alert.Silence
-	err      error
+	mu        sync.Mutex // guards what follows
+	fetchedAt time.Time
+	active    []alert.Active
+	silences  []alert.Silence
+	err       error
 }
 
 const (
@@ -39,7 +39,7 @@ func (a *alertCache) refresh(ctx context.Context) (pause time.Duration) {
 		silences, err = a.alertmanager.Silences()
 	}
 	a.mu.Lock()
-	a.at, a.active, a.silences, a.err = time.Now(), active, silences, err
+	a.fetchedAt, a.active, a.silences, a.err = time.Now(), active, silences, err
 	a.mu.Unlock()
 	return alertsInterval
 }
@@ -62,7 +62,7 @@ type alertRow struct {
 // alert.Receiver.Firing.
 func (a *alertCache) forCluster(cluster string, now time.Time) alertsPart {
 	a.mu.Lock()
-	at, active, silences, err := a.at, a.active, a.silences, a.err
+	at, active, silences, err := a.fetchedAt, a.active, a.silences, a.err
 	a.mu.Unlock()
 
 	var p alertsPart
@@ -70,7 +70,7 @@ func (a *alertCache) forCluster(cluster string, now time.Time) alertsPart {
 		if err != nil {
 			p.Problem = "Alertmanager does not respond. These are the alerts that it sent earlier."
 		}
-		for _, f := range a.received.Firing() {
+		for _, f := range a.webhookAlerts.Firing() {
 			if f.Cluster == cluster {
 				row := alertRowOf(f, false, now)
 				row.Since += ", not confirmed since " + formatTime(f.ReceivedAt, now)

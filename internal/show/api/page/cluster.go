@@ -119,7 +119,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	for _, c := range diagnose.ClientsOf(view) {
 		p.Clients = append(p.Clients, clientRow{
 			Member: c.Member, Path: url.PathEscape(c.Member), Versions: diagnose.FormatRates(c.Versions), Methods: diagnose.FormatRates(c.Methods),
-			Watchers: countOf(c.Watchers), Slow: countOf(c.SlowWatchers), Pending: countOf(c.PendingEvents),
+			Watchers: formatOptionalCount(c.Watchers), Slow: formatOptionalCount(c.SlowWatchers), Pending: formatOptionalCount(c.PendingEvents),
 		})
 	}
 
@@ -133,7 +133,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	return p
 }
 
-func countOf(v *float64) string {
+func formatOptionalCount(v *float64) string {
 	if v == nil {
 		return unknown
 	}

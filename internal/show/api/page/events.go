@@ -46,8 +46,8 @@ func duplicatesMemberEvent(e store.Event, events []store.Event) bool {
 	})
 }
 
-// startEvents maps a finding to the event that marks its beginning.
-var startEvents = map[check.ID]store.EventType{
+// startEventByFinding maps a finding to the event that marks its beginning.
+var startEventByFinding = map[check.ID]store.EventType{
 	check.Unreachable:        store.ClusterUnreachable,
 	check.QuorumLost:         store.QuorumLost,
 	check.SplitBrain:         store.SplitBrainDetected,
@@ -62,7 +62,7 @@ var startEvents = map[check.ID]store.EventType{
 // the matching event, which may predate this process.
 func describeDuration(r check.Finding, events []store.Event, now time.Time) string {
 	from := r.Since
-	if kind, ok := startEvents[r.ID]; ok {
+	if kind, ok := startEventByFinding[r.ID]; ok {
 		for _, e := range slices.Backward(events) {
 			if e.Type == kind && (r.Member == "" || e.Member == r.Member) {
 				from = e.Time

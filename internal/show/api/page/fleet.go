@@ -113,11 +113,11 @@ func filterLabels(views []fleet.View) []label {
 func filterViews(views []fleet.View, query string) []fleet.View {
 	words := strings.Fields(strings.ToLower(query))
 	return slices.DeleteFunc(slices.Clone(views), func(v fleet.View) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return !matches(&v, word) })
+		return slices.ContainsFunc(words, func(word string) bool { return !clusterMatchesWord(&v, word) })
 	})
 }
 
-func matches(v *fleet.View, word string) bool {
+func clusterMatchesWord(v *fleet.View, word string) bool {
 	for name, value := range v.Labels {
 		if strings.ToLower(name+"="+value) == word {
 			return true

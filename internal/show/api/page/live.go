@@ -35,10 +35,10 @@ type liveViews struct {
 
 // subscription is the refresh state of one cluster, shared by all pages that display it.
 type subscription struct {
-	readers int
-	view    *fleet.View // nil before the first round, and after the cluster is removed
-	stop    context.CancelFunc
-	done    chan struct{}
+	subscriberCount int
+	view            *fleet.View // nil before the first round, and after the cluster is removed
+	stop            context.CancelFunc
+	done            chan struct{}
 }
 
 func newLiveViews(f Fleet) *liveViews {
@@ -60,7 +60,7 @@ func (l *liveViews) subscribe(names []string) (unsubscribe func()) {
 			// when the last page unsubscribes, and unsubscribe waits for it.
 			go l.refreshLoop(ctx, name, w, refreshInterval*time.Duration(i)/time.Duration(len(names)))
 		}
-		w.readers++
+		w.subscriberCount++
 	}
 	return func() { l.unsubscribe(names) }
 }
@@ -70,8 +70,8 @@ func (l *liveViews) unsubscribe(names []string) {
 	l.mu.Lock()
 	for _, name := range names {
 		w := l.subscriptions[name]
-		w.readers--
-		if w.readers == 0 {
+		w.subscriberCount--
+		if w.subscriberCount == 0 {
 			delete(l.subscriptions, name)
 			w.stop()
 			ended = append(ended, w)
@@ -157,9 +157,9 @@ func (l *liveViews) views(names []string) ([]fleet.View, <-chan struct{}) {
 	return views, l.changed
 }
 
-// current returns a View for a page that is being opened. It waits up to partialViewDelay for a new View, and then
+// viewForNewPage returns a View for a page that is being opened. It waits up to partialViewDelay for a new View, and then
 // falls back to the result of the last round.
-func (l *liveViews) current(ctx context.Context, name string) (fleet.View, error) {
+func (l *liveViews) viewForNewPage(ctx context.Context, name string) (fleet.View, error) {
 	names := []string{name}
 	defer l.subscribe(names)()
 	ctx, cancel := context.WithTimeout(ctx, partialViewDelay)
@@ -172,13 +172,13 @@ func (l *liveViews) current(ctx context.Context, name string) (fleet.View, error
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return l.last(name)
+			return l.lastRoundView(name)
 		}
 	}
 }
 
-// last returns the View of a cluster's last round.
-func (l *liveViews) last(name string) (fleet.View, error) {
+// lastRoundView returns the View of a cluster's last round.
+func (l *liveViews) lastRoundView(name string) (fleet.View, error) {
 	if views := l.fillFromLatest([]string{name}, nil); len(views) > 0 {
 		return views[0], nil
 	}

@@ -164,7 +164,7 @@ func TestPageOpensWithoutWaitingForHungCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLiveViews(&counted{takes: time.Minute})
 		began := time.Now()
-		if _, err := l.current(t.Context(), "prod"); err != nil || time.Since(began) > partialViewDelay {
+		if _, err := l.viewForNewPage(t.Context(), "prod"); err != nil || time.Since(began) > partialViewDelay {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
 	})

@@ -112,7 +112,7 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 // Routes registers the pages, their update streams and the static files by calling get for each route. The
 // paths are http.ServeMux patterns.
 func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *http.Request) error)) {
-	p := &pages{Options: o, live: newLiveViews(o.Fleet), alerts: &alertCache{received: o.Alerts, alertmanager: o.Alertmanager}}
+	p := &pages{Options: o, live: newLiveViews(o.Fleet), alerts: &alertCache{webhookAlerts: o.Alerts, alertmanager: o.Alertmanager}}
 	get("/{$}", p.fleetPage)
 	get("/clusters/{cluster}", p.clusterPage)
 	get("/clusters/{cluster}/history", p.history)
@@ -218,7 +218,7 @@ func (p *pages) view(r *http.Request) (fleet.View, error) {
 	if !slices.Contains(p.Fleet.Names(), name) {
 		return fleet.View{}, errNoCluster
 	}
-	return p.live.current(r.Context(), name)
+	return p.live.viewForNewPage(r.Context(), name)
 }
 
 // selectOnlyCluster reports whether exactly one cluster is configured. If so, it sets the request's "cluster"
@@ -293,7 +293,7 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}, Since: span.From})
 	points, events, partial := p.withArchived(r.Context(), name, span, points, events)
-	view, _ := p.live.last(name) // empty if the cluster has just been removed
+	view, _ := p.live.lastRoundView(name) // empty if the cluster has just been removed
 	charts := chartDataOf(&view, points, events, span.From, span.To)
 	charts.Partial = partial
 	columns, err := json.Marshal(charts)

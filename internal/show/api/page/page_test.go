@@ -271,7 +271,7 @@ func TestSilenceAppliesOnlyToMatchingCluster(t *testing.T) {
 	}
 }
 
-func TestBackupFact(t *testing.T) {
+func TestBackupFactDescribesNewestBackup(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	last := store.Backup{Time: now.Add(-3 * time.Hour), Size: 5 << 20}
 	proven := last
@@ -298,7 +298,7 @@ func TestBackupFact(t *testing.T) {
 // notified stands for the alerts that Alertmanager has sent.
 type notified []alert.Alert
 
-func (n notified) HasReceived() bool           { return true }
+func (n notified) HasReceived() bool     { return true }
 func (n notified) Firing() []alert.Alert { return n }
 
 // Without Alertmanager's API, an alert may have ended since it was sent.
@@ -306,7 +306,7 @@ func TestWebhookAlertsAreShownAsUnconfirmed(t *testing.T) {
 	t.Parallel()
 	sent := alert.Alert{Cluster: "prod", StartsAt: now.Add(-2 * time.Hour), ReceivedAt: now.Add(-time.Hour)}
 	sent.Labels = map[string]string{"alertname": "EtcdMemberDown", "cluster": "prod"}
-	a := &alertCache{received: notified{sent}}
+	a := &alertCache{webhookAlerts: notified{sent}}
 	if got := a.forCluster("prod", now).Firing; len(got) != 1 || got[0].Since != "for 2 hours, not confirmed since 02:00:00" {
 		t.Errorf("%+v", got)
 	}

@@ -52,12 +52,12 @@ func topologyOf(view *fleet.View) topology {
 	t := topology{Width: topologyWidth, Height: topologyHeight}
 	for i := range members {
 		m := &members[i]
-		x, y := position(i, len(members))
+		x, y := nodePosition(i, len(members))
 		n := node{
-			X: x, Y: y, Name: m.Label, Short: shorten(m.Label), State: view.Health.Members[m.Label],
+			X: x, Y: y, Name: m.Label, Short: shortenName(m.Label), State: view.Health.Members[m.Label],
 			Leader: cluster.IsConfirmedLeader(v, m), Down: cluster.IsFalse(m.Up) || !m.Started,
 		}
-		n.Note = noteOf(m, n.Leader)
+		n.Note = nodeCaption(m, n.Leader)
 		n.NameY = nameY(y, n.Note != "")
 		t.Nodes = append(t.Nodes, n)
 	}
@@ -86,8 +86,8 @@ func topologyOf(view *fleet.View) topology {
 	return t
 }
 
-// position returns the position of the i-th of n members on an ellipse, starting at the top.
-func position(i, n int) (x, y int) {
+// nodePosition returns the position of the i-th of n members on an ellipse, starting at the top.
+func nodePosition(i, n int) (x, y int) {
 	const top = -math.Pi / 2
 	angle := top + 2*math.Pi*float64(i)/float64(n)
 	rx, ry := 0.36*topologyWidth, 0.28*topologyHeight
@@ -120,7 +120,7 @@ func linkOf(from, to node, cut bool, trip string) link {
 	return l
 }
 
-func noteOf(m *cluster.Member, leader bool) string {
+func nodeCaption(m *cluster.Member, leader bool) string {
 	switch {
 	case !m.Started:
 		return "never started"
@@ -140,7 +140,7 @@ func noteOf(m *cluster.Member, leader bool) string {
 	return ""
 }
 
-func shorten(name string) string {
+func shortenName(name string) string {
 	if r := []rune(name); len(r) > maxNameLength {
 		return string(r[:maxNameLength-1]) + "…"
 	}

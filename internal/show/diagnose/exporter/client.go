@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// maxResponse is the size limit of a response in bytes. It is enough for a list of several thousand clusters.
-const maxResponse = 4 << 20
+// maxResponseBytes is the size limit of a response in bytes. It is enough for a list of several thousand clusters.
+const maxResponseBytes = 4 << 20
 
 // These errors never quote a response, because any program may be listening on the port.
 var (
@@ -31,13 +31,13 @@ var (
 
 // client reads the API of an exporter on this host. It sends no credentials, uses no proxy and follows no redirects.
 type client struct {
-	api       string // the URL of /api/v1
+	apiURL    string // the URL of /api/v1
 	transport *http.Transport
 }
 
 func newClient(root string, network config.Network) client {
 	dialer := &net.Dialer{Control: rejectRemoteAddress}
-	return client{api: root + "/api/v1", transport: &http.Transport{
+	return client{apiURL: root + "/api/v1", transport: &http.Transport{
 		DialContext: func(ctx context.Context, protocol, address string) (net.Conn, error) {
 			return etcd.DialHost(ctx, network, dialer, protocol, address)
 		},
@@ -79,7 +79,7 @@ func rejectRemoteAddress(_, address string, _ syscall.RawConn) error {
 
 // get requests a path under /api/v1 and decodes the JSON response into result.
 func (c client) get(ctx context.Context, path string, result any) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.api+path, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.apiURL+path, nil)
 	if err != nil {
 		return errOtherHost
 	}
@@ -103,7 +103,7 @@ func (c client) get(ctx context.Context, path string, result any) error {
 		return fmt.Errorf("the HTTP status is %d", response.StatusCode)
 	}
 
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(result); err != nil {
+	if err := json.NewDecoder(io.LimitReader(response.Body, maxResponseBytes)).Decode(result); err != nil {
 		return timeoutOr(ctx, errUnexpectedResponse)
 	}
 	return nil

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// maxEntries limits the number of events and of findings per cluster. maxText limits the length of each
+	// maxEntries limits the number of events and of findings per cluster. maxTextLength limits the length of each
 	// text field, in characters.
-	maxEntries, maxText = 500, 500
+	maxEntries, maxTextLength = 500, 500
 	// concurrentClusters is the number of clusters queried at once. It is far below the API's concurrency limit.
 	concurrentClusters = 4
 )
@@ -66,7 +66,7 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 	}
 	c := newClient(root.String(), o.Network)
 
-	listed, listErr := c.candidates(ctx, o.Clusters)
+	listed, listErr := c.candidateClusters(ctx, o.Clusters)
 	if errors.Is(listErr, errTLSRequired) {
 		root.Scheme = "https"
 	}
@@ -83,7 +83,7 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 			defer func() { <-slots }()
 			err := listErr
 			if err == nil {
-				err = c.read(ctx, matchCluster(listed, own, func() cluster.ID { return o.ClusterID(ctx, own.Name) }), seen)
+				err = c.fetchFindingsAndEvents(ctx, matchCluster(listed, own, func() cluster.ID { return o.ClusterID(ctx, own.Name) }), seen)
 			}
 			if err != nil {
 				seen.Failure = fmt.Sprintf("Could not ask %s: %v.", root.Host, err)
@@ -94,9 +94,9 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 	return results
 }
 
-// candidates returns the exporter's clusters that may match those in own. Listing all clusters takes seconds
+// candidateClusters returns the exporter's clusters that may match those in own. Listing all clusters takes seconds
 // while any of them has lost its quorum, so a single cluster is first looked up by name.
-func (c client) candidates(ctx context.Context, own []config.Cluster) ([]listedCluster, error) {
+func (c client) candidateClusters(ctx context.Context, own []config.Cluster) ([]listedCluster, error) {
 	if len(own) == 1 {
 		var namesake listedCluster
 		err := c.get(ctx, "/clusters/"+url.PathEscape(own[0].Name), &namesake)
@@ -134,9 +134,9 @@ func matchCluster(listed []listedCluster, own config.Cluster, ownID func() clust
 	return ""
 }
 
-// read fetches the findings and events of a cluster into seen. The two requests run concurrently because
+// fetchFindingsAndEvents fetches the findings and events of a cluster into seen. The two requests run concurrently because
 // either can be slow: the findings depend on etcd, and the events on the history database.
-func (c client) read(ctx context.Context, name string, seen *diagnose.Exporter) error {
+func (c client) fetchFindingsAndEvents(ctx context.Context, name string, seen *diagnose.Exporter) error {
 	if name == "" {
 		return errNotMonitored
 	}
@@ -196,7 +196,7 @@ func (c client) events(ctx context.Context, name string) ([]diagnose.ExporterEve
 
 // sanitise reduces untrusted text to one short line without control characters.
 func sanitise[T ~string](text T) T {
-	short := fmt.Sprintf("%.*s", maxText, text)
+	short := fmt.Sprintf("%.*s", maxTextLength, text)
 	return T(textfile.Visible(strings.Join(strings.Fields(short), " ")))
 }
 

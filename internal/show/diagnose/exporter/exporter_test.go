@@ -47,9 +47,9 @@ func TestOnlyThisHostIsDialled(t *testing.T) {
 }
 
 func FuzzPlainTextIsOneShortLine(f *testing.F) {
-	f.Add("a\x1b[2J\r\nNEXT STEPS\u009b\xff" + strings.Repeat("x", 100*maxText))
+	f.Add("a\x1b[2J\r\nNEXT STEPS\u009b\xff" + strings.Repeat("x", 100*maxTextLength))
 	f.Fuzz(func(t *testing.T, text string) {
-		if got := sanitise(text); strings.ContainsFunc(got, unicode.IsControl) || len(got) > 10*maxText {
+		if got := sanitise(text); strings.ContainsFunc(got, unicode.IsControl) || len(got) > 10*maxTextLength {
 			t.Errorf("%q", got)
 		}
 	})

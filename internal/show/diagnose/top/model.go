@@ -223,11 +223,11 @@ func (m Model) renderFleet() (head, list []Line) {
 		table = append(table, []string{r.Cluster, string(r.Health), fmt.Sprintf("%d of %d", healthy, len(r.Members)), leader, r.Summary})
 	}
 	head = []Line{{Text: fmt.Sprintf("%d of %d clusters are healthy.", well, len(m.Reports))}, {}}
-	return head, m.list(table)
+	return head, m.renderTable(table)
 }
 
-// list renders a table whose second column is the health.
-func (m Model) list(table [][]string) []Line {
+// renderTable renders a table whose second column is the health.
+func (m Model) renderTable(table [][]string) []Line {
 	var lines []Line
 	for i, text := range display.Table(table) {
 		l := Line{Text: text}
@@ -255,7 +255,7 @@ func (m Model) renderCluster(r *diagnose.Report, width int) (head, list []Line) 
 	if len(r.Members) == 0 {
 		return append(head, unreachableLines(r, "", width)...), nil
 	}
-	return head, m.list(diagnose.MemberTable(*r))
+	return head, m.renderTable(diagnose.MemberTable(*r))
 }
 
 // findingLines renders the faults, with the first recommended step under the first fault, followed by the IDs

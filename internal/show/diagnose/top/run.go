@@ -58,7 +58,7 @@ func Run(ctx context.Context, fetchReports func(context.Context) []diagnose.Repo
 		case event := <-screen.EventQ():
 			switch e := event.(type) {
 			case *tcell.EventKey:
-				model, goOn = model.Press(cmp.Or(keystrokes[e.Key()], letters[e.Str()]))
+				model, goOn = model.Press(cmp.Or(specialKeyBindings[e.Key()], letterBindings[e.Str()]))
 			case *tcell.EventResize:
 				screen.Sync()
 			}
@@ -67,13 +67,13 @@ func Run(ctx context.Context, fetchReports func(context.Context) []diagnose.Repo
 	return nil
 }
 
-// keystrokes and letters map special keys and letter keys to their actions.
+// specialKeyBindings and letters map special keys and letter keys to their actions.
 var (
-	keystrokes = map[tcell.Key]Key{
+	specialKeyBindings = map[tcell.Key]Key{
 		tcell.KeyCtrlC: Quit, tcell.KeyUp: Up, tcell.KeyDown: Down, tcell.KeyEnter: Open, tcell.KeyRight: Open,
 		tcell.KeyEscape: Back, tcell.KeyLeft: Back, tcell.KeyBackspace: Back,
 	}
-	letters = map[string]Key{"q": Quit, "k": Up, "j": Down}
+	letterBindings = map[string]Key{"q": Quit, "k": Up, "j": Down}
 )
 
 func draw(screen tcell.Screen, m Model) {
