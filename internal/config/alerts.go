@@ -97,7 +97,8 @@ func (f *File) Alerts() Alerts {
 			channels = defaultRoutes[severity]
 		}
 		if !configured && severity == "info" && !a.Email.Enabled {
-			// Some info alerts need a person to act, for example to approve a remedy.
+			// E-mail is disabled, so send info alerts to Slack too. Some of them need a person to act, for
+			// example to approve a remedy.
 			channels = append([]string{"slack"}, channels...)
 		}
 		a.Routes[severity] = slices.DeleteFunc(slices.Clone(channels), func(c string) bool { return !d.channelEnabled(c) })
@@ -110,11 +111,11 @@ func (f *File) MaxAlertHistory() int { return int(get[int64](f.c.doc, "monitorin
 
 func (d *document) channelEnabled(channel string) bool {
 	path := "alerts." + channel + ".enabled"
-	return byPath[path] != nil && get[bool](d, path) // The name comes from the file, and may not be a channel.
+	return byPath[path] != nil && get[bool](d, path) // channel is user input, so its key may not exist.
 }
 
-// absolutePath returns the absolute path of the file that is configured at path. A relative name would not work,
-// because the program that opens the file has a different working directory.
+// absolutePath returns the file name in the configuration key at path as an absolute path. A relative name
+// would not work, because the program that opens the file has a different working directory.
 func (d *document) absolutePath(path string) string {
 	name := d.filename(path)
 	if name == "" {

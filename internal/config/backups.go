@@ -13,7 +13,7 @@ type Backups struct {
 	Store ObjectStore // connection settings, used if Place is in an object store
 	// Watched is true if the serve command monitors the backups.
 	Watched bool
-	// Proven enables the warning that no backup has passed a test restore recently.
+	// Proven is true if a warning should be raised when no backup has recently passed a test restore.
 	Proven bool
 }
 
@@ -37,7 +37,7 @@ func (d *document) backups(path string) Backups {
 	switch {
 	case location != "":
 	case all == "":
-		return Backups{Store: d.objectStore()} // ctl needs Store for addresses on its command line
+		return Backups{Store: d.objectStore()} // the ctl command needs Store for s3:// addresses in its arguments
 	case d.hasClusterList() && IsObjectAddress(all):
 		location = strings.TrimSuffix(all, "/") + "/" + get[string](d, path+".name")
 	case d.hasClusterList():

@@ -7,7 +7,7 @@ import (
 
 // Benchmark holds the default benchmark settings, which flags can override.
 type Benchmark struct {
-	Enabled  bool          `key:"enabled"` // serve runs benchmarks on a schedule
+	Enabled  bool          `key:"enabled"` // if true, the serve command runs benchmarks on a schedule
 	Interval time.Duration `key:"interval"`
 
 	Pushgateway Pushgateway `key:"pushgateway"`

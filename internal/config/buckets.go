@@ -9,8 +9,8 @@ import (
 // these bounds for the latency SLO and record it as etcd_monitor:latency_bound.
 var sloBucketBounds = []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5}
 
-// bucketedLimit describes a limit of the native rules whose alert compares it with the lower bound of a
-// histogram bucket.
+// bucketedLimit describes a latency limit in the native rules (the alerts on etcd's own metrics) that is
+// effectively rounded, because its alert compares it with the lower bound of a histogram bucket.
 type bucketedLimit struct {
 	alert string
 	// highest is the lower bound of the last finite bucket, in seconds. Each bound is twice the one before it.

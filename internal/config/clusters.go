@@ -14,7 +14,7 @@ func (d *document) cluster(path string) Cluster {
 	c.Operations = d.operations(path + ".operations")
 	c.Backups = d.backups(path)
 	if _, exists := d.sections[path]; !exists && d.hasProblem(path) {
-		return c // it is not a section, which has been reported already
+		return c // the YAML value is not a mapping; that error is already recorded
 	}
 
 	c.DiscoverMembers = d.boolOrDefault(path+".discover_members", !c.Auth.Enabled())

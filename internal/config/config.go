@@ -38,8 +38,8 @@ type Cluster struct {
 	// MetricsURLs are the canonical URLs at which members serve their own metrics, if they do not use the
 	// client port. Each URL is matched to its member by the metrics that it returns.
 	MetricsURLs []string
-	// NoMemberMetrics is true if the members do not expose their own metrics, in which case the digest
-	// collector has no data.
+	// NoMemberMetrics is true if the members do not expose their own metrics. The digest collector, which
+	// reads those metrics, then has no data.
 	NoMemberMetrics bool
 	// QuotaBytes is the --quota-backend-bytes to assume for members that do not report their quota, or 0 if
 	// it is unknown.
@@ -51,8 +51,8 @@ type Cluster struct {
 	Site platform.Site
 }
 
-// SiteOf returns the cluster's Site. If no platform is configured, it is inferred from the endpoints, the TLS
-// file names and clues, which are additional paths, URLs or names.
+// SiteOf returns the cluster's Site. If no platform is configured, the platform is inferred from the
+// endpoints, the TLS file names, and any additional paths, URLs or names passed in clues.
 func (c Cluster) SiteOf(clues ...string) platform.Site {
 	if c.Site.Name == "" {
 		c.Site.Name = platform.Infer(slices.Concat(clues, c.Endpoints, []string{c.TLS.CAFile, c.TLS.CertFile})...)

@@ -53,7 +53,7 @@ func (d *document) fill(section reflect.Value, path string) {
 	}
 }
 
-// cloned copies lists and labels, because a File is immutable.
+// cloned returns a copy of v if it is a list or a label map, so that callers cannot modify the immutable File.
 func cloned(v any) any {
 	switch v := v.(type) {
 	case []string:

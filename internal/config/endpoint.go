@@ -25,7 +25,8 @@ func ParseEndpoints(list []string, secure bool) ([]string, error) {
 	var errs []error
 	for _, entry := range list {
 		if i := strings.LastIndex(entry, "@"); i >= 0 {
-			// Do not print anything before the @: a password may contain a comma.
+			// Mask everything before the last @, and do so before splitting the entry at commas, because a
+			// password may contain a comma.
 			errs = append(errs, fmt.Errorf("endpoint %s: endpoints must not contain a user name or password", Quote(mask+entry[i:])))
 			continue
 		}

@@ -106,7 +106,7 @@ func (f *File) Dashboards() bool { return get[bool](f.c.doc, "features.grafana_d
 // Probe configures latency probes.
 type Probe struct {
 	Enabled   bool   `key:"enabled"`
-	Samples   int    `key:"samples"` // probes of each kind per member and metrics interval; 0 derives it from the fleet size
+	Samples   int    `key:"samples"` // probes of each kind per member in each metrics interval; 0 for automatic, based on fleet size
 	Write     bool   `key:"write"`
 	KeyPrefix string `key:"key_prefix"` // prefix of the key that is written, without a trailing slash
 	// ConfiguredOnly restricts probes to the configured endpoints, so that discovered members are not probed.
@@ -123,8 +123,8 @@ func (f *File) Probe() Probe {
 
 // History is how much history to keep in memory for each cluster.
 type History struct {
-	Points  int `key:"max_points"`     // one per metrics interval
-	Changes int `key:"leader_changes"` // leader and membership changes
+	Points  int `key:"max_points"`     // number of data points to keep; one is added per metrics interval
+	Changes int `key:"leader_changes"` // number of leader and membership changes to keep
 }
 
 // History is how much history to keep in memory for each cluster.

@@ -18,8 +18,8 @@ type key struct {
 	// needs is the precondition for the key to have an effect, or nil if there is none. For a section, it
 	// applies to every key in the section.
 	needs precondition
-	// flag is the name of the corresponding flag, without leading dashes. The name of the environment
-	// variable is derived from it. etcdctl is the corresponding ETCDCTL_* environment variable.
+	// flag is the name of the corresponding flag, without leading dashes, and also determines the name of the
+	// ETCD_MONITOR_* environment variable. etcdctl is the name of the corresponding ETCDCTL_* variable.
 	flag, etcdctl string
 	// needsRestart means that a change takes effect only after a restart, not after a reload.
 	needsRestart bool
@@ -92,8 +92,9 @@ func buildKeys() []*key {
 	return all
 }
 
-// withoutFlags adapts keys for use in list elements. It removes their flags, because a flag cannot select an
-// element, and it removes the defaults of name and endpoints.
+// withoutFlags adapts the cluster keys for use in the elements of the clusters list. It removes their flags,
+// because a flag cannot refer to one list element, and it removes the defaults of the name and endpoints
+// keys.
 func withoutFlags(rows []key) []key {
 	return mapped(rows, func(k key) key {
 		k.flag, k.etcdctl = "", ""

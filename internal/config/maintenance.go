@@ -9,7 +9,7 @@ import (
 
 // Defragment holds the conditions under which a member is defragmented. Flags and API requests can override them.
 type Defragment struct {
-	MinGain       int64   `key:"min_gain"`        // bytes that the database file must shrink by
+	MinGain       int64   `key:"min_gain"`        // minimum number of bytes that defragmentation must free
 	MinQuotaShare float64 `key:"min_quota_share"` // minimum size of the file, as a fraction of the quota from 0 to 1
 	Hours         Hours
 	Pause         time.Duration `key:"pause"` // delay between one member and the next

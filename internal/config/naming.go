@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// Naming translates between a cluster's name and the labels that identify the cluster in Prometheus. These
-// are the cluster label and those of the cluster's configured labels that are listed in
-// prometheus.keep_labels. A nil Naming uses the default settings.
+// Naming translates between a cluster's name and the Prometheus labels that identify the cluster. The
+// identifying labels are the cluster label, plus any of the cluster's configured labels that
+// prometheus.keep_labels lists. A nil Naming uses the default settings.
 type Naming struct {
 	Site promql.Site
 	// LabelsOf returns the labels that are currently configured for a cluster, or nil for an unknown cluster.
@@ -63,9 +63,9 @@ func (n *Naming) Selector(cluster string) string {
 }
 
 // Cluster returns the name of the cluster that an alert's labels refer to. It returns "" if the labels name
-// no cluster, or if a kept label shows that they refer to a cluster of the same name at another site. Missing
-// kept labels are tolerated, because alerts from the native rules have only the labels of etcd's own scrape
-// targets.
+// no cluster, or if a label in prometheus.keep_labels has a different value, which indicates a cluster of the
+// same name at another site. Those labels may be absent, because alerts on etcd's own metrics have only the
+// labels of etcd's scrape targets.
 func (n *Naming) Cluster(labels map[string]string) string {
 	cluster := labels[n.Label()]
 	for name, ours := range n.Identity(cluster) {

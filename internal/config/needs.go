@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// precondition is a precondition for a key to have an effect. It returns "" if the precondition is met, and otherwise
-// the reason, phrased to follow "has no effect: ". The path argument is the key that the user set, so a
-// section's precondition is evaluated once for each of its keys.
+// precondition checks a condition that must hold for a configuration key to have an effect. It returns "" if
+// the condition holds, and otherwise the reason, such as "tls.enabled is false". The path argument is the key
+// that the user set, so a section's precondition is evaluated once for each of its keys.
 type precondition func(d *document, path string) (lack string)
 
 // warnNoEffect records a warning about a setting that has no effect.
@@ -20,8 +20,8 @@ func (d *document) warnNoEffect(o Origin, path, format string, args ...any) {
 // Ignored returns the warnings from [Load] about settings that have no effect.
 func (f *File) Ignored() []Warning { return slices.Clone(f.c.doc.ignored) }
 
-// warnUnusable records a warning about a value that can never work. It is not an error, because released
-// versions accept the value at startup.
+// warnUnusable records a warning about a value that can never work. It is not an error, because earlier
+// releases start with such a value and an upgrade must not break them.
 func (d *document) warnUnusable(o Origin, path, format string, args ...any) {
 	d.warnNoEffect(o, path, format, args...)
 	d.unusable = append(d.unusable, Problem(d.ignored[len(d.ignored)-1]))
@@ -58,7 +58,8 @@ func (d *document) warnUnmetPreconditions(n *node, path string, needs []precondi
 }
 
 // customized reports whether the user has set a key and expects it to have an effect. Empty values do not
-// count. Neither does repeating the default other than in a flag, as the example file does for every key.
+// count. A value equal to the default counts only if it comes from a flag, because the example configuration
+// file sets every key to its default.
 func (d *document) customized(k *key, path string) bool {
 	s := d.settings[path]
 	switch {
@@ -167,7 +168,8 @@ func requireSchemeNot(name, scheme string) precondition {
 	}
 }
 
-// requireAtMost requires an interval to be no longer than the named interval, because the shorter of the two takes effect.
+// requireAtMost requires the duration being checked not to exceed the duration in the named key, because the
+// shorter of the two takes effect.
 func requireAtMost(name string) precondition {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
@@ -234,8 +236,9 @@ func requireBackupLocation(d *document, _ string) string {
 	return "no cluster has a backup location"
 }
 
-// requireObjectStore requires at least one cluster to keep its backups in an object store. It is also met if no
-// cluster has a backup location, because the section must then be intended for addresses passed to ctl.
+// requireObjectStore requires at least one cluster to keep its backups in an object store. It is also met if
+// no cluster has a backup location, because the object store settings are then meant for s3:// arguments of
+// the ctl command.
 func requireObjectStore(d *document, _ string) string {
 	onDisk := false
 	for _, c := range d.clusters {

@@ -69,7 +69,7 @@ func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 	}
 
 	// While remediation is disabled, missing credentials are only a warning, because the policy can still be
-	// replayed against history.
+	// simulated against recorded history, which needs no credentials.
 	report := d.warn
 	if get[bool](d, "remediation.enabled") {
 		report = d.fail
@@ -94,7 +94,7 @@ func (d *document) checkClustersExist(path string, clusters []Cluster, report re
 // warnIneffectivePolicies warns about policies that are valid but cannot work as configured.
 func (d *document) warnIneffectivePolicies() {
 	if len(d.policyErrors) > 0 || len(d.clusters) == 0 {
-		return // Which policy applies is unknown until the errors are fixed.
+		return // Until the errors are fixed, it is unknown which policies apply.
 	}
 
 	r, paths := d.remediation(), d.elementPaths("remediation.policies")
@@ -121,8 +121,8 @@ func (d *document) warnPolicySelection(path string, r Remediation, i int) {
 		return
 	}
 
-	// Check the policy as if it were in plan mode. A policy that is off still has an effect, because it
-	// prevents later policies from applying.
+	// Set the policy to plan mode for this check, so that SkipReason does not skip it for being off. A policy
+	// that is off still has an effect, because it prevents later policies from applying.
 	r.Policies = slices.Clone(r.Policies)
 	r.Policies[i].Mode = Plan
 	skips := func(c Cluster) string { return r.SkipReason(i, c.Name, c.Labels) }

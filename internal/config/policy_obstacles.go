@@ -29,7 +29,7 @@ type Obstacle struct {
 	Why string
 
 	effect string
-	key    string // policy key at which the warning is reported
+	key    string // configuration key of the policy that the warning points to, such as "when"
 }
 
 // AlwaysBlocks reports whether the obstacle always blocks the policy, regardless of the cluster's state.
@@ -95,8 +95,8 @@ func (d *document) missingMetricObstacles(p Policy, c Cluster) []Obstacle {
 	return nil
 }
 
-// gainObstacles returns an obstacle if the policy's condition requires an impossibly large database, or
-// matches members that the maintenance.defragment limits would skip.
+// gainObstacles returns an obstacle if the policy's condition needs an impossibly large database, or if it
+// matches members that defragmentation would skip because of the limits in maintenance.defragment.
 func (d *document) gainObstacles(p Policy, c Cluster) []Obstacle {
 	used, _ := p.When.bounds(metricInUse)
 	minGain, maxGain := p.When.bounds(metricReclaimable)
@@ -143,7 +143,7 @@ func (d *document) safetyCheckObstacles(p Policy, c Cluster) []Obstacle {
 	var list []Obstacle
 	add := func(effect, why string) { list = append(list, Obstacle{Why: why, effect: effect, key: "mode"}) }
 
-	// Outside a dry run, checkMode reports missing credentials as an error.
+	// This obstacle matters in a dry run. Otherwise, checkMode already reports missing credentials as an error.
 	if !c.Operations.Enabled {
 		add(neverActs, "no operations credentials are configured")
 	}

@@ -50,7 +50,8 @@ const (
 	nativeLimits = "prometheus.native_limits"
 )
 
-// These limits exist only in the native rules. The other native limits share their names with thresholds.
+// These limits apply only to the native rules (the alerts on etcd's own metrics). The other limits of those
+// rules use the Threshold* names.
 const (
 	LimitPeerRoundTrip   = "peer_round_trip_p99_seconds"
 	LimitRequestDuration = "request_p99_seconds"
@@ -115,7 +116,8 @@ func (f *File) Prometheus() promql.Site {
 	return site
 }
 
-// HelperAlerts reports whether rendered rules include all alerts of severity none.
+// HelperAlerts reports whether rendered rules include all helper alerts, which have severity "none" and are
+// not meant to notify anyone.
 func (f *File) HelperAlerts() bool { return get[string](f.c.doc, helperAlerts) == "true" }
 
 // WatchdogHasReceiver reports whether the dead man's switch alert is delivered anywhere, either by the

@@ -69,7 +69,7 @@ type Trigger struct {
 	Name    string
 	Actions []string // allowed actions; the first is the default
 	When    string
-	Bundled bool // whether a bundled policy exists for the trigger
+	Bundled bool // true if there is a built-in policy for the trigger
 	Doc     string
 }
 
@@ -80,7 +80,8 @@ func (d *document) remediation() Remediation {
 	r := decode[Remediation](d, "remediation")
 	for _, path := range d.elementPaths("remediation.policies") {
 		p, _, err := d.policy(path)
-		// Any other error implies that remediation is disabled. The policy is skipped, and PolicyErrors reports it.
+		// Skip a policy that has any error other than a toleratedError. Load accepts such a policy only while
+		// remediation is disabled, and PolicyErrors reports it.
 		if _, tolerated := errors.AsType[toleratedError](err); err == nil || tolerated {
 			r.Policies = append(r.Policies, p)
 		}

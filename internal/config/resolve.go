@@ -70,7 +70,7 @@ func (d *document) derive() {
 		d.resolveAlternatives(c+".endpoints", c+".dns_srv", c+".file")
 		d.enableImpliedTLS(c + ".tls.")
 	}
-	for path := range d.settings { // secrets that are set both directly and as a file
+	for path := range d.settings { // a secret and its *_file key are mutually exclusive
 		if base, ok := strings.CutSuffix(path, "_file"); ok {
 			d.resolveAlternatives(base, path)
 		}
@@ -118,7 +118,8 @@ func (d *document) etcdctlValue(k *key, o Overrides) (text, name string) {
 	return text, k.etcdctl
 }
 
-// set parses text and stores it for every path of k, except where the file's value takes precedence.
+// set parses text and stores it as the value of key k, in every list element if k is inside a list. It keeps
+// values from the file that take precedence over origin.
 func (d *document) set(k *key, text string, origin Origin) {
 	v, err := k.kind.read(text, k.check)
 	if err != nil {

@@ -64,7 +64,7 @@ func (d *document) validateTLS(path string, c Cluster) {
 	}
 	switch {
 	case len(c.Endpoints) == 0, slices.ContainsFunc(c.Endpoints, usesTLS):
-	case c.DiscoverMembers: // a member with a local http port may advertise an https URL
+	case c.DiscoverMembers: // a discovered member may advertise an https URL, so TLS may be needed
 	case t.CAFile != "":
 		d.reportClusterError(path, clusterError{key: "tls.ca_file", format: "would be ignored, because all endpoints are http"})
 	case t.CertFile != "":

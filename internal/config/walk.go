@@ -28,9 +28,9 @@ func (s setting) item(i int) Origin {
 // document is a configuration while it is being loaded and validated.
 type document struct {
 	file         string
-	keysByPath   map[string]*key    // same as byPath, which preconditions cannot use without an initialisation cycle
-	settings     map[string]setting // by path
-	sections     map[string]Origin  // sections and lists of sections, by path
+	keysByPath   map[string]*key    // same as the global byPath; using that in preconditions would cause an initialisation cycle
+	settings     map[string]setting // values of the leaf keys, by path
+	sections     map[string]Origin  // origins of sections and of lists of sections, by path
 	listLengths  map[string]int     // lengths of lists of sections, by path
 	problems     []Problem
 	warnings     []Warning
@@ -38,11 +38,11 @@ type document struct {
 	unusable     Problems  // subset of ignored: values that can never work
 	policyErrors Problems  // policy errors that were downgraded to warnings
 
-	// Preconditions can depend on these fields as well as on other keys.
+	// clusters and collectors are stored here so that the preconditions of keys can check them.
 	clusters   []Cluster
 	collectors map[string]bool
 
-	permissionWarned map[string]bool // files with a warning about their permissions
+	permissionWarned map[string]bool // files whose permissions have already caused a warning
 
 	// These functions access the file system and the clock. Tests replace them.
 	open func(name string) ([]byte, error)
@@ -73,8 +73,8 @@ func (d *document) warn(o Origin, path, format string, args ...any) {
 	d.warnings = append(d.warnings, Warning{Origin: o, Key: path, Message: fmt.Sprintf(format, args...)})
 }
 
-// walk reads the YAML node n, whose schema is s. pos is the position of the key, for nodes
-// that have no position of their own.
+// walk validates the YAML node n against the schema s and stores its values. pos is the position of the
+// node's key, which errors use if the value is empty.
 func (d *document) walk(n *yaml.Node, s *node, path string, pos Origin) {
 	if n.Kind == yaml.AliasNode || n.Anchor != "" {
 		d.fail(d.origin(n), path, "%s", noAliasesMessage)

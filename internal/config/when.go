@@ -62,8 +62,8 @@ var (
 	byteUnit = regexp.MustCompile(`(?i)^([kmgt]i?b|[kmgt]i|(?-i:[KMGT])|b|bytes?)$`)
 )
 
-// ParseWhen parses a policy condition. Omitted parts are left at their zero value. Error messages are phrased
-// to follow the quoted condition.
+// ParseWhen parses a policy condition. Omitted parts are left at their zero value. An error message is a
+// phrase such as "is not ...", which the caller appends to the quoted condition.
 func ParseWhen(s string) (When, error) {
 	words := strings.Fields(operatorPattern.ReplaceAllString(s, " $0 "))
 	if err := checkConjunctions(words); err != nil {

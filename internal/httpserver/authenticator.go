@@ -26,8 +26,8 @@ type Authenticator struct {
 	now        func() time.Time
 	fileErrors fileErrors
 
-	staticTokens  *staticTokens  // nil if not configured, as are the following fields
-	issuers       []*issuer      // the OIDC provider and the JWT public key file
+	staticTokens  *staticTokens  // this field and those below are nil if not configured
+	issuers       []*issuer      // JWT verifiers for the OIDC provider and for the public key file
 	introspection *introspection // verifies tokens that no configured issuer has signed
 	login         *Login
 }
@@ -119,7 +119,7 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 		a.outages.report(err)
 		return Caller{}, &Error{Status: http.StatusServiceUnavailable, Message: "the token cannot be verified at the moment", RetryAfter: minKeysInterval}
 	case err != nil:
-		// The reason is only logged, so that it does not help anybody to guess tokens.
+		// Log the reason but do not send it to the client, because it could help an attacker to guess tokens.
 		a.log.Debug("token rejected", "remote", r.RemoteAddr, "err", err)
 		return Caller{}, refused
 	}

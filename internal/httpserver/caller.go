@@ -42,8 +42,8 @@ const (
 
 // Token is a bearer token that gives access to a single path.
 type Token struct {
-	Name string // becomes Caller.Name
-	File string // contains the token on one line; read for each request to allow rotation
+	Name string // name given to callers that present the token
+	File string // file that holds the token; read on each request so that it can be rotated
 	Path string // URL path that the token grants access to, including the prefix
 }
 
@@ -169,9 +169,9 @@ var proxyHeaders = []string{
 	"X-Originating-Ip", "X-Envoy-External-Address", "True-Client-Ip", "Cf-Connecting-Ip", "Fastly-Client-Ip",
 }
 
-// mayBeProxied reports whether r may have come through a proxy. Some proxies add a header. By default, HAProxy
-// adds none but preserves the client's Host header, and nginx does neither but uses HTTP/1.0. Checking Host
-// also protects against DNS rebinding.
+// mayBeProxied reports whether r may have come through a proxy. It checks for three signs: a forwarding
+// header, which many proxies add; a non-local Host header, which HAProxy preserves by default; and HTTP/1.0,
+// which nginx uses by default. Checking Host also protects against DNS rebinding.
 func mayBeProxied(r *http.Request) bool {
 	if !r.ProtoAtLeast(1, 1) || !isLoopback(r.Host) {
 		return true
@@ -189,7 +189,8 @@ func mayBeProxied(r *http.Request) bool {
 func (s *Server) checkToken(r *http.Request) (*Token, *Error) {
 	for i := range s.opts.Tokens {
 		token := &s.opts.Tokens[i]
-		// http.ServeMux may interpret a path with unusual escapes differently.
+		// Never match a path with non-default escaping, because http.ServeMux may route it to a different
+		// handler than URL.Path suggests.
 		if token.Path != r.URL.Path || r.URL.RawPath != "" {
 			continue
 		}

@@ -22,9 +22,9 @@ type connLimiter struct {
 }
 
 type connInfo struct {
-	client   string // see ClientOf
+	client   string // client's IP address or IPv6 network (see ClientOf)
 	state    http.ConnState
-	since    time.Time // when the connection entered state
+	since    time.Time // when the connection entered its current state
 	priority bool      // the last request was for a path in Options.PriorityPaths
 }
 
@@ -115,7 +115,7 @@ func (c *connLimiter) close(conn net.Conn) {
 	}
 	delete(c.all, conn)
 	if t, ok := conn.(*tls.Conn); ok {
-		conn = t.NetConn() // closing the TLS connection may block
+		conn = t.NetConn() // close the underlying connection, because tls.Conn.Close may block
 	}
 	_ = conn.Close()
 }

@@ -89,9 +89,9 @@ func newGuard(path string, log *slog.Logger) (*guard, error) {
 	return g, nil
 }
 
-// admit authenticates r against the web configuration and sets the configured response headers. The result
-// trusted is true only if the configuration requires authentication and the caller has passed it. A refusal
-// has status 401 only if a valid password is all that is missing.
+// admit authenticates r against the web configuration and sets the configured response headers. It returns
+// trusted as true only if the configuration requires authentication and the caller has authenticated. The
+// refusal has status 401 only if a valid password would have been enough to admit the request.
 func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bool, refusal *Error) {
 	c, err := g.file.read()
 	if err != nil {
@@ -181,7 +181,7 @@ func (g *guard) logStatusChange(status int, err error) {
 // hasRequiredCert reports whether the client presented the certificate that c requires.
 func hasRequiredCert(c *web.Config, p protection, r *http.Request) bool {
 	if r.TLS == nil {
-		return true // checkNotWeakened has checked that none is required
+		return true // no certificate is required, as checkNotWeakened has confirmed
 	}
 	certs := r.TLS.PeerCertificates
 	switch {
@@ -210,7 +210,7 @@ func certificateName(c *x509.Certificate) string {
 func (g *guard) checkPassword(c *web.Config, user, password string) bool {
 	hash, exists := c.Users[user]
 	if !exists {
-		for _, hash = range c.Users { // comparing with any hash takes the same time
+		for _, hash = range c.Users { // for an unknown user, compare with any user's hash to take the same time
 			break
 		}
 	}

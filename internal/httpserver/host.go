@@ -30,9 +30,9 @@ func HostOf(address string) string {
 	return address
 }
 
-// behindProxy reports whether r arrived on a loopback listener although Options.Hosts contains a non-local
-// name. That combination implies a proxy on this host, which may be undetectable from the request: since
-// nginx 1.29.7, proxied requests look like those of a local program.
+// behindProxy reports whether a reverse proxy on this host is assumed to have forwarded r. That is the case
+// if r arrived on a loopback listener and Options.Hosts contains a non-local name. The request itself may not
+// reveal the proxy: since nginx 1.29.7, proxied requests look like those of a local program.
 func (s *Server) behindProxy(r *http.Request) bool {
 	return onLoopbackListener(r) && slices.ContainsFunc(s.opts.Hosts, func(name string) bool { return !isLoopback(name) })
 }

@@ -55,7 +55,7 @@ func logRequest(log *slog.Logger, r *http.Request, w *Recorder, took time.Durati
 		slog.Float64("duration_seconds", took.Seconds()), slog.Int64("bytes", w.bytes),
 		slog.String("user", caller.Name), slog.String("auth", string(caller.Method)), slog.Bool("local", caller.Local),
 	}
-	if id := w.Header().Get("X-Request-ID"); id != "" { // the handler has validated it
+	if id := w.Header().Get("X-Request-ID"); id != "" { // safe to log: the handler has validated the ID
 		attrs = append(attrs, slog.String("request_id", id))
 	}
 	if w.err != nil {
@@ -96,7 +96,7 @@ func (e errorLog) Write(p []byte) (int, error) {
 	text := strings.TrimSpace(string(p))
 	level := slog.LevelWarn
 	if strings.HasPrefix(text, "http: TLS handshake error") {
-		level = slog.LevelDebug // anybody who can connect can cause any number of these
+		level = slog.LevelDebug // any client could otherwise flood the log with these errors
 	}
 	e.log.Log(context.Background(), level, "http server error", "detail", text)
 	return len(p), nil

@@ -53,10 +53,10 @@ type Login struct {
 
 func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *issuer, now func() time.Time) *Login {
 	if external == nil {
-		external = &url.URL{Scheme: "https"} // only in tests: the configuration requires a URL
+		external = &url.URL{Scheme: "https"} // happens only in tests, because the configuration requires a URL for login
 	}
 	key := make([]byte, 32)
-	_, _ = rand.Read(key) // it never fails
+	_, _ = rand.Read(key) // crypto/rand.Read never fails
 	block, err := aes.NewCipher(key)
 	if err != nil {
 		panic(err) // cannot happen: 32 bytes is a valid key size

@@ -28,7 +28,7 @@ func (o *outageLogger) report(err error) {
 	if o == nil || errors.Is(err, context.Canceled) {
 		return
 	}
-	// The error may quote a whole response.
+	// Truncate the error, because it may contain a whole response body.
 	o.sometimes.Do(func() { o.log.Warn("request to the login provider failed", "err", fmt.Sprintf("%.400s", err)) })
 }
 

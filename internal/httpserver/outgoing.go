@@ -26,7 +26,7 @@ type responseLimiter struct {
 	responses map[*byte]*response // keyed by the address of the buffer's first byte
 }
 
-// response tracks one buffer and the senders that are writing it.
+// response tracks one response buffer and the writers that are sending it to clients.
 type response struct {
 	size    int
 	since   time.Time
@@ -37,7 +37,8 @@ func newResponseLimiter(limit int) *responseLimiter {
 	return &responseLimiter{limit: limit, responses: map[*byte]*response{}}
 }
 
-// begin records that s is sending b, until end is called. The buffer must not be empty.
+// begin records that the writer s has started to send buffer b, which counts towards the limit until end is
+// called. The buffer must not be empty.
 func (o *responseLimiter) begin(s *sender, b []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -62,7 +62,7 @@ const (
 	maxStreams            = 64               // concurrent requests per HTTP/2 connection
 	defaultWriteTimeout   = 35 * time.Second // scrapes may take up to 30 s
 	defaultGrace          = 10 * time.Second
-	defaultMaxConnections = 2048 // 200 scrapes per second that each take ten seconds
+	defaultMaxConnections = 2048 // enough for 200 scrapes per second that each take ten seconds
 )
 
 // Server serves one handler on one or more listeners until it is stopped.
@@ -75,7 +75,7 @@ type Server struct {
 	tokenFileErrors fileErrors // read failures of the files in Options.Tokens
 	hostWarning     sync.Once  // warns about the first request that AllowUnknownHost accepts
 	http            *http.Server
-	tls             bool // not the same as http.TLSConfig != nil, because net/http may set that
+	tls             bool // whether TLS is enabled; http.TLSConfig cannot tell, because net/http may set it
 	listeners       []net.Listener
 	inFlight        inFlight
 	conns           *connLimiter
@@ -326,10 +326,10 @@ func isPreflight(r *http.Request) bool {
 	return r.Method == http.MethodOptions && r.Header.Get("Origin") != "" && r.Header.Get("Access-Control-Request-Method") != ""
 }
 
-// inFlight counts the running requests. A sync.WaitGroup cannot be used, because requests
-// may begin during wait.
+// inFlight counts the running requests. A sync.WaitGroup cannot be used, because new requests may begin while
+// another goroutine is waiting.
 type inFlight struct {
-	changed *sync.Cond // its lock guards n
+	changed *sync.Cond // signals changes of n; its lock guards n
 	n       int
 }
 

@@ -13,8 +13,9 @@ import (
 
 type streamConditionKey struct{}
 
-// StreamWhile returns a request context that makes Stream periodically call while and recheck the request's
-// credentials. The stream ends when while returns false or the credentials are invalid.
+// StreamWhile attaches a condition to a request context. Stream periodically checks the condition and the
+// request's credentials, and ends the stream if the condition is false or the credentials have become
+// invalid.
 func StreamWhile(ctx context.Context, while func() bool) context.Context {
 	return context.WithValue(ctx, streamConditionKey{}, while)
 }

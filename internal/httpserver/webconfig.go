@@ -189,7 +189,7 @@ func (g *guard) configureTLS(srv *http.Server) (bool, error) {
 	var valid *tls.Config
 	problem := ""
 	srv.TLSConfig.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		fresh, err := g.currentTLS(srv.TLSNextProto["h2"] != nil) // net/http sets it unless HTTP/2 is disabled
+		fresh, err := g.currentTLS(srv.TLSNextProto["h2"] != nil) // net/http adds the h2 entry unless HTTP/2 is disabled
 		mu.Lock()
 		defer mu.Unlock()
 		if err == nil {
