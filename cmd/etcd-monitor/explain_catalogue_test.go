@@ -68,7 +68,7 @@ func checkOutputsAgree(t *testing.T, id check.ID, log string) {
 	needsRepair := id.Has(check.LosesData) || slices.Contains([]check.ID{check.DataInconsistent, check.AlarmActive, check.ForcedStartRefused}, id)
 	if needsRepair { // Only diagnose prints a repair that gives up data.
 		step = report.Findings[0].Steps[0]
-		if !check.Uses(report.Steps, "diagnose") || check.Uses(report.Steps, "ctl") {
+		if !check.StepsUseProgram(report.Steps, "diagnose") || check.StepsUseProgram(report.Steps, "ctl") {
 			t.Errorf("explain must lead to diagnose, and to no repair: %s", report.Steps)
 		}
 	}

@@ -46,7 +46,7 @@ func (h *localCluster) collectEvidence(ctx context.Context, view *fleet.View, ob
 			h.addLogOf(ctx, m, h.processOf(m, view, observedSince, serving))
 		}
 
-		if !serving && m.Process == nil && h.logs.NeedsScan(m.Name(), check.StopsOnHost(h.Host, m, time.Now())) {
+		if !serving && m.Process == nil && h.logs.NeedsScan(m.Name(), check.StartBlocker(h.Host, m, time.Now())) {
 			if err := local.ScanData(ctx, m); err != nil {
 				h.Notes = append(h.Notes, err.Error()+".")
 			}

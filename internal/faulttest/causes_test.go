@@ -157,7 +157,7 @@ func (r *rig) sameCauseAsDiagnose() {
 
 	r.seen.mu.Lock()
 	defer r.seen.mu.Unlock()
-	faults, _ := check.Split(report.Clusters[0].Findings)
+	faults, _ := check.SplitFaultsAndRemarks(report.Clusters[0].Findings)
 	if len(faults) == 0 || len(r.seen.first) == 0 || faults[0].ID == check.CauseUnknown {
 		r.Logf("there is no cause to compare with %q", r.seen.first)
 		return

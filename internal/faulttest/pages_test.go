@@ -64,7 +64,7 @@ func pageScenes(kind string) []pageScene {
 	if kind == "cluster_unreachable" || kind == "clients_locked_out" {
 		scene.value, scene.held = 0, 1
 	}
-	if i := slices.IndexFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == check.OfKind(kind) }); i >= 0 {
+	if i := slices.IndexFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == check.IDForAlertKind(kind) }); i >= 0 {
 		scene.cluster = checktest.Examples[i].Cluster
 		scene.members = []string{cmp.Or(scene.cluster.Findings()[0].Member, "m1")}
 	}

@@ -121,7 +121,7 @@ func (c *causeTracker) measure(members map[cluster.ID]string, digests map[cluste
 	for id := range members {
 		a, end := c.activityOf(id), counterSnapshot{at: now}
 		if d := digests[id]; d.At.After(cutoff) {
-			end = counterSnapshot{at: d.At, digest: cause.Counters(d), probeReads: a.probeReads}
+			end = counterSnapshot{at: d.At, digest: cause.KeepLoadMetrics(d), probeReads: a.probeReads}
 		}
 		a.measure(end)
 	}

@@ -17,7 +17,7 @@ func bundledAlerts(t *testing.T) []rule {
 
 func TestEveryAlertKindIsInCheckCatalogue(t *testing.T) {
 	for _, r := range bundledAlerts(t) {
-		if check.OfKind(r.Labels["kind"]) == "" {
+		if check.IDForAlertKind(r.Labels["kind"]) == "" {
 			t.Errorf("the kind %s of %s has no entry in internal/judge/check", r.Labels["kind"], r.Alert)
 		}
 	}

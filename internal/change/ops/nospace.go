@@ -62,7 +62,7 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 	}
 
 	survey := f.spaceSurvey()
-	if survey.Ample() {
+	if survey.AllHaveAmpleSpace() {
 		p.advise("No running member uses more than half of its quota, so the history is kept.")
 		if len(survey.Down) == 0 {
 			p.advise("The alarm is still active, but its cause is gone.")
@@ -136,10 +136,10 @@ func (f *Facts) predictProblems() (advice []string) {
 		case d.Learner && d.Full():
 			advice = append(advice, d.Usage()+". The alarm stays active until you shrink or remove this learner; "+
 				"instructions follow after the other steps.")
-		case d.Learner && !d.Ample():
+		case d.Learner && !d.HasAmpleSpace():
 			advice = append(advice, "Afterwards: "+space.ShrinkLearner(d, f.Connection.SiteOf()).String())
 		}
-		if d.Quota > 0 && !d.Ample() && d.Quota < largest.Quota {
+		if d.Quota > 0 && !d.HasAmpleSpace() && d.Quota < largest.Quota {
 			advice = append(advice, fmt.Sprintf("%s has a smaller quota than %s. Give all members the same %s: the smallest limits the whole cluster.",
 				d.Label, largest.Label, f.settingsStyle().Mention("quota-backend-bytes", "")))
 		}

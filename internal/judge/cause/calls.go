@@ -13,8 +13,8 @@ const (
 	rangeMethod = "KV/Range"
 	// maxOwnPollRate is an upper bound on our own calls per second to any of polledMethods.
 	maxOwnPollRate = 10
-	// manyEvents is the number of watch events per second that keeps a member busy.
-	manyEvents = 1000
+	// highWatchEventRate is the number of watch events per second that keeps a member busy.
+	highWatchEventRate = 1000
 	// maxShownMethods is the number of gRPC methods that a finding lists. Several are listed because the most
 	// frequent call is not always the most expensive.
 	maxShownMethods = 3
@@ -75,7 +75,7 @@ func hasFrequentLogins(s suspect) bool { return s.load.callRate("Auth/Authentica
 // reading any keys, so they can be mistaken for large reads.
 func listsLeases(s suspect) bool { return s.load.callRate("Lease/LeaseLeases") >= 1 }
 
-func sendsManyEvents(s suspect) bool { return s.load.WatchEvents.Or(0) >= manyEvents }
+func sendsManyEvents(s suspect) bool { return s.load.WatchEvents.Or(0) >= highWatchEventRate }
 
 // workFigures describes a member's busiest methods, watch events and CPU usage, as far as they are known.
 func workFigures(m Member) []string {
@@ -87,18 +87,18 @@ func workFigures(m Member) []string {
 		}
 	}
 	if len(busiest) > 0 {
-		figures = append(figures, m.figure("busiest methods, in calls per second: %s", strings.Join(busiest, ", ")))
+		figures = append(figures, m.formatFigure("busiest methods, in calls per second: %s", strings.Join(busiest, ", ")))
 	}
 
-	if events := l.WatchEvents.Or(0); events >= manyEvents/10 {
-		figures = append(figures, m.figure("sends %.0f events per second to watchers", events))
+	if events := l.WatchEvents.Or(0); events >= highWatchEventRate/10 {
+		figures = append(figures, m.formatFigure("sends %.0f events per second to watchers", events))
 	}
 
 	switch used, known := l.CPU.Get(); {
 	case known && l.Cores.OK:
-		figures = append(figures, m.figure("uses %.2f cores and has threads for %.0f", used, l.Cores.Or(0)))
+		figures = append(figures, m.formatFigure("uses %.2f cores and has threads for %.0f", used, l.Cores.Or(0)))
 	case known:
-		figures = append(figures, m.figure("uses %.2f cores", used))
+		figures = append(figures, m.formatFigure("uses %.2f cores", used))
 	}
 	return figures
 }

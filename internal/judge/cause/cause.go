@@ -61,8 +61,8 @@ type pattern struct {
 	requires      condition   // the evidence that the pattern requires
 	unless        []condition // any of these rules the pattern out
 	fromLastRound bool        // based on the latest polling round; see Finding.OfRound
-	// describe builds the finding. The caller sets its kind.
-	describe func(suspect) Finding
+	// buildFinding builds the finding. The caller sets its kind.
+	buildFinding func(suspect) Finding
 }
 
 // condition is a predicate on a member. It is false if the measurements that it needs are unknown.
@@ -87,7 +87,7 @@ func anyOf(conditions ...condition) condition {
 
 // patterns lists all patterns in reporting order. The order does not affect which causes are found.
 var patterns = []pattern{
-	defragmenting, longMaintenance, backup,
+	defragmenting, longMaintenance, snapshotTransfer,
 	slowDisk, stalledDisk, hangingDisk, slowSyncPercentile, syncSpikes, saturatedDisk,
 	largeResponses, longReads, costlyReads,
 	starvedProcess, saturatedCPU,
@@ -108,7 +108,7 @@ func Find(e Evidence) []Finding {
 				continue
 			}
 
-			f := g.describe(s)
+			f := g.buildFinding(s)
 			f.Kind, f.OfRound = g.kind, g.fromLastRound
 			if !slices.ContainsFunc(found, f.sameCause) {
 				found = append(found, f)

@@ -110,7 +110,7 @@ func flood(s *scene) {
 	}
 }
 
-func TestJudge(t *testing.T) {
+func TestJudgeIdentifiesCauseOfSlowness(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*scene)
@@ -322,7 +322,7 @@ func TestLoadCallsExcludeOurOwnRequests(t *testing.T) {
 		} {
 			d.Values = append(d.Values, cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: labels, Value: n})
 		}
-		return Counters(d)
+		return KeepLoadMetrics(d)
 	}
 	at := time.Now()
 
@@ -333,14 +333,14 @@ func TestLoadCallsExcludeOurOwnRequests(t *testing.T) {
 }
 
 // Whatever LoadBetween reads must survive Counters.
-func TestCountersKeepMetricsNeededForLoad(t *testing.T) {
+func TestTrimmedDigestKeepsMetricsNeededForLoad(t *testing.T) {
 	at := time.Now()
 	digest := func(at time.Time, value float64) cluster.Digest {
 		d := cluster.Digest{At: at, Values: []cluster.DigestValue{{Name: cluster.DigestOpenFDs, Value: 1}}}
 		for _, name := range loadMetrics {
 			d.Values = append(d.Values, cluster.DigestValue{Name: name, Value: value})
 		}
-		return Counters(d)
+		return KeepLoadMetrics(d)
 	}
 	before, after := digest(at, 100), digest(at.Add(10*time.Second), 600)
 

@@ -8,13 +8,13 @@ import (
 )
 
 const (
-	// busyCPU is the fraction of its cores above which a process counts as saturated.
-	busyCPU = 0.85
-	// workingCPU is a CPU usage, in cores, that an idle member does not reach.
-	workingCPU = 0.2
-	// manySyncs is the number of syncs that must all be fast to rule out CPU starvation. A frequently
+	// saturatedCPUFraction is the fraction of its cores above which a process counts as saturated.
+	saturatedCPUFraction = 0.85
+	// minActiveCores is a CPU usage, in cores, that an idle member does not reach.
+	minActiveCores = 0.2
+	// minConclusiveSyncs is the number of syncs that must all be fast to rule out CPU starvation. A frequently
 	// descheduled process would measure at least one of that many as slow.
-	manySyncs = 100
+	minConclusiveSyncs = 100
 )
 
 // starvedProcess matches a member whose process is often descheduled, because its container is throttled or
@@ -22,11 +22,11 @@ const (
 // descheduled.
 var starvedProcess = pattern{
 	kind:     CPU,
-	requires: suspect.starved,
+	requires: suspect.isCPUStarved,
 	unless:   []condition{underMaintenance, isDelayedByDisk, servesLargeReads, othersAreDelayedToo, measuredNoDelay, isBusySingleMember},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		p := s.Serializable
-		delayed := s.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeableDelay))
+		delayed := s.formatFigure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeableDelay))
 		return s.finding(slices.Concat([]string{delayed}, workFigures(s.Member), syncFigures(s.Member)),
 			"Member %s is slow because it is not getting enough CPU time: "+
 				"1 in 10 reads that need neither its disk nor its peers takes %s or longer, instead of %s.",
@@ -36,19 +36,21 @@ var starvedProcess = pattern{
 
 // saturatedCPU matches a member that is using all its cores for work that no other pattern explains.
 var saturatedCPU = pattern{
-	kind:     CPU,
-	requires: func(s suspect) bool { return s.load.Cores.OK && s.load.CPU.Or(0) > busyCPU*s.load.Cores.Or(0) },
-	unless:   []condition{underMaintenance, servesLargeReads, flooded},
-	describe: func(s suspect) Finding {
+	kind: CPU,
+	requires: func(s suspect) bool {
+		return s.load.Cores.OK && s.load.CPU.Or(0) > saturatedCPUFraction*s.load.Cores.Or(0)
+	},
+	unless: []condition{underMaintenance, servesLargeReads, hasWriteFlood},
+	buildFinding: func(s suspect) Finding {
 		return s.finding(workFigures(s.Member), "Member %s has no CPU time to spare: it is keeping %.1f of its %.0f cores busy.",
 			s.Label, s.load.CPU.Or(0), s.load.Cores.Or(0))
 	},
 }
 
-// starved reports whether many serializable reads were delayed by something other than the disk. Such reads
+// isCPUStarved reports whether many serializable reads were delayed by something other than the disk. Such reads
 // wait for a backend commit, but not for any other sync. Network latency delays all reads equally, so it does
 // not affect the result.
-func (s suspect) starved() bool {
+func (s suspect) isCPUStarved() bool {
 	p := s.Serializable
 	if !s.Load.OK || p.Delayed < minProbes || p.delayedFraction() < 0.25 {
 		return false
@@ -73,14 +75,14 @@ func othersAreDelayedToo(s suspect) bool {
 // slow anyway, the reason may be packet loss between etcd-monitor and the member.
 func measuredNoDelay(s suspect) bool {
 	l := s.load
-	prompt := l.Fsyncs.Above(slowSync)+l.Commits.Above(slowSync) == 0 && l.SlowRequests == cluster.Known(0.0)
-	return prompt && l.Fsyncs.Count+l.Commits.Count >= manySyncs && !isUsingCPU(s)
+	prompt := l.Fsyncs.Above(slowSyncSeconds)+l.Commits.Above(slowSyncSeconds) == 0 && l.SlowRequests == cluster.Known(0.0)
+	return prompt && l.Fsyncs.Count+l.Commits.Count >= minConclusiveSyncs && !isUsingCPU(s)
 }
 
 // isBusySingleMember reports whether the only member of a cluster is so busy that its reads may have waited for a
 // lock held by writes or watches. In a larger cluster, the other members would show the same delay.
 func isBusySingleMember(s suspect) bool {
-	return s.isOnlyMember() && (manyProposals(s) || sendsManyEvents(s))
+	return s.isOnlyMember() && (hasHeavyRaftTraffic(s) || sendsManyEvents(s))
 }
 
 // queuesForCPU reports whether a busy process delays its reads for about as long as its syncs take. A sync's
@@ -91,8 +93,8 @@ func queuesForCPU(s suspect) bool {
 
 	// On a shared host, a process may be busy while using few of its nominal cores. It therefore also counts
 	// as busy if its reads are delayed far longer than any backend commit could explain.
-	busy := s.load.CPU.Or(0) >= 2*workingCPU*s.load.Cores.Or(1) || (isUsingCPU(s) && delay > 2*s.load.Commits.Longest())
+	busy := s.load.CPU.Or(0) >= 2*minActiveCores*s.load.Cores.Or(1) || (isUsingCPU(s) && delay > 2*s.load.Commits.Longest())
 	return busy && delay >= max(noticeableDelay/2, mean(s.load.Fsyncs)/4)
 }
 
-func isUsingCPU(s suspect) bool { return s.load.CPU.Or(0) >= workingCPU }
+func isUsingCPU(s suspect) bool { return s.load.CPU.Or(0) >= minActiveCores }

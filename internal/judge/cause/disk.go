@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// slowSync is the threshold for a slow sync, in seconds. It is the first of etcd's histogram bucket
+	// slowSyncSeconds is the threshold for a slow sync, in seconds. It is the first of etcd's histogram bucket
 	// boundaries that is well above the 10 ms recommended for the 99th percentile.
-	slowSync = 0.016
-	// longSync is the minimum duration, in seconds, of a single sync that clients notice.
-	longSync = 0.5
+	slowSyncSeconds = 0.016
+	// longSyncSeconds is the minimum duration, in seconds, of a single sync that clients notice.
+	longSyncSeconds = 0.5
 	// syncSpikeThreshold is the threshold for a very slow sync, in seconds, and is also a bucket boundary. A few syncs
 	// above it make requests slow, however fast the rest are.
 	syncSpikeThreshold = 0.256
-	// busyDisk is the fraction of time spent in WAL fsyncs above which they limit the throughput.
-	busyDisk = 0.6
+	// saturatedDiskFraction is the fraction of time spent in WAL fsyncs above which they limit the throughput.
+	saturatedDiskFraction = 0.6
 	// healthyDiskThroughput is the number of bytes that a healthy disk writes per second of sync time.
 	healthyDiskThroughput = 30 << 20
 )
@@ -26,8 +26,8 @@ const (
 var slowDisk = pattern{
 	kind:     Disk,
 	requires: func(s suspect) bool { return mostlySlow(s.load.Fsyncs) },
-	unless:   []condition{slowedByMaintenance, slowedByVolume, queuesForCPU},
-	describe: func(s suspect) Finding {
+	unless:   []condition{slowedByMaintenance, slowedByWriteVolume, queuesForCPU},
+	buildFinding: func(s suspect) Finding {
 		return s.finding(s.syncComparison(), "The disk of member %s is slow: a WAL fsync takes %s on average.", s.Label, display.Seconds(mean(s.load.Fsyncs)))
 	},
 }
@@ -35,9 +35,9 @@ var slowDisk = pattern{
 // stalledDisk matches a member with at least one very long sync.
 var stalledDisk = pattern{
 	kind:     Disk,
-	requires: func(s suspect) bool { return s.load.longestSync() >= longSync },
+	requires: func(s suspect) bool { return s.load.longestSync() >= longSyncSeconds },
 	unless:   []condition{underMaintenance, mayHaveBeenPaused, queuesForCPU},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		f := s.finding(s.syncComparison(),
 			"The disk of member %s stalled: one sync took about %s.", s.Label, display.Seconds(s.load.longestSync()))
 		f.Stall = true
@@ -52,8 +52,8 @@ var hangingDisk = pattern{
 		return s.Load.OK && s.Serializable.Count == 0 && s.Serializable.TimedOut > 0 && s.load.Fsyncs.Count+s.load.Commits.Count == 0
 	},
 	unless: []condition{underMaintenance, sentSnapshot, isUsingCPU, servesClients},
-	describe: func(s suspect) Finding {
-		timedOut := s.figure("%s timed out, although its metrics were readable", display.Count(s.Serializable.TimedOut, "serializable read"))
+	buildFinding: func(s suspect) Finding {
+		timedOut := s.formatFigure("%s timed out, although its metrics were readable", display.Count(s.Serializable.TimedOut, "serializable read"))
 		return s.finding(append([]string{timedOut}, s.syncComparison()...),
 			"The disk of member %s seems to be hung: the process is responding but is not completing any syncs or reads.", s.Label)
 	},
@@ -64,9 +64,9 @@ var slowSyncPercentile = pattern{
 	kind:     Disk,
 	requires: func(s suspect) bool { return s.load.fsyncP99Above(s.cluster.Limits.FsyncP99) },
 	unless:   []condition{mayInflateSyncTimes},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		least := display.Seconds(s.load.fsyncP99LowerBound())
-		return s.finding([]string{s.figure("WAL fsync p99 is above %s", least)},
+		return s.finding([]string{s.formatFigure("WAL fsync p99 is above %s", least)},
 			"The disk of member %s is slow at times: 1 in 100 WAL fsyncs takes %s or longer.", s.Label, least)
 	},
 }
@@ -74,20 +74,20 @@ var slowSyncPercentile = pattern{
 // syncSpikes matches a member with several very slow syncs, even if there are too few syncs for a percentile.
 var syncSpikes = pattern{
 	kind:     Disk,
-	requires: func(s suspect) bool { return s.load.spikes() >= 3 },
+	requires: func(s suspect) bool { return s.load.syncSpikeCount() >= 3 },
 	unless:   []condition{mayInflateSyncTimes},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		return s.finding(syncFigures(s.Member), "The disk of member %s is slow at times: %d of %d syncs took more than %s.",
-			s.Label, s.load.spikes(), s.load.Fsyncs.Count+s.load.Commits.Count, display.Seconds(syncSpikeThreshold))
+			s.Label, s.load.syncSpikeCount(), s.load.Fsyncs.Count+s.load.Commits.Count, display.Seconds(syncSpikeThreshold))
 	},
 }
 
 // saturatedDisk matches a member that spends most of its time in WAL fsyncs.
 var saturatedDisk = pattern{
 	kind:     Disk,
-	requires: func(s suspect) bool { return s.load.FsyncBusy.Or(0) > busyDisk },
+	requires: func(s suspect) bool { return s.load.FsyncBusy.Or(0) > saturatedDiskFraction },
 	unless:   []condition{mayInflateSyncTimes, stalledDisk.requires, waitsForMoreThanSyncs},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		return s.finding(syncFigures(s.Member), "The disk of member %s is limiting its writes: it spends %.0f %% of the time on WAL fsyncs.",
 			s.Label, 100*s.load.FsyncBusy.Or(0))
 	},
@@ -97,26 +97,26 @@ var (
 	// isDelayedByDisk reports whether the disk is delaying everything that the member does.
 	isDelayedByDisk = anyOf(slowDisk.matches, stalledDisk.matches, hangingDisk.matches)
 	// mayInflateSyncTimes reports whether something could make the process measure slow syncs on a healthy disk.
-	mayInflateSyncTimes = anyOf(underMaintenance, manyProposals, servesLargeReads, suspect.starved, saturatedCPU.requires, queuesForCPU, waitedLongerThanSyncs)
+	mayInflateSyncTimes = anyOf(underMaintenance, hasHeavyRaftTraffic, servesLargeReads, suspect.isCPUStarved, saturatedCPU.requires, queuesForCPU, stallOutlastsSyncs)
 )
 
 // mostlySlow reports whether most syncs were slow. A process that is short of CPU time measures some
 // slow syncs too, but only those during which it was descheduled.
 func mostlySlow(syncs cluster.DigestIncrease) bool {
-	slow := syncs.Above(slowSync)
+	slow := syncs.Above(slowSyncSeconds)
 	return slow >= 3 && 4*uint64(slow) >= 3*syncs.Count
 }
 
 // slowedByMaintenance reports whether maintenance ran and the syncs are no slower than is normal during a
 // defragmentation.
 func slowedByMaintenance(s suspect) bool {
-	return underMaintenance(s) && !s.isOnlyMember() && mean(s.load.Fsyncs) <= 4*slowSync
+	return underMaintenance(s) && !s.isOnlyMember() && mean(s.load.Fsyncs) <= 4*slowSyncSeconds
 }
 
-// slowedByVolume reports whether the write volume is high enough to make any disk this slow.
-func slowedByVolume(s suspect) bool {
+// slowedByWriteVolume reports whether the write volume is high enough to make any disk this slow.
+func slowedByWriteVolume(s suspect) bool {
 	written := s.load.WrittenBytes.Or(0)
-	if !manyProposals(s) || written < manyWrittenBytes/5 {
+	if !hasHeavyRaftTraffic(s) || written < highWriteByteRate/5 {
 		return false
 	}
 	if s.isOnlyMember() {
@@ -140,13 +140,13 @@ func slowedByVolume(s suspect) bool {
 func mayHaveBeenPaused(s suspect) bool {
 	longest, reads := s.load.longestSync(), s.Serializable
 	if s.load.Commits.Longest() >= longest/2 {
-		return reads.Max > 2*s.load.Commits.Sum || s.starved()
+		return reads.Max > 2*s.load.Commits.Sum || s.isCPUStarved()
 	}
 	return reads.Count == 0 || reads.TimedOut > 0 || reads.Max >= longest/2
 }
 
-// waitedLongerThanSyncs reports whether something held up the process for longer than any sync took.
-func waitedLongerThanSyncs(s suspect) bool {
+// stallOutlastsSyncs reports whether something held up the process for longer than any sync took.
+func stallOutlastsSyncs(s suspect) bool {
 	return s.Serializable.TimedOut > 0 || (s.load.longestSync() > 0 && s.Serializable.Max > 4*s.load.longestSync())
 }
 
@@ -176,7 +176,7 @@ func (l Load) fsyncP99LowerBound() float64 {
 
 func (l Load) longestSync() float64 { return max(l.Fsyncs.Longest(), l.Commits.Longest()) }
 
-func (l Load) spikes() int {
+func (l Load) syncSpikeCount() int {
 	return l.Fsyncs.Above(syncSpikeThreshold) + l.Commits.Above(syncSpikeThreshold)
 }
 
@@ -203,7 +203,7 @@ func syncFigures(m Member) []string {
 	if len(parts) == 0 {
 		return nil
 	}
-	return []string{m.figure("%s", display.List(parts))}
+	return []string{m.formatFigure("%s", display.List(parts))}
 }
 
 // mean returns the average observation in a histogram increase, or 0 if there were none.

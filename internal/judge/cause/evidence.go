@@ -80,8 +80,8 @@ var loadMetrics = []string{
 	cluster.DigestGRPCRequests, cluster.DigestKeys, cluster.DigestWatchers, cluster.DigestSlowWatchers,
 }
 
-// Counters returns a copy of a digest that contains only the metrics that LoadBetween needs.
-func Counters(d cluster.Digest) cluster.Digest {
+// KeepLoadMetrics returns a copy of a digest that contains only the metrics that LoadBetween needs.
+func KeepLoadMetrics(d cluster.Digest) cluster.Digest {
 	kept := cluster.Digest{At: d.At, Truncated: d.Truncated, OnlyHistogramsLost: d.OnlyHistogramsLost}
 	for _, v := range d.Values {
 		if slices.Contains(loadMetrics, v.Name) {
@@ -189,8 +189,8 @@ func (p Probes) typicalDelay() float64 {
 	return p.Median - p.Min
 }
 
-// within reports whether there were enough reads, none timed out, and the 90th percentile is at most limit.
-func (p Probes) within(limit float64) bool {
+// p90Within reports whether there were enough reads, none timed out, and the 90th percentile is at most limit.
+func (p Probes) p90Within(limit float64) bool {
 	return p.Count >= minProbes && p.TimedOut == 0 && p.P90 <= limit
 }
 
@@ -208,8 +208,8 @@ func (m Member) paused() bool {
 	return m.Serializable.TimedOut > 0 || m.Serializable.Max >= cluster.MinStallWait.Seconds()/2
 }
 
-// figure formats a measurement, prefixed with the member's label.
-func (m Member) figure(format string, args ...any) string {
+// formatFigure formats a measurement, prefixed with the member's label.
+func (m Member) formatFigure(format string, args ...any) string {
 	return m.Label + ": " + fmt.Sprintf(format, args...)
 }
 

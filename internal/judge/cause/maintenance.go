@@ -5,15 +5,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// minMaintenance is the minimum duration, in seconds, for maintenance to count as a cause.
-const minMaintenance = 0.25
+// minMaintenanceSeconds is the minimum duration, in seconds, for maintenance to count as a cause.
+const minMaintenanceSeconds = 0.25
 
 // defragmenting matches a defragmentation that is still running.
 var defragmenting = pattern{
 	kind:     Maintenance,
 	requires: func(s suspect) bool { return s.load.Defragmenting },
-	describe: func(s suspect) Finding {
-		return s.finding([]string{s.figure("a defragmentation is running")},
+	buildFinding: func(s suspect) Finding {
+		return s.finding([]string{s.formatFigure("a defragmentation is running")},
 			"Member %s is being defragmented and cannot serve requests until it finishes.", s.Label)
 	},
 }
@@ -24,27 +24,27 @@ var longMaintenance = pattern{
 	kind: Maintenance,
 	requires: func(s suspect) bool {
 		_, took := s.load.longestOperation()
-		return took >= minMaintenance
+		return took >= minMaintenanceSeconds
 	},
-	unless: []condition{nothingWaited, outlastsMaintenance},
-	describe: func(s suspect) Finding {
+	unless: []condition{servedAllRequestsQuickly, outlastsMaintenance},
+	buildFinding: func(s suspect) Finding {
 		operation, took := s.load.longestOperation()
-		figures := []string{s.figure("%s for %s", operation, display.Seconds(took))}
+		figures := []string{s.formatFigure("%s for %s", operation, display.Seconds(took))}
 		if slowest := max(s.Serializable.Max, s.Linearizable.Max); slowest >= noticeableDelay {
-			figures = append(figures, s.figure("the slowest read took %s", display.Seconds(slowest)))
+			figures = append(figures, s.formatFigure("the slowest read took %s", display.Seconds(slowest)))
 		}
 		return s.finding(figures, "Member %s was %s for %s, and its requests had to wait.", s.Label, operation, display.Seconds(took))
 	},
 }
 
-// backup matches a member that is sending a snapshot fast enough to load its disk, CPU and network. Sending a
+// snapshotTransfer matches a member that is sending a snapshot fast enough to load its disk, CPU and network. Sending a
 // snapshot holds no lock.
-var backup = pattern{
+var snapshotTransfer = pattern{
 	kind:     Maintenance,
-	requires: func(s suspect) bool { return sentSnapshot(s) && s.load.SentBytes.Or(0) >= manyReadBytes },
-	unless:   []condition{nothingWaited},
-	describe: func(s suspect) Finding {
-		return s.finding([]string{s.figure("sends %s per second to clients", display.Bytes(s.load.SentBytes.Or(0)))},
+	requires: func(s suspect) bool { return sentSnapshot(s) && s.load.SentBytes.Or(0) >= highReadByteRate },
+	unless:   []condition{servedAllRequestsQuickly},
+	buildFinding: func(s suspect) Finding {
+		return s.finding([]string{s.formatFigure("sends %s per second to clients", display.Bytes(s.load.SentBytes.Or(0)))},
 			"Member %s was sending a snapshot of its database, as it does for a backup.", s.Label)
 	},
 }
@@ -62,15 +62,15 @@ func (l Load) longestOperation() (operation string, took float64) {
 
 	// A compaction waits for its commits, so it always takes long on a slow disk or in a CPU-starved process.
 	// It counts only if the member is doing substantial work.
-	if l.Compaction > took && !mostlySlow(l.Fsyncs) && l.CPU.Or(0) >= workingCPU {
+	if l.Compaction > took && !mostlySlow(l.Fsyncs) && l.CPU.Or(0) >= minActiveCores {
 		operation, took = "compacting its history", l.Compaction
 	}
 	return operation, took
 }
 
-// nothingWaited reports whether the member served both our probes and its clients quickly throughout the period.
-func nothingWaited(s suspect) bool {
-	quick := func(p Probes) bool { return p.within(slowRequest) && p.Max <= slowRequest }
+// servedAllRequestsQuickly reports whether the member served both our probes and its clients quickly throughout the period.
+func servedAllRequestsQuickly(s suspect) bool {
+	quick := func(p Probes) bool { return p.p90Within(slowRequestSeconds) && p.Max <= slowRequestSeconds }
 	return quick(s.Serializable) && quick(s.Linearizable) && s.load.SlowRequests == cluster.Known(0.0) && s.load.longestSync() < syncSpikeThreshold
 }
 
@@ -83,8 +83,10 @@ func outlastsMaintenance(s suspect) bool {
 		longestWait = max(longestWait, cluster.MinStallWait.Seconds())
 	}
 
-	alwaysSlow := s.Linearizable.Count >= minProbes && s.Linearizable.Median > slowRequest
+	alwaysSlow := s.Linearizable.Count >= minProbes && s.Linearizable.Median > slowRequestSeconds
 	return took < longestWait/4 || (alwaysSlow && took < s.load.Period/10)
 }
 
-func sentSnapshot(s suspect) bool { return s.load.SendingSnapshot || s.load.Snapshot >= minMaintenance }
+func sentSnapshot(s suspect) bool {
+	return s.load.SendingSnapshot || s.load.Snapshot >= minMaintenanceSeconds
+}

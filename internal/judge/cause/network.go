@@ -8,18 +8,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// slowRoundTrip is the minimum delay, in seconds, for which the network is blamed. Members in different zones
+// slowRoundTripSeconds is the minimum delay, in seconds, for which the network is blamed. Members in different zones
 // of a region are a few milliseconds apart.
-const slowRoundTrip = 0.030
+const slowRoundTripSeconds = 0.030
 
 // partitionedMember matches a member that is responding but has lost contact with the leader.
 var partitionedMember = pattern{
 	kind:          Network,
 	requires:      func(s suspect) bool { return s.Isolated },
-	unless:        []condition{mayBeImpaired, noLeaderAnywhere},
+	unless:        []condition{mayHaveLocalProblem, noLeaderAnywhere},
 	fromLastRound: true,
-	describe: func(s suspect) Finding {
-		labels := s.cluster.isolated()
+	buildFinding: func(s suspect) Finding {
+		labels := s.cluster.isolatedMembers()
 		var f Finding
 		for _, label := range labels {
 			f.Figures = append(f.Figures, label+": reports that it has no leader")
@@ -37,9 +37,9 @@ var partitionedMember = pattern{
 var distantQuorum = pattern{
 	kind:     Network,
 	requires: func(s suspect) bool { return s.Leader && waitsForPeers(s) },
-	unless:   []condition{impaired, raftMayBeBusy, readLatencyVaries},
-	describe: func(s suspect) Finding {
-		distant := slices.DeleteFunc(slices.Clone(s.cluster.Members), func(m Member) bool { return m.peerDelay() < slowRoundTrip })
+	unless:   []condition{hasLocalProblem, raftMayBeBusy, readLatencyVaries},
+	buildFinding: func(s suspect) Finding {
+		distant := slices.DeleteFunc(slices.Clone(s.cluster.Members), func(m Member) bool { return m.peerDelay() < slowRoundTripSeconds })
 		return Finding{
 			Text:    fmt.Sprintf("The network between the members is slow: the leader, %s, needs at least %s to reach a quorum.", s.Label, display.Seconds(s.peerDelay())),
 			Figures: readFigures(distant...),
@@ -51,8 +51,8 @@ var distantQuorum = pattern{
 var distantFollower = pattern{
 	kind:     Network,
 	requires: func(s suspect) bool { return !s.Leader && waitsForPeers(s) },
-	unless:   []condition{impaired, diskUnmeasured, raftMayBeBusy, readLatencyVaries, leaderWaitsToo},
-	describe: func(s suspect) Finding {
+	unless:   []condition{hasLocalProblem, diskUnmeasured, raftMayBeBusy, readLatencyVaries, leaderWaitsToo},
+	buildFinding: func(s suspect) Finding {
 		return s.finding(readFigures(s.Member), "The network between member %s and the leader is slow: a round trip takes at least %s.",
 			s.Label, display.Seconds(s.peerDelay()))
 	},
@@ -65,10 +65,10 @@ var distantFromMonitor = pattern{
 	requires: func(s suspect) bool {
 		fastest := s.fastestRead()
 		steady := s.Serializable.Count >= minProbes && s.Serializable.Median < 1.5*fastest
-		return steady && fastest >= max(slowRoundTrip, s.cluster.Limits.Read/2) && s.cluster.readsAreSlow()
+		return steady && fastest >= max(slowRoundTripSeconds, s.cluster.Limits.Read/2) && s.cluster.readsAreSlow()
 	},
-	unless: []condition{impaired},
-	describe: func(s suspect) Finding {
+	unless: []condition{hasLocalProblem},
+	buildFinding: func(s suspect) Finding {
 		f := s.finding(readFigures(s.Member), "The network between etcd-monitor and member %s is slow: every request takes at least %s.",
 			s.Label, display.Seconds(s.fastestRead()))
 		f.FromMonitor = true
@@ -76,18 +76,20 @@ var distantFromMonitor = pattern{
 	},
 }
 
-// impaired reports whether a member has a local problem that causes the same delays as a slow network.
-var impaired = anyOf(suspect.stopped, underMaintenance, isDelayedByDisk, servesLargeReads, starvedProcess.matches, saturatedCPU.requires, queuesForCPU)
+// hasLocalProblem reports whether a member has a local problem that causes the same delays as a slow network.
+var hasLocalProblem = anyOf(suspect.stopped, underMaintenance, isDelayedByDisk, servesLargeReads, starvedProcess.matches, saturatedCPU.requires, queuesForCPU)
 
-// mayBeImpaired is like impaired, but is also true if the measurements cannot rule out a disk or CPU problem.
-var mayBeImpaired = anyOf(impaired, diskUnmeasured, suspect.starved, suspect.paused)
+// mayHaveLocalProblem is like impaired, but is also true if the measurements cannot rule out a disk or CPU problem.
+var mayHaveLocalProblem = anyOf(hasLocalProblem, diskUnmeasured, suspect.isCPUStarved, suspect.paused)
 
 func diskUnmeasured(s suspect) bool { return !s.load.FsyncBusy.OK }
 
 // waitsForPeers reports whether reads are slow because of the round trip between the leader and a quorum,
 // which only linearizable reads need. It compares the fastest read of each kind, because a queue delays only
 // some reads while network latency delays all of them.
-func waitsForPeers(s suspect) bool { return s.peerDelay() >= slowRoundTrip && s.cluster.readsAreSlow() }
+func waitsForPeers(s suspect) bool {
+	return s.peerDelay() >= slowRoundTripSeconds && s.cluster.readsAreSlow()
+}
 
 // readLatencyVaries reports whether read latencies vary enough to indicate a queue. Network latency costs a read
 // at most two round trips: the previous read's and its own.
@@ -96,7 +98,7 @@ func readLatencyVaries(s suspect) bool { return s.Linearizable.Median > 3*s.Line
 // leaderWaitsToo reports whether the leader is slow to reach a quorum. That delays linearizable reads on
 // every member, because they all go through the leader.
 func leaderWaitsToo(s suspect) bool {
-	return slices.ContainsFunc(s.others(), func(m Member) bool { return m.Leader && m.peerDelay() >= slowRoundTrip })
+	return slices.ContainsFunc(s.others(), func(m Member) bool { return m.Leader && m.peerDelay() >= slowRoundTripSeconds })
 }
 
 // raftMayBeBusy reports whether anything other than the network could be delaying the leader's round trip to
@@ -104,18 +106,18 @@ func leaderWaitsToo(s suspect) bool {
 func raftMayBeBusy(s suspect) bool {
 	idle, leader := 0, false
 	for _, m := range s.cluster.Members {
-		if !m.Learner && m.load().FsyncBusy.Or(1) < busyDisk && !impaired(s.cluster.suspect(m)) {
+		if !m.Learner && m.load().FsyncBusy.Or(1) < saturatedDiskFraction && !hasLocalProblem(s.cluster.suspect(m)) {
 			idle++
 			leader = leader || m.Leader
 		}
 	}
-	return !leader || idle < cluster.QuorumSize(s.cluster.voters()) || manyProposals(s) || writesAreQueuing(s)
+	return !leader || idle < cluster.QuorumSize(s.cluster.voterCount()) || hasHeavyRaftTraffic(s) || writesAreQueuing(s)
 }
 
 // writesAreQueuing reports whether raft messages may be queuing behind writes, even if the writes are too few to
 // count as a flood. Network latency alone delays a write by at most three round trips.
 func writesAreQueuing(s suspect) bool {
-	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= manyWrittenBytes/5 || s.cluster.queueWaitExceeds(4)
+	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= highWriteByteRate/5 || s.cluster.queueWaitExceeds(4)
 }
 
 // noLeaderAnywhere reports whether the cluster has no leader. In that case the network cannot be blamed,
@@ -123,10 +125,10 @@ func writesAreQueuing(s suspect) bool {
 // cannot rule out a stalled disk, because a sync is counted only when it finishes.
 func noLeaderAnywhere(s suspect) bool { return !s.cluster.hasLeader() }
 
-// isolated returns the labels of the members that have no leader although their disk and process are healthy.
-func (e Evidence) isolated() (labels []string) {
+// isolatedMembers returns the labels of the members that have no leader although their disk and process are healthy.
+func (e Evidence) isolatedMembers() (labels []string) {
 	for _, m := range e.Members {
-		if m.Isolated && !mayBeImpaired(e.suspect(m)) {
+		if m.Isolated && !mayHaveLocalProblem(e.suspect(m)) {
 			labels = append(labels, m.Label)
 		}
 	}
@@ -159,7 +161,7 @@ func (m Member) peerDelay() float64 {
 	return m.Linearizable.Min - m.Serializable.Min
 }
 
-func (e Evidence) voters() (n int) {
+func (e Evidence) voterCount() (n int) {
 	for _, m := range e.Members {
 		if !m.Learner {
 			n++
@@ -171,7 +173,7 @@ func (e Evidence) voters() (n int) {
 func readFigures(members ...Member) []string {
 	var figures []string
 	for _, m := range members {
-		figure := m.figure("the fastest serializable read took %s", display.Seconds(m.Serializable.Min))
+		figure := m.formatFigure("the fastest serializable read took %s", display.Seconds(m.Serializable.Min))
 		if m.Linearizable.Count > 0 {
 			figure += ", the fastest linearizable one " + display.Seconds(m.Linearizable.Min)
 		}

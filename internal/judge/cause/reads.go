@@ -7,17 +7,17 @@ import (
 )
 
 const (
-	// manyReadBytes is a read rate, in bytes per second, far above that of a large Kubernetes cluster at rest.
-	manyReadBytes = 5 << 20
-	// largeResponse is the average response size, in bytes, and longRead the average duration, in seconds, at
+	// highReadByteRate is a read rate, in bytes per second, far above that of a large Kubernetes cluster at rest.
+	highReadByteRate = 5 << 20
+	// largeResponseBytes is the average response size, in bytes, and longReadSeconds the average duration, in seconds, at
 	// which reads count as expensive. For comparison, reading one key takes microseconds.
-	largeResponse = 100 << 10
-	longRead      = 0.010
-	// manyKeys is the minimum number of keys that a database must hold for a read with a small response to
-	// take as long as longRead.
-	manyKeys = 1000
-	// slowRequest is the time, in seconds, from which etcd counts a request as slow.
-	slowRequest = 0.100
+	largeResponseBytes = 100 << 10
+	longReadSeconds    = 0.010
+	// minKeysForLongRead is the minimum number of keys that a database must hold for a read with a small response to
+	// take as long as longReadSeconds.
+	minKeysForLongRead = 1000
+	// slowRequestSeconds is the time, in seconds, from which etcd counts a request as slow.
+	slowRequestSeconds = 0.100
 	// minClientReads is the minimum number of reads in a period that shows that clients are reading. Fewer
 	// may be our own probes, some of which are in flight whenever the counter is scraped.
 	minClientReads = 3
@@ -31,10 +31,10 @@ var largeResponses = pattern{
 	kind: LargeReads,
 	requires: func(s suspect) bool {
 		bytes, reads := s.load.readBytes(), s.load.Ranges.Or(0)
-		return (reads > 0 || s.load.callRate("KV/Txn") > 0) && bytes >= manyReadBytes && bytes >= largeResponse*reads
+		return (reads > 0 || s.load.callRate("KV/Txn") > 0) && bytes >= highReadByteRate && bytes >= largeResponseBytes*reads
 	},
 	unless: []condition{sentSnapshot, replaysHistory, listsLeases},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		return s.finding(s.readerFigures(),
 			"Clients are making large reads on member %s: it is returning %s per second.", s.Label, display.Bytes(s.load.readBytes()))
 	},
@@ -44,10 +44,10 @@ var largeResponses = pattern{
 var longReads = pattern{
 	kind: LargeReads,
 	requires: func(s suspect) bool {
-		return hasReaders(s) && isUsingCPU(s) && s.load.RangeBusy.Or(0) >= workingCPU && s.load.meanRead() >= longRead
+		return hasReaders(s) && isUsingCPU(s) && s.load.RangeBusy.Or(0) >= minActiveCores && s.load.meanRead() >= longReadSeconds
 	},
 	unless: []condition{holdsFewKeys, hasOtherWork, isDelayedByDisk, smallReadsTakeAsLong},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		return s.finding(s.readerFigures(),
 			"Clients are making large reads on member %s: each takes %s on average.", s.Label, display.Seconds(s.load.meanRead()))
 	},
@@ -60,11 +60,11 @@ var costlyReads = pattern{
 	requires: func(s suspect) bool {
 		l := s.load
 		mostlyReads := hasReaders(s) && len(l.Calls) > 0 && l.Calls[0].Name == rangeMethod
-		slowForOthers := l.SlowRequests.Or(0) >= manySlowRequests && s.Serializable.within(slowRequest) && s.Linearizable.within(slowRequest)
-		return !l.RangeBusy.OK && mostlyReads && slowForOthers && usesMoreCPUThanPeers(s) && l.CPU.Or(0) >= longRead*l.Ranges.Or(0)
+		slowForOthers := l.SlowRequests.Or(0) >= slowRequestCountThreshold && s.Serializable.p90Within(slowRequestSeconds) && s.Linearizable.p90Within(slowRequestSeconds)
+		return !l.RangeBusy.OK && mostlyReads && slowForOthers && usesMoreCPUThanPeers(s) && l.CPU.Or(0) >= longReadSeconds*l.Ranges.Or(0)
 	},
 	unless: []condition{holdsFewKeys, hasOtherWork, isDelayedByDisk},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		return s.finding(s.readerFigures(), "Clients are making large reads on member %s: it uses %s of CPU time per read.",
 			s.Label, display.Seconds(s.load.CPU.Or(0)/s.load.Ranges.Or(0)))
 	},
@@ -73,12 +73,12 @@ var costlyReads = pattern{
 var (
 	servesLargeReads = anyOf(largeResponses.matches, longReads.matches, costlyReads.matches)
 	// hasOtherWork reports whether the member is spending CPU time on other work, which makes small reads wait.
-	hasOtherWork = anyOf(underMaintenance, sentSnapshot, manyProposals, sendsManyEvents, hasFrequentLogins, listsLeases)
+	hasOtherWork = anyOf(underMaintenance, sentSnapshot, hasHeavyRaftTraffic, sendsManyEvents, hasFrequentLogins, listsLeases)
 )
 
 func hasReaders(s suspect) bool { return s.load.Ranges.Or(0)*s.load.Period >= minClientReads }
 
-func holdsFewKeys(s suspect) bool { return s.load.Keys.Or(manyKeys) < manyKeys }
+func holdsFewKeys(s suspect) bool { return s.load.Keys.Or(minKeysForLongRead) < minKeysForLongRead }
 
 func smallReadsTakeAsLong(s suspect) bool { return s.Serializable.typicalDelay() >= s.load.meanRead() }
 
@@ -88,7 +88,7 @@ func smallReadsTakeAsLong(s suspect) bool { return s.Serializable.typicalDelay()
 func usesMoreCPUThanPeers(s suspect) bool {
 	cpu := s.load.CPU.Or(0)
 	if s.isOnlyMember() {
-		return cpu >= 2*workingCPU
+		return cpu >= 2*minActiveCores
 	}
 	return isUsingCPU(s) && slices.ContainsFunc(s.others(), func(other Member) bool {
 		theirs, known := other.load().CPU.Get()
@@ -125,7 +125,7 @@ func (l Load) readBytes() float64 {
 func (s suspect) readerFigures() []string {
 	figures := workFigures(s.Member)
 	if sent, known := s.load.SentBytes.Get(); known {
-		figures = append(figures, s.figure("sends %s per second to clients", display.Bytes(sent)))
+		figures = append(figures, s.formatFigure("sends %s per second to clients", display.Bytes(sent)))
 	}
 	return figures
 }

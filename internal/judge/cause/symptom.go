@@ -25,7 +25,7 @@ func Explain(e Evidence, symptom string, at time.Time) Verdict {
 
 	// If nothing was slow or a member stopped, do not blame the election on client load: a busy cluster stays
 	// busy during a planned restart or a leadership transfer.
-	if e.Election && (e.slowness() == "" || slices.ContainsFunc(e.Members, Member.stopped)) {
+	if e.Election && (e.describeSlowness() == "" || slices.ContainsFunc(e.Members, Member.stopped)) {
 		found = slices.DeleteFunc(found, func(f Finding) bool { return f.Kind == Writes || f.Kind == LargeReads })
 	}
 
@@ -48,9 +48,9 @@ func ExplainStall(member string, s cluster.Stall, symptom string) Verdict {
 	return Verdict{At: s.Ended, Symptom: symptom, Findings: []Finding{f}}
 }
 
-// manySlowRequests is the number of requests over 100 ms at which a period counts as slow. Every Kubernetes
+// slowRequestCountThreshold is the number of requests over 100 ms at which a period counts as slow. Every Kubernetes
 // cluster has an occasional slow request.
-const manySlowRequests = 5
+const slowRequestCountThreshold = 5
 
 // symptom describes the most serious problem visible to clients, or returns "" if there is none.
 func (e Evidence) symptom() string {
@@ -62,11 +62,11 @@ func (e Evidence) symptom() string {
 	if e.Election {
 		return "The cluster has elected a new leader."
 	}
-	return e.slowness()
+	return e.describeSlowness()
 }
 
-// slowness describes the slowest member, or returns "" if no member is slow.
-func (e Evidence) slowness() string {
+// describeSlowness describes the slowest member, or returns "" if no member is slow.
+func (e Evidence) describeSlowness() string {
 	for _, m := range worstFirst(e.Members, func(m Member) float64 { return m.Linearizable.P90 }) {
 		p, l := m.Linearizable, m.load()
 		switch {
@@ -79,7 +79,7 @@ func (e Evidence) slowness() string {
 			return fmt.Sprintf("A read through member %s took %s.", m.Label, display.Seconds(max(p.Max, m.Serializable.Max)))
 		case l.Fsyncs.Longest() >= 1 || l.Commits.Longest() >= 2:
 			return fmt.Sprintf("A disk sync on member %s took about %s.", m.Label, display.Seconds(l.longestSync()))
-		case l.SlowRequests.Or(0) >= manySlowRequests:
+		case l.SlowRequests.Or(0) >= slowRequestCountThreshold:
 			return fmt.Sprintf("Member %s took more than 100 ms for each of %.0f requests.", m.Label, l.SlowRequests.Or(0))
 		case l.fsyncP99Above(e.Limits.FsyncP99), e.Limits.FsyncP99 > 0 && mostlySlow(l.Fsyncs) && mean(l.Fsyncs) > e.Limits.FsyncP99:
 			return fmt.Sprintf("Disk syncs on member %s are slow.", m.Label)
@@ -107,7 +107,9 @@ func unknownCause(e Evidence) Finding {
 	unprobed := labels(func(m Member) bool { return !m.Learner && m.Serializable.Count+m.Serializable.TimedOut < minProbes })
 	paused := labels(Member.paused)
 	leaderless := labels(func(m Member) bool { return m.Isolated })
-	fewSlowSyncs := labels(func(m Member) bool { return m.load().Fsyncs.Count < minProbes && mean(m.load().Fsyncs) > 4*slowSync })
+	fewSlowSyncs := labels(func(m Member) bool {
+		return m.load().Fsyncs.Count < minProbes && mean(m.load().Fsyncs) > 4*slowSyncSeconds
+	})
 
 	var why string
 	switch {

@@ -10,21 +10,21 @@ import (
 
 const (
 	// These per-second rates are far above those of a large Kubernetes cluster at rest.
-	manyWrites       = 1000
-	manyWrittenBytes = 5 << 20
+	highWriteRate     = 1000
+	highWriteByteRate = 5 << 20
 
-	// manyPending is the number of pending proposals that counts as a long queue. It equals the default
+	// pendingProposalThreshold is the number of pending proposals that counts as a long queue. It equals the default
 	// threshold of the alert on pending proposals.
-	manyPending = 100
+	pendingProposalThreshold = 100
 )
 
 // writeFlood matches a cluster that is overloaded with writes. Every member applies all writes, so no single
 // member is blamed.
 var writeFlood = pattern{
 	kind:     Writes,
-	requires: manyProposals,
+	requires: hasHeavyRaftTraffic,
 	unless:   []condition{mostlyNonKeyProposals, someMemberKeepsUp, slowStepLimitsWrites},
-	describe: func(s suspect) Finding {
+	buildFinding: func(s suspect) Finding {
 		source := s.cluster.writeSource()
 		rate := fmt.Sprintf("%.0f writes", source.load().writeRate())
 		if written, known := source.load().WrittenBytes.Get(); known {
@@ -33,24 +33,24 @@ var writeFlood = pattern{
 
 		f := Finding{
 			Text:    fmt.Sprintf("Clients are flooding the cluster with writes: %s per second.", rate),
-			Figures: []string{source.figure("commits %s per second", rate)},
+			Figures: []string{source.formatFigure("commits %s per second", rate)},
 		}
 		for _, m := range s.cluster.Members {
 			if pending := m.load().Pending.Or(0); pending > 0 {
-				f.Figures = append(f.Figures, m.figure("%s pending", display.Count(int(pending), "proposal")))
+				f.Figures = append(f.Figures, m.formatFigure("%s pending", display.Count(int(pending), "proposal")))
 			}
 		}
 		return f
 	},
 }
 
-var flooded = writeFlood.matches
+var hasWriteFlood = writeFlood.matches
 
-// manyProposals reports whether the raft traffic is very high, or is building up a long queue, as it can on a
+// hasHeavyRaftTraffic reports whether the raft traffic is very high, or is building up a long queue, as it can on a
 // small machine.
-func manyProposals(s suspect) bool {
+func hasHeavyRaftTraffic(s suspect) bool {
 	l := s.cluster.writeSource().load()
-	return l.writeRate() >= manyWrites || l.WrittenBytes.Or(0) >= manyWrittenBytes || s.cluster.hasLongQueue()
+	return l.writeRate() >= highWriteRate || l.WrittenBytes.Or(0) >= highWriteByteRate || s.cluster.hasLongQueue()
 }
 
 // hasLongQueue reports whether writes are waiting for other writes. Writes also queue behind a slow disk or
@@ -64,7 +64,7 @@ func (e Evidence) queueWaitExceeds(steps float64) bool {
 	for _, m := range e.Members {
 		pending += m.load().Pending.Or(0)
 	}
-	return pending >= manyPending && rate >= manyWrites/10 && pending/rate >= steps*e.slowestStep()
+	return pending >= pendingProposalThreshold && rate >= highWriteRate/10 && pending/rate >= steps*e.slowestStep()
 }
 
 // slowestStep returns the duration, in seconds, of a round trip to a quorum or of a WAL fsync, whichever is longer.
@@ -85,22 +85,22 @@ func mostlyNonKeyProposals(s suspect) bool {
 		others += m.load().callRate("KV/DeleteRange") + m.load().callRate("KV/Txn")
 	}
 
-	small := source.WrittenBytes.Or(0) < manyWrittenBytes
+	small := source.WrittenBytes.Or(0) < highWriteByteRate
 	return small && source.Puts.OK && max(source.Puts.Or(0), others) < source.Proposals.Or(0)/2
 }
 
 // someMemberKeepsUp reports whether any member is applying all the writes without delaying its requests.
 func someMemberKeepsUp(s suspect) bool {
 	return !s.cluster.hasLongQueue() && slices.ContainsFunc(s.cluster.Members, func(m Member) bool {
-		return m.Linearizable.within(m.Serializable.Min+noticeableDelay) && m.load().SlowRequests == cluster.Known(0.0)
+		return m.Linearizable.p90Within(m.Serializable.Min+noticeableDelay) && m.load().SlowRequests == cluster.Known(0.0)
 	})
 }
 
 // slowStepLimitsWrites reports whether fsyncs or round trips are so slow that small writes would be slow at
 // any rate.
 func slowStepLimitsWrites(s suspect) bool {
-	small := s.cluster.writeSource().load().WrittenBytes.Or(0) < manyWrittenBytes
-	return small && s.cluster.slowestStep() >= slowRoundTrip && !s.cluster.hasLongQueue()
+	small := s.cluster.writeSource().load().WrittenBytes.Or(0) < highWriteByteRate
+	return small && s.cluster.slowestStep() >= slowRoundTripSeconds && !s.cluster.hasLongQueue()
 }
 
 // writeSource returns the member whose metrics best reflect the write rate. It prefers the leader, because a

@@ -19,23 +19,23 @@ const (
 	HashDenied      ID = "hash_denied"
 )
 
-// whenStateUnknown lists the findings that follow when members reject or do not answer our requests for their state.
-var whenStateUnknown = []ID{QuorumUnknown, MembersUnknown, ToleranceUnknown, MemberUnknown}
+// unknownStateEffects lists the findings that follow when members reject or do not answer our requests for their state.
+var unknownStateEffects = []ID{QuorumUnknown, MembersUnknown, ToleranceUnknown, MemberUnknown}
 
-var access = subject{name: Access, detectors: []func(*search){findMissingPermissions}, checks: []Check{
+var access = subject{name: Access, detectors: []func(*detectorRun){findMissingPermissions}, checks: []Check{
 	{
 		ID: LoginRejected, Meaning: "etcd requires a login, and our credentials are missing or wrong.", Needs: []Source{ClientAPI},
-		Explains: whenStateUnknown, Steps: logIn,
+		Explains: unknownStateEffects, Steps: logIn,
 		Alert: CatchAll,
 	},
 	{
 		ID: LoginUnanswered, Meaning: "etcd requires a login but has neither accepted nor rejected our credentials.", Needs: []Source{ClientAPI},
-		Explains: whenStateUnknown, Steps: investigateSlowLogin,
+		Explains: unknownStateEffects, Steps: investigateSlowLogin,
 		Alert: CatchAll,
 	},
 	{
 		ID: StatusDenied, Meaning: "Our user is not permitted to read the status or the member list.", Needs: []Source{ClientAPI},
-		Explains: whenStateUnknown,
+		Explains: unknownStateEffects,
 		Steps: grantRoot("In this release, only root can read the status or the member list. " +
 			"In 3.5.32, 3.6.12, 3.7.0 and later, any user can. Log in as a user with the root role, upgrade etcd, or grant that role:"),
 		Alert: CatchAll,
@@ -48,7 +48,7 @@ var access = subject{name: Access, detectors: []func(*search){findMissingPermiss
 	},
 }}
 
-func findMissingPermissions(s *search) {
+func findMissingPermissions(s *detectorRun) {
 	v := &s.Verdict
 	rejected := func(f cluster.EndpointFailure) bool {
 		return f.Failure.Reason == cluster.ReasonAuth && f.Failure.Login == 0
@@ -64,7 +64,7 @@ func findMissingPermissions(s *search) {
 		s.add(LoginRejected, cluster.Warning, "", "etcd is rejecting our requests because the credentials are missing or wrong.")
 	case len(unanswered) > 0:
 		f := s.add(LoginUnanswered, cluster.Warning, "", "Our login is not completing, so etcd has neither accepted nor rejected it.")
-		f.Figures = failures(unanswered)
+		f.Figures = describeFailures(unanswered)
 	}
 
 	denied := func(p cluster.Permission) bool { return !p.Allowed && (p.RPC == "Status" || p.RPC == "MemberList") }
@@ -79,29 +79,29 @@ func findMissingPermissions(s *search) {
 	}
 }
 
-// user returns the configured etcd user, quoted for a shell. It defaults to the user that the manual suggests.
-func (s *Situation) user() string {
+// quotedUser returns the configured etcd user, quoted for a shell. It defaults to the user that the manual suggests.
+func (s *Situation) quotedUser() string {
 	return display.ShellQuote(cmp.Or(s.Config.Auth.Username, "etcd-monitor"))
 }
 
 func logIn(s *Situation, _ Finding) []display.Step {
 	if s.Config.Auth.Username == "" {
-		return do("etcd requires authentication. Set --username and --password-file, "+
+		return singleStep("etcd requires authentication. Set --username and --password-file, "+
 			"or --cert and --key to a certificate whose common name is an etcd user. If there is no monitoring user yet, "+
-			"create one without any role:", "ETCDCTL_USER=root etcdctl user add "+s.user())
+			"create one without any role:", "ETCDCTL_USER=root etcdctl user add "+s.quotedUser())
 	}
-	return do("etcd is rejecting the login. Check --username and the configured password. If both are correct, check that the user exists. "+
+	return singleStep("etcd is rejecting the login. Check --username and the configured password. If both are correct, check that the user exists. "+
 		"As a last resort, reset the password:",
-		"ETCDCTL_USER=root etcdctl user get "+s.user(), "ETCDCTL_USER=root etcdctl user passwd "+s.user())
+		"ETCDCTL_USER=root etcdctl user get "+s.quotedUser(), "ETCDCTL_USER=root etcdctl user passwd "+s.quotedUser())
 }
 
 func investigateSlowLogin(s *Situation, _ Finding) []display.Step {
 	return []display.Step{s.inspectMember("A login needs a quorum, a disk sync, and CPU time to check the password. "+
-		"A client certificate needs none of these. On the members' hosts, check which is missing:", showDisk)}
+		"A client certificate needs none of these. On the members' hosts, check which is missing:", diskStatsCommand)}
 }
 
 func grantRoot(text string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, _ Finding) []display.Step {
-		return do(text, "ETCDCTL_USER=root etcdctl user grant-role "+s.user()+" root")
+		return singleStep(text, "ETCDCTL_USER=root etcdctl user grant-role "+s.quotedUser()+" root")
 	}
 }

@@ -21,8 +21,8 @@ const (
 
 // alertKind defines which findings are relevant to the exporter's alerts with a given kind label.
 type alertKind struct {
-	kind string
-	own  []ID // findings that report the same fault as the alert
+	kind      string
+	sameFault []ID // findings that report the same fault as the alert
 	// directCauses lists the direct causes of the alert. The rules see more history than the checks do, so an
 	// alert may fire without a matching finding.
 	directCauses []ID
@@ -43,42 +43,42 @@ var (
 // alertKinds lists the alerts that can be explained. Paging alerts come first, because the number of
 // explanations is limited.
 var alertKinds = []alertKind{
-	{kind: "quorum_lost", own: []ID{QuorumLost}},
-	{kind: "cluster_unreachable", own: []ID{Unreachable, NotEtcd}},
-	{kind: "quorum_unknown", own: []ID{QuorumUnknown, Unreachable}},
-	{kind: "clients_locked_out", own: []ID{ClientsLockedOut}},
-	{kind: "split_brain", own: []ID{SplitBrain}},
-	{kind: "cluster_id_mismatch", own: []ID{ClusterIDMismatch}},
-	{kind: "data_inconsistent", own: []ID{DataInconsistent}},
-	{kind: "revision_went_back", own: []ID{RevisionWentBack}},
+	{kind: "quorum_lost", sameFault: []ID{QuorumLost}},
+	{kind: "cluster_unreachable", sameFault: []ID{Unreachable, NotEtcd}},
+	{kind: "quorum_unknown", sameFault: []ID{QuorumUnknown, Unreachable}},
+	{kind: "clients_locked_out", sameFault: []ID{ClientsLockedOut}},
+	{kind: "split_brain", sameFault: []ID{SplitBrain}},
+	{kind: "cluster_id_mismatch", sameFault: []ID{ClusterIDMismatch}},
+	{kind: "data_inconsistent", sameFault: []ID{DataInconsistent}},
+	{kind: "revision_went_back", sameFault: []ID{RevisionWentBack}},
 	{kind: "latency_slo_burn", directCauses: slices.Concat(unavailabilityCauses, []ID{MonitorThrottled}), fromProbes: true},
 	{kind: "grpc_error_budget_burn", directCauses: slices.Concat(unavailabilityCauses, []ID{AlarmActive})},
-	{kind: "member_data_differs", own: []ID{MemberDataDiffers}, perMember: true},
-	{kind: "alarm_active", own: []ID{AlarmActive}, perMember: true, perDetail: true},
-	{kind: "network_partition", own: []ID{PartitionSuspected}, perMember: true},
-	{kind: "database_near_quota", own: []ID{DatabaseNearQuota}, perMember: true},
-	{kind: "wal_fsync_slow", own: []ID{WALFsyncSlow}, directCauses: overloadCauses, perMember: true},
-	{kind: "certificate_expiring", own: []ID{CertificateExpired, CertificateExpiring}, perDetail: true},
+	{kind: "member_data_differs", sameFault: []ID{MemberDataDiffers}, perMember: true},
+	{kind: "alarm_active", sameFault: []ID{AlarmActive}, perMember: true, perDetail: true},
+	{kind: "network_partition", sameFault: []ID{PartitionSuspected}, perMember: true},
+	{kind: "database_near_quota", sameFault: []ID{DatabaseNearQuota}, perMember: true},
+	{kind: "wal_fsync_slow", sameFault: []ID{WALFsyncSlow}, directCauses: overloadCauses, perMember: true},
+	{kind: "certificate_expiring", sameFault: []ID{CertificateExpired, CertificateExpiring}, perDetail: true},
 
-	{kind: "member_down", own: []ID{MemberDown, MemberUnknown}, perMember: true},
-	{kind: "connections_failing", own: []ID{ConnectionsFailing}, perMember: true},
-	{kind: "endpoint_down", own: []ID{EndpointNotMember}},
-	{kind: "member_unstarted", own: []ID{MemberUnstarted}},
-	{kind: "no_fault_tolerance", own: []ID{NoFaultTolerance, TooFewMembers}},
+	{kind: "member_down", sameFault: []ID{MemberDown, MemberUnknown}, perMember: true},
+	{kind: "connections_failing", sameFault: []ID{ConnectionsFailing}, perMember: true},
+	{kind: "endpoint_down", sameFault: []ID{EndpointNotMember}},
+	{kind: "member_unstarted", sameFault: []ID{MemberUnstarted}},
+	{kind: "no_fault_tolerance", sameFault: []ID{NoFaultTolerance, TooFewMembers}},
 	{kind: "leader_flapping", directCauses: []ID{SlowDisk, ShortOfCPU, SlowNetwork}},
 	{kind: "revision_lag", directCauses: slices.Concat(lagCauses, []ID{MemberDataDiffers}), perMember: true},
 
-	{kind: "database_too_large", own: []ID{DatabaseTooLarge}, perMember: true},
-	{kind: "database_filling_up", own: []ID{DatabaseFillingUp}, directCauses: []ID{CompactionStopped}, perMember: true},
-	{kind: "compaction_stalled", own: []ID{CompactionStopped}},
-	{kind: "snapshot_never_taken", own: []ID{SnapshotNeverTaken}, directCauses: []ID{BackupsUnreadable}},
-	{kind: "snapshot_too_old", own: []ID{SnapshotTooOld}},
-	{kind: "slow_watchers", own: []ID{WatchersSlow}, perMember: true},
+	{kind: "database_too_large", sameFault: []ID{DatabaseTooLarge}, perMember: true},
+	{kind: "database_filling_up", sameFault: []ID{DatabaseFillingUp}, directCauses: []ID{CompactionStopped}, perMember: true},
+	{kind: "compaction_stalled", sameFault: []ID{CompactionStopped}},
+	{kind: "snapshot_never_taken", sameFault: []ID{SnapshotNeverTaken}, directCauses: []ID{BackupsUnreadable}},
+	{kind: "snapshot_too_old", sameFault: []ID{SnapshotTooOld}},
+	{kind: "slow_watchers", sameFault: []ID{WatchersSlow}, perMember: true},
 
-	{kind: "latency_high", own: []ID{ReadsSlow}, directCauses: slices.Concat(delayCauses, []ID{MonitorThrottled}), perMember: true, viaLeader: true, fromProbes: true},
-	{kind: "writes_slow", own: []ID{WritesSlow}, directCauses: unavailabilityCauses},
-	{kind: "member_stalling", own: []ID{MemberStallsRepeatedly}, perMember: true},
-	{kind: "backend_commit_slow", own: []ID{BackendCommitSlow}, directCauses: overloadCauses, perMember: true},
+	{kind: "latency_high", sameFault: []ID{ReadsSlow}, directCauses: slices.Concat(delayCauses, []ID{MonitorThrottled}), perMember: true, viaLeader: true, fromProbes: true},
+	{kind: "writes_slow", sameFault: []ID{WritesSlow}, directCauses: unavailabilityCauses},
+	{kind: "member_stalling", sameFault: []ID{MemberStallsRepeatedly}, perMember: true},
+	{kind: "backend_commit_slow", sameFault: []ID{BackendCommitSlow}, directCauses: overloadCauses, perMember: true},
 	{kind: "peer_round_trip_slow", directCauses: []ID{SlowNetwork}, perMember: true},
 	{kind: "proposals_pending", directCauses: slices.Concat(lagCauses, []ID{QuorumLost}), perMember: true, viaLeader: true},
 	{kind: "proposals_failing", directCauses: lagCauses, perMember: true, viaLeader: true},

@@ -33,7 +33,7 @@ type Hazard struct {
 	Backups []string // the affected backups; `ctl snapshot check` moves their records
 }
 
-var backups = subject{name: Backup, detectors: []func(*search){findMissingBackups}, checks: []Check{
+var backups = subject{name: Backup, detectors: []func(*detectorRun){findMissingBackups}, checks: []Check{
 	{
 		ID: BackupsUnreadable, Meaning: "The backup location cannot be read.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
 	},
@@ -55,7 +55,7 @@ var backups = subject{name: Backup, detectors: []func(*search){findMissingBackup
 	ruleOnlyCheck("snapshot_unproven", "EtcdSnapshotUnproven", "No recent backup has passed a test restore."),
 }}
 
-func findMissingBackups(s *search) {
+func findMissingBackups(s *detectorRun) {
 	b, configured := s.Backups.Get()
 	switch age := s.Now.Sub(b.Newest); {
 	case !configured:

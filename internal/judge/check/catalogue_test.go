@@ -74,7 +74,7 @@ func expectSection(t *testing.T, runbook string) {
 	}
 }
 
-func TestExplainsRelationHasNoCycles(t *testing.T) {
+func TestCauseEffectGraphHasNoCycles(t *testing.T) {
 	var follow func(way []check.ID)
 	follow = func(way []check.ID) {
 		for _, effect := range way[len(way)-1].Check().Explains {
@@ -97,7 +97,7 @@ func observable(c check.Check) bool {
 	})
 }
 
-func TestEveryEntryHasAnExample(t *testing.T) {
+func TestEveryCheckHasAnExample(t *testing.T) {
 	for _, c := range check.All() {
 		if observable(c) != slices.ContainsFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == c.ID }) {
 			t.Errorf("%s needs an example in checktest.Examples, if and only if the exporter can find it", c.ID)
@@ -136,7 +136,7 @@ func TestHealthyClusterHasNoFindings(t *testing.T) {
 }
 
 // An ID that is compared as a literal escapes the compiler, and the traits that were made for it.
-func TestNoCodeComparesIDLiterals(t *testing.T) {
+func TestCheckIDsAreNotComparedAsStringLiterals(t *testing.T) {
 	files := token.NewFileSet()
 	err := filepath.WalkDir(filepath.Join(root, "internal"), func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "testsupport") {

@@ -31,10 +31,10 @@ const (
 const FromMonitor = "from_monitor"
 
 var (
-	// whenBusy lists the findings that an overloaded member can cause.
-	whenBusy = []ID{WALFsyncSlow, BackendCommitSlow, ReadsSlow, WritesSlow, MemberStalled, MemberStallsRepeatedly, MemberUnconfirmed, CauseUnknown}
-	// whenStalled lists the findings that a completely stalled member can cause.
-	whenStalled = slices.Concat(whenBusy, []ID{MemberDown, PartitionSuspected})
+	// overloadEffects lists the findings that an overloaded member can cause.
+	overloadEffects = []ID{WALFsyncSlow, BackendCommitSlow, ReadsSlow, WritesSlow, MemberStalled, MemberStallsRepeatedly, MemberUnconfirmed, CauseUnknown}
+	// stallEffects lists the findings that a completely stalled member can cause.
+	stallEffects = slices.Concat(overloadEffects, []ID{MemberDown, PartitionSuspected})
 
 	inMetricsOrLog = []Source{MemberMetrics, Log}
 )
@@ -42,16 +42,16 @@ var (
 var causes = subject{name: Causes, checks: []Check{
 	{
 		ID: SlowDisk, Meaning: "A member's disk is slow or stalled.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(whenStalled, []ID{QuorumLost}), Steps: inspectDisk,
+		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(stallEffects, []ID{QuorumLost}), Steps: inspectDisk,
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: ShortOfCPU, Meaning: "A member is not getting enough CPU time.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdCPUHigh", Explains: whenStalled,
+		Runbook: "EtcdCPUHigh", Explains: stallEffects,
 		Steps: func(_ *Situation, f Finding) []display.Step {
-			return do(onHost(f.Member)+", check whether other programs (us, sy), other virtual machines (st) or swapping (si) are slowing "+
+			return singleStep(onHostPhrase(f.Member)+", check whether other programs (us, sy), other virtual machines (st) or swapping (si) are slowing "+
 				"etcd down. If not, raise its CPU limit or find the clients that are keeping it busy, "+
-				"for example with frequent password logins:", showCPU)
+				"for example with frequent password logins:", cpuStatsCommand)
 		},
 		NoAlert: coveredByOtherAlerts,
 	},
@@ -62,22 +62,22 @@ var causes = subject{name: Causes, checks: []Check{
 	},
 	{
 		ID: LargeReads, Meaning: "Large reads by clients are keeping a member busy.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdSlowApplies", Explains: whenBusy, Steps: findLargeReader,
+		Runbook: "EtcdSlowApplies", Explains: overloadEffects, Steps: findLargeReader,
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: WriteFlood, Meaning: "Client writes are too frequent or too large for the cluster.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdProposalsPending", Explains: whenBusy,
+		Runbook: "EtcdProposalsPending", Explains: overloadEffects,
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("While the load lasts, find out which keys are being written and by which program:", s.ctl("census --live=30s"))
+			return singleStep("While the load lasts, find out which keys are being written and by which program:", s.ctl("census --live=30s"))
 		},
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: Maintenance, Meaning: "A defragmentation, compaction, hash or backup is delaying a member.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdDefragRunning", Explains: whenStalled,
+		Runbook: "EtcdDefragRunning", Explains: stallEffects,
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("Find the job that requests this maintenance and move it to a quiet hour. "+
+			return singleStep("Find the job that requests this maintenance and move it to a quiet hour. "+
 				"Compact more often, so that each run is short. Defragment less often, and one member at a time, as in this plan:",
 				s.ctl("defrag --dry-run"))
 		},
@@ -95,8 +95,8 @@ var causeIDs = map[cause.Kind]ID{
 	cause.Writes: WriteFlood, cause.Maintenance: Maintenance, cause.Unknown: CauseUnknown,
 }
 
-// OfCause returns the check ID for a kind of cause.
-func OfCause(kind cause.Kind) ID { return causeIDs[kind] }
+// IDForCause returns the check ID for a kind of cause.
+func IDForCause(kind cause.Kind) ID { return causeIDs[kind] }
 
 // maxCauseAge is how long a detected cause counts as ongoing. Causes are detected again each time the members'
 // metrics are read.
@@ -106,7 +106,7 @@ const maxCauseAge = time.Minute
 func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 	found := make([]Finding, len(v.Findings))
 	for i, c := range v.Findings {
-		f := Finding{ID: OfCause(c.Kind), Severity: cluster.Warning, Member: c.Member, Text: c.Text, Figures: c.Figures, diskStall: c.Stall}
+		f := Finding{ID: IDForCause(c.Kind), Severity: cluster.Warning, Member: c.Member, Text: c.Text, Figures: c.Figures, diskStall: c.Stall}
 		switch {
 		case c.Kind == cause.Unknown:
 			f.Text = v.Symptom + " " + c.Text
@@ -119,7 +119,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 
 		if c.FromMonitor {
 			f.Detail = FromMonitor
-			f.briefs = []string{"The network from etcd-monitor's host is slow."}
+			f.alertTexts = []string{"The network from etcd-monitor's host is slow."}
 		}
 		if now.Sub(v.At) >= maxCauseAge || (c.OfRound && now.After(v.At)) {
 			f.Ended = v.At
@@ -159,7 +159,7 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 		}
 	}
 	if len(step.Commands) == 0 {
-		return do("From each member's host, measure latency and packet loss to the other members:", "ping -c 10 HOST")
+		return singleStep("From each member's host, measure latency and packet loss to the other members:", "ping -c 10 HOST")
 	}
 	return []display.Step{step}
 }
@@ -167,21 +167,21 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 func findLargeReader(s *Situation, f Finding) []display.Step {
 	text := "Find the client and make it paginate, read less often or use a watch."
 	if f.Source == Log {
-		return do(text + " The explain command lists the callers of expensive requests.")
+		return singleStep(text + " The explain command lists the callers of expensive requests.")
 	}
-	return s.readLog(text + " " + onHost(f.Member) + ", this lists the keys and their callers:")
+	return s.readLog(text + " " + onHostPhrase(f.Member) + ", this lists the keys and their callers:")
 }
 
 // suggestOtherEvidence suggests reading the log if the finding came from metrics, and collecting metrics if it
 // came from a log.
 func suggestOtherEvidence(s *Situation, f Finding) []display.Step {
 	if f.Source != Log {
-		return s.readLog(onHost(f.Member) + ", read the log:")
+		return s.readLog(onHostPhrase(f.Member) + ", read the log:")
 	}
 
 	text := "etcd does not log CPU time, round trips or syncs shorter than 1 s. Its metrics include them, so run this while the cluster is slow:"
 	if len(s.Logs.Members) == 1 {
 		text = "Add the other members' logs, if there are any. " + text
 	}
-	return do(text, diagnoseCommand)
+	return singleStep(text, diagnoseCommand)
 }

@@ -35,7 +35,7 @@ func firstWarning(findings []Finding, now time.Time) string {
 // few seconds can easily fall between two incidents.
 func recentIncident(findings []Finding, now time.Time) string {
 	for _, f := range findings {
-		disturbed := f.ID.Check().Subject == Causes || f.ID.Has(Stops)
+		disturbed := f.ID.Check().Subject == Causes || f.ID.Has(StopsMember)
 		if f.ID == DiskWasSlow || (disturbed && now.Sub(f.Ended) < maxLogAge) {
 			return f.Sentence(now)
 		}
@@ -105,7 +105,7 @@ func (e *Evidence) slownessHint(m *cluster.Member) string {
 
 // longSyncsSinceStart returns a sentence if a member has had enough long syncs to raise the alert about stalls.
 func (e *Evidence) longSyncsSinceStart(m *cluster.Member) string {
-	if long := cluster.LongSyncs(e.Digests[m.ID]); long >= repeatedStalls {
+	if long := cluster.LongSyncs(e.Digests[m.ID]); long >= minRepeatedStalls {
 		return DescribeLongSyncs(m.Label, long)
 	}
 	return ""

@@ -26,19 +26,19 @@ const (
 const rejectedCertsRunbook = "tasks#members-reject-certificates"
 
 var (
-	// whenHandshakeFails lists the findings that failed TLS handshakes can cause.
-	whenHandshakeFails = []ID{
+	// handshakeFailureEffects lists the findings that failed TLS handshakes can cause.
+	handshakeFailureEffects = []ID{
 		Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
 		MemberWaitsForPeers, ConnectionsFailing,
 	}
-	// whenClientTLSFails lists the findings that can follow when only client handshakes fail.
-	whenClientTLSFails = []ID{Unreachable, QuorumUnknown, MemberUnknown, ConnectionsFailing}
+	// clientTLSFailureEffects lists the findings that can follow when only client handshakes fail.
+	clientTLSFailureEffects = []ID{Unreachable, QuorumUnknown, MemberUnknown, ConnectionsFailing}
 )
 
-var certificates = subject{name: Certificates, detectors: []func(*search){findExpiry, findMismatches}, checks: []Check{
+var certificates = subject{name: Certificates, detectors: []func(*detectorRun){findExpiry, findMismatches}, checks: []Check{
 	{
 		ID: CertificateExpired, Meaning: "A certificate has expired.", Needs: []Source{Handshakes, Log},
-		Traits: DecidesHealth, Alert: "EtcdCertificateExpiring", Explains: whenHandshakeFails, Steps: renewCertificate,
+		Traits: DecidesHealth, Alert: "EtcdCertificateExpiring", Explains: handshakeFailureEffects, Steps: renewCertificate,
 	},
 	{
 		ID: CertificateExpiring, Meaning: "A certificate expires soon.", Needs: []Source{Handshakes}, Traits: DecidesHealth,
@@ -46,24 +46,24 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 	},
 	{
 		ID: CertificateWrongName, Meaning: "A member's certificate does not cover its address.", Needs: []Source{Handshakes, Log},
-		Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails, Steps: fixCertificateNames,
-		Traits: Steady, Alert: CatchAll,
+		Runbook: rejectedCertsRunbook, Explains: handshakeFailureEffects, Steps: fixCertificateNames,
+		Traits: StableText, Alert: CatchAll,
 	},
 	{
 		ID: CertificateWrongUsage, Meaning: "A member's certificate does not allow both server and client authentication.",
-		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
+		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertsRunbook, Explains: handshakeFailureEffects,
 		Steps: fixedStep("Reissue that certificate for both server and client authentication. This shows which usages it allows:",
 			"openssl x509 -noout -ext extendedKeyUsage -in FILE"),
-		Traits: Steady, Alert: CatchAll,
+		Traits: StableText, Alert: CatchAll,
 	},
 	{
 		ID: CertificateOtherCA, Meaning: "A member's certificate is from a different CA than its peers use, or than we trust.",
-		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
-		Steps: ownSettingsFirst(fixCACertText, "Compare the --trusted-ca-file and --peer-trusted-ca-file files on all hosts. "+
+		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertsRunbook, Explains: handshakeFailureEffects,
+		Steps: fixOurSettingsFirst(fixCACertText, "Compare the --trusted-ca-file and --peer-trusted-ca-file files on all hosts. "+
 			"During a CA rotation, each file must contain both CAs. "+
 			"A host with a separate CA needs the cluster's CA first, then new certificates:",
 			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
-		Traits: Steady, Alert: CatchAll,
+		Traits: StableText, Alert: CatchAll,
 	},
 }}
 
@@ -74,7 +74,7 @@ const (
 	fixCACertText = "Set --cacert to the certificate of the CA that issued the members' certificates."
 )
 
-const showNames = "openssl x509 -noout -subject -ext subjectAltName -in FILE"
+const showCertNamesCommand = "openssl x509 -noout -subject -ext subjectAltName -in FILE"
 
 // fixCertificateNames returns the steps for CertificateWrongName. It suggests NAT as a cause only if no handshake has
 // shown that the certificate lacks the address in the member's own URL.
@@ -84,17 +84,17 @@ func fixCertificateNames(s *Situation, f Finding) []display.Step {
 
 	// Only new connections fail, so our server name setting was accepted earlier and the certificate must
 	// have changed.
-	if f.forClients && slices.Contains(s.membersWith(ConnectionsFailing), f.presenter) {
-		return do(reissue, showNames)
+	if f.isServerCert && slices.Contains(s.membersWith(ConnectionsFailing), f.certMember) {
+		return singleStep(reissue, showCertNamesCommand)
 	}
 	if f.Source == Handshakes || s.peerCertHasSameFault(f) {
-		return ownSettingsFirst(fixServerNameText, reissue, showNames)(s, f)
+		return fixOurSettingsFirst(fixServerNameText, reissue, showCertNamesCommand)(s, f)
 	}
 
 	return []display.Step{
 		display.Do("On the host that presents the certificate, list the names it covers. "+
 			"If the address in the member's URL is missing, issue a new certificate from the cluster's CA; "+
-			"renewing would keep the wrong addresses:", showNames),
+			"renewing would keep the wrong addresses:", showCertNamesCommand),
 		display.Do("If the log line shows a different address from that URL, the peer is connecting through NAT or a second interface. " +
 			"etcd checks that address too: let the peer connect directly, or add the address to its certificate."),
 	}
@@ -104,18 +104,18 @@ func fixCertificateNames(s *Situation, f Finding) []display.Step {
 // known, the certificate must belong to that member.
 func (s *Situation) peerCertHasSameFault(f Finding) bool {
 	return slices.ContainsFunc(s.findings, func(other Finding) bool {
-		return other.ID == f.ID && other.Source == Handshakes && !other.forClients && (f.presenter == "" || f.presenter == other.presenter)
+		return other.ID == f.ID && other.Source == Handshakes && !other.isServerCert && (f.certMember == "" || f.certMember == other.certMember)
 	})
 }
 
-// ownSettingsFirst returns the steps for a certificate that fails verification. If etcd-monitor is the side that
+// fixOurSettingsFirst returns the steps for a certificate that fails verification. If etcd-monitor is the side that
 // rejects it, other clients may well accept it, so changing our settings comes before changing etcd.
-func ownSettingsFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
+func fixOurSettingsFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
 	second := "Only if other clients are failing too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
 	return func(s *Situation, f Finding) []display.Step {
 		switch {
-		case !f.forClients:
-			return do(ofEtcd, commands...)
+		case !f.isServerCert:
+			return singleStep(ofEtcd, commands...)
 		case s.peerCertHasSameFault(f): // Peers are affected too, so etcd's certificate must be fixed in any case.
 			return []display.Step{display.Do(ours), display.Do(ofEtcd, commands...)}
 		}
@@ -129,7 +129,7 @@ func (f Finding) Mismatch() bool {
 	return f.ID.Check().Subject == Certificates && !f.ID.Has(DecidesHealth)
 }
 
-func findExpiry(s *search) {
+func findExpiry(s *detectorRun) {
 	soonest := slices.SortedStableFunc(slices.Values(s.Certificates), func(x, y cluster.Certificate) int { return x.NotAfter.Compare(y.NotAfter) })
 	for _, c := range soonest {
 		left, where := c.NotAfter.Sub(s.Now), cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
@@ -150,16 +150,16 @@ func findExpiry(s *search) {
 		default:
 			continue
 		}
-		f.Detail, f.presenter, f.forClients = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
-		f.briefs = expiryBriefs(f.ID, c)
+		f.Detail, f.certMember, f.isServerCert = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
+		f.alertTexts = expiryAlertTexts(f.ID, c)
 		f.peersUnaffected = s.peersUnaffected(c)
-		f.onlyPeers = strings.HasPrefix(c.Kind, "peer")
+		f.isPeerCert = strings.HasPrefix(c.Kind, "peer")
 	}
 }
 
-// expiryBriefs returns the alert texts for an expired or expiring certificate: one that names the
+// expiryAlertTexts returns the alert texts for an expired or expiring certificate: one that names the
 // certificate, and a shorter fallback.
-func expiryBriefs(id ID, c cluster.Certificate) []string {
+func expiryAlertTexts(id ID, c cluster.Certificate) []string {
 	state := " expires soon."
 	if id == CertificateExpired {
 		state = " has expired."
@@ -184,7 +184,7 @@ func (e *Evidence) peersUnaffected(c cluster.Certificate) bool {
 // findMismatches reports certificates with the wrong name, key usage or CA. Peer certificates are always
 // checked, because established connections can hide their faults. Server certificates are checked only if a
 // connection is failing, because clients may use other names.
-func findMismatches(s *search) {
+func findMismatches(s *detectorRun) {
 	troubled := slices.ContainsFunc(s.found, func(f Finding) bool { return f.ID.Has(Connection) })
 
 	// If the members reject us before they list their peer URLs, the URLs are only guessed from our
@@ -209,7 +209,7 @@ func findMismatches(s *search) {
 		if peer && c.NotForClients {
 			f := addMismatch(s, CertificateWrongUsage, c, "does not allow client authentication, which a peer needs unless it has --peer-client-cert-file.")
 			if !s.mayUseAsClientCert(c) {
-				f.Severity, f.fixSteps = cluster.Info, do("If the member has --peer-client-cert-file, no action is needed. "+
+				f.Severity, f.fixSteps = cluster.Info, singleStep("If the member has --peer-client-cert-file, no action is needed. "+
 					"Otherwise, reissue that certificate for both server and client authentication.")
 			}
 		}
@@ -259,17 +259,17 @@ func (e *Evidence) mayUseAsClientCert(c cluster.Certificate) bool {
 
 // addMismatch adds a finding about a certificate. The finding names no member, because a certificate that
 // peers reject can cut off either side.
-func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding {
+func addMismatch(s *detectorRun, id ID, c cluster.Certificate, what string) *Finding {
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
-	f.presenter, f.forClients, f.peersUnaffected = s.presenterOf(c), c.Kind == "server", s.peersUnaffected(c)
-	f.onlyPeers = c.Kind == "peer"
+	f.certMember, f.isServerCert, f.peersUnaffected = s.presenterOf(c), c.Kind == "server", s.peersUnaffected(c)
+	f.isPeerCert = c.Kind == "peer"
 
 	which := "The " + c.Kind + " certificate "
-	f.briefs = []string{which + what, which + mismatchBriefs[id]}
+	f.alertTexts = []string{which + what, which + mismatchAlertTexts[id]}
 	return f
 }
 
-var mismatchBriefs = map[ID]string{
+var mismatchAlertTexts = map[ID]string{
 	CertificateWrongName:  "does not cover the member's address.",
 	CertificateWrongUsage: "lacks an extended key usage.",
 	CertificateOtherCA:    "is from a different CA.",
@@ -283,7 +283,7 @@ func (e *Evidence) presenterOf(c cluster.Certificate) string {
 		m := &e.Verdict.Members[i]
 		listed := cluster.FindMember(e.Verdict.List, m.ID)
 		addresses := slices.Concat(listed.ClientURLs, listed.PeerURLs, []string{e.Endpoints[m.ID]})
-		for _, f := range e.failedAt(m) {
+		for _, f := range e.failedEndpointsOf(m) {
 			addresses = append(addresses, f.Endpoint)
 		}
 
@@ -311,7 +311,7 @@ func describeUntrustedIssuer(c cluster.Certificate, all []cluster.Certificate) s
 
 // findMinorityIssuers reports peer certificates that were not issued by the most common CA. Peers may use a
 // different CA from clients, so the certificates are compared with each other rather than with our CA.
-func findMinorityIssuers(s *search, ofPeers []cluster.Certificate) {
+func findMinorityIssuers(s *detectorRun, ofPeers []cluster.Certificate) {
 	if len(ofPeers) == 0 {
 		return
 	}
@@ -359,19 +359,19 @@ func describeCA(name, keyID string) string {
 // renewCertificate returns a single step for all certificates, based on the certificate that expires first.
 func renewCertificate(s *Situation, f Finding) []display.Step {
 	if f.Source == Log || len(s.Certificates) == 0 {
-		return do("Check the dates of the certificates on both sides, and the clocks:", "openssl x509 -noout -dates -in FILE")
+		return singleStep("Check the dates of the certificates on both sides, and the clocks:", "openssl x509 -noout -dates -in FILE")
 	}
 
 	c := slices.MinFunc(s.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	showFile := "openssl x509 -noout -subject -issuer -dates -in " + display.ShellQuote(c.File)
 	switch {
 	case c.Kind == "ca":
-		return do("This is a CA certificate. Make all members and clients trust both the old and the new CA, "+
+		return singleStep("This is a CA certificate. Make all members and clients trust both the old and the new CA, "+
 			"which requires restarting each member. Only then renew the certificates that the old CA issued:", showFile)
 	case c.File != "":
-		return do("Renew the certificate. The new one takes effect at the next handshake:", showFile)
+		return singleStep("Renew the certificate. The new one takes effect at the next handshake:", showFile)
 	}
-	return do("Renew the certificate the same way it was issued. Peers may use a separate certificate. This shows the one that expires first:",
+	return singleStep("Renew the certificate the same way it was issued. Peers may use a separate certificate. This shows the one that expires first:",
 		showCertificate(c.Endpoint))
 }
 

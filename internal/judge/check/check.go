@@ -87,16 +87,16 @@ const (
 	Slowness
 	// Consistency marks findings in which the members do not share a single data history.
 	Consistency
-	// Stops marks findings that prevent a member from running.
-	Stops
+	// StopsMember marks findings that prevent a member from running.
+	StopsMember
 	// LosesData marks findings that prevent a member from running with its existing data.
 	LosesData
-	// StrikesAtStart marks findings about settings that do harm when the member next starts, and so must be
+	// HarmfulAtStart marks findings about settings that do harm when the member next starts, and so must be
 	// removed before any step starts it.
-	StrikesAtStart
-	// Steady marks findings whose text in the exporter contains no measurement or age, and so can be used as
+	HarmfulAtStart
+	// StableText marks findings whose text in the exporter contains no measurement or age, and so can be used as
 	// a label value.
-	Steady
+	StableText
 )
 
 // Subject is the title of a group of related checks.
@@ -107,19 +107,19 @@ type Subject string
 type subject struct {
 	name      Subject
 	checks    []Check
-	detectors []func(*search)
+	detectors []func(*detectorRun)
 }
 
 // subjects lists all subjects, in the order in which findings of equal rank are reported.
 var subjects = []subject{
-	quorum, data, members, newConnections, peers, access, spaces, causes, speed, requests, memory, certificates, versions, clients, backups,
-	thisHost, leftovers, start, settings, lostData, disturbances, clientErrors, notices, monitoring,
+	quorum, data, members, newConnections, peers, access, spaceChecks, causes, speed, requests, memory, certificates, versions, clients, backups,
+	thisHost, leftovers, startChecks, settings, lostData, disturbances, clientErrors, notices, monitoring,
 }
 
 // catalogue holds the checks of all subjects, and position maps each ID to its index in catalogue.
 var (
-	catalogue []Check
-	position  = map[ID]int{}
+	catalogue      []Check
+	catalogueIndex = map[ID]int{}
 )
 
 // The catalogue is built in init because detectors look up checks, so variable initialisers would form an
@@ -131,9 +131,9 @@ func init() {
 				c.Runbook = cmp.Or(c.Runbook, c.Alert)
 			}
 			if c.Steps != nil {
-				c.Steps = forThisHost(c.Steps)
+				c.Steps = withHostSettingStyle(c.Steps)
 			}
-			c.Subject, position[c.ID] = s.name, len(catalogue)
+			c.Subject, catalogueIndex[c.ID] = s.name, len(catalogue)
 			catalogue = append(catalogue, c)
 		}
 	}
@@ -145,7 +145,7 @@ func All() []Check { return slices.Clone(catalogue) }
 // Check returns the catalogue entry for the ID. For an unknown ID, such as one from a later version, only the
 // ID field is set.
 func (id ID) Check() *Check {
-	if i, ok := position[id]; ok {
+	if i, ok := catalogueIndex[id]; ok {
 		return &catalogue[i]
 	}
 	return &Check{ID: id}
@@ -154,8 +154,8 @@ func (id ID) Check() *Check {
 // Has reports whether the check has any of the given traits.
 func (id ID) Has(traits Trait) bool { return id.Check().Traits&traits != 0 }
 
-// OfKind returns the check ID for a value of the bundled alerts' kind label, or "" if there is none.
-func OfKind(kind string) ID {
+// IDForAlertKind returns the check ID for a value of the bundled alerts' kind label, or "" if there is none.
+func IDForAlertKind(kind string) ID {
 	for i := range catalogue {
 		if c := &catalogue[i]; string(c.ID) == kind || slices.Contains(c.Kinds, kind) {
 			return c.ID
@@ -190,11 +190,11 @@ func RunbookURL(runbook string) string {
 
 // fixedStep returns a Steps function that gives the same step in every situation.
 func fixedStep(text string, commands ...string) func(*Situation, Finding) []display.Step {
-	return func(*Situation, Finding) []display.Step { return do(text, commands...) }
+	return func(*Situation, Finding) []display.Step { return singleStep(text, commands...) }
 }
 
-// do returns a slice that contains a single step.
-func do(text string, commands ...string) []display.Step {
+// singleStep returns a slice that contains a single step.
+func singleStep(text string, commands ...string) []display.Step {
 	return []display.Step{display.Do(text, commands...)}
 }
 

@@ -359,7 +359,7 @@ func logOnlyChecks(checks []Check) []Check {
 // that something is wrong between a client and etcd.
 func queryFromClientHost(s *Situation, _ Finding) []display.Step {
 	if len(s.Logs.Members) == 0 {
-		return do("Run explain on etcd's own log, or query the members from the client's host, using the client's certificates:", diagnoseCommand)
+		return singleStep("Run explain on etcd's own log, or query the members from the client's host, using the client's certificates:", diagnoseCommand)
 	}
-	return do("Query the members from the client's host, using the client's certificates:", diagnoseCommand)
+	return singleStep("Query the members from the client's host, using the client's certificates:", diagnoseCommand)
 }

@@ -26,7 +26,7 @@ const (
 	idleFraction = 0.05
 )
 
-var clients = subject{name: Clients, detectors: []func(*search){eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams)}, checks: []Check{
+var clients = subject{name: Clients, detectors: []func(*detectorRun){eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams)}, checks: []Check{
 	{
 		ID: WatchersSlow, Meaning: "Watchers on a member have been lagging for minutes.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth, Alert: "EtcdSlowWatchers", Kinds: []string{"slow_watchers"},
@@ -39,7 +39,7 @@ var clients = subject{name: Clients, detectors: []func(*search){eachMember(findS
 	},
 	{
 		ID: StreamsExhausted, Meaning: "A member has nearly as many watch streams as its release allows on one TLS connection.",
-		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("Reported at 90 %% of %d streams.", StreamLimit), Steps: upgrade,
+		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("Reported at 90 %% of %d streams.", StreamLimit), Steps: upgradeSteps,
 	},
 	ruleOnlyCheck("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day, or has been growing for days."),
 	ruleOnlyCheck("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
@@ -48,14 +48,14 @@ var clients = subject{name: Clients, detectors: []func(*search){eachMember(findS
 	ruleOnlyCheck("apiserver_writes_failing", "EtcdAPIServerWritesFailing", "The API server's writes are failing."),
 }}
 
-func findSlowWatchers(s *search, m *cluster.Member) {
+func findSlowWatchers(s *detectorRun, m *cluster.Member) {
 	if n := s.SlowWatchers[m.ID]; n >= 1 {
 		s.add(WatchersSlow, cluster.Warning, m.Label,
 			"Watchers on member %s cannot keep up: at least %.0f have been behind for minutes. Their clients are acting on stale data.", m.Label, n)
 	}
 }
 
-func findIdleMembers(s *search) {
+func findIdleMembers(s *detectorRun) {
 	var most float64
 	for i := range s.Verdict.Members {
 		most = max(most, s.clientLoad(&s.Verdict.Members[i]).Or(0))
@@ -78,10 +78,10 @@ func findIdleMembers(s *search) {
 
 func spreadClients(s *Situation, _ Finding) []display.Step {
 	if cluster.IsTrue(s.Kubernetes) {
-		return do("If each API server uses only the member on its own host, as with kubeadm, " +
+		return singleStep("If each API server uses only the member on its own host, as with kubeadm, " +
 			"check that the API server on the idle member's host is running. Otherwise, check that their --etcd-servers lists all members.")
 	}
-	return do("Clients stay with the member they connected to. Check that they are configured with all endpoints, " +
+	return singleStep("Clients stay with the member they connected to. Check that they are configured with all endpoints, " +
 		"and restart them to spread the load.")
 }
 
@@ -101,7 +101,7 @@ func (e *Evidence) clientLoad(m *cluster.Member) cluster.Opt[float64] {
 
 // findExhaustedStreams reports a member that may be near StreamLimit. This is only a suspicion, because etcd
 // does not report how its streams are spread over connections.
-func findExhaustedStreams(s *search, m *cluster.Member) {
+func findExhaustedStreams(s *detectorRun, m *cluster.Member) {
 	streams, known := s.Digests[m.ID].Value(cluster.DigestWatchStreams).Get()
 	if !known || streams < 0.9*StreamLimit || m.Status == nil {
 		return

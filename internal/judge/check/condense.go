@@ -47,7 +47,7 @@ func Condense(concluded []Finding) []Finding {
 	for _, r := range restatements {
 		findings = r.apply(findings)
 	}
-	findings = Folded(findings)
+	findings = FoldByMember(findings)
 
 	// Track what has been stated, so that it is not repeated: a cause quotes the symptom that it explains,
 	// and several findings may quote the same error.
@@ -80,7 +80,7 @@ func (r restatement) apply(findings []Finding) []Finding {
 	for i := range findings {
 		targets := r.targetsOf(&findings[i], findings)
 		for _, target := range targets {
-			findings[target].absorb(findings[i])
+			findings[target].mergeRestatement(findings[i])
 		}
 
 		if len(targets) == 0 {
@@ -112,8 +112,8 @@ func (r restatement) targetsOf(f *Finding, findings []Finding) (targets []int) {
 	return targets
 }
 
-// absorb merges a finding that restates f into f, keeping everything except the other finding's text.
-func (f *Finding) absorb(other Finding) {
+// mergeRestatement merges a finding that restates f into f, keeping everything except the other finding's text.
+func (f *Finding) mergeRestatement(other Finding) {
 	if f.ExplainedBy == other.ID {
 		f.ExplainedBy = other.ExplainedBy
 	}
@@ -127,11 +127,11 @@ func (f *Finding) absorb(other Finding) {
 	if other.measurement != "" && !strings.Contains(f.Text, other.measurement) {
 		f.Figures = slices.Concat([]string{other.Member + ": " + other.measurement}, f.Figures)
 	}
-	f.include(other)
+	f.addDetailsOf(other)
 }
 
-// include adds the figures, steps and IDs of another finding to f.
-func (f *Finding) include(other Finding) {
+// addDetailsOf adds the figures, steps and IDs of another finding to f.
+func (f *Finding) addDetailsOf(other Finding) {
 	f.Figures = slices.Concat(f.Figures, other.Figures)
 	f.Steps = withSteps(f.Steps, other.Steps)
 
@@ -183,8 +183,8 @@ func WorstEffect(h Health, condensed []Finding) int {
 	})
 }
 
-// Folded merges findings that differ only in their member, so that the same sentence is not repeated for each member.
-func Folded(findings []Finding) []Finding {
+// FoldByMember merges findings that differ only in their member, so that the same sentence is not repeated for each member.
+func FoldByMember(findings []Finding) []Finding {
 	var folded []Finding
 	likewise := map[int][]string{} // the other members, keyed by index in folded
 	for _, f := range findings {
@@ -194,7 +194,7 @@ func Folded(findings []Finding) []Finding {
 			continue
 		}
 		likewise[i] = append(likewise[i], f.Member)
-		folded[i].include(f)
+		folded[i].addDetailsOf(f)
 	}
 
 	for i, others := range likewise {

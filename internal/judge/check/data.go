@@ -19,7 +19,7 @@ const (
 	MemberDataDiffers   ID = "member_data_differs"
 )
 
-var data = subject{name: Data, detectors: []func(*search){findInconsistency, findLowerRevision, eachMember(findDivergedMember)}, checks: []Check{
+var data = subject{name: Data, detectors: []func(*detectorRun){findInconsistency, findLowerRevision, eachMember(findDivergedMember)}, checks: []Check{
 	{
 		ID: DataInconsistent, Meaning: "Members have different hashes at the same revision.", Needs: []Source{ClientAPI, Log},
 		Traits: DecidesHealth | Consistency, Alert: "EtcdDataInconsistent", Steps: repairInconsistentData,
@@ -31,7 +31,7 @@ var data = subject{name: Data, detectors: []func(*search){findInconsistency, fin
 	},
 	{
 		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had reached, but did not answer the read that would confirm it.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixedStep(compareRevisions, showRevisions),
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixedStep(compareRevisionsText, showRevisions),
 		AlertDiffers: "Because the alert pages, it waits until the lower revision is confirmed.",
 	},
 	{
@@ -49,11 +49,11 @@ var data = subject{name: Data, detectors: []func(*search){findInconsistency, fin
 var revisionTTLNote = "Reported for " + display.Duration(cluster.RevisionFindingTTL) + " after it was last confirmed."
 
 const (
-	compareRevisions = "Compare the members' revisions. At the same applied index they must be equal:"
-	showRevisions    = `etcdctl endpoint status --cluster -w fields | grep -E '"(Endpoint|Revision|RaftAppliedIndex)"'`
+	compareRevisionsText = "Compare the members' revisions. At the same applied index they must be equal:"
+	showRevisions        = `etcdctl endpoint status --cluster -w fields | grep -E '"(Endpoint|Revision|RaftAppliedIndex)"'`
 )
 
-func findInconsistency(s *search) {
+func findInconsistency(s *detectorRun) {
 	if cluster.IsTrue(s.Diverged) {
 		s.add(DataInconsistent, cluster.Critical, "", "Members hold different data at the same revision.")
 	}
@@ -68,7 +68,7 @@ func NotCompared(failure string) Finding {
 	}
 }
 
-func findLowerRevision(s *search) {
+func findLowerRevision(s *detectorRun) {
 	if s.Mark.Unconfirmed() {
 		s.add(RevisionUnconfirmed, cluster.SeverityUnknown, "", "A member returned a revision below %d, "+
 			"which the cluster had already reached, but did not answer the read that would confirm it. Data may have been lost.", s.Mark.Revision)
@@ -81,7 +81,7 @@ func findLowerRevision(s *search) {
 	}
 }
 
-func findDivergedMember(s *search, m *cluster.Member) {
+func findDivergedMember(s *detectorRun, m *cluster.Member) {
 	if other, found := s.Mark.At(s.Now).Finding(m.ID); found && m.ID != 0 {
 		s.add(MemberDataDiffers, cluster.Critical, m.Label, "%s.", other.Describe(m.Label)).Since = other.First
 	}
@@ -94,11 +94,11 @@ func repairInconsistentData(s *Situation, _ Finding) []display.Step {
 		return diagnoseFirst("Do not disarm an alarm with etcdctl, and do not assume that the member named in the log is the faulty one.")
 	}
 	if s.hasAlarm(cluster.Corrupt) {
-		return do("Do not disarm the alarm with etcdctl, and do not assume that the member it names is the faulty one. "+
+		return singleStep("Do not disarm the alarm with etcdctl, and do not assume that the member it names is the faulty one. "+
 			"This command compares the members' data. It prints how to replace a member that differs from the majority, "+
 			"and offers to disarm the alarm if none does:", s.ctl("repair corrupt"))
 	}
-	return do("Find the member whose data differs from the majority's. This command prints how to replace that member; "+
+	return singleStep("Find the member whose data differs from the majority's. This command prints how to replace that member; "+
 		"a restart will not repair it:",
 		s.ctl("repair corrupt"))
 }
@@ -118,7 +118,7 @@ func restartWatchers(*Situation, Finding) []display.Step {
 
 func replaceDivergedMember(s *Situation, f Finding) []display.Step {
 	return []display.Step{
-		display.Do(compareRevisions, showRevisions),
+		display.Do(compareRevisionsText, showRevisions),
 		display.Do("Keep clients away from "+f.Member+"; a restart will not repair it. This command checks it against the majority, "+
 			"and prints how to replace it:", s.ctl("repair corrupt")),
 	}

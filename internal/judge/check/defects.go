@@ -48,23 +48,23 @@ var LimitedStreams = Defect{
 	Text: "A TLS connection carries at most 250 streams. All clients of the gRPC gateway share one connection, so their requests hang once they have that many watches.",
 }
 
-var divergence = []ID{DataInconsistent, MemberDataDiffers}
+var divergenceFindings = []ID{DataInconsistent, MemberDataDiffers}
 
 // divergenceOr returns the MayCause list for a bug that can either make the data diverge or crash a member.
-func divergenceOr(crash ID) []ID { return append([]ID{crash}, divergence...) }
+func divergenceOr(crash ID) []ID { return append([]ID{crash}, divergenceFindings...) }
 
 // Defects lists the known bugs. They come from etcd's changelog for each release with a fix (such as
 // CHANGELOG/CHANGELOG-3.5.md), and the first entry comes from CHANGELOG/README.md. Entries that link to the
 // fixed code were found by comparing versions of the go.etcd.io/etcd/server/v3 module. The Since values come
 // from tests/robustness/README.md. Bugs that only crash a member or exhaust its resources are omitted.
 var Defects = []Defect{
-	{Fixed: []cluster.Release{{3, 5, 3}}, Urgent: true, MayCause: divergence, Text: "A member that is killed under load can lose transactions that the others have.", Link: "https://github.com/etcd-io/etcd/issues/13766"},
+	{Fixed: []cluster.Release{{3, 5, 3}}, Urgent: true, MayCause: divergenceFindings, Text: "A member that is killed under load can lose transactions that the others have.", Link: "https://github.com/etcd-io/etcd/issues/13766"},
 	{Fixed: []cluster.Release{{3, 4, 4}}, Defragmenting: true, MayCause: divergenceOr(CorruptDatabase), Text: "A defragmentation after an interrupted one can corrupt the database.", Link: pullURL + "11613"},
-	{Fixed: []cluster.Release{{3, 4, 8}}, MayCause: divergence, Text: "A restart can leave members with different data." + authOnlyNote, Link: pullURL + "11652"},
+	{Fixed: []cluster.Release{{3, 4, 8}}, MayCause: divergenceFindings, Text: "A restart can leave members with different data." + authOnlyNote, Link: pullURL + "11652"},
 	LimitedStreams,
 	{Fixed: []cluster.Release{{3, 4, 21}, {3, 5, 5}}, MayCause: []ID{RevisionWentBack}, Text: "A single-member cluster can lose acknowledged writes if it crashes.", Link: pullURL + "14424"},
 	{Fixed: []cluster.Release{{3, 5, 6}}, Defragmenting: true, MayCause: divergenceOr(MissingSnapshot), Text: "A crash during a defragmentation can leave members with different revisions.", Link: pullURL + "14733"},
-	{Fixed: []cluster.Release{{3, 4, 22}, {3, 5, 6}}, MayCause: divergence, Text: "A member that recovers from a snapshot can end up with different data from the rest." + authOnlyNote, Link: pullURL + "14648"},
+	{Fixed: []cluster.Release{{3, 4, 22}, {3, 5, 6}}, MayCause: divergenceFindings, Text: "A member that recovers from a snapshot can end up with different data from the rest." + authOnlyNote, Link: pullURL + "14648"},
 	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "Watches over TLS can starve under heavy reads. Only --listen-client-http-urls, which comes with the fix, prevents this.", Link: pullURL + "15452"},
 	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "A watch can go back in time when its member catches up from a snapshot.", Link: pullURL + "15515"},
 	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "Passwords are not cleared after a login, and can leak (CVE-2021-28235)." + authOnlyNote, Link: pullURL + "15653"},

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestFixedInMatchesAffectedReleases(t *testing.T) {
+func TestDefectHasFixOnlyForAffectedReleases(t *testing.T) {
 	for _, c := range []struct {
 		text             string
 		affected, spared []cluster.Release

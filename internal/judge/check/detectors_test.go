@@ -135,7 +135,7 @@ func TestIdleMemberAndStreamLimitFindings(t *testing.T) {
 }
 
 // Another program may share the cluster with Kubernetes.
-func TestTooOldForKubernetesUsesOldestClient(t *testing.T) {
+func TestKubernetesVersionCheckUsesOldestClient(t *testing.T) {
 	all := ForKubernetes(Of(Runs("3.5.23")), "3.5", "3.6").Findings()
 	if slices.ContainsFunc(all, func(f check.Finding) bool { return f.ID == check.TooOldForKubernetes }) {
 		t.Error(outline(all))

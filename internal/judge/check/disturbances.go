@@ -24,12 +24,12 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 	},
 	{
 		ID: PeerSchemeDiffers, Meaning: "A member and its peer cannot connect because only one of them uses TLS.", Needs: inLog,
-		Runbook: "tasks#turn-on-tls", Explains: whenHandshakeFails,
+		Runbook: "tasks#turn-on-tls", Explains: handshakeFailureEffects,
 		Steps: func(_ *Situation, f Finding) []display.Step {
 			if f.ExplainedBy != "" {
 				return nil
 			}
-			return do("Members connect to the peer URLs in the member list, and new settings do not change that list. " +
+			return singleStep("Members connect to the peer URLs in the member list, and new settings do not change that list. " +
 				"Make each member listen with its listed scheme (--listen-peer-urls), then switch the members over one at a time.")
 		},
 	},
@@ -52,14 +52,14 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 	},
 	{
 		ID: CertificateNotAllowed, Meaning: "A member is rejecting a certificate whose name is not on its allowlist.", Needs: inLog,
-		Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
+		Runbook: rejectedCertsRunbook, Explains: handshakeFailureEffects,
 		Steps: fixedStep("Compare the certificate's names with --peer-cert-allowed-cn, "+
 			"--peer-cert-allowed-hostname and --client-cert-allowed-hostname:",
-			showNames),
+			showCertNamesCommand),
 	},
 	{
 		ID: CertificateRejected, Meaning: "A member's connections are failing because a certificate is missing or rejected.", Needs: inLog,
-		Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
+		Runbook: rejectedCertsRunbook, Explains: handshakeFailureEffects,
 		Steps: func(*Situation, Finding) []display.Step {
 			return []display.Step{
 				display.Do("The side that rejects the certificate logs the reason, so run explain on that log too."),

@@ -69,15 +69,15 @@ func (e *Evidence) exceeds(value float64, threshold string) bool {
 	return limit > 0 && value > limit
 }
 
-// search accumulates the findings of one run of the detectors.
-type search struct {
+// detectorRun accumulates the findings of one run of the detectors.
+type detectorRun struct {
 	*Evidence
 	found []Finding
 }
 
-// find runs all detectors.
-func find(e *Evidence) []Finding {
-	s := search{Evidence: e}
+// runDetectors runs all detectors.
+func runDetectors(e *Evidence) []Finding {
+	s := detectorRun{Evidence: e}
 	for _, subject := range subjects {
 		for _, detect := range subject.detectors {
 			detect(&s)
@@ -87,21 +87,21 @@ func find(e *Evidence) []Finding {
 }
 
 // add appends a finding and returns a pointer for setting further fields. The pointer is valid until the next call.
-func (s *search) add(id ID, severity cluster.Severity, member, format string, args ...any) *Finding {
+func (s *detectorRun) add(id ID, severity cluster.Severity, member, format string, args ...any) *Finding {
 	s.found = append(s.found, Finding{ID: id, Severity: severity, Member: member, Text: fmt.Sprintf(format, args...)})
 	return &s.found[len(s.found)-1]
 }
 
 // has reports whether an earlier detector added an ongoing finding with any of the given IDs.
-func (s *search) has(ids ...ID) bool { return has(s.found, ids...) }
+func (s *detectorRun) has(ids ...ID) bool { return has(s.found, ids...) }
 
 func has(findings []Finding, ids ...ID) bool {
 	return slices.ContainsFunc(findings, func(f Finding) bool { return slices.Contains(ids, f.ID) && !f.hasEnded() })
 }
 
 // eachMember returns a detector that looks at one member at a time.
-func eachMember(detect func(*search, *cluster.Member)) func(*search) {
-	return func(s *search) {
+func eachMember(detect func(*detectorRun, *cluster.Member)) func(*detectorRun) {
+	return func(s *detectorRun) {
 		for i := range s.Verdict.Members {
 			detect(s, &s.Verdict.Members[i])
 		}

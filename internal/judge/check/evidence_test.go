@@ -13,7 +13,7 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestCautionForFlagsSlowOrRestartedMembers(t *testing.T) {
+func TestCautionMentionsSlowOrRestartedMembers(t *testing.T) {
 	reads := func(count int, seconds float64) Cluster {
 		return Three().WithThreshold(config.ThresholdMaxLatency, 0.1).With(ReadsTake(count, seconds, "m1", "m2", "m3"))
 	}

@@ -22,7 +22,7 @@ type Explanation struct {
 // Conclude.
 func Explain(findings []Finding, s Situation) []Explanation {
 	s.findings = findings
-	nodes := link(findings)
+	nodes := buildCausalGraph(findings)
 
 	var all []Explanation
 	for i := range alertKinds {
@@ -56,7 +56,7 @@ func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
 	}
 
 	for _, n := range nodes {
-		if slices.Contains(k.own, n.ID) && !n.hasEnded() {
+		if slices.Contains(k.sameFault, n.ID) && !n.hasEnded() {
 			add(n.Member, n.Detail, n)
 		}
 	}
@@ -106,7 +106,7 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 	}
 
 	e.Cause = first.ID
-	e.Text = causeText(first.heading(e.Deeper), first, roots)
+	e.Text = causeText(first.explanationPrefix(e.Deeper), first, roots)
 
 	// Our own throttling does not count as a deeper cause, so that a cause in etcd that another exporter has
 	// found takes precedence.
@@ -135,8 +135,8 @@ func (n *node) rootCausesOrSelf(member string) []*node {
 	return []*node{n}
 }
 
-// heading returns the prefix of an explanation, which indicates how certain the cause is.
-func (f Finding) heading(deeper bool) string {
+// explanationPrefix returns the prefix of an explanation, which indicates how certain the cause is.
+func (f Finding) explanationPrefix(deeper bool) string {
 	switch {
 	case !deeper:
 		return "Found"
@@ -146,7 +146,7 @@ func (f Finding) heading(deeper bool) string {
 		return "Probable cause, no longer seen"
 	case f.ID.Has(Cause | Slowness):
 		return "Probable cause"
-	case f.Mismatch() && !f.forClients: // We cannot see peer handshakes, and the peers may well accept the certificate.
+	case f.Mismatch() && !f.isServerCert: // We cannot see peer handshakes, and the peers may well accept the certificate.
 		return "Probable cause"
 	}
 	return "Cause"
@@ -154,4 +154,4 @@ func (f Finding) heading(deeper bool) string {
 
 // Holder returns the finding's member, or else the member that presents the certificate in question. It
 // returns "" if there is neither.
-func (f Finding) Holder() string { return cmp.Or(f.Member, f.presenter) }
+func (f Finding) Holder() string { return cmp.Or(f.Member, f.certMember) }

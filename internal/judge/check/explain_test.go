@@ -115,7 +115,7 @@ func TestExplanationsHaveNoMeasurements(t *testing.T) {
 	}
 }
 
-func TestExplanationsFitALabel(t *testing.T) {
+func TestAlertExplanationsFitInLabelValue(t *testing.T) {
 	long := strings.Repeat("长\n\xff", 1000)
 	renamed := func(a *cluster.Answer, l *cluster.ListedMember) {
 		Fails(cluster.ReasonTimeout)(a, l)
@@ -131,14 +131,14 @@ func TestExplanationsFitALabel(t *testing.T) {
 }
 
 // The meaning is the last resort of a cause, so it must fit beside the longest heading.
-func TestMeaningsFitALabel(t *testing.T) {
+func TestCheckMeaningsFitInLabelValue(t *testing.T) {
 	for _, e := range Examples {
 		text := fmt.Sprintf("Probable cause, no longer seen (%s on 100 members): %s", e.ID, e.ID.Check().Meaning)
 		limits.Label.Check(t, string(e.ID), text)
 	}
 }
 
-func TestSeriousFindingsSetAlertOrNoAlert(t *testing.T) {
+func TestSeriousFindingsHaveAnAlertOrAReasonNotTo(t *testing.T) {
 	for _, e := range Examples {
 		for _, f := range e.Cluster.Findings() {
 			c, grave := f.ID.Check(), f.Severity == cluster.Warning || f.Severity == cluster.Critical

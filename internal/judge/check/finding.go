@@ -45,9 +45,9 @@ type Finding struct {
 	// to the address or host name in the error, or to "" if the error contains neither.
 	Peers map[string]string `json:"-"`
 
-	// briefs are short statements for alerts, most specific first. They contain neither measurements nor the
+	// alertTexts are short statements for alerts, most specific first. They contain neither measurements nor the
 	// member's name, so that one statement can apply to several members.
-	briefs []string
+	alertTexts []string
 
 	// These fields rule out cause-and-effect links that Check.Explains would allow.
 	notRunning      bool // no process is listening, and only the member's log can show why
@@ -69,12 +69,12 @@ type Finding struct {
 
 	latentFailure bool // the member works now, but may fail at its next restart or connection
 
-	slowRegardless []string // the members whose slow probes our own throttling does not explain
+	slowBeyondThrottling []string // the members whose slow probes our own throttling does not explain
 
-	presenter       string // the member that presents the certificate, if known
-	forClients      bool   // the certificate was seen at a client URL, which peers do not use
+	certMember      string // the member that presents the certificate, if known
+	isServerCert    bool   // the certificate was seen at a client URL, which peers do not use
 	peersUnaffected bool   // peer connections use a different certificate
-	onlyPeers       bool   // the certificate was seen at a peer URL, which clients do not use
+	isPeerCert      bool   // the certificate was seen at a peer URL, which clients do not use
 
 	mayCause         []ID           // the findings that a known defect can cause
 	fixSteps         []display.Step // host-specific steps that replace the check's steps
@@ -95,7 +95,7 @@ func (f Finding) showsWhyItStopped() bool {
 	if f.Source == Host {
 		return f.ID == MemberStopped || f.Severity == cluster.Critical
 	}
-	return f.Source == Log && !f.hasEnded() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
+	return f.Source == Log && !f.hasEnded() && (f.ID.Has(StopsMember) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
 }
 
 // affectsClients reports whether the finding affects clients, now or after the next restart, even though it
@@ -115,8 +115,8 @@ func (f Finding) affectsClients() bool {
 // canAffect reports whether the finding can affect the given member. An empty member means the whole cluster.
 func (f Finding) canAffect(member string) bool {
 	own := f.Member
-	if f.forClients {
-		own = f.presenter
+	if f.isServerCert {
+		own = f.certMember
 	}
 	return own == "" || member == "" || own == member
 }

@@ -18,7 +18,7 @@ type Health struct {
 
 // Assess runs all detectors on the evidence and returns the resulting health.
 func Assess(e *Evidence) Health {
-	h := Health{Members: map[string]cluster.HealthState{}, unchecked: cluster.BlindSpotSummary(e.BlindSpots)}.With(find(e)...)
+	h := Health{Members: map[string]cluster.HealthState{}, unchecked: cluster.BlindSpotSummary(e.BlindSpots)}.With(runDetectors(e)...)
 
 	for i := range e.Verdict.Members {
 		m := &e.Verdict.Members[i]
@@ -44,7 +44,7 @@ func (h Health) Reasons() []Finding {
 	}
 
 	slices.SortStableFunc(reasons, func(a, b Finding) int {
-		return cmp.Or(a.Severity.Compare(b.Severity), position[a.ID]-position[b.ID])
+		return cmp.Or(a.Severity.Compare(b.Severity), catalogueIndex[a.ID]-catalogueIndex[b.ID])
 	})
 	return reasons
 }
@@ -59,7 +59,7 @@ func (h Health) Summary() string {
 		return reasons[0].Text
 	}
 
-	if deepest := Folded(h.Findings)[0]; !deepest.hasEnded() && deepest.ID != reasons[0].ID {
+	if deepest := FoldByMember(h.Findings)[0]; !deepest.hasEnded() && deepest.ID != reasons[0].ID {
 		return deepest.Text + " " + reasons[0].Text
 	}
 	return reasons[0].Text
@@ -79,7 +79,7 @@ func (h Health) Caution() string {
 // is unknown unless there is exactly one quorum.
 func Tolerance(h Health, v *cluster.Verdict) cluster.Opt[int] {
 	oneQuorum := cluster.IsTrue(v.HasQuorum) && !has(h.Findings, SplitBrain)
-	unsafeRestart := slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })
+	unsafeRestart := slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID.Has(HarmfulAtStart) })
 	if !oneQuorum || unsafeRestart || h.mayHaveUnseenVoters() {
 		return cluster.Opt[int]{}
 	}

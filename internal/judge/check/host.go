@@ -44,11 +44,11 @@ var onHostOnly = []Source{Host}
 var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
 		ID: MemberStopped, Meaning: "A member on this host is not running.", Needs: onHostOnly, Traits: DecidesHealth | Outage,
-		Runbook: "EtcdMemberDown", Explains: whenNotRunning, Steps: startAgain,
+		Runbook: "EtcdMemberDown", Explains: notRunningEffects, Steps: startAgain,
 	},
 	{
 		ID: ContainerEnds, Meaning: "An etcd container on this host keeps restarting or has just exited.", Needs: onHostOnly, Traits: Cause,
-		Runbook: "EtcdMemberRestarting", Explains: whenNotRunning, Steps: fixedStep("Read the end of its log."),
+		Runbook: "EtcdMemberRestarting", Explains: notRunningEffects, Steps: fixedStep("Read the end of its log."),
 	},
 	{
 		ID: NoEtcdHere, Meaning: "The Kubernetes distribution on this host does not store its data in etcd.", Needs: onHostOnly,
@@ -77,7 +77,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		ID: CertificateUnusable, Meaning: "A member's certificate is outside its validity period, does not cover the member's address, " +
 			"or is unsuitable for its purpose.", Needs: onHostOnly,
 		Runbook: "tasks#members-reject-certificates", Steps: fixedStep("Issue a new certificate. etcd reloads it for each connection."),
-		Explains: slices.Concat(whenNotRunning, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
+		Explains: slices.Concat(notRunningEffects, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
 	},
 	{
 		ID: MemberWaitsForPeers, Meaning: "A member on this host is running but not responding. " +
@@ -86,7 +86,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: PeersThroughProxy, Meaning: "A member's environment variables route its peer requests through a proxy.", Needs: onHostOnly,
-		Explains: slices.Concat(whenStopped, []ID{JoinPeersUnreachable, MemberWaitsForPeers, QuorumUnknown, PartitionSuspected}),
+		Explains: slices.Concat(stoppedMemberEffects, []ID{JoinPeersUnreachable, MemberWaitsForPeers, QuorumUnknown, PartitionSuspected}),
 		Steps:    fixedStep("On each member, add the addresses of all members to NO_PROXY, then restart it."),
 	},
 	{
@@ -101,7 +101,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: AdvertisedNotServed, Meaning: "A member advertises a URL at which it is not listening.", Needs: onHostOnly,
-		Explains: slices.Concat(whenNotRunning, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixedStep("Make the member listen on that " +
+		Explains: slices.Concat(notRunningEffects, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixedStep("Make the member listen on that " +
 			"address, or advertise the address it listens on."),
 	},
 	{
@@ -114,7 +114,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: PeerURLChanged, Meaning: "A member's configured peer URL differs from the one in the member list.", Needs: onHostOnly,
-		Explains: slices.Concat(whenHandshakeFails, []ID{PeerSchemeDiffers, PeerPortClosed, SlowNetwork, CauseUnknown}),
+		Explains: slices.Concat(handshakeFailureEffects, []ID{PeerSchemeDiffers, PeerPortClosed, SlowNetwork, CauseUnknown}),
 		Runbook:  newAddressRunbook, Steps: fixedStep("If the member has moved, update the member list. etcd reads that flag only at its first start."),
 	},
 	{
@@ -141,8 +141,8 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 }))}
 
-// seenOnHost lists the checks that can be detected either from a log or by inspecting the host.
-var seenOnHost = []ID{
+// hostDetectableChecks lists the checks that can be detected either from a log or by inspecting the host.
+var hostDetectableChecks = []ID{
 	FlagUnknown, SettingInvalid, SettingsConflict, VariableConflicts, ConfigFileUnreadable, InitialClusterWrong, URLInvalid, AddressNotOfHost,
 	TokenSettingsInvalid, TimingInvalid, LoggingInvalid, TLSSettingsInvalid, CertificateFiles, DiskFull, DiskError, FileAccessDenied, DataDirLocked, DataDirUnusable,
 	AddressInUse, EtcdOlderThanData, MissingSnapshot, CorruptWAL, CorruptDatabase, MemberRemoved, DefinitionInvalid,
@@ -160,18 +160,18 @@ func startAgain(s *Situation, f Finding) []display.Step {
 		return nil // The steps that replace the member's data already end by starting it.
 	case f.ExplainedBy != "":
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
-	case f.Detail == bySignal:
+	case f.Detail == detailBySignal:
 		return findSignalSender(s, site, f.Since)
 	}
 
 	return []display.Step{site.Do("Unless the member was stopped on purpose, fix any error at the end of its log, "+
 		"start it and run this command again:",
-		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.status(site)) })}
+		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.statusCommands(site)) })}
 }
 
 func startPeers(s *Situation, f Finding) []display.Step {
 	if s.has(ClusterIDMismatch) { // The peers are running, and this data directory may be the wrong one to recover from.
-		return do("Its peers report the ID of another cluster, so it may have started without its data. " + checkPaths)
+		return singleStep("Its peers report the ID of another cluster, so it may have started without its data. " + checkPathsText)
 	}
 
 	peersMayBeDown := f.ExplainedBy == "" || f.ExplainedBy == PeerDown || f.ExplainedBy.Check().Subject == Causes

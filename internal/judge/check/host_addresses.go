@@ -52,7 +52,7 @@ func (in *inspection) checkProxy() {
 	_, peers := in.initialPeers()
 	for _, peer := range peers {
 		if variable, proxied := in.Settings.ProxyFor(peer); proxied && !peer.Unix() {
-			in.add(PeersThroughProxy, does, nil, "%s (%v) sends its requests for %s to a proxy because NO_PROXY does not include that address",
+			in.addFlaw(PeersThroughProxy, does, nil, "%s (%v) sends its requests for %s to a proxy because NO_PROXY does not include that address",
 				variable.Text, variable.Origin, peer)
 			return
 		}
@@ -68,7 +68,7 @@ func (in *inspection) checkStoredCluster() bool {
 	if len(members) != 1 || len(others) == 0 || in.Forced != nil {
 		return true
 	}
-	in.add(InitialClusterIgnored, noOutage, nil,
+	in.addFlaw(InitialClusterIgnored, noOutage, nil,
 		"it forms a separate cluster, without %s. %s contains data from an earlier start, so etcd ignores %v",
 		display.List(others), in.Data.OnHost, in.Settings.Get("initial-cluster"))
 	return false
@@ -93,10 +93,10 @@ func (in *inspection) checkSockets() {
 			twice := slices.IndexFunc(earlier, func(o opened) bool {
 				return host.AddressesOverlap(o.socket, socket) && (o.by.Name != flag || o.socket != socket || flag != "listen-client-urls")
 			})
-			switch holder, held := in.here.Holder(socket); {
+			switch holder, held := in.localHost.Holder(socket); {
 			case in.lacksAddress(socket.Addr()):
 			case twice >= 0 && in.Settings.Get("socket-reuse-port").Off() && in.Process == nil:
-				in.add(AddressInUse, preventsStart, in.edit(setting,
+				in.addFlaw(AddressInUse, preventsStart, in.editSettingSteps(setting,
 					"Give each URL its own port, and do not combine 0.0.0.0 with another address,"),
 					"%s in %v overlaps %s in %v", socket, setting, earlier[twice].socket, earlier[twice].by)
 			case held && !in.isRunning() || held && in.Process != nil && holder.PID != 0 && holder.PID != in.Process.PID:
@@ -109,7 +109,7 @@ func (in *inspection) checkSockets() {
 
 // lacksAddress reports whether the member certainly cannot listen on an address.
 func (in *inspection) lacksAddress(address netip.Addr) bool {
-	return !in.OwnNetwork && len(in.here.Addresses) > 0 && !in.here.AnyAddress && !in.here.Has(address)
+	return !in.OwnNetwork && len(in.localHost.Addresses) > 0 && !in.localHost.AnyAddress && !in.localHost.Has(address)
 }
 
 // absentAddresses returns the IP addresses in the given flags that are not assigned to this host.
@@ -137,17 +137,17 @@ func (in *inspection) checkAbsentAddresses() {
 	const maxAddresses = 4 // Report only a few: if more are absent, the settings were meant for another host.
 	all := in.absentAddresses(host.ListenFlags...)
 	for _, absent := range all[:min(len(all), maxAddresses)] {
-		mend := do("If "+absent.String()+" is assigned late during boot, start etcd after the network is up. "+
+		mend := singleStep("If "+absent.String()+" is assigned late during boot, start etcd after the network is up. "+
 			"This shows the host's addresses:", "ip -brief address")
 		wrong, _ := in.corrections(replaceHost(absent, addressPlaceholder), addressFlags...)
 
-		in.add(AddressNotOfHost, does, append(mend, in.replaceAbsentAddress(absent)...), "this host does not have the address %s used in %s; it has %s",
+		in.addFlaw(AddressNotOfHost, does, append(mend, in.replaceAbsentAddress(absent)...), "this host does not have the address %s used in %s; it has %s",
 			absent, listOfSettings(wrong), cmp.Or(display.List(in.addressesInFamily(absent)), "none in that address family"))
 	}
 }
 
 func (in *inspection) checkAdvertised() {
-	for _, s := range sides {
+	for _, s := range listenerSides {
 		advertised, listen := in.Settings.Get(s.advertised), in.Settings.Get(s.listen[0])
 		if advertised.Origin.File == host.Default || listen.Value.Unknown() {
 			continue
@@ -162,7 +162,7 @@ func (in *inspection) checkAdvertised() {
 		if s.effect == breaksPeers && !in.hasMoved() { // Peers dial the URL in the member list, which is still this one.
 			does = breaksPeers
 		}
-		in.add(AdvertisedNotServed, does, in.serveOrCorrect(s, unserved),
+		in.addFlaw(AdvertisedNotServed, does, in.fixUnservedURLs(s, unserved),
 			"%v contains %s, but %v is %s", advertised, display.List(host.URLStrings(unserved)), listen, listen.Quoted())
 	}
 }
@@ -177,16 +177,16 @@ func (in *inspection) checkStaleClientURL(failed []cluster.EndpointFailure) {
 	}
 
 	noAnswer := []cluster.Reason{cluster.ReasonTimeout, cluster.ReasonUnreachable, cluster.ReasonRefused}
-	for _, u := range in.Settings.URLs(advertisedToClients) {
+	for _, u := range in.Settings.URLs(advertiseClientURLsFlag) {
 		fails := slices.ContainsFunc(failed, func(f cluster.EndpointFailure) bool {
 			return cluster.SameEndpoint(f.Endpoint, u.String()) && slices.Contains(noAnswer, f.Failure.Reason)
 		})
 		if socket, numeric := u.Socket(); fails && numeric && in.lacksAddress(socket.Addr()) {
-			unlessNAT := do("If other hosts reach this one at " + socket.Addr().String() + " through NAT, change nothing: " +
+			unlessNAT := singleStep("If other hosts reach this one at " + socket.Addr().String() + " through NAT, change nothing: " +
 				"the next step would cut them off.")
-			in.add(AdvertisedNotServed, noOutage, append(unlessNAT, in.replaceAbsentAddress(socket.Addr())...),
+			in.addFlaw(AdvertisedNotServed, noOutage, append(unlessNAT, in.replaceAbsentAddress(socket.Addr())...),
 				"%v contains %s, but this host does not have that address and gets no response there. "+
-					"Unless NAT leads them here, clients that follow the member list fail", in.Settings.Get(advertisedToClients), u)
+					"Unless NAT leads them here, clients that follow the member list fail", in.Settings.Get(advertiseClientURLsFlag), u)
 		}
 	}
 }
@@ -199,8 +199,8 @@ func (in *inspection) mayServe(listenFlag string, u host.URL) bool {
 		return !in.requiresTLS(listenFlag, u)
 	}
 
-	_, held := in.here.Holder(socket)
-	if !in.here.Has(socket.Addr()) || held && !in.Wants(socket) {
+	_, held := in.localHost.Holder(socket)
+	if !in.localHost.Has(socket.Addr()) || held && !in.Wants(socket) {
 		return true
 	}
 
@@ -221,8 +221,8 @@ func (in *inspection) requiresTLS(listenFlag string, u host.URL) bool {
 	return u.Scheme == "http" && schemes["https"] && !schemes["http"]
 }
 
-// serveOrCorrect returns the steps for advertised URLs at which the member is not listening. Either setting may be wrong.
-func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step {
+// fixUnservedURLs returns the steps for advertised URLs at which the member is not listening. Either setting may be wrong.
+func (in *inspection) fixUnservedURLs(s listenerSide, unserved []host.URL) []display.Step {
 	listen := in.Settings.Get(s.listen[0])
 	serve := "Make the member listen on that URL with " + listen.String()
 	if !unserved[0].TLS() {
@@ -233,7 +233,7 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 
 	flags := []string{s.advertised}
 	if s.effect == breaksPeers {
-		flags = append(flags, initialCluster)
+		flags = append(flags, initialClusterFlag)
 	}
 
 	served, listens := in.servedURL(listen.Name)
@@ -251,13 +251,13 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 
 	// The advice must neither drop TLS nor advertise another wrong address.
 	isSafe := (served.TLS() || !unserved[0].TLS()) && len(in.absentAddresses(listen.Name)) == 0
-	if steps := in.readdress(serve+". Otherwise, set", change, flags...); steps != nil && isSafe {
+	if steps := in.changeURLSteps(serve+". Otherwise, set", change, flags...); steps != nil && isSafe {
 		return steps
 	}
 
 	others := in.Settings.Get(s.advertised).String()
 	if s.effect == breaksPeers {
-		others += ", " + in.Settings.Get(initialCluster).Written + " and the member list"
+		others += ", " + in.Settings.Get(initialClusterFlag).Written + " and the member list"
 	}
 	return in.editAndRestart(strings.TrimSpace(serve+". Otherwise, correct "+others+". "+in.style().Where()), nil)
 }
@@ -265,7 +265,7 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 // addressesInFamily returns up to four of this host's addresses that other hosts may be able to reach, in the
 // same address family as other.
 func (in *inspection) addressesInFamily(other netip.Addr) (like []string) {
-	for _, a := range in.here.Addresses {
+	for _, a := range in.localHost.Addresses {
 		if a.Is4() == other.Is4() && !a.IsLoopback() && !a.IsLinkLocalUnicast() && len(like) < 4 {
 			like = append(like, a.String())
 		}
@@ -283,9 +283,9 @@ func (in *inspection) addPortInUse(setting host.Setting, socket netip.AddrPort, 
 	if holder.PID != 0 {
 		who, look = fmt.Sprintf("%s (process %d)", holder.Program, holder.PID), fmt.Sprintf("ps -o pid,user,unit,args -p %d", holder.PID)
 	}
-	mend := do("Identify that program: it may be another etcd that is serving the clients. If it is not needed, stop and disable it. "+
+	mend := singleStep("Identify that program: it may be another etcd that is serving the clients. If it is not needed, stop and disable it. "+
 		"Otherwise, move one of the two to a different port. The member's advertised URLs and the member list must follow its ports:", look)
-	in.add(AddressInUse, preventsStart, mend, "%s is listening on %s, which the member needs for %v", who, holder.Address, setting)
+	in.addFlaw(AddressInUse, preventsStart, mend, "%s is listening on %s, which the member needs for %v", who, holder.Address, setting)
 }
 
 // hasCustomInitialCluster reports whether --initial-cluster is set to something other than its default. etcd treats the
@@ -302,7 +302,7 @@ func (in *inspection) checkInitialCluster() {
 		return
 	}
 	wrong := func(format string, args ...any) {
-		in.add(InitialClusterWrong, preventsStart, in.edit(list, "List this member with its exact name and peer URLs"), format, args...)
+		in.addFlaw(InitialClusterWrong, preventsStart, in.editSettingSteps(list, "List this member with its exact name and peer URLs"), format, args...)
 	}
 
 	var all, its []host.URL

@@ -24,7 +24,7 @@ func (in *inspection) checkChanges() {
 	case in.Forced != nil:
 		restart = in.removeForceFlag()
 	case moves("data-dir"), moves("wal-dir"):
-		restart = do("Do not just restart the member: it would look for its data in a different directory. Revert the path. " +
+		restart = singleStep("Do not just restart the member: it would look for its data in a different directory. Revert the path. " +
 			"If the change is intended, stop the member while the others are healthy, and start it once the right data is in place.")
 	case in.Definition == "":
 		restart = nil
@@ -36,7 +36,7 @@ func (in *inspection) checkChanges() {
 	var changes []string
 	for _, next := range in.Settings.Used() {
 		if now := in.Process.Settings.Get(next.Name); compared(next.Name) && now.Value.Differs(next.Value) {
-			changes = append(changes, next.String()+" is "+next.Quoted()+", but the member is running "+runningWith(now))
+			changes = append(changes, next.String()+" is "+next.Quoted()+", but the member is running "+describeRunningValue(now))
 		}
 	}
 	for _, now := range in.Process.Settings.Used() {
@@ -49,11 +49,11 @@ func (in *inspection) checkChanges() {
 	}
 
 	if len(changes) > 0 {
-		in.add(SettingsChanged, noOutage, restart, "%s", strings.Join(changes, "; "))
+		in.addFlaw(SettingsChanged, noOutage, restart, "%s", strings.Join(changes, "; "))
 	}
 }
 
-func runningWith(s host.Setting) string {
+func describeRunningValue(s host.Setting) string {
 	if s.Value.Absent() {
 		return "without it"
 	}

@@ -47,7 +47,7 @@ func chooseCluster(s *Situation, f Finding) []display.Step {
 	if f.stoppedCandidate != nil {
 		other = f.stoppedCandidate.Site.Do("If "+f.stoppedCandidate.Name()+" is no longer needed, remove its unit or manifest. "+
 			"Otherwise, find out why it is not running:",
-			func(site platform.Site) []string { return slices.Concat(s.status(site), site.Log()) })
+			func(site platform.Site) []string { return slices.Concat(s.statusCommands(site), site.Log()) })
 	}
 	return []display.Step{display.Do("If you meant the cluster in this report, specify it explicitly:", command), other}
 }

@@ -34,7 +34,7 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 			step = "Mounting that disk would hide the data that is there now. " +
 				"If the member has always run without the disk, correct /etc/fstab. Otherwise, mount it while the member is stopped:"
 		}
-		in.add(DataDiskMissing, unlessPrepared, do(step, "mount "+display.ShellQuote(d.NotMounted)),
+		in.addFlaw(DataDiskMissing, unlessPrepared, singleStep(step, "mount "+display.ShellQuote(d.NotMounted)),
 			"/etc/fstab lists a disk for %s, which is not mounted, so %s is not on that disk", d.NotMounted, d.OnHost)
 	}
 
@@ -47,34 +47,34 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 	case d.OnHost == "":
 		var mend []display.Step
 		if in.isRunning() {
-			mend = do("Take a backup first: any change to the manifest replaces the container and discards its data. " +
+			mend = singleStep("Take a backup first: any change to the manifest replaces the container and discards its data. " +
 				"Then mount a volume at that path.")
 		}
-		in.add(PathNotMounted, mayPreventStart, mend, "%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting)
+		in.addFlaw(PathNotMounted, mayPreventStart, mend, "%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting)
 	case !d.Missing && d.Unchecked == "" && !d.Mode.IsDir():
-		in.add(DataDirUnusable, preventsStart, in.edit(setting, "Specify the directory that contains member/"),
+		in.addFlaw(DataDirUnusable, preventsStart, in.editSettingSteps(setting, "Specify the directory that contains member/"),
 			"%s, its %v, is not a directory", d.OnHost, setting)
 	case d.ReadOnly:
-		in.add(DataDirUnusable, preventsStart, do("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
+		in.addFlaw(DataDirUnusable, preventsStart, singleStep("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
 	case known && d.ReadOnlyDisk:
-		in.add(DiskError, preventsStart, do("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
+		in.addFlaw(DiskError, preventsStart, singleStep("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
 			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, disk.MountPoint)
 	case d.Refused != nil && d.Refused.Above && !d.Missing:
-		in.add(FileAccessDenied, unlessPrepared, grantAccess(d.Path, ""),
+		in.addFlaw(FileAccessDenied, unlessPrepared, grantAccess(d.Path, ""),
 			"it is not permitted to access %s, its %v: %s", d.OnHost, setting, describeRefusal(d.Refused))
 	case d.Refused != nil && d.Missing:
 		create := "install -d -m 700 -o " + display.ShellQuote(d.Refused.User.Name) + " " + dir
-		in.add(FileAccessDenied, unlessPrepared, do("If the member had data before, correct the path or mount its disk. "+
+		in.addFlaw(FileAccessDenied, unlessPrepared, singleStep("If the member had data before, correct the path or mount its disk. "+
 			"Otherwise, create the directory:", create),
 			"%s, its %v, is missing, and the member is not permitted to create it: %s", d.OnHost, setting, describeRefusal(d.Refused))
 	case d.Refused != nil:
-		in.add(FileAccessDenied, unlessPrepared, in.grantDataAccess(setting),
+		in.addFlaw(FileAccessDenied, unlessPrepared, in.grantDataAccess(setting),
 			"it is not permitted to use its data in %s, its %v: %s", d.OnHost, setting, describeRefusal(d.Refused))
 	case d.LockedBy != 0 && (in.Process != nil || !in.isRunning()): // etcd waits for the lock indefinitely.
-		mend := do("Identify that process. If it is a defragmentation, let it finish. "+
+		mend := singleStep("Identify that process. If it is a defragmentation, let it finish. "+
 			"If it is another etcd, stop it only if it is not the one serving the clients:",
 			"ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy))
-		in.add(DataDirLocked, breaksClients, mend, "process %d has locked the database in %s", d.LockedBy, d.OnHost)
+		in.addFlaw(DataDirLocked, breaksClients, mend, "process %d has locked the database in %s", d.LockedBy, d.OnHost)
 	}
 
 	in.checkDisk()
@@ -88,7 +88,7 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 func (in *inspection) grantDataAccess(setting host.Setting) []display.Step {
 	d := &in.Data
 	if !d.HasMember && !d.Empty {
-		return in.edit(setting, "That directory contains files, but none of them are etcd's. Specify the right directory")
+		return in.editSettingSteps(setting, "That directory contains files, but none of them are etcd's. Specify the right directory")
 	}
 
 	owner, dir := display.ShellQuote(d.Refused.User.Name)+":"+strconv.Itoa(d.Refused.User.Group), display.ShellQuote(d.OnHost)
@@ -100,7 +100,7 @@ func (in *inspection) grantDataAccess(setting host.Setting) []display.Step {
 		}
 		commands = append(commands, "chown -R -H "+owner+" "+below, "chmod -R u+rwX "+below)
 	}
-	return do("Make etcd's user the owner of the data. Restoring or starting etcd as root leaves the data with the wrong owner:", commands...)
+	return singleStep("Make etcd's user the owner of the data. Restoring or starting etcd as root leaves the data with the wrong owner:", commands...)
 }
 
 func (in *inspection) checkDisk() {
@@ -110,25 +110,25 @@ func (in *inspection) checkDisk() {
 	}
 
 	dir := in.Data.OnHost
-	free := do("Free up space on that disk without deleting anything in member/wal or member/snap:",
+	free := singleStep("Free up space on that disk without deleting anything in member/wal or member/snap:",
 		"df -h "+display.ShellQuote(disk.MountPoint), "df -i "+display.ShellQuote(disk.MountPoint))
 	switch left := display.Bytes(float64(disk.Free)); {
 	case disk.NoInodes:
-		in.add(DiskFull, preventsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
+		in.addFlaw(DiskFull, preventsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
 	case disk.Free < walSegmentSize && !in.Data.HasLog && in.Data.Unchecked == "":
-		in.add(DiskFull, preventsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
+		in.addFlaw(DiskFull, preventsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
 	case disk.Free < minFreeBytes: // etcd still starts if its preallocated files have room.
-		in.add(DiskFull, mayPreventStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
+		in.addFlaw(DiskFull, mayPreventStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
 	case disk.Free < walSegmentSize:
-		in.add(DiskFull, mayPreventStart, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
+		in.addFlaw(DiskFull, mayPreventStart, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
 	}
 
 	switch disk.Type {
 	case "tmpfs", "ramfs":
-		in.add(DataOnWrongDisk, noOutage, nil,
+		in.addFlaw(DataOnWrongDisk, noOutage, nil,
 			"%s is in memory (%s on %s), so a reboot will erase the data", dir, disk.Type, disk.MountPoint)
 	case "nfs", "nfs4", "cifs", "smb3", "fuse.glusterfs", "ceph":
-		in.add(DataOnWrongDisk, noOutage, nil,
+		in.addFlaw(DataOnWrongDisk, noOutage, nil,
 			"%s is on a network file system (%s on %s), so every write waits for the network", dir, disk.Type, disk.MountPoint)
 	}
 }
@@ -140,23 +140,23 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 
 	// A member without a quorum may return a stale member list from before this member was added.
 	current := cluster.IsFalse(v.MembershipStale) && slices.Contains(v.ClusterIDs, stored.ClusterID)
-	dropped := current && len(in.list) > 0 && stored.ID != 0 && cluster.FindMember(in.list, stored.ID).PeerURLs == nil
+	dropped := current && len(in.listedMembers) > 0 && stored.ID != 0 && cluster.FindMember(in.listedMembers, stored.ID).PeerURLs == nil
 	onlyDatabaseLost := stored.Replay != nil && stored.Replay.DropsDatabase && len(stored.Replay.Snapshots) == 0
 
 	switch {
 	case stored.Removed, dropped:
-		in.add(MemberRemoved, preventsStart, nil, "the data in %s belongs to member %v, which was removed from the cluster", dir, stored.ID)
+		in.addFlaw(MemberRemoved, preventsStart, nil, "the data in %s belongs to member %v, which was removed from the cluster", dir, stored.ID)
 	case stored.DatabaseDamage != "":
-		in.add(CorruptDatabase, preventsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)
+		in.addFlaw(CorruptDatabase, preventsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)
 	case stored.LogDamage != "":
-		in.add(CorruptWAL, preventsStart, nil, "in %s, %s", dir, stored.LogDamage)
+		in.addFlaw(CorruptWAL, preventsStart, nil, "in %s, %s", dir, stored.LogDamage)
 	case knownBinary && knownData && binary.Compare(data.Minor()) < 0 && !in.mayDowngrade(data):
-		in.add(EtcdOlderThanData, preventsStart, nil, "%s contains data from cluster version %d.%d, but %s starts etcd %s",
+		in.addFlaw(EtcdOlderThanData, preventsStart, nil, "%s contains data from cluster version %d.%d, but %s starts etcd %s",
 			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
 	case onlyDatabaseLost && binary.Compare(cluster.Release{3, 7}) < 0:
 		// Without a .snap file, these versions rebuild the database automatically.
 	case stored.Gap != "":
-		in.add(MissingSnapshot, preventsStart, nil, "in %s, %s", dir, stored.Gap)
+		in.addFlaw(MissingSnapshot, preventsStart, nil, "in %s, %s", dir, stored.Gap)
 	}
 }
 

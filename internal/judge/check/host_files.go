@@ -14,22 +14,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// side describes the flags for either the peer or the client side of a member, each of which has its own
+// listenerSide describes the flags for either the peer or the client side of a member, each of which has its own
 // certificates.
-type side struct {
+type listenerSide struct {
 	prefix     string   // the prefix of its TLS flags
 	listen     []string // the flags for its listen URLs
 	advertised string
 	effect     effect
 }
 
-var sides = []side{
+var listenerSides = []listenerSide{
 	{prefix: "peer-", listen: host.ListenFlags[:1], advertised: "initial-advertise-peer-urls", effect: breaksPeers},
 	{prefix: "", listen: host.ListenFlags[1:], advertised: "advertise-client-urls", effect: breaksClients},
 }
 
 func (in *inspection) checkFiles() {
-	for _, s := range sides {
+	for _, s := range listenerSides {
 		encrypted := in.Settings.ServesTLS(s.listen...)
 		complete := !encrypted || in.checkTLSFlags(s)
 		whole := in.checkTLSFiles(s)
@@ -39,7 +39,7 @@ func (in *inspection) checkFiles() {
 
 		asks, authority := in.Settings.Get(s.prefix+"client-cert-auth"), in.Settings.Get(s.prefix+"trusted-ca-file")
 		if in.Settings.On(asks.Name) && authority.Value.Absent() && in.Settings.Get(s.prefix+"auto-tls").Off() {
-			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+asks.Form.Write(authority.Name, "")+" next to it"),
+			in.addFlaw(CertificateUnusable, s.effect, in.editSettingSteps(asks, "Set "+asks.Form.Write(authority.Name, "")+" next to it"),
 				"it has %v but no %s, so it accepts only certificates from public CAs and other CAs that its host trusts", asks, authority.Name)
 		}
 		if chain := in.Files[s.prefix+"cert-file"].Certificates; whole && len(chain) > 0 {
@@ -50,14 +50,14 @@ func (in *inspection) checkFiles() {
 	log, setting := in.Files["log-outputs"], in.Settings.Get("log-outputs")
 	switch {
 	case log.Name != "" && log.OnHost == "" && log.Unchecked == "":
-		in.add(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", log.Name, setting)
+		in.addFlaw(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", log.Name, setting)
 	case log.OnHost == "" && log.Refused != nil && !in.Prepared:
 		in.addDeniedUntrustedPath(preventsStart, "write", setting, log.Path)
 	case log.NoDirectory && !in.Prepared && in.Settings.Get("enable-log-rotation").Off():
-		in.add(LoggingInvalid, preventsStart, do("Create that directory and make etcd's user its owner."),
+		in.addFlaw(LoggingInvalid, preventsStart, singleStep("Create that directory and make etcd's user its owner."),
 			"the directory of %s, its %v, is missing", log.Name, setting)
 	case log.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, preventsStart, grantAccess(log.Path, "rwX"),
+		in.addFlaw(FileAccessDenied, preventsStart, grantAccess(log.Path, "rwX"),
 			"it is not permitted to write %s, its %v: %s", log.Name, setting, describeRefusal(log.Refused))
 	}
 }
@@ -68,25 +68,25 @@ func (in *inspection) checkWALDir() {
 	switch dir, setting := in.Files["wal-dir"], in.Settings.Get("wal-dir"); {
 	case dir.Name == "", dir.Unchecked != "":
 	case dir.OnHost == "":
-		in.add(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", dir.Name, setting)
+		in.addFlaw(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", dir.Name, setting)
 	case dir.Missing && dir.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, preventsStart, in.edit(setting, "Mount its disk, or specify a directory whose parent belongs to etcd's user,"),
+		in.addFlaw(FileAccessDenied, preventsStart, in.editSettingSteps(setting, "Mount its disk, or specify a directory whose parent belongs to etcd's user,"),
 			"%s, its %v, is missing, and the member is not permitted to create it: %s", dir.OnHost, setting, describeRefusal(dir.Refused))
 	case !in.Data.HasLog && in.Data.HasMember:
-		in.add(DataDirUnusable, mayPreventStart, in.edit(setting, "Mount its disk, move member/wal there, or correct the path"),
+		in.addFlaw(DataDirUnusable, mayPreventStart, in.editSettingSteps(setting, "Mount its disk, move member/wal there, or correct the path"),
 			"%s, its %v, contains no write-ahead log, although %s contains data", dir.OnHost, setting, in.Data.OnHost)
 	}
 }
 
 // checkAllTLSFiles reports the problems with TLS files that apply regardless of the other settings.
 func (in *inspection) checkAllTLSFiles() {
-	for _, s := range sides {
+	for _, s := range listenerSides {
 		in.checkTLSFiles(s)
 	}
 }
 
 // checkTLSFiles checks the TLS files of the peer or client side, and returns false if etcd cannot use one of them.
-func (in *inspection) checkTLSFiles(s side) (usable bool) {
+func (in *inspection) checkTLSFiles(s listenerSide) (usable bool) {
 	// etcd always loads the peer files, because it also uses them for outgoing connections.
 	if s.prefix == "" && !in.Settings.ServesTLS(s.listen...) {
 		return true
@@ -100,7 +100,7 @@ func (in *inspection) checkTLSFiles(s side) (usable bool) {
 }
 
 // checkTLSFlags records a flaw and returns false if a listen URL uses TLS but the certificate or key flag is not set.
-func (in *inspection) checkTLSFlags(s side) bool {
+func (in *inspection) checkTLSFlags(s listenerSide) bool {
 	if !in.Settings.Get(s.prefix + "auto-tls").Off() {
 		return true
 	}
@@ -118,20 +118,20 @@ func (in *inspection) checkTLSFlags(s side) bool {
 func (in *inspection) addMissingTLSFlags(url host.Setting, missing []string) {
 	flag := missing[0]
 	name := url.Form.Write(flag, "")
-	mend, ignored := in.edit(url, "Set "+name+" for the URL"), ""
+	mend, ignored := in.editSettingSteps(url, "Set "+name+" for the URL"), ""
 	if i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Name == flag && s.Shape == host.Misplaced }); i >= 0 {
 		written := in.Settings.All[i]
-		mend, ignored = in.edit(written, "Write "+written.Written+" as "+name+", and do the same for the other TLS keys,"),
+		mend, ignored = in.editSettingSteps(written, "Write "+written.Written+" as "+name+", and do the same for the other TLS keys,"),
 			": etcd ignores "+written.String()
 	}
 	for _, other := range missing[1:] {
 		mend[0].Text += " Set " + url.Form.Write(other, "") + " too."
 	}
 
-	in.add(CertificateFiles, preventsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
+	in.addFlaw(CertificateFiles, preventsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
 }
 
-func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
+func (in *inspection) checkTLSFile(s listenerSide, name string) (usable bool) {
 	file, named := in.Files[s.prefix+name]
 	setting := in.Settings.Get(s.prefix + name)
 	if !named {
@@ -156,7 +156,7 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 		if cert := in.Files[s.prefix+"cert-file"]; name == "key-file" {
 			with = " with " + cert.Name
 		}
-		in.add(id, does, do("Put the right file at "+file.OnHost+"."), "%s, its %v, cannot be used%s: %s", file.Name, setting, with, file.Invalid)
+		in.addFlaw(id, does, singleStep("Put the right file at "+file.OnHost+"."), "%s, its %v, cannot be used%s: %s", file.Name, setting, with, file.Invalid)
 	}
 	return file.Invalid == ""
 }
@@ -169,13 +169,13 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 		in.addDeniedUntrustedPath(does, "read", setting, file.Path)
 	case file.Unchecked != "", file.Name == "":
 	case file.OnHost == "":
-		in.add(PathNotMounted, does, nil, "%s, its %v, is outside the pod's volumes", file.Name, setting)
+		in.addFlaw(PathNotMounted, does, nil, "%s, its %v, is outside the pod's volumes", file.Name, setting)
 	case file.Missing && in.Prepared:
-		in.add(id, mayPreventStart, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+		in.addFlaw(id, mayPreventStart, in.editSettingSteps(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Missing:
-		in.add(id, does, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+		in.addFlaw(id, does, in.editSettingSteps(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Refused != nil:
-		in.add(FileAccessDenied, does, grantAccess(file.Path, "r"),
+		in.addFlaw(FileAccessDenied, does, grantAccess(file.Path, "r"),
 			"it is not permitted to read %s, its %v: %s", file.OnHost, setting, describeRefusal(file.Refused))
 	default:
 		return true
@@ -186,9 +186,9 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 // addDeniedUntrustedPath records that etcd cannot access a path which a non-root user may control. It suggests no
 // command, because granting access could expose an arbitrary file to that user.
 func (in *inspection) addDeniedUntrustedPath(does effect, verb string, setting host.Setting, p host.Path) {
-	mend := do("Users other than root can control that path, so first check that it is meant for etcd. " +
+	mend := singleStep("Users other than root can control that path, so first check that it is meant for etcd. " +
 		"If it is, change its owner to " + p.Refused.User.Name + ". Otherwise, correct the path.")
-	in.add(FileAccessDenied, does, mend, "it is not permitted to %s %s, its %v: %s", verb, p.Name, setting, describeRefusal(p.Refused))
+	in.addFlaw(FileAccessDenied, does, mend, "it is not permitted to %s %s, its %v: %s", verb, p.Name, setting, describeRefusal(p.Refused))
 }
 
 func describeRefusal(r *host.Refusal) string {
@@ -203,33 +203,33 @@ func grantAccess(p host.Path, permissions string) []display.Step {
 	user, at := display.ShellQuote(p.Refused.User.Name), display.ShellQuote(p.Refused.Path)
 	switch own := strings.Contains(p.Refused.Path, "etcd"); {
 	case p.Missing && !p.Refused.Above:
-		return do("Put that file in a dedicated directory owned by etcd's user.")
+		return singleStep("Put that file in a dedicated directory owned by etcd's user.")
 	case p.Refused.Above && own:
-		return do("Allow etcd's user to traverse that directory:", "chgrp "+strconv.Itoa(p.Refused.User.Group)+" "+at, "chmod g+x "+at)
+		return singleStep("Allow etcd's user to traverse that directory:", "chgrp "+strconv.Itoa(p.Refused.User.Group)+" "+at, "chmod g+x "+at)
 	case own:
-		return do("Make etcd's user the owner of that file:", "chown "+user+" "+at, "chmod u+"+permissions+" "+at)
+		return singleStep("Make etcd's user the owner of that file:", "chown "+user+" "+at, "chmod u+"+permissions+" "+at)
 	case p.Refused.Above:
 		permissions = "x"
 	}
-	return do("Use a dedicated directory for etcd. Alternatively, if it is safe for etcd's user to see the contents, grant access:",
+	return singleStep("Use a dedicated directory for etcd. Alternatively, if it is safe for etcd's user to see the contents, grant access:",
 		"setfacl -m u:"+user+":"+permissions+" "+at)
 }
 
-func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
+func (in *inspection) checkCertificate(s listenerSide, chain []*x509.Certificate) {
 	file, leaf := in.Files[s.prefix+"cert-file"], chain[0]
-	mend := do("Install a corrected certificate at " + file.OnHost + ", with its key.")
+	mend := singleStep("Install a corrected certificate at " + file.OnHost + ", with its key.")
 	unusable := func(format string, args ...any) {
-		in.add(CertificateUnusable, s.effect, mend, "%s, its %v, %s", file.OnHost, in.Settings.Get(s.prefix+"cert-file"), fmt.Sprintf(format, args...))
+		in.addFlaw(CertificateUnusable, s.effect, mend, "%s, its %v, %s", file.OnHost, in.Settings.Get(s.prefix+"cert-file"), fmt.Sprintf(format, args...))
 	}
 
 	authority := in.Files[s.prefix+"trusted-ca-file"]
-	eitherFile := do("Either file could be the wrong one, so compare " + authority.OnHost + " with the other members' copies first. " +
+	eitherFile := singleStep("Either file could be the wrong one, so compare " + authority.OnHost + " with the other members' copies first. " +
 		"If they match, install a certificate from that CA at " + file.OnHost + ", with its key.")
 	alsoForClient := in.Settings.Get(s.prefix + "client-cert-file").Value.Absent()
 	switch peers := s.effect == breaksPeers; {
 	case in.now.After(leaf.NotAfter):
 		if renew := in.Site.Renew(); renew != nil {
-			mend = do("Renew the certificates on each host. Then restart the programs that use them as clients, such as the API server:", renew...)
+			mend = singleStep("Renew the certificates on each host. Then restart the programs that use them as clients, such as the API server:", renew...)
 		}
 		unusable("expired on %s", leaf.NotAfter.UTC().Format(time.DateTime))
 	case in.now.Before(leaf.NotBefore):
@@ -242,7 +242,7 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 		mend = eitherFile
 		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))
 	case !peers && len(authority.Certificates) > 0 && authority.Name == in.Settings.Value("peer-trusted-ca-file") && !host.IsSignedBy(chain, authority.Certificates):
-		in.add(CertificateUnusable, noOutage, eitherFile,
+		in.addFlaw(CertificateUnusable, noOutage, eitherFile,
 			"%s is not signed by %s, the CA for its clients and peers. Clients that trust only that CA will reject the certificate",
 			file.OnHost, authority.OnHost)
 	default:

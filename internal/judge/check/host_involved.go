@@ -65,7 +65,7 @@ func (in *inspection) localClientURLs(e *Evidence) []Finding {
 		return nil
 	}
 
-	s := search{Evidence: e}
+	s := detectorRun{Evidence: e}
 	eachMember(findLocalClientURL)(&s)
 	return s.found
 }
@@ -82,7 +82,7 @@ func (s *Situation) joinExistingCluster(label string) []display.Step {
 	if state.Value.Unknown() || state.Value.Is("existing") {
 		return nil
 	}
-	return do(fmt.Sprintf("If %s was just added with `member add` and has never served requests, "+
+	return singleStep(fmt.Sprintf("If %s was just added with `member add` and has never served requests, "+
 		"it has bootstrapped another cluster because %v is not \"existing\". "+
 		"Only in that case, stop it, correct that setting, move its data directory aside, and start it.", label, state))
 }

@@ -99,7 +99,7 @@ func TestLiveResponseOverridesLogFindings(t *testing.T) {
 	log := failedProbes(1, "dial tcp 192.0.2.N:2380: connect: no route to host") +
 		logLine(1, "info", "received signal; shutting down", `,"signal":"terminated"`)
 
-	if faults, _ := check.Split(newScene(t, answersUnseen).withLog(log)); len(faults) > 0 {
+	if faults, _ := check.SplitFaultsAndRemarks(newScene(t, answersUnseen).withLog(log)); len(faults) > 0 {
 		t.Error(outline(faults))
 	}
 }

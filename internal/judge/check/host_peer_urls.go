@@ -11,16 +11,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-const advertisedToPeers, listenForPeers = "initial-advertise-peer-urls", "listen-peer-urls"
+const advertisePeerURLsFlag, listenPeerURLsFlag = "initial-advertise-peer-urls", "listen-peer-urls"
 
-// notListening is the Detail of a PeerURLChanged finding if the peers already cannot reach the running process.
-const notListening = "not listening"
+// detailNotListening is the Detail of a PeerURLChanged finding if the peers already cannot reach the running process.
+const detailNotListening = "not listening"
 
 // memberList returns the member's ID and the member list, from the live cluster if possible and otherwise
 // from the data directory.
 func (in *inspection) memberList() (own cluster.ID, members []cluster.ListedMember) {
 	if in.live != nil {
-		return in.live.ID, in.list
+		return in.live.ID, in.listedMembers
 	}
 	stored := in.Data.Stored.Or(host.Stored{})
 	return stored.ID, stored.Members
@@ -34,7 +34,7 @@ func (in *inspection) memberListEntry() cluster.ListedMember {
 
 // hasMoved reports whether the member has data and its configured peer URLs differ from those in the member list.
 func (in *inspection) hasMoved() bool {
-	own, set := in.Settings.Lookup(advertisedToPeers)
+	own, set := in.Settings.Lookup(advertisePeerURLsFlag)
 	listed := slices.Sorted(slices.Values(in.memberListEntry().PeerURLs))
 	return in.Data.HasLog && set && !own.Value.Unknown() && len(listed) > 0 && !slices.Equal(listed, host.URLStrings(in.Settings.URLs(own.Name)))
 }
@@ -42,8 +42,8 @@ func (in *inspection) hasMoved() bool {
 // checkStoredPeerURLs compares the configured peer URLs with the member list, which is all that peers use to connect.
 func (in *inspection) checkStoredPeerURLs() {
 	listed, moved := in.memberListEntry(), in.hasMoved()
-	own, set := in.Settings.Lookup(advertisedToPeers)
-	_, listens := in.Settings.Lookup(listenForPeers)
+	own, set := in.Settings.Lookup(advertisePeerURLsFlag)
+	_, listens := in.Settings.Lookup(listenPeerURLsFlag)
 	if len(listed.PeerURLs) == 0 || (!moved && (set || !listens)) { // checkAdvertised covers a URL that is both configured and listed.
 		return
 	}
@@ -59,7 +59,7 @@ func (in *inspection) checkStoredPeerURLs() {
 
 	if reached(in.Settings) {
 		if moved {
-			in.add(PeerURLChanged, noOutage, do("etcd reads that flag only at its first start. "+
+			in.addFlaw(PeerURLChanged, noOutage, singleStep("etcd reads that flag only at its first start. "+
 				"If it was changed by mistake, revert it. If the member has moved, update the member list while the cluster has a quorum:",
 				update),
 				"%v is %s, but the member list has %s", own, own.Quoted(), urls)
@@ -67,24 +67,24 @@ func (in *inspection) checkStoredPeerURLs() {
 		return
 	}
 
-	does, listen := breaksPeers, in.Settings.Get(listenForPeers)
+	does, listen := breaksPeers, in.Settings.Get(listenPeerURLsFlag)
 	if reached(in.InUse()) {
 		does = breaksPeersAtRestart
 	}
-	mend := do("New settings do not change the member list. If the change is a mistake, revert it. If it is intended, update the list:", update)
+	mend := singleStep("New settings do not change the member list. If the change is a mistake, revert it. If it is intended, update the list:", update)
 	if in.live == nil {
-		mend = do("The member list can only be changed with a quorum. If the other members have a quorum, "+
+		mend = singleStep("The member list can only be changed with a quorum. If the other members have a quorum, "+
 			"run this command on one of their hosts. Otherwise, make each member listen on its listed peer URL again, and restart it. "+
 			"If the old addresses are gone, see "+RunbookURL("tasks#all-members-have-new-addresses")+". Then move one member at a time:", update)
 	}
-	in.add(PeerURLChanged, does, append(mend, in.finishMove()...),
+	in.addFlaw(PeerURLChanged, does, append(mend, in.finishMove()...),
 		"the member list has %s, which its peers connect to, but %v is %s", urls, listen, listen.Quoted())
 }
 
 // finishMove returns the steps for settings that still contain a peer address from the member list that the
 // host no longer has.
 func (in *inspection) finishMove() (steps []display.Step) {
-	advertised := in.Settings.URLs(advertisedToPeers)
+	advertised := in.Settings.URLs(advertisePeerURLsFlag)
 	if len(advertised) == 0 || len(in.absentAddresses(host.ListenFlags...)) > 0 { // AddressNotOfHost already reports these settings.
 		return nil
 	}
@@ -93,7 +93,7 @@ func (in *inspection) finishMove() (steps []display.Step) {
 		u, _ := host.ParseURL(text) // An invalid URL has no socket.
 		if old, ok := u.Socket(); ok && in.lacksAddress(old.Addr()) {
 			change := replaceHost(old.Addr(), advertised[0].Host)
-			steps = append(steps, in.readdress("If the member has moved, also set", change, advertisedToClients, initialCluster)...)
+			steps = append(steps, in.changeURLSteps("If the member has moved, also set", change, advertiseClientURLsFlag, initialClusterFlag)...)
 		}
 	}
 	return steps
@@ -104,14 +104,14 @@ func (in *inspection) finishMove() (steps []display.Step) {
 // has moved.
 func (in *inspection) mayListenAt(s host.Settings, url string, moved bool) bool {
 	u, err := host.ParseURL(url)
-	if err != nil || u.Unix() || in.OwnNetwork || len(in.here.Addresses) == 0 || s.Get(listenForPeers).Value.Unknown() {
+	if err != nil || u.Unix() || in.OwnNetwork || len(in.localHost.Addresses) == 0 || s.Get(listenPeerURLsFlag).Value.Unknown() {
 		return true
 	}
 
 	socket, numeric := u.Socket()
-	holder, held := in.here.Holder(socket)
+	holder, held := in.localHost.Holder(socket)
 	switch {
-	case numeric && !in.here.Has(socket.Addr()):
+	case numeric && !in.localHost.Has(socket.Addr()):
 		return !moved
 	case !numeric && !moved:
 		return true
@@ -119,7 +119,7 @@ func (in *inspection) mayListenAt(s host.Settings, url string, moved bool) bool 
 		return true
 	}
 
-	return slices.ContainsFunc(s.URLs(listenForPeers), func(l host.URL) bool {
+	return slices.ContainsFunc(s.URLs(listenPeerURLsFlag), func(l host.URL) bool {
 		its, ok := l.Socket()
 		return l.Scheme == u.Scheme && l.Port == u.Port && (!numeric || !ok || host.AddressesOverlap(its, socket))
 	})

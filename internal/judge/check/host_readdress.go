@@ -16,15 +16,15 @@ import (
 // correct all of them.
 
 const (
-	advertisedToClients = "advertise-client-urls"
-	listenForClients    = "listen-client-urls"
-	initialCluster      = "initial-cluster"
+	advertiseClientURLsFlag = "advertise-client-urls"
+	listenClientURLsFlag    = "listen-client-urls"
+	initialClusterFlag      = "initial-cluster"
 
 	// addressPlaceholder is the placeholder for an address that the operator has to choose.
 	addressPlaceholder = "ADDRESS"
 )
 
-var addressFlags = slices.Concat(host.ListenFlags, []string{advertisedToClients, advertisedToPeers, initialCluster})
+var addressFlags = slices.Concat(host.ListenFlags, []string{advertiseClientURLsFlag, advertisePeerURLsFlag, initialClusterFlag})
 
 // urlChange maps one of the member's URLs to its corrected form, which may be unchanged.
 type urlChange func(host.URL) host.URL
@@ -58,7 +58,7 @@ func (change urlChange) apply(list, prefix string) (_ string, changed bool) {
 func (in *inspection) corrections(change urlChange, flags ...string) (wrong []host.Setting, phrases []string) {
 	for _, flag := range flags {
 		prefix := ""
-		if flag == initialCluster {
+		if flag == initialClusterFlag {
 			prefix = in.Settings.Value("name") + "="
 		}
 
@@ -77,9 +77,9 @@ func (in *inspection) corrections(change urlChange, flags ...string) (wrong []ho
 	return wrong, phrases
 }
 
-// readdress returns the step that applies a URL change to the given flags and puts it into effect, or nil if
+// changeURLSteps returns the step that applies a URL change to the given flags and puts it into effect, or nil if
 // no flag is affected. The step's text begins with lead, such as "If the host has moved, set".
-func (in *inspection) readdress(lead string, change urlChange, flags ...string) []display.Step {
+func (in *inspection) changeURLSteps(lead string, change urlChange, flags ...string) []display.Step {
 	wrong, phrases := in.corrections(change, flags...)
 	if len(wrong) == 0 {
 		return nil
@@ -93,7 +93,7 @@ func (in *inspection) readdress(lead string, change urlChange, flags ...string) 
 	sentences = append(sentences, in.certificatesToReissue(change, flags)...)
 
 	var update []string
-	if slices.Contains(flags, advertisedToPeers) {
+	if slices.Contains(flags, advertisePeerURLsFlag) {
 		update = in.updateMemberList(change)
 	}
 
@@ -110,17 +110,17 @@ func (in *inspection) editAndRestart(edit string, update []string) []display.Ste
 
 	switch {
 	case update == nil && !in.isRunning():
-		return do(edit)
+		return singleStep(edit)
 	case update == nil:
-		return do(edit+" Then restart the member while any others are healthy:", start...)
+		return singleStep(edit+" Then restart the member while any others are healthy:", start...)
 	case !in.isRunning() && in.Voters().Or(0) > 2:
 		// Update the list without waiting for this member: if it needs a snapshot, it cannot serve until the
 		// leader has its new URL.
-		return do(edit+" Then update the member list, for which the other members need a quorum:", update...)
+		return singleStep(edit+" Then update the member list, for which the other members need a quorum:", update...)
 	}
 
 	responds := platform.Await("etcd-monitor ctl --local member list")
-	return do(edit+" Then "+verb+" the member and, once it is responding, update the member list:", slices.Concat(start, []string{responds}, update)...)
+	return singleStep(edit+" Then "+verb+" the member and, once it is responding, update the member list:", slices.Concat(start, []string{responds}, update)...)
 }
 
 // updateMemberList returns the command that applies a URL change to the member list, or nil if no update is needed.
@@ -147,7 +147,7 @@ func (in *inspection) updateCommand(urls string) string {
 
 // certificatesToReissue returns a sentence for each certificate that does not cover a new advertised address.
 func (in *inspection) certificatesToReissue(change urlChange, flags []string) (sentences []string) {
-	for _, s := range sides {
+	for _, s := range listenerSides {
 		file := in.Files[s.prefix+"cert-file"]
 		if len(file.Certificates) == 0 || !slices.Contains(flags, s.advertised) {
 			continue
@@ -167,16 +167,16 @@ func (in *inspection) certificatesToReissue(change urlChange, flags []string) (s
 // assigned to its host.
 func (in *inspection) replaceAbsentAddress(absent netip.Addr) []display.Step {
 	if in.Generated {
-		return do("If the address has changed, correct it in the configuration of " + in.Site.Title() + ", which generates these settings.")
+		return singleStep("If the address has changed, correct it in the configuration of " + in.Site.Title() + ", which generates these settings.")
 	}
 
 	current := soleAddressOrPlaceholder(in.addressesInFamily(absent))
-	if served, found := in.servedURL(listenForPeers); found && slices.Contains(in.addressesInFamily(absent), served.Host) {
+	if served, found := in.servedURL(listenPeerURLsFlag); found && slices.Contains(in.addressesInFamily(absent), served.Host) {
 		current = served.Host // The operator has already chosen this address in --listen-peer-urls.
 	}
 	change := replaceHost(absent, current)
 
-	steps := in.readdress("If the member is to use "+current+" instead of "+absent.String()+", set", change, addressFlags...)
+	steps := in.changeURLSteps("If the member is to use "+current+" instead of "+absent.String()+", set", change, addressFlags...)
 	if in.Site.Manifest != "" {
 		steps = append(steps, display.Do("Also replace the old address in any probes and annotations of the pod."))
 	}
@@ -197,7 +197,7 @@ func soleAddressOrPlaceholder(addresses []string) string {
 
 // networkAddress returns the address at which other hosts are likely to reach the member.
 func (in *inspection) networkAddress() string {
-	for _, flag := range []string{advertisedToClients, advertisedToPeers, listenForClients} {
+	for _, flag := range []string{advertiseClientURLsFlag, advertisePeerURLsFlag, listenClientURLsFlag} {
 		for _, u := range in.Settings.URLs(flag) {
 			if !cluster.IsLocal(u.String()) {
 				return u.Host
@@ -230,7 +230,7 @@ func (in *inspection) replaceLoopback(lead, listenFlag string, flags ...string) 
 		flags = append([]string{listenFlag}, flags...)
 	}
 
-	steps := in.readdress(lead, func(u host.URL) host.URL {
+	steps := in.changeURLSteps(lead, func(u host.URL) host.URL {
 		switch {
 		case u.Unix(), !cluster.IsLocal(u.String()):
 			return u
@@ -243,7 +243,7 @@ func (in *inspection) replaceLoopback(lead, listenFlag string, flags ...string) 
 	if steps != nil && !listens && !in.Settings.ServesTLS(listenFlag) {
 		const exposed = "The next step opens a port without TLS, through which anyone on the network can change the data. " +
 			"Unless you trust that network, first see "
-		steps = append(do(exposed+RunbookURL("tasks#turn-on-tls")), steps...)
+		steps = append(singleStep(exposed+RunbookURL("tasks#turn-on-tls")), steps...)
 	}
 	return steps
 }
@@ -255,15 +255,15 @@ func (s *Situation) correctURLs(f Finding) []display.Step {
 	if !m.SettingsKnown() || m.OwnNetwork || m.Generated {
 		return nil
 	}
-	in := &inspection{Member: m, here: s.Host, live: s.member(f.Member), list: s.Verdict.List}
+	in := &inspection{Member: m, localHost: s.Host, live: s.member(f.Member), listedMembers: s.Verdict.List}
 
 	switch {
 	case f.ID == ClientURLLocal:
-		return in.replaceLoopback("Set", listenForClients, advertisedToClients)
+		return in.replaceLoopback("Set", listenClientURLsFlag, advertiseClientURLsFlag)
 	case f.ID == PeerURLLocal:
-		return in.replaceLoopback("Before you add a member on another host, set", listenForPeers, advertisedToPeers, initialCluster)
+		return in.replaceLoopback("Before you add a member on another host, set", listenPeerURLsFlag, advertisePeerURLsFlag, initialClusterFlag)
 	case f.ID == PeerPortClosed && !in.hasMoved() && !s.has(AdvertisedNotServed):
-		if absent := in.absentAddresses(advertisedToPeers); len(absent) > 0 {
+		if absent := in.absentAddresses(advertisePeerURLsFlag); len(absent) > 0 {
 			return append(openPeerPort(s, f), in.replaceAbsentAddress(absent[0])...)
 		}
 	}

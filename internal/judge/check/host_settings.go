@@ -16,29 +16,29 @@ import (
 func (in *inspection) checkDefinition() {
 	const maxFlaws = 20 // Limit the report: a file with more flaws is probably the wrong file.
 	for _, f := range in.Flaws[:min(len(in.Flaws), maxFlaws)] {
-		clause, mend := f.Text, do("Correct "+f.Origin.String()+".")
+		clause, mend := f.Text, singleStep("Correct "+f.Origin.String()+".")
 		if f.Origin.File != "" {
 			clause += " (" + f.Origin.String() + ")"
 		}
 		if f.Mend != "" {
-			mend = do(f.Mend)
+			mend = singleStep(f.Mend)
 		}
 
 		if f.Fatal {
-			in.add(DefinitionInvalid, preventsStart, mend, "%s", clause)
+			in.addFlaw(DefinitionInvalid, preventsStart, mend, "%s", clause)
 		} else {
-			in.add(SettingIgnored, noOutage, mend, "%s", clause)
+			in.addFlaw(SettingIgnored, noOutage, mend, "%s", clause)
 		}
 	}
 
 	for _, twin := range in.Twins {
-		in.add(SecondManifest, mayPreventStart, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
+		in.addFlaw(SecondManifest, mayPreventStart, singleStep("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
 			"%s defines the same pod as %s, and the kubelet may use either file, regardless of its extension", twin, in.Definition)
 	}
 }
 
-// edit returns a step that tells the user to change a setting and where that setting is defined.
-func (in *inspection) edit(s host.Setting, what string) []display.Step {
+// editSettingSteps returns a step that tells the user to change a setting and where that setting is defined.
+func (in *inspection) editSettingSteps(s host.Setting, what string) []display.Step {
 	text := what + " in " + s.Origin.String() + "."
 	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && file.Value.Is(s.Origin.File) {
 		text = strings.TrimSuffix(what, ",") + "."
@@ -46,17 +46,17 @@ func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	if s.Origin.Line == 0 || in.Site.Name != platform.Systemd && in.Site.Name != platform.Debian {
 		text += " " + in.Site.Configure()
 	}
-	return do(strings.TrimSpace(text))
+	return singleStep(strings.TrimSpace(text))
 }
 
-// reject records a setting that etcd rejects. It does nothing if the running process already has the setting,
+// addRejectedSetting records a setting that etcd rejects. It does nothing if the running process already has the setting,
 // which means that this etcd is newer than our flag table.
-func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ...any) {
+func (in *inspection) addRejectedSetting(id ID, s host.Setting, mend, format string, args ...any) {
 	same := func(running host.Setting) bool { return running.Written == s.Written && running.Value == s.Value }
 	if in.Process != nil && (s.Form != host.Key || !in.Process.FileChanged) && slices.ContainsFunc(in.Process.Settings.All, same) {
 		return
 	}
-	in.add(id, preventsStart, in.edit(s, mend), format, args...)
+	in.addFlaw(id, preventsStart, in.editSettingSteps(s, mend), format, args...)
 }
 
 // checkSettings validates the member's settings. It returns false if they are unknown or too broken for the
@@ -73,7 +73,7 @@ func (in *inspection) checkSettings() (known bool) {
 		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, preventsStart, setting, file) {
 			return false
 		} else if file.Invalid != "" {
-			in.add(ConfigFileUnreadable, preventsStart, do("Correct the file at that position. Indent with spaces only."), "%s", file.Invalid)
+			in.addFlaw(ConfigFileUnreadable, preventsStart, singleStep("Correct the file at that position. Indent with spaces only."), "%s", file.Invalid)
 			return false
 		}
 	}
@@ -110,20 +110,20 @@ func (in *inspection) checkValues(reported []host.Setting) (rejected []host.Sett
 	return rejected
 }
 
-// interdependent matches the flags that other checks compare with each other or use to locate files and data.
-var interdependent = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
+// interdependentFlags matches the flags that other checks compare with each other or use to locate files and data.
+var interdependentFlags = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
 
 // wouldMisleadChecks reports whether the other checks would draw wrong conclusions from a rejected setting.
 func (in *inspection) wouldMisleadChecks(s host.Setting) bool {
 	meant := s.Name
 	if host.KindOf(meant) == "" {
-		meant = config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor()))
+		meant = config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minorVersion()))
 	}
-	return s.Form == host.Operand || meant == "" || interdependent.MatchString(meant)
+	return s.Form == host.Operand || meant == "" || interdependentFlags.MatchString(meant)
 }
 
-// minor returns the minor version to look up in the flag table, or "" if the member's flags are unknown.
-func (in *inspection) minor() string {
+// minorVersion returns the minor version to look up in the flag table, or "" if the member's flags are unknown.
+func (in *inspection) minorVersion() string {
 	if slices.Contains(host.KnownMinorVersions, in.Minor()) {
 		return in.Minor()
 	}
@@ -132,37 +132,37 @@ func (in *inspection) minor() string {
 
 // newerThan reports whether the member is known to have the flags of a later minor version.
 func (in *inspection) newerThan(minor string) bool {
-	return slices.Index(host.KnownMinorVersions, in.minor()) > slices.Index(host.KnownMinorVersions, minor)
+	return slices.Index(host.KnownMinorVersions, in.minorVersion()) > slices.Index(host.KnownMinorVersions, minor)
 }
 
 func (in *inspection) hasFlag(flag string) bool {
 	minors := host.VersionsWithFlag(flag)
-	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
+	return len(minors) > 0 && (in.minorVersion() == "" || slices.Contains(minors, in.minorVersion()))
 }
 
 const nextVersionFlag = "next-cluster-version-compatible"
 
-// onlyIn34 lists the flags of etcd 3.4.45 that appear neither in 3.5 nor in the 3.4 help text behind our flag
+// flagsOnlyInV34 lists the flags of etcd 3.4.45 that appear neither in 3.5 nor in the 3.4 help text behind our flag
 // table. Their values are not checked.
-var onlyIn34 = []string{"log-output", nextVersionFlag}
+var flagsOnlyInV34 = []string{"log-output", nextVersionFlag}
 
 // lacksFlag reports whether the member's version certainly does not support a flag. Our flag table is based on an
 // early 3.4 release, and later 3.4 releases gained flags from 3.5.
 func (in *inspection) lacksFlag(flag string) bool {
-	if slices.Contains(onlyIn34, flag) {
+	if slices.Contains(flagsOnlyInV34, flag) {
 		return in.newerThan("3.4")
 	}
 
-	newer := in.Version != "" && in.minor() == ""
-	return !in.hasFlag(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.VersionsWithFlag(flag), "3.5"))
+	newer := in.Version != "" && in.minorVersion() == ""
+	return !in.hasFlag(flag) && !newer && (in.minorVersion() != "3.4" || !slices.Contains(host.VersionsWithFlag(flag), "3.5"))
 }
 
 // readsSetting reports whether the member's version certainly uses a setting. etcd rejects an unknown flag, but
 // ignores an unknown environment variable or configuration key.
 func (in *inspection) readsSetting(s host.Setting) bool {
 	switch minors := host.VersionsThatRead(s); {
-	case in.minor() != "":
-		return slices.Contains(minors, in.minor())
+	case in.minorVersion() != "":
+		return slices.Contains(minors, in.minorVersion())
 	case s.Form == host.Flag:
 		return len(minors) > 0
 	default:
@@ -170,13 +170,13 @@ func (in *inspection) readsSetting(s host.Setting) bool {
 	}
 }
 
-// hint suggests what an unknown setting was meant to be, written in the same form (flag, variable or key). It
+// unknownSettingHint suggests what an unknown setting was meant to be, written in the same form (flag, variable or key). It
 // returns "" if it has no suggestion.
-func (in *inspection) hint(s host.Setting) string {
+func (in *inspection) unknownSettingHint(s host.Setting) string {
 	spell := func(flag string) string { return s.Form.Write(flag, "") }
 
 	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.VersionsWithFlag(s.Name)
-	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
+	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minorVersion())); {
 	case stable != s.Name && in.hasFlag(stable):
 		return "; it is now called " + spell(stable)
 	case len(minors) > 0 && stable != s.Name && in.newerThan(minors[0]):
@@ -189,10 +189,10 @@ func (in *inspection) hint(s host.Setting) string {
 	return ""
 }
 
-func (in *inspection) versionLabel() string { return strings.TrimSpace("etcd " + in.minor()) }
+func (in *inspection) versionLabel() string { return strings.TrimSpace("etcd " + in.minorVersion()) }
 
-// directive matches the start of a directive or a section header in a systemd unit.
-var directive = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
+// systemdDirective matches the start of a directive or a section header in a systemd unit.
+var systemdDirective = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
 
 // checkCommandLine returns the arguments that would make etcd exit. It skips stray arguments after a rejected
 // one, which may have caused them.
@@ -202,28 +202,28 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	for _, s := range in.Settings.All {
 		before := len(in.flaws)
 		text, _ := s.Value.Text()
-		v, variableToo := in.variable(s.Name)
+		v, variableToo := in.lookupEnvVariable(s.Name)
 		switch {
-		case s.Form == host.Operand && len(rejected) == 0 && directive.MatchString(text):
-			in.reject(FlagUnknown, s, "Remove the backslash from the end of the preceding line",
-				"the line before %v ends with a backslash, so %s has become an argument to etcd", s.Origin, directive.FindString(text))
+		case s.Form == host.Operand && len(rejected) == 0 && systemdDirective.MatchString(text):
+			in.addRejectedSetting(FlagUnknown, s, "Remove the backslash from the end of the preceding line",
+				"the line before %v ends with a backslash, so %s has become an argument to etcd", s.Origin, systemdDirective.FindString(text))
 		case s.Form == host.Operand && host.KindOf(previous.Name) == host.Switch && typeProblem(s, text, host.Switch) == "":
-			in.reject(FlagUnknown, s, "Join them with =",
+			in.addRejectedSetting(FlagUnknown, s, "Join them with =",
 				"the value of %v follows a space, but a boolean flag accepts a value only after =", previous)
 		case s.Form == host.Operand && len(rejected) == 0:
-			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, quoteUnlessSecret(s, previous))
+			in.addRejectedSetting(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, quoteUnlessSecret(s, previous))
 		case s.Form != host.Flag:
 		case in.lacksFlag(s.Name):
 			written := s.Written
 			if i := strings.IndexAny(written, " \t"); i >= 0 { // The argument includes a value, which may be a secret.
-				in.reject(FlagUnknown, s, "Join the flag and its value with =", "%s (%v) has a space before its value", written[:i], s.Origin)
+				in.addRejectedSetting(FlagUnknown, s, "Join the flag and its value with =", "%s (%v) has a space before its value", written[:i], s.Origin)
 				break
 			}
-			in.reject(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.versionLabel(), s, in.hint(s))
+			in.addRejectedSetting(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.versionLabel(), s, in.unknownSettingHint(s))
 		case s.NoValue && in.hasFlag(s.Name):
-			in.reject(SettingInvalid, s, "Give "+s.Written+" a value", "%v has no value", s)
+			in.addRejectedSetting(SettingInvalid, s, "Give "+s.Written+" a value", "%v has no value", s)
 		case variableToo && !fromFile && !v.Value.Unknown() && in.readsSetting(v):
-			in.reject(VariableConflicts, s, "Remove either "+v.String()+" or "+s.Written, "it has both %v and %v, which etcd rejects", s, v)
+			in.addRejectedSetting(VariableConflicts, s, "Remove either "+v.String()+" or "+s.Written, "it has both %v and %v, which etcd rejects", s, v)
 		}
 
 		if len(in.flaws) > before {
@@ -243,7 +243,7 @@ func quoteUnlessSecret(s, previous host.Setting) string {
 	return ": " + config.Quote(text)
 }
 
-func (in *inspection) variable(name string) (host.Setting, bool) {
+func (in *inspection) lookupEnvVariable(name string) (host.Setting, bool) {
 	i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Form == host.Variable && s.Name == name })
 	if i < 0 {
 		return host.Setting{}, false
@@ -258,13 +258,13 @@ func (in *inspection) checkIgnored() {
 		used, inFile := in.Settings.Lookup(s.Name)
 		switch {
 		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || !s.Value.Present()):
-		case s.Form == host.Variable && !in.hasFlag(s.Name) && in.hint(s) == "": // Platforms and images define such variables for their own scripts.
+		case s.Form == host.Variable && !in.hasFlag(s.Name) && in.unknownSettingHint(s) == "": // Platforms and images define such variables for their own scripts.
 		case s.Shape == host.Misplaced:
-			in.add(SettingIgnored, noOutage, in.edit(s, "Move or rename it"), "etcd ignores %v in that position. "+
+			in.addFlaw(SettingIgnored, noOutage, in.editSettingSteps(s, "Move or rename it"), "etcd ignores %v in that position. "+
 				"TLS keys, and only TLS keys, belong under client-transport-security and peer-transport-security, without the peer- prefix", s)
 		case s.Form != host.Flag && in.lacksFlag(s.Name) && !in.InContainer:
-			in.add(SettingIgnored, noOutage, in.withDataDirWarning(in.edit(s, "Correct or remove "+s.Written), s),
-				"%s ignores %v, which it does not recognise%s", in.versionLabel(), s, in.hint(s))
+			in.addFlaw(SettingIgnored, noOutage, in.withDataDirWarning(in.editSettingSteps(s, "Correct or remove "+s.Written), s),
+				"%s ignores %v, which it does not recognise%s", in.versionLabel(), s, in.unknownSettingHint(s))
 		case fromFile && s.Form != host.Key && in.hasFlag(s.Name) && (!inFile || used.Value.Differs(s.Value)):
 			beside = append(beside, s)
 		}
@@ -275,7 +275,7 @@ func (in *inspection) checkIgnored() {
 		if slices.ContainsFunc(beside, func(s host.Setting) bool { return s.Name == host.ForceNewCluster }) {
 			step += " Do not write " + host.ForceNewCluster + " there: it removes all other members."
 		}
-		in.add(SettingIgnored, noOutage, in.withDataDirWarning(do(step), beside...),
+		in.addFlaw(SettingIgnored, noOutage, in.withDataDirWarning(singleStep(step), beside...),
 			"etcd ignores %s because it reads all settings from its configuration file %s", listOfSettings(beside), file.Value)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// choices lists the valid values of each flag that accepts only a fixed set.
-var choices = map[string]struct {
+// validFlagValues lists the valid values of each flag that accepts only a fixed set.
+var validFlagValues = map[string]struct {
 	id     ID
 	values []string
 }{
@@ -25,9 +25,11 @@ var choices = map[string]struct {
 }
 
 func (in *inspection) checkValue(s host.Setting, value string) {
-	invalid := func(id ID, why string) { in.reject(id, s, "Correct "+s.Written, "%v is %s, %s", s, s.Quoted(), why) }
+	invalid := func(id ID, why string) {
+		in.addRejectedSetting(id, s, "Correct "+s.Written, "%v is %s, %s", s, s.Quoted(), why)
+	}
 
-	kind, choice := host.KindOf(s.Name), choices[s.Name]
+	kind, choice := host.KindOf(s.Name), validFlagValues[s.Name]
 	if strings.HasSuffix(s.Name, "-urls") { // In the configuration file, a list of URLs is a single string.
 		kind = host.URLs
 	}
@@ -41,7 +43,7 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	case kind == host.URLs && s.Name != "cors":
 		for text := range strings.SplitSeq(value, ",") {
 			if why := urlProblem(s.Name, text); why != "" && value != "" {
-				in.reject(URLInvalid, s, "Correct "+s.Written, "%s in %v %s", config.Quote(text), s, why)
+				in.addRejectedSetting(URLInvalid, s, "Correct "+s.Written, "%s in %v %s", config.Quote(text), s, why)
 			}
 		}
 	case choice.values != nil && !slices.Contains(choice.values, value) && (s.Name != "log-level" || !slices.Contains(choice.values, strings.ToLower(value))):
@@ -55,16 +57,16 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	case s.Name == "cipher-suites":
 		for name := range strings.SplitSeq(value, ",") {
 			if !isCipherSuite(name) {
-				in.reject(TLSSettingsInvalid, s, "Correct "+s.Written,
+				in.addRejectedSetting(TLSSettingsInvalid, s, "Correct "+s.Written,
 					"%v contains %s, which is not a Go cipher suite name", s, config.Quote(name))
 			}
 		}
 	}
 }
 
-// gates lists the feature gates in server/features/etcd_gate.go of etcd 3.7. Patch releases add more, so an
+// knownFeatureGates lists the feature gates in server/features/etcd_gate.go of etcd 3.7. Patch releases add more, so an
 // unknown gate is not necessarily an error.
-var gates = []string{
+var knownFeatureGates = []string{
 	"AllAlpha", "AllBeta", "CompactHashCheck", "FastLeaseKeepAlive", "InitialCorruptCheck", "LeaseCheckpoint", "LeaseCheckpointPersist",
 	"PriorityRequest", "SetMemberLocalAddr", "StopGRPCServiceOnDefrag", "TxnModeWriteWithSharedBuffer",
 }
@@ -73,9 +75,9 @@ func (in *inspection) checkGates(s host.Setting, list string) {
 	for entry := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 		gate, value, _ := strings.Cut(entry, "=")
 		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
-			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v contains %s without =true or =false", s, config.Quote(entry))
-		} else if !slices.Contains(gates, strings.TrimSpace(gate)) && in.Process == nil {
-			in.add(FlagUnknown, mayPreventStart, in.edit(s, "Correct "+s.Written),
+			in.addRejectedSetting(SettingInvalid, s, "Correct "+s.Written, "%v contains %s without =true or =false", s, config.Quote(entry))
+		} else if !slices.Contains(knownFeatureGates, strings.TrimSpace(gate)) && in.Process == nil {
+			in.addFlaw(FlagUnknown, mayPreventStart, in.editSettingSteps(s, "Correct "+s.Written),
 				"%v contains %s, which etcd 3.7 does not recognise", s, config.Quote(gate))
 		}
 	}
@@ -167,15 +169,15 @@ func (in *inspection) checkCombinations() {
 	settings := in.Settings
 	listen, _ := settings.Lookup("listen-client-urls")
 	if _, advertises := settings.Lookup("advertise-client-urls"); listen.Value.Present() && !advertises && listen.Form != host.Key && !settings.Partial {
-		missing := listen.Form.Write(advertisedToClients, "")
-		in.reject(URLInvalid, listen, "Add "+missing+" next to it, with an address that clients can reach,",
+		missing := listen.Form.Write(advertiseClientURLsFlag, "")
+		in.addRejectedSetting(URLInvalid, listen, "Add "+missing+" next to it, with an address that clients can reach,",
 			"%v needs %s, which is not set", listen, missing)
 	}
 
 	initial := settings.Get("initial-cluster")
 	for _, name := range []string{"discovery", "discovery-srv", "discovery-endpoints"} {
 		if other := settings.Get(name); hasCustomInitialCluster(initial) && other.Value.Present() && in.readsSetting(other) {
-			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which are mutually exclusive", initial, other)
+			in.addRejectedSetting(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which are mutually exclusive", initial, other)
 		}
 	}
 
@@ -184,18 +186,18 @@ func (in *inspection) checkCombinations() {
 	retention := settings.Get("auto-compaction-retention")
 	period, err := time.ParseDuration(settings.Value(retention.Name))
 	compacts := err == nil && period != 0
-	if in.minor() == "3.5" && retention.Form == host.Key && compacts && settings.Get("auto-compaction-mode").Value.Absent() {
-		in.reject(SettingsConflict, retention,
+	if in.minorVersion() == "3.5" && retention.Form == host.Key && compacts && settings.Get("auto-compaction-mode").Value.Absent() {
+		in.addRejectedSetting(SettingsConflict, retention,
 			"Add auto-compaction-mode: periodic next to it", "%v needs auto-compaction-mode, which is not set", retention)
 	}
 
 	ciphers, oldest := settings.Get("cipher-suites"), settings.Get("tls-min-version")
 	onlyNewest := oldest.Value.Is("TLS1.3") && in.readsSetting(oldest)
 	if onlyNewest && ciphers.Value.Present() {
-		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v applies only to TLS1.2, which %v rules out", ciphers, oldest)
+		in.addRejectedSetting(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v applies only to TLS1.2, which %v rules out", ciphers, oldest)
 	}
 	if newest := settings.Get("tls-max-version"); onlyNewest && newest.Value.Is("TLS1.2") {
-		in.reject(TLSSettingsInvalid, newest, "Correct "+newest.Written, "%v is lower than %v", newest, oldest)
+		in.addRejectedSetting(TLSSettingsInvalid, newest, "Correct "+newest.Written, "%v is lower than %v", newest, oldest)
 	}
 }
 
@@ -208,7 +210,7 @@ func (in *inspection) checkTiming() {
 	}
 
 	if beat == 0 || timeout < 5*beat || timeout > 50_000 {
-		in.add(TimingInvalid, preventsStart, nil, "%v is %d and %v is %d, but the timeout must be at least five times the interval, and at most 50000",
+		in.addFlaw(TimingInvalid, preventsStart, nil, "%v is %d and %v is %d, but the timeout must be at least five times the interval, and at most 50000",
 			heartbeat, beat, election, timeout)
 	}
 }

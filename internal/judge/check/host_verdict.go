@@ -28,11 +28,11 @@ const (
 type inspection struct {
 	*host.Member
 
-	here  *host.Host
-	now   time.Time
-	live  *cluster.Member // nil if the member is not in the member list
-	list  []cluster.ListedMember
-	flaws []flaw
+	localHost     *host.Host
+	now           time.Time
+	live          *cluster.Member // nil if the member is not in the member list
+	listedMembers []cluster.ListedMember
+	flaws         []flaw
 }
 
 type flaw struct {
@@ -42,7 +42,7 @@ type flaw struct {
 	fixSteps []display.Step // nil to use the check's default steps
 }
 
-func (in *inspection) add(id ID, does effect, mend []display.Step, format string, args ...any) {
+func (in *inspection) addFlaw(id ID, does effect, mend []display.Step, format string, args ...any) {
 	if in.Outdated && does == preventsStart && id.Check().Subject == Settings {
 		does, format = mayPreventStart, "at its last start, "+format
 	}
@@ -51,7 +51,7 @@ func (in *inspection) add(id ID, does effect, mend []display.Step, format string
 
 // inspect checks a member for flaws, in the order in which etcd would encounter them.
 func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
-	in := &inspection{Member: m, here: here, now: e.Now, list: e.Verdict.List}
+	in := &inspection{Member: m, localHost: here, now: e.Now, listedMembers: e.Verdict.List}
 	stored, read := m.Data.Stored.Get()
 	for _, listed := range e.Verdict.List {
 		if listed.Name == m.InUse().Value("name") && listed.Name != "" || read && listed.ID == stored.ID {
@@ -75,7 +75,7 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 // hidden from us.
 func (in *inspection) isRunning() bool {
 	socket, _ := in.endpoint().Socket()
-	return in.Process != nil || isUp(in.live) && in.here.MemberAt(socket) == nil
+	return in.Process != nil || isUp(in.live) && in.localHost.MemberAt(socket) == nil
 }
 
 func (in *inspection) endpoint() host.URL {
@@ -83,11 +83,11 @@ func (in *inspection) endpoint() host.URL {
 	return u
 }
 
-// StopsOnHost returns the ID of the first problem that certainly prevents a member on this host from
+// StartBlocker returns the ID of the first problem that certainly prevents a member on this host from
 // starting. It returns "" if the member is running or there is no such problem.
-func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
+func StartBlocker(here *host.Host, m *host.Member, now time.Time) ID {
 	for _, f := range inspect(here, m, &Evidence{Now: now}).flaws {
-		if m.Process == nil && (f.effect == preventsStart || f.effect != mayPreventStart && f.id.Has(Stops)) {
+		if m.Process == nil && (f.effect == preventsStart || f.effect != mayPreventStart && f.id.Has(StopsMember)) {
 			return f.id
 		}
 	}
@@ -189,7 +189,7 @@ func (in *inspection) mergeLogFindings(certain, rest, logged []Finding) (_, _, _
 // to the logs.
 func (in *inspection) clusterSize(logged cluster.Opt[int]) int {
 	if in.live != nil {
-		return len(in.list)
+		return len(in.listedMembers)
 	}
 	others, _ := in.initialPeers()
 	return cmp.Or(in.Voters(), logged).Or(len(others) + 1)
@@ -223,7 +223,7 @@ func exitedContainers(here *host.Host) (found []Finding) {
 		if c.Member != "" {
 			found = append(found, Finding{
 				ID: ContainerEnds, Severity: cluster.Critical, Source: Host, Member: c.Member, Text: "The container " + c.Name + " " + c.State + ".",
-				fixSteps: do("Read the end of the container's log:", c.ShowLog),
+				fixSteps: singleStep("Read the end of the container's log:", c.ShowLog),
 			})
 		}
 	}
@@ -246,7 +246,7 @@ func (in *inspection) whyCannotQuery(e *Evidence) *Finding {
 	if file := in.Files["config-file"]; file.Denied {
 		denials = append(denials, file.OnHost)
 	}
-	denials = append(denials, in.here.Denied...)
+	denials = append(denials, in.localHost.Denied...)
 
 	rejected := slices.ContainsFunc(e.Verdict.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason != cluster.ReasonTimeout })
 	switch {
@@ -279,7 +279,7 @@ func (in *inspection) label() string {
 // now from the rest.
 func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) {
 	stopped, answers := !in.isRunning(), isUp(in.live)
-	cutOff := answers && len(in.list) > 1 && cluster.IsFalse(in.live.Confirmed)
+	cutOff := answers && len(in.listedMembers) > 1 && cluster.IsFalse(in.live.Confirmed)
 
 	// Note whether every request timed out. A locked database causes timeouts, whereas a bad certificate
 	// causes handshake errors.
@@ -292,7 +292,7 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 		}
 
 		if flaw.id == PeerURLChanged && flaw.effect == breaksPeers && !stopped {
-			f.Detail = notListening
+			f.Detail = detailNotListening
 		}
 
 		switch does := flaw.effect; {
@@ -302,14 +302,14 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 		case stopped && does == mayPreventStart:
 			f.Severity, f.Claim = cluster.Critical, MayNotStart
 		case stopped:
-			if does == preventsStart || flaw.id.Has(Stops) {
+			if does == preventsStart || flaw.id.Has(StopsMember) {
 				f.Severity, f.Claim = cluster.Critical, CannotStart
 			}
 		case does == breaksClients && !answers && e.noMemberResponded() && (!silent || flaw.id == DataDirLocked):
 			f.Severity, f.Claim = cluster.Critical, CannotServeClients
 		case does == breaksPeers && (cutOff || in.isWaitingForPeers(e, size)):
 			f.Severity, f.Claim = cluster.Critical, CannotReachPeers
-		case does == preventsStart, flaw.id.Has(Stops):
+		case does == preventsStart, flaw.id.Has(StopsMember):
 			f.Claim, f.latentFailure = WillNotRestart, true
 		case does == breaksClients:
 			f.Claim, f.latentFailure = MayFailClients, true
@@ -363,7 +363,7 @@ func mergeDuplicates(certain, logged []Finding) (_, rest []Finding) {
 			same := certain[i]
 			same.Figures = slices.Concat(same.Figures, l.Figures[:min(len(l.Figures), 1)])
 			certain = slices.Insert(slices.Delete(certain, i, i+1), 0, same)
-		} else if !slices.ContainsFunc(certain, func(f Finding) bool { return f.ID.Has(Stops) }) {
+		} else if !slices.ContainsFunc(certain, func(f Finding) bool { return f.ID.Has(StopsMember) }) {
 			rest = append(rest, l)
 		}
 	}

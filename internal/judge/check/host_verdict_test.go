@@ -107,7 +107,7 @@ func answersUnseen(s *scene) {
 	s.stopped = ""
 }
 
-func TestHealthOnHost(t *testing.T) {
+func TestHostProblemsDetermineHealthState(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		given hostChange
@@ -124,14 +124,14 @@ func TestHealthOnHost(t *testing.T) {
 	} {
 		s := newScene(t, c.given)
 		health, _ := s.judged()
-		if stops := check.StopsOnHost(s.here, s.Member, Now); health.State != c.want || stops != c.stops {
+		if stops := check.StartBlocker(s.here, s.Member, Now); health.State != c.want || stops != c.stops {
 			t.Errorf("%s: %s, stopped by %q; want %s and %q", c.name, health.State, stops, c.want, c.stops)
 		}
 	}
 }
 
 // Each cause is reported once, and the cause that stopped etcd comes first.
-func TestOnHostMergesHostAndLogFindings(t *testing.T) {
+func TestHostAndLogFindingsAreMerged(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		given hostChange

@@ -21,7 +21,7 @@ func (s *Situation) withoutDiagnoseStep(steps []display.Step, c *Check) []displa
 
 	steps = slices.DeleteFunc(slices.Clone(steps), asks)
 	if len(steps) == 0 {
-		return do("Follow the runbook:", showRunbook+RunbookName(c.Runbook))
+		return singleStep("Follow the runbook:", showRunbook+RunbookName(c.Runbook))
 	}
 	return steps
 }
@@ -60,10 +60,10 @@ func (s *Situation) diagnoseOnMemberHost(text, instead string) display.Step {
 	return display.Do(text, "sudo etcd-monitor diagnose")
 }
 
-// status returns the commands that show whether a member is running. On an unknown platform, that is
+// statusCommands returns the commands that show whether a member is running. On an unknown platform, that is
 // diagnose. If diagnose has already inspected the only host, the commands list what it would miss: processes
 // with other names, and all containers.
-func (s *Situation) status(site platform.Site) []string {
+func (s *Situation) statusCommands(site platform.Site) []string {
 	if site.Known() || !s.allOnThisHost() {
 		return site.Status()
 	}

@@ -25,17 +25,17 @@ const (
 var leftovers = subject{name: Leftovers, checks: []Check{
 	{
 		ID: ForceNewClusterSet, Meaning: "A member's next start will use --force-new-cluster, which removes all other members.",
-		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: []ID{NewClusterForced},
+		Needs: onHostOnly, Traits: Cause | HarmfulAtStart, Runbook: "diagnose#after-a-recovery", Explains: []ID{NewClusterForced},
 		Steps: fixedStep("Remove the setting before the member starts again."),
 	},
 	{
 		ID: NewClusterForced, Meaning: "A member was started with --force-new-cluster.", Needs: inLog, Traits: Cause,
 		Runbook: "EtcdMemberDown#add-a-removed-member-again", Explains: []ID{MemberRemoved, SplitBrain, EndpointNotMember},
-		Steps: afterForcedStart,
+		Steps: stepsAfterForcedStart,
 	},
 	{
 		ID: ClusterResetSet, Meaning: "The k3s or RKE2 configuration contains cluster-reset or the path of a backup to reset from.",
-		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: whenStopped,
+		Needs: onHostOnly, Traits: Cause | HarmfulAtStart, Runbook: "diagnose#after-a-recovery", Explains: stoppedMemberEffects,
 		Steps: fixedStep("Remove the setting before the server starts again."),
 	},
 	{
@@ -50,7 +50,7 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 	},
 }}
 
-func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
+func stepsAfterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 	past := f.Severity == cluster.Info || f.hasEnded()
 	if past || s.onThisHost(f.Member) == nil {
 		remove := "Remove " + s.style(f.Member).Mention(host.ForceNewCluster, "") +
@@ -80,13 +80,13 @@ func (in *inspection) leftovers() (found []Finding) {
 	}
 	if len(in.Resets) > 0 {
 		severity, text := in.describeReset()
-		add(ClusterResetSet, severity, member+text, in.remove(in.Resets...))
+		add(ClusterResetSet, severity, member+text, in.removeSettingsSteps(in.Resets...))
 	}
 
 	for _, file := range in.Parked {
 		back := "mv -n " + display.ShellQuote(file) + " " + display.ShellQuote(path.Dir(in.Site.Manifest))
 		add(ManifestParked, cluster.Warning, "The kubelet is not running "+path.Base(file)+", which was moved to "+path.Dir(file)+".",
-			do("Once etcd is working and all members are restored, move the manifest back:", back))
+			singleStep("Once etcd is working and all members are restored, move the manifest back:", back))
 	}
 	if in.Quotable() && in.hasRootCertificate() {
 		add(RootCertificateSet, cluster.Warning, member+" serves and trusts only a one-day certificate for the root user, set in "+
@@ -102,7 +102,7 @@ func (in *inspection) describeForceFlag() (cluster.Severity, string) {
 		setting = in.Forced.String()
 	}
 
-	alone := in.live != nil && len(in.list) == 1 || len(in.Data.Stored.Or(host.Stored{}).Members) == 1
+	alone := in.live != nil && len(in.listedMembers) == 1 || len(in.Data.Stored.Or(host.Stored{}).Members) == 1
 	switch {
 	case in.Forced.Keeper == host.KeeperUnknown:
 		return cluster.SeverityUnknown, " was started with " + setting + ", which removes all other members. " +
@@ -116,24 +116,24 @@ func (in *inspection) describeForceFlag() (cluster.Severity, string) {
 func (in *inspection) removeForceFlag() []display.Step {
 	switch keeper := in.Forced.Keeper; {
 	case keeper == host.KeptByManager:
-		return do("Before the member starts again, remove the variable:", "systemctl unset-environment "+in.Forced.Written)
+		return singleStep("Before the member starts again, remove the variable:", "systemctl unset-environment "+in.Forced.Written)
 	case keeper == host.KeptUntilReload:
-		return do("Before the member starts again, make systemd reload its unit:", in.Site.Reload()...)
+		return singleStep("Before the member starts again, make systemd reload its unit:", in.Site.Reload()...)
 	case keeper == host.KeptInContainer:
-		return do("Do not restart the container, because it keeps its arguments and variables. " +
+		return singleStep("Do not restart the container, because it keeps its arguments and variables. " +
 			"Check that its data is on a volume, then recreate the container without that setting.")
 	case keeper == host.KeeperUnknown, in.Foreign, !in.Quotable():
-		return do("Before the member starts again, check that the script, command or file that starts it no longer has that setting.")
+		return singleStep("Before the member starts again, check that the script, command or file that starts it no longer has that setting.")
 	}
-	return in.remove(in.Forced.Setting)
+	return in.removeSettingsSteps(in.Forced.Setting)
 }
 
-func (in *inspection) remove(settings ...host.Setting) []display.Step {
+func (in *inspection) removeSettingsSteps(settings ...host.Setting) []display.Step {
 	text := "Before the member starts again, remove " + listOfSettings(settings) + "."
 	if reload := in.Site.Reload(); len(reload) > 0 && slices.ContainsFunc(settings, func(s host.Setting) bool { return s.Form != host.Key }) {
-		return do(text+" No restart is needed. Just run:", reload...)
+		return singleStep(text+" No restart is needed. Just run:", reload...)
 	}
-	return do(text)
+	return singleStep(text)
 }
 
 func listOfSettings(settings []host.Setting) string {
@@ -174,7 +174,7 @@ func (in *inspection) hasRootCertificate() bool {
 // member that was assumed to belong to another cluster.
 func (in *inspection) isListed() bool {
 	own := host.URLStrings(in.InUse().URLs("initial-advertise-peer-urls"))
-	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.list, in.live.ID).PeerURLs, own[0])
+	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.listedMembers, in.live.ID).PeerURLs, own[0])
 }
 
 // hintAtForcedStart adds a hint about --force-new-cluster to each MemberRemoved finding if only one member is
@@ -199,7 +199,7 @@ func (h Health) NextFailure(v *cluster.Verdict) string {
 		return "One more failure may cost the quorum."
 	}
 
-	i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })
+	i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID.Has(HarmfulAtStart) })
 	if i < 0 || v.FailureTolerance.Or(0) < 1 {
 		return v.NextFailure()
 	}

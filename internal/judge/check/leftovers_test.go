@@ -100,7 +100,7 @@ func trustsItself(name string, days int) hostChange {
 }
 
 func TestPlanRemovesForceNewClusterFirst(t *testing.T) {
-	faults, _ := check.Split(newScene(t, all(othersGoOn, forced(host.KeptInFile))).findings())
+	faults, _ := check.SplitFaultsAndRemarks(newScene(t, all(othersGoOn, forced(host.KeptInFile))).findings())
 	if plan := check.Plan(faults); !strings.Contains(plan[0].Text, "remove ETCD_FORCE_NEW_CLUSTER") {
 		t.Errorf("the plan is %v", plan)
 	}

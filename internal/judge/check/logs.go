@@ -55,7 +55,7 @@ func (l Logs) WithOwn(own Logs, name string) Logs {
 
 	findings := slices.Clone(own.Findings)
 	for i, f := range findings {
-		if f.Member == "" && f.ID.Has(Stops) || slices.ContainsFunc(own.Members, func(w LoggedMember) bool { return w.Label == f.Member }) {
+		if f.Member == "" && f.ID.Has(StopsMember) || slices.ContainsFunc(own.Members, func(w LoggedMember) bool { return w.Label == f.Member }) {
 			findings[i].Member = name
 		}
 	}
@@ -152,7 +152,7 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 
 		if f.ID == MemberRemoved && !f.hasEnded() && l.stillListed(v, f.Member) {
 			f.Text = "Member " + m.Label + " has logged that it was removed, but its ID is in the member list."
-			f.fixSteps = do("Keep its data. Unless it has since been added again, " + proxyForbiddenText + " Then start the member.")
+			f.fixSteps = singleStep("Keep its data. Unless it has since been added again, " + proxyForbiddenText + " Then start the member.")
 		}
 
 		if m != nil {
@@ -165,7 +165,7 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		}
 		findings = append(findings, f)
 	}
-	return slices.Concat(findings, l.signals(e), l.loggedOnlyReleases(e)), slices.Concat(l.identityNotes(v), l.Notes)
+	return slices.Concat(findings, l.shutdownSignalFindings(e), l.loggedOnlyReleases(e)), slices.Concat(l.identityNotes(v), l.Notes)
 }
 
 // stillListed reports whether the log's member ID is in a member list that a quorum has confirmed.
@@ -192,7 +192,7 @@ func (e *Evidence) showsResolved(f Finding, m *cluster.Member, last time.Time) b
 		return true
 	case f.ID == PeerDown && isUp(m):
 		return old || !e.refusesPeers(m)
-	case f.ID.Has(Stops) && isUp(m):
+	case f.ID.Has(StopsMember) && isUp(m):
 		return true
 	case m == nil && f.dataIsLost() && allRun:
 		return true
@@ -296,12 +296,12 @@ func (l Logs) loggedOnlyReleases(e *Evidence) []Finding {
 		}
 		logged = append(logged, w)
 	}
-	return OfLoggedReleases(logged)
+	return LoggedVersionFindings(logged)
 }
 
-// OfLoggedReleases is like [OfReleases], but for versions found in logs. It reports version skew only between
+// LoggedVersionFindings is like [VersionFindings], but for versions found in logs. It reports version skew only between
 // members that ran at the same time, because a member whose log ends earlier may have been upgraded since.
-func OfLoggedReleases(writers []LoggedMember) []Finding {
+func LoggedVersionFindings(writers []LoggedMember) []Finding {
 	var all, latest []Running
 	for _, w := range writers {
 		r := Running{Member: w.Label, Version: w.Version}
@@ -313,8 +313,8 @@ func OfLoggedReleases(writers []LoggedMember) []Finding {
 		}
 	}
 
-	skew := slices.DeleteFunc(OfReleases(latest, Log), func(f Finding) bool { return f.ID != VersionSkew })
-	rest := slices.DeleteFunc(OfReleases(all, Log), func(f Finding) bool { return f.ID == VersionSkew })
+	skew := slices.DeleteFunc(VersionFindings(latest, Log), func(f Finding) bool { return f.ID != VersionSkew })
+	rest := slices.DeleteFunc(VersionFindings(all, Log), func(f Finding) bool { return f.ID == VersionSkew })
 	return append(skew, rest...)
 }
 

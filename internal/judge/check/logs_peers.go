@@ -12,8 +12,8 @@ import (
 // A log may show that connections to peers are failing. This file compares such findings with the members'
 // live responses.
 
-// whenCutOff lists the findings that can follow when members are running but cannot connect to each other.
-var whenCutOff = []ID{MemberWaitsForPeers, PartitionSuspected, MemberUnconfirmed, QuorumLost}
+// partitionEffects lists the findings that can follow when members are running but cannot connect to each other.
+var partitionEffects = []ID{MemberWaitsForPeers, PartitionSuspected, MemberUnconfirmed, QuorumLost}
 
 // aboutPeerConnections reports whether a log has shown failed connections to a peer.
 func (f Finding) aboutPeerConnections() bool {
@@ -47,7 +47,7 @@ func (f Finding) explainsByPartition(effect *Finding) bool {
 	if slices.Contains([]ID{MemberDown, MemberUnknown, MemberUnstarted}, effect.ID) {
 		return slices.Contains(f.unreachablePeers, effect.Member)
 	}
-	return f.partitionsMembers && slices.Contains(whenCutOff, effect.ID) && !effect.dueToOutage
+	return f.partitionsMembers && slices.Contains(partitionEffects, effect.ID) && !effect.dueToOutage
 }
 
 // allInQuorum reports whether every member is confirmed to be in contact with the quorum.
@@ -69,11 +69,11 @@ func testPeerConnection(f Finding) []display.Step {
 	case f.ExplainedBy != "":
 		return nil
 	case f.Detail == NameUnresolved:
-		return do("Check whether that member is running and whether its name resolves from the other members. "+
+		return singleStep("Check whether that member is running and whether its name resolves from the other members. "+
 			"On Kubernetes, the headless service needs publishNotReadyAddresses:", testPeers(f, "getent hosts HOST")...)
 	}
-	return do("Check that no firewall is blocking the peer port, and that the peer's host is up and still has that address. "+
-		"Test the port from the host that logged the error:", testPeers(f, testPort+"HOST PORT")...)
+	return singleStep("Check that no firewall is blocking the peer port, and that the peer's host is up and still has that address. "+
+		"Test the port from the host that logged the error:", testPeers(f, testPortCommand+"HOST PORT")...)
 }
 
 func investigateRefusingPeer(s *Situation, f Finding) []display.Step {
@@ -81,20 +81,20 @@ func investigateRefusingPeer(s *Situation, f Finding) []display.Step {
 	case f.ExplainedBy != "":
 		return nil
 	case f.partitionsMembers:
-		return do("Check that each peer is running and listening on its peer URL, and that no firewall is rejecting connections to it. "+
-			"Test the port from the host that logged the error:", testPeers(f, testPort+"HOST PORT")...)
+		return singleStep("Check that each peer is running and listening on its peer URL, and that no firewall is rejecting connections to it. "+
+			"Test the port from the host that logged the error:", testPeers(f, testPortCommand+"HOST PORT")...)
 	}
 	return s.readLog("Read the log on that member's host:")
 }
 
-const testPort = "nc -vz -w 3 "
+const testPortCommand = "nc -vz -w 3 "
 
 // testPeers returns a test command for each failing peer address, or the generic command if the log contains
 // no address.
 func testPeers(f Finding, general string) (commands []string) {
 	for _, address := range slices.Sorted(maps.Values(f.Peers)) {
 		if name, port, err := net.SplitHostPort(address); err == nil {
-			commands = append(commands, testPort+display.ShellQuote(name)+" "+display.ShellQuote(port))
+			commands = append(commands, testPortCommand+display.ShellQuote(name)+" "+display.ShellQuote(port))
 		} else if address != "" {
 			commands = append(commands, "getent hosts "+display.ShellQuote(address))
 		}

@@ -12,19 +12,19 @@ import (
 
 // Every planned shutdown ends the log with a signal, so a signal is reported only while the member is down.
 
-// bySignal is the Detail of a finding about a member that shut down on a signal. The finding's Since is the
+// detailBySignal is the Detail of a finding about a member that shut down on a signal. The finding's Since is the
 // time of the signal.
-const bySignal = "by signal"
+const detailBySignal = "by signal"
 
-// signals returns a finding for each member that is down and whose log ends with a shutdown signal.
-func (l Logs) signals(e *Evidence) (found []Finding) {
+// shutdownSignalFindings returns a finding for each member that is down and whose log ends with a shutdown signal.
+func (l Logs) shutdownSignalFindings(e *Evidence) (found []Finding) {
 	v := &e.Verdict
 	for _, w := range l.Members {
 		if w.Signal == "" || w.foreignTo(v) {
 			continue
 		}
 
-		f := Finding{ID: Killed, Severity: cluster.Warning, Source: Log, Detail: bySignal, Since: w.SignalledAt}
+		f := Finding{ID: Killed, Severity: cluster.Warning, Source: Log, Detail: detailBySignal, Since: w.SignalledAt}
 		switch m := l.liveMember(v, w.Label); {
 		case m != nil && (isUp(m) || e.peerPortOpen(m)):
 			continue
@@ -49,14 +49,14 @@ func (l Logs) signals(e *Evidence) (found []Finding) {
 // withSignal merges a logged shutdown signal into the MemberStopped finding. As a separate cause, the signal
 // would hide whatever is preventing the member from starting again.
 func (in *inspection) withSignal(ofHost, logged []Finding) (_, _ []Finding) {
-	isSignal := func(f Finding) bool { return f.Detail == bySignal && f.Member == in.label() }
+	isSignal := func(f Finding) bool { return f.Detail == detailBySignal && f.Member == in.label() }
 	signal := slices.IndexFunc(logged, isSignal)
 	stopped := slices.IndexFunc(ofHost, func(f Finding) bool { return f.ID == MemberStopped })
 
 	if signal >= 0 && stopped >= 0 {
 		f := &ofHost[stopped]
 		f.Text += " " + logged[signal].Text
-		f.Detail, f.Since = bySignal, logged[signal].Since
+		f.Detail, f.Since = detailBySignal, logged[signal].Since
 	}
 	return ofHost, slices.DeleteFunc(slices.Clone(logged), isSignal)
 }
@@ -70,7 +70,7 @@ func findSignalSender(s *Situation, site platform.Site, at time.Time) []display.
 			"If that keeps happening, check that the kubelet and the container runtime use the same cgroup driver (SystemdCgroup in containerd)."
 	}
 
-	find := site.Do("Unless the member was stopped on purpose, find out what sent the signal: "+suspects+" On its host:", s.status)
+	find := site.Do("Unless the member was stopped on purpose, find out what sent the signal: "+suspects+" On its host:", s.statusCommands)
 	if !at.IsZero() {
 		around := fmt.Sprintf("journalctl --no-pager --since=@%d --until=@%d", at.Add(-30*time.Second).Unix(), at.Add(5*time.Second).Unix())
 		find.Commands = append(find.Commands, around)

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestBesideMatchesLogsToLiveMembers(t *testing.T) {
+func TestLogFindingsAreMatchedToLiveMembers(t *testing.T) {
 	now := time.Date(2026, 3, 4, 11, 12, 0, 0, time.UTC)
 	e := &Evidence{Now: now, Verdict: cluster.Verdict{
 		ClusterIDs: []cluster.ID{0xc1},

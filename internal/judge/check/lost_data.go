@@ -89,9 +89,9 @@ func recoverData(s *Situation, f Finding) []display.Step {
 	switch {
 	case platformReplaces && cluster.IsTrue(s.Verdict.HasQuorum):
 		s.usedSite = true
-		return do("The other members have a quorum. "+own.Text, own.Commands...)
+		return singleStep("The other members have a quorum. "+own.Text, own.Commands...)
 	case cluster.IsTrue(s.Verdict.HasQuorum):
-		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
+		return singleStep("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
 	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The log may undercount the voters if the member stopped early.
 		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
 			"replace this one as the runbook describes. Otherwise no quorum is left.")
@@ -107,18 +107,18 @@ func recoverData(s *Situation, f Finding) []display.Step {
 			"and continue once they have a quorum. "+own.Text, own.Commands...)
 		return append([]display.Step{replace}, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
-		return do("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
+		return singleStep("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
 			"Then move this member's data aside and replace it:", replace)
 	}
 
 	text, repair := s.repairQuorum()
-	return do("Keep a copy of its data directory. If the other members have a quorum, replace this one with the first command. "+
+	return singleStep("Keep a copy of its data directory. If the other members have a quorum, replace this one with the first command. "+
 		"If there are no others, or they cannot be started, use the second. "+text, replace, repair)
 }
 
 func (s *Situation) recoverCluster(why string) []display.Step {
 	text, repair := s.repairQuorum()
-	return do(why+" Copy each member's data directory and pass every copy to this command. "+text, repair)
+	return singleStep(why+" Copy each member's data directory and pass every copy to this command. "+text, repair)
 }
 
 // repairQuorum returns the `repair quorum` command, which finds the latest data, and a description of it. A

@@ -38,7 +38,7 @@ func (s *Situation) replaceCommand(label string) string {
 // placeholders for unknown values.
 func (s *Situation) nameAndPeerURLs(label string) (name, peerURLs string) {
 	if m := s.onThisHost(label); m != nil {
-		name, peerURLs = m.Settings.Value("name"), m.Settings.Value(advertisedToPeers)
+		name, peerURLs = m.Settings.Value("name"), m.Settings.Value(advertisePeerURLsFlag)
 	}
 
 	listed := s.memberListEntry(label)
@@ -64,7 +64,7 @@ func (s *Situation) memberListEntry(label string) cluster.ListedMember {
 	}
 
 	// Skip listed members that are responding: this member's settings may have been copied from one of them.
-	for _, url := range host.URLStrings(m.Settings.URLs(advertisedToPeers)) {
+	for _, url := range host.URLStrings(m.Settings.URLs(advertisePeerURLsFlag)) {
 		for _, listed := range s.Verdict.List {
 			if slices.Contains(listed.PeerURLs, url) && !isUp(s.Verdict.Member(listed.ID)) {
 				return listed

@@ -22,39 +22,39 @@ const (
 )
 
 var (
-	// whenVoterMissing lists the findings that can follow when a voting member is not participating.
-	whenVoterMissing = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
+	// missingVoterEffects lists the findings that can follow when a voting member is not participating.
+	missingVoterEffects = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
 	// voterOnlyEffects lists the findings that only a voting member can cause, never a learner.
-	voterOnlyEffects = slices.Concat(whenVoterMissing, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
+	voterOnlyEffects = slices.Concat(missingVoterEffects, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
 )
 
-var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
+var members = subject{name: Members, detectors: []func(*detectorRun){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
 		ID: MemberUnstarted, Meaning: "A member was added but has never joined.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberUnstarted",
-		Explains: slices.Concat(whenVoterMissing, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
+		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdMemberUnstarted",
+		Explains: slices.Concat(missingVoterEffects, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
 	{
 		ID: MemberDown, Meaning: "A member that should be reachable, or that a peer has lost too, is not responding.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberDown",
-		Explains: slices.Concat(whenVoterMissing, []ID{CauseUnknown, PeerDown}), Steps: investigateMemberDown,
+		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdMemberDown",
+		Explains: slices.Concat(missingVoterEffects, []ID{CauseUnknown, PeerDown}), Steps: investigateMemberDown,
 	},
 	{
 		ID: PartitionSuspected, Meaning: "A member is responding but is not part of the quorum.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
-		Explains: slices.Concat(whenVoterMissing, []ID{CauseUnknown}),
+		Traits: DecidesHealth | Connection | StableText, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
+		Explains: slices.Concat(missingVoterEffects, []ID{CauseUnknown}),
 		Steps: fixedStep("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
 			showStatus),
 	},
 	{
 		ID: MemberUnknown, Meaning: "A member is not returning its status, but there is no proof that it is down.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | Steady, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
+		Traits: DecidesHealth | Outage | Connection | StableText, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
 		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: MemberUnconfirmed, Meaning: "A member is responding and has a leader but cannot serve linearizable reads.",
 		Needs:  []Source{ClientAPI},
-		Traits: DecidesHealth | Connection | Steady, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
+		Traits: DecidesHealth | Connection | StableText, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
 		Steps: fixedStep("Check which leader the member follows:", showStatus),
 		Alert: CatchAll,
 	},
@@ -68,14 +68,14 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 	ruleOnlyCheck("file_descriptors_near_limit", "EtcdFileDescriptorsNearLimit", "A member is running out of file descriptors."),
 }}
 
-func findMemberState(s *search, m *cluster.Member) {
+func findMemberState(s *detectorRun, m *cluster.Member) {
 	hasQuorum, before := cluster.IsTrue(s.Verdict.HasQuorum), len(s.found)
 	switch {
 	case !m.Started && s.peerPortOpen(m):
 		f := s.add(MemberUnstarted, cluster.Warning, m.Label,
 			"Member %s was added but has not finished joining. Its peer port accepts connections.", m.Label)
 		f.Figures, f.mayBeRunning = s.peerPortFigures(m), true
-		f.briefs = []string{"A new member has not finished joining, although its peer port is open."}
+		f.alertTexts = []string{"A new member has not finished joining, although its peer port is open."}
 	case !m.Started:
 		s.add(MemberUnstarted, cluster.Warning, m.Label,
 			"Member %s was added but has never started, or failed before it joined.", m.Label).Figures = s.peerPortFigures(m)
@@ -84,14 +84,14 @@ func findMemberState(s *search, m *cluster.Member) {
 	case cluster.IsTrue(m.Partition) && !hasQuorum: // Without a quorum, reads cannot distinguish a partition from stalled disks.
 		f := s.add(PartitionSuspected, cluster.Warning, m.Label,
 			"Member %s is responding but appears to be cut off from its peers, unless their disks are stalled.", m.Label)
-		f.briefs = []string{"Peers seem unreachable, or their disks are stalled."}
+		f.alertTexts = []string{"Peers seem unreachable, or their disks are stalled."}
 	case cluster.IsTrue(m.Partition):
 		f := s.add(PartitionSuspected, cluster.Warning, m.Label, "Member %s is responding but appears to be cut off from its peers.", m.Label)
-		f.briefs = []string{"The client URL responds, but peers seem unreachable."}
+		f.alertTexts = []string{"The client URL responds, but peers seem unreachable."}
 	case !m.Up.OK && !cluster.IsTrue(m.Confirmed):
 		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label, "It is not known whether member %s is up: %s.", m.Label, s.whyUnknown(m))
-		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
-		f.briefs = withReasons("Member health is unknown because "+s.whyUnknown(m), s.failedAt(m)...)
+		f.Figures = slices.Concat(describeFailures(s.failedEndpointsOf(m)), s.peerPortFigures(m))
+		f.alertTexts = withReasons("Member health is unknown because "+s.whyUnknown(m), s.failedEndpointsOf(m)...)
 	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status would have listed all alarms.
 		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
 			"Member %s is running, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
@@ -99,7 +99,7 @@ func findMemberState(s *search, m *cluster.Member) {
 	case !m.Confirmed.OK:
 		f := s.add(MemberUnconfirmed, cluster.SeverityUnknown, m.Label,
 			"Member %s is responding, but it is not known whether it can serve linearizable reads.", m.Label)
-		f.briefs = []string{"It is unknown whether linearizable reads work."}
+		f.alertTexts = []string{"It is unknown whether linearizable reads work."}
 	case cluster.IsFalse(m.Confirmed):
 		s.add(MemberUnconfirmed, cluster.Warning, m.Label, "Member %s is responding but cannot serve linearizable reads.", m.Label)
 	}
@@ -111,7 +111,7 @@ func findMemberState(s *search, m *cluster.Member) {
 
 // whyUnknown explains why a member's state is unknown, based on how our requests failed.
 func (e *Evidence) whyUnknown(m *cluster.Member) string {
-	switch failed := e.failedAt(m); {
+	switch failed := e.failedEndpointsOf(m); {
 	case e.addressTakenOver(m):
 		return "another cluster is responding at its address"
 	case allFailWith(failed, cluster.ReasonWrongMember):
@@ -134,12 +134,12 @@ func (e *Evidence) hostIsUnreachable(m *cluster.Member) bool {
 	answered := func(f cluster.EndpointFailure) bool { return !slices.Contains(silence, f.Failure.Reason) }
 
 	port, closed := e.closedPeerPort(m)
-	return closed && slices.Contains(silence, port.Failure.Reason) && !cluster.IsTrue(m.Up) && !slices.ContainsFunc(e.failedAt(m), answered)
+	return closed && slices.Contains(silence, port.Failure.Reason) && !cluster.IsTrue(m.Up) && !slices.ContainsFunc(e.failedEndpointsOf(m), answered)
 }
 
 // addDown adds the MemberDown finding, including what the connection failures reveal about the member's process.
-func addDown(s *search, m *cluster.Member) {
-	failed := s.failedAt(m)
+func addDown(s *detectorRun, m *cluster.Member) {
+	failed := s.failedEndpointsOf(m)
 	refused, peerPortOpen := allFailWith(failed, cluster.ReasonRefused), s.peerPortOpen(m)
 	leads := s.Verdict.Leader.Leader == m.ID
 
@@ -165,23 +165,23 @@ func addDown(s *search, m *cluster.Member) {
 
 	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s is not responding.%s", m.Label, claimPhrases[claim]+seen)
 	f.Claim = claim
-	f.briefs = briefs
+	f.alertTexts = briefs
 	f.notRunning = claim == NothingListens
 	f.mayBeRunning = peerPortOpen || leads
 	if s.Verdict.Up { // If no member is up, the cluster-wide finding already shows these figures.
-		f.Figures = slices.Concat(failures(failed), s.peerPortFigures(m))
+		f.Figures = slices.Concat(describeFailures(failed), s.peerPortFigures(m))
 	}
 	if cluster.PresumedDown(m) == cluster.ByPeerMetrics {
 		f.Figures = append(f.Figures, "The metrics of another member show that it has lost contact with "+m.Label+" too.")
 	}
 }
 
-// failedAt returns the endpoints of the member that failed.
-func (e *Evidence) failedAt(m *cluster.Member) []cluster.EndpointFailure {
+// failedEndpointsOf returns the endpoints of the member that failed.
+func (e *Evidence) failedEndpointsOf(m *cluster.Member) []cluster.EndpointFailure {
 	return slices.DeleteFunc(slices.Clone(e.Verdict.Failed), func(f cluster.EndpointFailure) bool { return f.Member != m.Label })
 }
 
-func findLearner(s *search, m *cluster.Member) {
+func findLearner(s *detectorRun, m *cluster.Member) {
 	if m.Learner && cluster.IsTrue(m.Up) && cluster.IsTrue(s.Verdict.HasQuorum) {
 		s.add(Learner, cluster.Info, m.Label, "Member %s is a learner. It does not vote, its clients cannot write, "+
 			"and by default etcd accepts no more learners until it is promoted or removed.", m.Label)
@@ -210,7 +210,7 @@ func investigateMemberDown(s *Situation, f Finding) []display.Step {
 
 	// Check the listen addresses only after the process. An open peer port does not prove that the member is
 	// running, because a proxy such as Docker's keeps the port open.
-	if f.mayBeRunning && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused) {
+	if f.mayBeRunning && allFailWith(s.failedEndpointsOf(s.member(f.Member)), cluster.ReasonRefused) {
 		steps = append(steps, display.Do("If it is running, compare its listen addresses (--listen-client-urls) with the endpoint, "+
 			"and check the firewall:", "ss -ltnp"))
 	}
@@ -240,15 +240,15 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 		}
 		return steps
 	case m.Learner && cluster.IsFalse(s.Verdict.HasQuorum):
-		return do("Leave the learner " + m.Label + " for later: it has no vote and cannot be removed without a quorum.")
+		return singleStep("Leave the learner " + m.Label + " for later: it has no vote and cannot be removed without a quorum.")
 	case m.Learner:
-		return do("Start the learner "+m.Label+orReadItsLog+" It has no vote, but no other learner can be added while it exists. "+
+		return singleStep("Start the learner "+m.Label+orReadItsLog+" It has no vote, but no other learner can be added while it exists. "+
 			"If you do not need it, remove it:", remove)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
-		return do("Start " + m.Label + " with the settings that `member add` printed: " +
+		return singleStep("Start " + m.Label + " with the settings that `member add` printed: " +
 			"it counts towards the quorum and cannot be removed without one. If that is impossible, follow the EtcdQuorumLost runbook.")
 	}
-	return do("Start "+m.Label+orReadItsLog+" Until it joins, it counts towards the quorum without contributing to it. "+
+	return singleStep("Start "+m.Label+orReadItsLog+" Until it joins, it counts towards the quorum without contributing to it. "+
 		"If you do not need it, remove it:", remove)
 }
 
@@ -257,8 +257,8 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 func reachAllMembers(s *Situation, f Finding) []display.Step {
 	steps := fixHandshakes(s, s.Verdict.Failed)
 	if m := s.member(f.Member); m != nil && cluster.IsTrue(m.Up) {
-		return append(steps, s.inspectMember(onHost(f.Member)+", find out what is blocking its database, "+
-			"such as a slow disk or a defragmentation:", showDisk))
+		return append(steps, s.inspectMember(onHostPhrase(f.Member)+", find out what is blocking its database, "+
+			"such as a slow disk or a defragmentation:", diskStatsCommand))
 	}
 
 	// If another cluster has taken over the member's address, adding an endpoint for that address would not help.
@@ -280,14 +280,14 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 	promote := s.ctl("member promote " + display.ShellQuote(m.ID.String()))
 	switch lag, known := m.Lag.Get(); {
 	case slices.ContainsFunc(s.findings, critical):
-		return do("Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.")
+		return singleStep("Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.")
 	case !known:
-		return do("It is not known how far behind "+m.Label+" is. This command promotes it if it has caught up:", promote)
+		return singleStep("It is not known how far behind "+m.Label+" is. This command promotes it if it has caught up:", promote)
 	case lag > cluster.MaxCaughtUpLag:
-		return do(fmt.Sprintf("Member %s is %d entries behind. If the lag does not shrink, follow the runbook:",
+		return singleStep(fmt.Sprintf("Member %s is %d entries behind. If the lag does not shrink, follow the runbook:",
 			m.Label, lag), showRunbook+"EtcdLearnerStuck")
 	}
-	return do("Member "+m.Label+" has caught up. Unless it is meant to stay a learner, promote it:", promote)
+	return singleStep("Member "+m.Label+" has caught up. Unless it is meant to stay a learner, promote it:", promote)
 }
 
 // stopCauseKnown reports whether a finding from a log or the host explains why the member is not running.

@@ -21,7 +21,7 @@ const (
 	memoryPerDatabaseByte = 5
 )
 
-var memory = subject{name: Memory, detectors: []func(*search){eachMember(findUnexplainedMemory)}, checks: []Check{
+var memory = subject{name: Memory, detectors: []func(*detectorRun){eachMember(findUnexplainedMemory)}, checks: []Check{
 	{
 		ID: MemoryBeyondDatabase, Meaning: "A member is using far more memory than its database size accounts for.",
 		Needs: []Source{MemberMetrics},
@@ -32,7 +32,7 @@ var memory = subject{name: Memory, detectors: []func(*search){eachMember(findUne
 	ruleOnlyCheck("memory_high", "EtcdMemoryHigh", "A member is using more memory than the configured limit."),
 }}
 
-func findUnexplainedMemory(s *search, m *cluster.Member) {
+func findUnexplainedMemory(s *detectorRun, m *cluster.Member) {
 	digest := s.Digests[m.ID]
 	resident, measured := digest.Value(cluster.DigestResidentMemory).Get()
 	database, reported := m.DBSize().Get()

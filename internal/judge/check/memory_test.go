@@ -15,7 +15,7 @@ func resident(m Member, bytes float64) Cluster {
 	return Of(m).Metrics(1, values{cluster.DigestResidentMemory: bytes})
 }
 
-func TestMemoryBeyondDatabaseThreshold(t *testing.T) {
+func TestMemoryIsReportedOnlyAboveExpectedUse(t *testing.T) {
 	noSize := Reports(func(s *cluster.Status) { s.DBSize = cluster.Opt[int64]{} })
 	expect(t, check.Memory, []found{
 		{"at the limit", resident(WithDBSize(100*mib), 628*mib), ""},

@@ -16,36 +16,36 @@ const (
 	ConnectionsFailing ID = "connections_failing"
 )
 
-var newConnections = subject{name: Connections, detectors: []func(*search){findLockout, eachMember(findFailingConnections)}, checks: []Check{
+var newConnections = subject{name: Connections, detectors: []func(*detectorRun){findLockout, eachMember(findFailingConnections)}, checks: []Check{
 	{
 		ID: ClientsLockedOut, Meaning: "No voting member is accepting new connections from us, although an existing connection works.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdNewConnectionsFailing",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | StableText, Alert: "EtcdNewConnectionsFailing",
 		Steps: fixedStep("Do not restart clients that are still working. On another client's host, check whether the fault affects only etcd-monitor:",
 			"etcdctl endpoint health"),
 	},
 	{
 		ID: ConnectionsFailing, Meaning: "New connections to a member are failing, although an earlier one worked.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNewConnectionsFailing",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | StableText, Alert: "EtcdNewConnectionsFailing",
 		Limits:   "The exporter connects once a minute and retries a failed attempt after 10 seconds.",
 		Explains: []ID{ClientsLockedOut}, Steps: investigateConnections,
 	},
 }}
 
-func findLockout(s *search) {
+func findLockout(s *detectorRun) {
 	if cluster.IsFalse(cluster.AcceptsConnections(&s.Verdict, s.NewConnections)) {
 		s.add(ClientsLockedOut, cluster.Critical, "", "No voting member is accepting new connections from us.")
 	}
 }
 
-func findFailingConnections(s *search, m *cluster.Member) {
+func findFailingConnections(s *detectorRun, m *cluster.Member) {
 	failed := s.NewConnections[m.ID]
 	if failed == nil {
 		return
 	}
 
 	f := s.add(ConnectionsFailing, cluster.Warning, m.Label, "New connections to member %s are failing.", m.Label)
-	f.Figures = failures([]cluster.EndpointFailure{*failed})
-	f.briefs = withReasons("Connection attempts failed", *failed)
+	f.Figures = describeFailures([]cluster.EndpointFailure{*failed})
+	f.alertTexts = withReasons("Connection attempts failed", *failed)
 	f.hostUnreachable = !failed.Failure.Reason.TLS()
 	f.learner = m.Learner
 }
@@ -69,7 +69,7 @@ func investigateConnections(s *Situation, f Finding) []display.Step {
 
 	switch reason := failed.Failure.Reason; {
 	case reason == cluster.ReasonDNS:
-		return do("The host name no longer resolves here. Check its DNS record and this host's name servers.")
+		return singleStep("The host name no longer resolves here. Check its DNS record and this host's name servers.")
 	case reason == cluster.ReasonTLS: // This is no http/https mix-up, because an earlier connection worked.
 		return s.readLog("Check that the member can read its certificate and its key, and that they match. Its log shows the error:")
 	case reason.TLS():

@@ -10,7 +10,7 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestClientsLockedOut(t *testing.T) {
+func TestLockoutIsReportedWhenNewConnectionsFail(t *testing.T) {
 	const fails, wrongName = cluster.ReasonRefused, cluster.ReasonTLSNameMismatch
 	server := cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1", Names: "other"}
 	peer := cluster.Certificate{Kind: "peer", Endpoint: "http://m1:2380", MissingName: "m1", Names: "other"}
@@ -37,7 +37,7 @@ func TestClientsLockedOut(t *testing.T) {
 		all := view.Explanations()
 
 		var got string
-		if i := slices.IndexFunc(all, func(e check.Explanation) bool { return check.OfKind(e.Kind) == check.ClientsLockedOut }); i >= 0 {
+		if i := slices.IndexFunc(all, func(e check.Explanation) bool { return check.IDForAlertKind(e.Kind) == check.ClientsLockedOut }); i >= 0 {
 			got = all[i].Text
 		}
 		if (got == "") != (test.cause == "") || !strings.Contains(got, test.cause) {

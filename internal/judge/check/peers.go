@@ -22,22 +22,22 @@ const (
 
 const newAddressRunbook = "tasks#a-member-has-a-new-address"
 
-var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClosedPeerPort), eachMember(findLocalURLs), findOddPeerURL}, checks: []Check{
+var peers = subject{name: Peers, detectors: []func(*detectorRun){eachMember(findClosedPeerPort), eachMember(findLocalURLs), findOutdatedPeerURL}, checks: []Check{
 	{
 		ID: PeerPortClosed, Meaning: "A member is not down, but connections to its peer URL are failing.", Needs: []Source{PeerPorts},
 		Limits: "Firewalls often block clients from all peer ports, " +
 			"so a member is reported only if it has a problem or another member's peer port is open.",
 		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork, PeerDown}, Runbook: newAddressRunbook, Steps: openPeerPort,
-		Traits: Steady, Alert: CatchAll,
+		Traits: StableText, Alert: CatchAll,
 	},
 	{
 		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL is reachable only from its own host.",
 		Needs:  []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("Before you add a member on another host"),
+		Traits: StableText, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("Before you add a member on another host"),
 	},
 	{
 		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on a different host from its client URLs.", Needs: []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("If it has moved"),
+		Traits: StableText, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("If it has moved"),
 	},
 	{
 		ID: ClientURLLocal, Meaning: "A member that serves clients on the network advertises only addresses that point to each client's own host.",
@@ -87,7 +87,7 @@ var peerPortFailureTexts = map[cluster.Reason]string{
 
 // findClosedPeerPort reports a member whose peer port does not accept connections. It skips members that are
 // down, because their finding already includes the state of the port.
-func findClosedPeerPort(s *search, m *cluster.Member) {
+func findClosedPeerPort(s *detectorRun, m *cluster.Member) {
 	port, closed := s.closedPeerPort(m)
 	if !closed || m.Started && !cluster.IsTrue(m.Up) {
 		return
@@ -114,10 +114,10 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
 		m.Label, state, cmp.Or(peerPortFailureTexts[port.Failure.Reason], "nothing is responding at its peer URL"), cluster.SafeEndpoint(port.URL))
 	f.Figures, f.Detail = []string{cluster.SafeEndpoint(port.Failure.Text)}, string(port.Failure.Reason)
-	f.briefs = withReasons("We cannot connect to the peer URL", cluster.EndpointFailure{Failure: *port.Failure})
+	f.alertTexts = withReasons("We cannot connect to the peer URL", cluster.EndpointFailure{Failure: *port.Failure})
 }
 
-func findLocalURLs(s *search, m *cluster.Member) {
+func findLocalURLs(s *detectorRun, m *cluster.Member) {
 	listed := cluster.FindMember(s.Verdict.List, m.ID)
 	if len(listed.ClientURLs) == 0 {
 		return
@@ -136,7 +136,7 @@ func findLocalURLs(s *search, m *cluster.Member) {
 
 // findLocalClientURL reports a member that advertises only local client URLs. Call it only for a cluster that
 // is known to serve other hosts.
-func findLocalClientURL(s *search, m *cluster.Member) {
+func findLocalClientURL(s *detectorRun, m *cluster.Member) {
 	if listed := cluster.FindMember(s.Verdict.List, m.ID); cluster.AllLocal(listed.ClientURLs) {
 		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which points each client to its own host. "+
 			"Clients that take their endpoints from the member list, as Patroni and Milvus do, then fail or report the member as unhealthy.",
@@ -144,10 +144,10 @@ func findLocalClientURL(s *search, m *cluster.Member) {
 	}
 }
 
-// findOddPeerURL detects a member that may have moved. Such a member publishes its new client URLs
+// findOutdatedPeerURL detects a member that may have moved. Such a member publishes its new client URLs
 // automatically but keeps its old peer URL. It continues to work over its outgoing connections until it needs
 // a snapshot, for which the leader must connect to it.
-func findOddPeerURL(s *search) {
+func findOutdatedPeerURL(s *detectorRun) {
 	var odd []cluster.ListedMember
 	usual := false
 	for _, m := range s.Verdict.List {
@@ -188,15 +188,15 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 	m := s.member(f.Member)
 	switch reason := cluster.Reason(f.Detail); {
 	case reason == cluster.ReasonDNS:
-		return do("Make that name resolve on every member's host. If it is wrong, correct the peer URL in the member list.")
+		return singleStep("Make that name resolve on every member's host. If it is wrong, correct the peer URL in the member list.")
 	case reason != cluster.ReasonRefused:
-		return do(onHost(f.Member)+", check that the host has this address and that no firewall there or on the way is blocking the peer port:",
+		return singleStep(onHostPhrase(f.Member)+", check that the host has this address and that no firewall there or on the way is blocking the peer port:",
 			"ip -brief address", "nft list ruleset")
 	case m != nil && !m.Started:
-		return []display.Step{s.inspectMember(onHost(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
+		return []display.Step{s.inspectMember(onHostPhrase(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
 			"includes this address:")}
 	}
-	return do(onHost(f.Member)+", compare etcd's listen addresses with its peer URL. If they match, a firewall is rejecting our connections:",
+	return singleStep(onHostPhrase(f.Member)+", compare etcd's listen addresses with its peer URL. If they match, a firewall is rejecting our connections:",
 		"ss -ltnp")
 }
 
@@ -204,7 +204,7 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 // condition, because the current URL may work and a wrong URL would cut the member off.
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
-		return do(when+", make this member listen on an address that the others can reach: "+
+		return singleStep(when+", make this member listen on an address that the others can reach: "+
 			"set it in --listen-peer-urls, --initial-advertise-peer-urls and --initial-cluster, and restart the member. "+
 			"With TLS, its certificate must cover that address. Then update the member list:",
 			s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))

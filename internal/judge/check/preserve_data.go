@@ -12,7 +12,7 @@ import (
 // faultsHidingData lists the faults that prevent etcd from using data that still exists.
 var faultsHidingData = []ID{DataDiskMissing, PathNotMounted, DataDirUnusable, FileAccessDenied, EtcdOlderThanData}
 
-const checkPaths = "Check that --data-dir and --wal-dir have not changed and that their volumes are mounted. " +
+const checkPathsText = "Check that --data-dir and --wal-dir have not changed and that their volumes are mounted. " +
 	"Without --data-dir, the path depends on --name. If any of these has changed, revert it; this loses no data."
 
 // preferKeepingData wraps steps that discard a member's data, so that repairs which keep the data come first. If such
@@ -27,10 +27,10 @@ func preferKeepingData(giveUp func(*Situation, Finding) []display.Step) func(*Si
 		first, steps := "", giveUp(s, f)
 		switch f.ID {
 		case AlreadyBootstrapped:
-			return append(do(checkPaths+" If the member has just been added, set --initial-cluster-state=existing. "+
+			return append(singleStep(checkPathsText+" If the member has just been added, set --initial-cluster-state=existing. "+
 				"Continue only if its data is lost."), steps...)
 		case LostLog:
-			first = checkPaths + " Continue only if its data is lost. "
+			first = checkPathsText + " Continue only if its data is lost. "
 		case MissingSnapshot, CorruptDatabase, CorruptWAL:
 			if m == nil {
 				const replay = "etcd can often replay its write-ahead log without data loss once you move a .snap file or a damaged " +
@@ -41,7 +41,7 @@ func preferKeepingData(giveUp func(*Situation, Finding) []display.Step) func(*Si
 					replay+"The member's files were not found here. Try this repair on a copy of them, and continue only if it fails."))
 			}
 			if m.Site.WALDir != "" {
-				first = checkPaths + " Continue only if its data is lost. "
+				first = checkPathsText + " Continue only if its data is lost. "
 			}
 		}
 		steps[0].Text = first + steps[0].Text
@@ -68,7 +68,7 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 	}
 
 	if dirs := m.Data.Elsewhere; len(dirs) > 0 && (f.ID == AlreadyBootstrapped || f.ID == LostLog || f.ID == MissingSnapshot && m.Site.WALDir != "") {
-		return append(do("This host has data for "+f.Member+" in "+display.List(dirs)+". If the member last ran with that data, change "+
+		return append(singleStep("This host has data for "+f.Member+" in "+display.List(dirs)+". If the member last ran with that data, change "+
 			m.Settings.Get("data-dir").String()+" back; this loses no data. If the data is only an old copy, follow the runbook instead."), start)
 	}
 
@@ -88,7 +88,7 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 }
 
 // NeedsScan reports whether a stopped member's data must be read in full, either to find out why it stopped
-// or to check whether its WAL can be replayed. stops is the result of [StopsOnHost].
+// or to check whether its WAL can be replayed. stops is the result of [StartBlocker].
 func (l Logs) NeedsScan(member string, stops ID) bool {
 	if stops != "" {
 		return stops.Has(LosesData) && stops != MemberRemoved

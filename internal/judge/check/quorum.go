@@ -32,7 +32,7 @@ const (
 	EvenVoters        ID = "even_voters"
 )
 
-var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuorum, findStrayEndpoints, findTolerance, findEvenVoters}, checks: []Check{
+var quorum = subject{name: Quorum, detectors: []func(*detectorRun){findSplit, findQuorum, findStrayEndpoints, findTolerance, findEvenVoters}, checks: []Check{
 	{
 		ID: NotObserved, Meaning: "The first round of requests has not finished.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
 		Steps:   fixedStep("Wait a few seconds."),
@@ -40,15 +40,15 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 	},
 	{
 		ID: SplitBrain, Meaning: "Two or more leaders are serving linearizable reads simultaneously.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
+		Traits: DecidesHealth | Consistency | StableText, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
 		Steps: fixedStep("Stop all writes to every part of the cluster, then check which leader each member follows:", showStatus),
 	},
 	{
 		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdClusterIDMismatch",
+		Traits: DecidesHealth | Consistency | StableText, Alert: "EtcdClusterIDMismatch",
 		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown, MemberWaitsForPeers},
 		Steps: func(s *Situation, f Finding) []display.Step {
-			find := display.Do("Find the member that was started as a new cluster, or restored on its own. "+checkPaths+
+			find := display.Do("Find the member that was started as a new cluster, or restored on its own. "+checkPathsText+
 				" This prints the ClusterID of each endpoint:",
 				s.ctl("endpoint status -w fields"))
 			return append(s.joinExistingCluster(f.Member), find)
@@ -59,22 +59,22 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 		Runbook: "platforms#k3s-and-rke2", Steps: fixedStep("Monitor the database behind that server instead."),
 	},
 	{
-		ID: Unreachable, Meaning: "No endpoint is responding.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady,
+		ID: Unreachable, Meaning: "No endpoint is responding.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | StableText,
 		Alert: "EtcdClusterUnreachable", Kinds: []string{"cluster_unreachable"},
 		Explains: []ID{MemberDown, MemberUnknown, CauseUnknown}, Steps: investigateUnreachable,
 	},
 	{
 		ID: QuorumUnknown, Meaning: "The responses do not show whether the cluster has a quorum.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | Steady, Runbook: "EtcdMonitorScrapeErrors", Steps: investigateQuorum,
+		Traits: DecidesHealth | Outage | Connection | StableText, Runbook: "EtcdMonitorScrapeErrors", Steps: investigateQuorum,
 	},
 	{
 		ID: QuorumLost, Meaning: "Members are responding, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdQuorumLost",
+		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdQuorumLost",
 		Limits: fmt.Sprintf("A read must have waited for %s.", display.Duration(cluster.MinReadWait)), Steps: regainQuorum,
 	},
 	{
 		ID: EndpointNotMember, Meaning: "In a cluster of one or two members, a configured endpoint belongs to no member and is not responding.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addMemberOrDropEndpoint,
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | StableText, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addMemberOrDropEndpoint,
 	},
 	{
 		ID: MembersUnknown, Meaning: "There is a quorum, but no member is returning the member list.",
@@ -113,7 +113,7 @@ const (
 	showMembers = "etcdctl member list -w table"
 )
 
-func findQuorum(s *search) {
+func findQuorum(s *detectorRun) {
 	switch v := &s.Verdict; {
 	case v.QuorumUnknown == cluster.UnknownStuck:
 		s.add(QuorumUnknown, cluster.SeverityUnknown, "", "It is not known whether the cluster has a quorum: etcd-monitor itself is stuck.")
@@ -123,14 +123,14 @@ func findQuorum(s *search) {
 		s.add(NotEtcd, cluster.SeverityUnknown, "", "The server is responding, but it only emulates etcd, so its health cannot be assessed.")
 	case !v.Up && v.QuorumUnknown != cluster.UnknownDeadlineTooShort:
 		f := s.add(Unreachable, cluster.Critical, "", "%s", whyUnreachable(v.Failed))
-		f.Figures, f.notRunning = failures(v.Failed), allFailWith(v.Failed, cluster.ReasonRefused)
-		f.briefs = withReasons("All endpoints failed", v.Failed...)
+		f.Figures, f.notRunning = describeFailures(v.Failed), allFailWith(v.Failed, cluster.ReasonRefused)
+		f.alertTexts = withReasons("All endpoints failed", v.Failed...)
 	case !v.HasQuorum.OK:
 		s.add(QuorumUnknown, cluster.SeverityUnknown, "",
 			"It is not known whether the cluster has a quorum: %s.", cmp.Or(whyQuorumUnknown[v.QuorumUnknown], string(v.QuorumUnknown)))
 	case cluster.IsFalse(v.HasQuorum):
 		f := s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
-		f.briefs = []string{"Members respond, but our linearizable reads fail."}
+		f.alertTexts = []string{"Members respond, but our linearizable reads fail."}
 		if presumesVoterDown(v, cluster.ByVantage, cluster.ByPeerMetrics) {
 			f.Text += " This host may be the one that is cut off."
 		}
@@ -181,8 +181,8 @@ func allFailWith(failed []cluster.EndpointFailure, reason cluster.Reason) bool {
 	return len(failed) > 0 && !slices.ContainsFunc(failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason != reason })
 }
 
-// failures describes the first few endpoints that failed. The same URL may be both configured and advertised.
-func failures(failed []cluster.EndpointFailure) (figures []string) {
+// describeFailures describes the first few endpoints that failed. The same URL may be both configured and advertised.
+func describeFailures(failed []cluster.EndpointFailure) (figures []string) {
 	const shown = 3
 	for _, f := range failed {
 		figure := cluster.SafeEndpoint(f.Endpoint) + ": " + f.Failure.Short()
@@ -211,7 +211,7 @@ var whyQuorumUnknown = map[cluster.Unknown]string{
 // findStrayEndpoints reports configured endpoints that belong to no member. They affect the health only if
 // the cluster has fewer than three voting members. In a larger cluster, an outdated address in our
 // configuration is harmless.
-func findStrayEndpoints(s *search) {
+func findStrayEndpoints(s *detectorRun) {
 	stray := display.List(s.Verdict.StrayEndpoints())
 	if stray == "" {
 		return
@@ -226,11 +226,11 @@ func findStrayEndpoints(s *search) {
 	}
 
 	ofMember := func(f cluster.EndpointFailure) bool { return f.Member != "" }
-	f.Figures = failures(slices.DeleteFunc(slices.Clone(s.Verdict.Failed), ofMember))
+	f.Figures = describeFailures(slices.DeleteFunc(slices.Clone(s.Verdict.Failed), ofMember))
 }
 
 // findTolerance checks how many more members the cluster can lose, if it has a quorum.
-func findTolerance(s *search) {
+func findTolerance(s *detectorRun) {
 	v := &s.Verdict
 	if !cluster.IsTrue(v.HasQuorum) {
 		return
@@ -268,7 +268,7 @@ func (e *Evidence) mayHaveUnseenVoters() bool {
 	})
 }
 
-func findEvenVoters(s *search) {
+func findEvenVoters(s *detectorRun) {
 	if voters, known := s.Verdict.Voters.Get(); known && voters > 0 && voters%2 == 0 && !s.has(EndpointNotMember) {
 		s.add(EvenVoters, cluster.Info, "", "A cluster of %d voting members tolerates no more failures than one of %d.", voters, voters-1)
 	}
@@ -336,7 +336,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 			"This report alone is no reason to remove a member or force a new cluster.")
 		return []display.Step{elsewhere, look}
 	case len(down) == 0 && s.stallMayPreventElection():
-		stalled := display.Do("Stalled disks or a lack of CPU time also prevent an election. Check both on each member's host:", showDisk, showCPU)
+		stalled := display.Do("Stalled disks or a lack of CPU time also prevent an election. Check both on each member's host:", diskStatsCommand, cpuStatsCommand)
 		return []display.Step{stalled, look, repair}
 	case len(down) == 0:
 		return []display.Step{look, repair}
@@ -383,9 +383,9 @@ func addMemberOrDropEndpoint(s *Situation, _ Finding) []display.Step {
 
 func protectRemainingMembers(s *Situation, _ Finding) []display.Step {
 	if s.Verdict.Voters == cluster.Known(2) && s.Verdict.VotersConfirmed == cluster.Known(2) {
-		return do("Add a third voting member. Until then, restarting either member interrupts all clients.")
+		return singleStep("Add a third voting member. Until then, restarting either member interrupts all clients.")
 	}
-	return do("Do not restart, upgrade or defragment a working member until all voting members are working again.")
+	return singleStep("Do not restart, upgrade or defragment a working member until all voting members are working again.")
 }
 
 // logsShowWhyAllStopped reports whether the logs and the host account for at least as many stopped members as
@@ -396,7 +396,7 @@ func (s *Situation) logsShowWhyAllStopped() bool {
 		stopped[label] = true
 	}
 	for _, f := range s.Logs.Findings {
-		if f.ID.Has(Stops) && f.Severity == cluster.Critical && !f.hasEnded() {
+		if f.ID.Has(StopsMember) && f.Severity == cluster.Critical && !f.hasEnded() {
 			stopped[f.Member] = true
 		}
 	}

@@ -24,7 +24,7 @@ const (
 	maxSlowRequestAge = time.Minute
 )
 
-var requests = subject{name: Requests, detectors: []func(*search){eachMember(findSlowWrites), eachMember(findSlowClientReads)}, checks: []Check{
+var requests = subject{name: Requests, detectors: []func(*detectorRun){eachMember(findSlowWrites), eachMember(findSlowClientReads)}, checks: []Check{
 	{
 		ID: WritesSlow, Meaning: "Clients' writes or transactions are taking more than a second.", Needs: []Source{MemberMetrics},
 		Traits: Cause | Slowness, Alert: "EtcdWritesSlow",
@@ -32,7 +32,7 @@ var requests = subject{name: Requests, detectors: []func(*search){eachMember(fin
 			"It requires etcd 3.7 or `--metrics=extensive`.", 100*maxSlowWriteFraction),
 		AlertDiffers: "The alert waits for ten minutes, because elections and maintenance also delay writes.",
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("A write waits for the disks of a majority and for the network between the members, and large values take longest. "+
+			return singleStep("A write waits for the disks of a majority and for the network between the members, and large values take longest. "+
 				"Find out what is being written:", s.ctl("census --live=30s"))
 		},
 	},
@@ -52,7 +52,7 @@ func SetRequestLatencies(e *Evidence, member cluster.ID, latencies []cluster.Req
 
 // findSlowWrites reports a member's writes or its transactions, whichever are worse. It counts slow requests,
 // because a few of them among many fast ones do not move a percentile.
-func findSlowWrites(s *search, m *cluster.Member) {
+func findSlowWrites(s *detectorRun, m *cluster.Member) {
 	var worst cluster.RequestLatency
 	for _, l := range s.requests[m.ID] {
 		if l.Op != cluster.RequestRead && slowFraction(l) > slowFraction(worst) {
@@ -70,7 +70,7 @@ func findSlowWrites(s *search, m *cluster.Member) {
 
 // findSlowClientReads reports slow client reads, unless our own small probe reads were slow too. In that case
 // the slow reads may be ours, and read size is not the cause.
-func findSlowClientReads(s *search, m *cluster.Member) {
+func findSlowClientReads(s *detectorRun, m *cluster.Member) {
 	probesWereSlow := s.Reads[m.ID].Max > cluster.SlowRequestSeconds || !cluster.IsTrue(m.Confirmed)
 	for _, l := range s.requests[m.ID] {
 		if l.Op == cluster.RequestRead && l.Slow() > 0 && !probesWereSlow {
@@ -83,7 +83,7 @@ func slowFraction(l cluster.RequestLatency) float64 {
 	return float64(l.Slow()) / float64(max(l.Durations.Count, 1))
 }
 
-func (s *search) addSlowRequests(id ID, severity cluster.Severity, m *cluster.Member, l cluster.RequestLatency) {
+func (s *detectorRun) addSlowRequests(id ID, severity cluster.Severity, m *cluster.Member, l cluster.RequestLatency) {
 	f := s.add(id, severity, m.Label, "Member %s took more than a second for %d of %s in the last %s. The slowest took about %s.",
 		m.Label, l.Slow(), display.Count(int(l.Durations.Count), l.Op), display.Duration(l.Period), display.Seconds(l.Durations.Longest()))
 	if l.SinceSlow > maxSlowRequestAge {

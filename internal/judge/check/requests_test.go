@@ -8,7 +8,7 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestSlowClientRequestsAreCounted(t *testing.T) {
+func TestSlowRequestFractionDeterminesSeverity(t *testing.T) {
 	slow := func(op string, slow, all uint64) Cluster { return Three().With(SlowRequests(op, slow, all)) }
 	expect(t, check.Requests, []found{
 		{name: "not measured", cluster: Three()},

@@ -19,7 +19,7 @@ const (
 	manualRestoreRunbook = "EtcdQuorumLost#restore-without-etcd-monitor"
 
 	// etcdutl copies the backup into the target before it checks the hash, and does not clean up.
-	useNewTarget = "Restore into a new directory. A failed restore can leave a partial database behind: do not start etcd on it."
+	useNewTargetText = "Restore into a new directory. A failed restore can leave a partial database behind: do not start etcd on it."
 )
 
 var restoreErrors = []Check{
@@ -31,7 +31,7 @@ var restoreErrors = []Check{
 				"If it is damaged or truncated, copy it again or use another one. "+
 				"Use --skip-hash-check only for a copy of a member's database, because it also lets a damaged file through:",
 				s.ctl("snapshot status FILE"))
-			return []display.Step{verify, display.Do(useNewTarget)}
+			return []display.Step{verify, display.Do(useNewTargetText)}
 		},
 	},
 	{
@@ -50,7 +50,7 @@ var restoreErrors = []Check{
 		ID: RestoreFileError, Runbook: manualRestoreRunbook,
 		Meaning: "A restore could not read the backup or write to its target.",
 		Steps: fixedStep("Check the path in the error, its permissions and the free space. In a container, check that the path is mounted. " +
-			"Do not delete a member's data to make room. " + useNewTarget),
+			"Do not delete a member's data to make room. " + useNewTargetText),
 	},
 }
 
@@ -69,7 +69,7 @@ func restoreFromDatabase(s *Situation, f Finding) []display.Step {
 	if m := s.onThisHost(f.Member); m != nil && m.Data.OnHost != "" {
 		dir = display.ShellQuote(m.Data.OnHost)
 	}
-	return do(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+dir))
+	return singleStep(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+dir))
 }
 
 // stopBeforeRemovingFlag adds a step that stops the member before --force-new-cluster is removed, if etcd
@@ -79,7 +79,7 @@ func (in *inspection) stopBeforeRemovingFlag(leftovers, logged []Finding) []Find
 	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label() && !f.hasEnded() })
 	for i, f := range leftovers {
 		if refused && f.ID == ForceNewClusterSet && !in.Foreign {
-			leftovers[i].fixSteps = append(do("Keep the member from restarting automatically:", in.Site.Stop()...), f.fixSteps...)
+			leftovers[i].fixSteps = append(singleStep("Keep the member from restarting automatically:", in.Site.Stop()...), f.fixSteps...)
 		}
 	}
 	return leftovers

@@ -38,10 +38,10 @@ const (
 	minUncompactedRevisions = 10_000
 )
 
-var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMember(findLargeDatabase), findStoppedCompaction, findLongHistory}, checks: []Check{
+var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarms, eachMember(findLargeDatabase), findStoppedCompaction, findLongHistory}, checks: []Check{
 	{
 		ID: AlarmActive, Meaning: "An alarm is active. With NOSPACE or CORRUPT, the cluster rejects writes.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | Steady, Alert: "EtcdAlarmActive", Steps: clearAlarms,
+		Traits: DecidesHealth | StableText, Alert: "EtcdAlarmActive", Steps: clearAlarms,
 	},
 	{
 		ID: DatabaseTooLarge, Meaning: "A database is larger than the configured limit.", Needs: []Source{ClientAPI},
@@ -65,7 +65,7 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 		Limits:  "Reported if the database would reach its quota within " + display.Duration(forecastHorizon) + ".",
 		Runbook: "EtcdDatabaseFillingUp",
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
+			return singleStep("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
 		},
 	},
 	{
@@ -92,15 +92,15 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 	ruleOnlyCheck("apiserver_resource_growing", "EtcdAPIServerResourceGrowing", "The object count of one resource has more than doubled within a day."),
 }}
 
-func findAlarms(s *search) {
+func findAlarms(s *detectorRun) {
 	for alarm, label := range s.Verdict.ActiveAlarms {
 		f := s.add(AlarmActive, cluster.Critical, label, "%s", describeAlarm(alarm, label, s.Verdict.Member(alarm.Member) != nil))
 		f.Detail = alarm.Type
-		f.briefs = alarmBriefs[alarm.Type]
+		f.alertTexts = alarmAlertTexts[alarm.Type]
 	}
 }
 
-var alarmBriefs = map[string][]string{
+var alarmAlertTexts = map[string][]string{
 	cluster.NoSpace: {"The space quota was reached."},
 	cluster.Corrupt: {"etcd reports corrupt data."},
 }
@@ -132,7 +132,7 @@ func describeAlarm(alarm cluster.Alarm, label string, listed bool) string {
 	return fmt.Sprintf("The %s alarm is active and refers to %s%s.", kind, named, effect)
 }
 
-func findLargeDatabase(s *search, m *cluster.Member) {
+func findLargeDatabase(s *detectorRun, m *cluster.Member) {
 	allocated, known := m.DBSize().Get()
 	if !known {
 		return
@@ -154,7 +154,7 @@ func findLargeDatabase(s *search, m *cluster.Member) {
 		measured := fmt.Sprintf("using %d%% of its %s quota", display.Percent(used), display.Bytes(quota))
 		f := s.add(DatabaseNearQuota, severity, m.Label, "The database of member %s is %s.", m.Label, measured)
 		f.measurement = measured
-		f.briefs = contentBriefs(m, allocated)
+		f.alertTexts = spaceUsageAlertTexts(m, allocated)
 	}
 
 	switch minFree := s.limit(config.ThresholdMinFreeQuotaRatio); {
@@ -167,9 +167,9 @@ func findLargeDatabase(s *search, m *cluster.Member) {
 	}
 }
 
-// contentBriefs returns the alert text that describes what is using the space in a database. The alert itself
+// spaceUsageAlertTexts returns the alert text that describes what is using the space in a database. The alert itself
 // already reports how full the database is.
-func contentBriefs(m *cluster.Member, allocated int64) []string {
+func spaceUsageAlertTexts(m *cluster.Member, allocated int64) []string {
 	switch inUse, known := m.Status.DBInUse.Get(); {
 	case !known:
 		return nil
@@ -182,7 +182,7 @@ func contentBriefs(m *cluster.Member, allocated int64) []string {
 
 // findGrowth reports steady growth that would soon reach the quota. It is only a remark if the database
 // is still small, or if the forecast rests on too short an observation.
-func findGrowth(s *search, m *cluster.Member, size int64, quota float64) {
+func findGrowth(s *detectorRun, m *cluster.Member, size int64, quota float64) {
 	growth, known := s.Growth[m.ID]
 	left := cluster.SecondsToQuota(size, quota, growth)
 	if !known || growth.Burst || left >= forecastHorizon.Seconds() {
@@ -201,7 +201,7 @@ func findGrowth(s *search, m *cluster.Member, size int64, quota float64) {
 		m.Label, display.Bytes(growth.Size), display.Seconds(left))
 }
 
-func findStoppedCompaction(s *search) {
+func findStoppedCompaction(s *detectorRun) {
 	c, known := s.Compaction.Get()
 	if !known || !c.Stopped(s.Now) {
 		return
@@ -219,8 +219,8 @@ func findStoppedCompaction(s *search) {
 
 // findLongHistory reports a cluster that has many revisions and has never been compacted. It skips Kubernetes
 // clusters, because the API server compacts them.
-func findLongHistory(s *search) {
-	compacted, known := s.compactedAt().Get()
+func findLongHistory(s *detectorRun) {
+	compacted, known := s.compactedRevision().Get()
 	if revision := s.revision(); known && compacted <= 0 && revision >= minUncompactedRevisions && !cluster.IsTrue(s.Kubernetes) {
 		s.add(NeverCompacted, cluster.Info, "", "None of the %d revisions has been compacted. "+
 			"Without compaction, the database grows with every write until it is full. "+
@@ -238,8 +238,8 @@ func (e *Evidence) revision() (highest int64) {
 	return highest
 }
 
-// compactedAt returns the highest revision up to which a member has been compacted.
-func (e *Evidence) compactedAt() (highest cluster.Opt[float64]) {
+// compactedRevision returns the highest revision up to which a member has been compacted.
+func (e *Evidence) compactedRevision() (highest cluster.Opt[float64]) {
 	for _, d := range e.Digests {
 		if at, known := d.Value(cluster.DigestCompactRevision).Get(); known {
 			highest = cluster.Known(max(at, highest.Or(at)))

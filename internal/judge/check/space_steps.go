@@ -23,7 +23,7 @@ func clearAlarms(s *Situation, f Finding) []display.Step {
 	case s.LogAlone:
 		return diagnoseFirst("Do not disarm the alarm yet.")
 	}
-	return do("This version of etcd-monitor does not recognise the alarm. "+
+	return singleStep("This version of etcd-monitor does not recognise the alarm. "+
 		"Look it up in the documentation for your etcd version before you disarm it:",
 		"etcdctl alarm list")
 }
@@ -49,7 +49,7 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 		}
 		return slices.Concat([]display.Step{repair}, rootRoleNote(s), preventRefill(s))
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
-		return do("Space can only be freed with a quorum, so restore the quorum first.")
+		return singleStep("Space can only be freed with a quorum, so restore the quorum first.")
 	}
 	return append(rootRoleNote(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
 }
@@ -68,18 +68,18 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 		history := uneven && float64(d.Status.DBInUse.Or(0)) > d.Quota/2
 		onlyFreePages = onlyFreePages && data <= d.Quota/2 && !history
 		switch {
-		case d.Ample() && !bySize:
+		case d.HasAmpleSpace() && !bySize:
 			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
-		case d.Quota > 0 && d.Quota < survey.WithLargestQuota().Quota && !d.Ample():
+		case d.Quota > 0 && d.Quota < survey.WithLargestQuota().Quota && !d.HasAmpleSpace():
 			own = append(own, survey.RaiseQuota(d, s.useSite(), s.style("")))
 		case d.Learner:
 			own = append(own, space.ShrinkLearner(d, s.useSite()))
 		}
 	}
 
-	steps := append(defragmentation(s, toDefragment), own...)
+	steps := append(defragmentationSteps(s, toDefragment), own...)
 	if !onlyFreePages {
-		steps = append(compaction(s, first), steps...)
+		steps = append(compactionSteps(s, first), steps...)
 	}
 
 	if onlyFreePages {
@@ -91,27 +91,27 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	return slices.Concat(steps, []display.Step{inspectLargestPrefixes(s)}, preventRefill(s))
 }
 
-func (s *Situation) compactors() space.CompactionEvidence {
+func (s *Situation) compactionEvidence() space.CompactionEvidence {
 	return space.CompactionEvidence{Now: s.Now, Kubernetes: s.Kubernetes, Digests: s.Digests, Local: s.localMember("")}
 }
 
-// configure returns a step that changes etcd's settings, including where they are defined.
-func (s *Situation) configure(text string) []display.Step {
-	return do(strings.TrimSpace(text + " " + s.style("").Where()))
+// changeSettingsSteps returns a step that changes etcd's settings, including where they are defined.
+func (s *Situation) changeSettingsSteps(text string) []display.Step {
+	return singleStep(strings.TrimSpace(text + " " + s.style("").Where()))
 }
 
 func preventRefill(s *Situation) []display.Step {
-	return s.configure(s.compactors().PreventionAdvice())
+	return s.changeSettingsSteps(s.compactionEvidence().PreventionAdvice())
 }
 
 // startCompacting suggests enabling auto-compaction or, if the member already has it, checking the other members.
 func startCompacting(s *Situation, _ Finding) []display.Step {
-	compactors := s.compactors()
+	compactors := s.compactionEvidence()
 	if retention, configured := compactors.Retention(); cluster.IsTrue(configured) {
-		return do(fmt.Sprintf("%v is already %s. Check that the other members have it too, because only the leader compacts, "+
+		return singleStep(fmt.Sprintf("%v is already %s. Check that the other members have it too, because only the leader compacts, "+
 			"and that the quota can hold that much history.", retention, retention.Quoted()))
 	}
-	return s.configure("To limit the history, " + compactors.EnableAdvice() + " The first compaction runs an hour later.")
+	return s.changeSettingsSteps("To limit the history, " + compactors.EnableAdvice() + " The first compaction runs an hour later.")
 }
 
 // servingVoters returns the voting members that have answered and serve reads, the leader last.
@@ -157,7 +157,7 @@ func rootRoleNote(s *Situation) []display.Step {
 	if user == "" || user == "root" || s.Config.Operations.Enabled {
 		return nil
 	}
-	return do("The commands that free space require the root role. If " + user + " does not have that role, " +
+	return singleStep("The commands that free space require the root role. If " + user + " does not have that role, " +
 		"set ETCDCTL_USER and --user to a user that does.")
 }
 
@@ -174,9 +174,9 @@ func compactedUnevenly(s *Situation) bool {
 	return len(compacted) > 1 || s.has(MemberDataDiffers)
 }
 
-// compaction returns the step that compacts up to the current revision. It returns nil if that revision is
+// compactionSteps returns the step that compacts up to the current revision. It returns nil if that revision is
 // already compacted, in which case etcd would reject the request, or if Kubernetes is about to compact it.
-func compaction(s *Situation, through cluster.ID) []display.Step {
+func compactionSteps(s *Situation, through cluster.ID) []display.Step {
 	if cluster.IsTrue(s.Kubernetes) && !s.has(CompactionStopped) {
 		return nil
 	}
@@ -189,18 +189,18 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	// command line, because scripts run only the step's first command.
 	backupThen := "{ " + s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2; } && "
 
-	switch at, known := s.compactedAt().Get(); {
+	switch at, known := s.compactedRevision().Get(); {
 	case !known || revision == 0 || compactedUnevenly(s):
 		// Unlike etcdctl, ctl tolerates a member with nothing to compact, and picks a revision that all members have.
-		return do(text, backupThen+s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
+		return singleStep(text, backupThen+s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
 	case int64(at) >= revision:
 		return nil
 	}
-	return do(text, backupThen+s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
+	return singleStep(text, backupThen+s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
 }
 
-// defragmentation returns the step that defragments the given voting members, or nil if there are none.
-func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
+// defragmentationSteps returns the step that defragments the given voting members, or nil if there are none.
+func defragmentationSteps(s *Situation, voters []cluster.ID) []display.Step {
 	if len(voters) == 0 {
 		return nil
 	}

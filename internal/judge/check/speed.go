@@ -25,38 +25,38 @@ const (
 
 const (
 	// A 99th percentile needs 100 samples, but a slow member produces few and diagnose observes for only
-	// seconds. Fewer are therefore accepted if they are conclusive: either fewSamples slow samples that make
-	// up at least half of the total, or manySamples slow samples.
-	fewSamples, manySamples = 3, 10
+	// seconds. Fewer are therefore accepted if they are conclusive: either minSlowSamples slow samples that make
+	// up at least half of the total, or conclusiveSlowSamples slow samples.
+	minSlowSamples, conclusiveSlowSamples = 3, 10
 	// slowReadFactor is the factor by which the median read latency must exceed the limit, which is meant for the
 	// 99th percentile.
 	slowReadFactor = 2
 
-	// repeatedStalls is the number of stalls within cluster.StallWindow that counts as repeated. The alert
+	// minRepeatedStalls is the number of stalls within cluster.StallWindow that counts as repeated. The alert
 	// uses the same number.
-	repeatedStalls = 3
+	minRepeatedStalls = 3
 	// degradedAfterStall is how long a cluster stays degraded after one long stall. Clients that lost their
 	// leases take minutes to restart, and the stall must still be visible when an operator investigates.
 	degradedAfterStall = 5 * time.Minute
 )
 
-var fewSyncsLimit = fmt.Sprintf("The percentile is a lower bound, calculated from the sum and buckets of etcd's histogram. "+
-	"With fewer than 100 syncs, the check requires %d slow syncs, or %d if they make up half of the total.", manySamples, fewSamples)
+var syncPercentileNote = fmt.Sprintf("The percentile is a lower bound, calculated from the sum and buckets of etcd's histogram. "+
+	"With fewer than 100 syncs, the check requires %d slow syncs, or %d if they make up half of the total.", conclusiveSlowSamples, minSlowSamples)
 
-var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
+var speed = subject{name: Speed, detectors: []func(*detectorRun){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
+		Limits: syncPercentileNote, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
-		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
+		Limits: syncPercentileNote, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps stalling for seconds at a time.", Needs: []Source{ClientAPI, MemberMetrics},
-		Traits: DecidesHealth | Slowness, Limits: fmt.Sprintf("Reported after %d stalls in %s.", repeatedStalls, display.Duration(cluster.StallWindow)),
+		Traits: DecidesHealth | Slowness, Limits: fmt.Sprintf("Reported after %d stalls in %s.", minRepeatedStalls, display.Duration(cluster.StallWindow)),
 		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: inspectDiskAndCPU,
 	},
 	{
@@ -72,7 +72,7 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 		AlertDiffers: "The alert compares the 99th percentile with the threshold. " +
 			"This check has too few reads for that, so it waits until the median is twice the threshold.",
 		Steps: func(_ *Situation, f Finding) []display.Step {
-			return do(onHost(f.Member)+", check the disk and the CPU, and then the network to that host:", showDisk, showCPU)
+			return singleStep(onHostPhrase(f.Member)+", check the disk and the CPU, and then the network to that host:", diskStatsCommand, cpuStatsCommand)
 		},
 	},
 	{
@@ -91,13 +91,13 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 }}
 
 const (
-	showDisk = "iostat -x 1 5"
-	showCPU  = "vmstat 1 5"
+	diskStatsCommand = "iostat -x 1 5"
+	cpuStatsCommand  = "vmstat 1 5"
 )
 
 // findSlowSyncs reports slow WAL fsyncs and backend commits. It does not blame the disk, because a process
 // that is starved of CPU time also measures slow syncs.
-func findSlowSyncs(s *search, m *cluster.Member) {
+func findSlowSyncs(s *detectorRun, m *cluster.Member) {
 	disk, few := s.Disks[m.ID], s.FewSyncs[m.ID]
 	slow := func(id ID, severity cluster.Severity, threshold, what string, least float64, few cluster.DigestIncrease) bool {
 		limit := s.limit(threshold)
@@ -106,7 +106,7 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		switch above := few.Above(limit); {
 		case limit > 0 && least >= limit:
 			measured = fmt.Sprintf("1 in 100 %s takes %s or longer", what, display.Seconds(least))
-		case limit > 0 && (above >= manySamples || above >= fewSamples && 2*uint64(above) >= few.Count):
+		case limit > 0 && (above >= conclusiveSlowSamples || above >= minSlowSamples && 2*uint64(above) >= few.Count):
 			measured = fmt.Sprintf("%d of its last %d %s took longer than %s", above, few.Count, what, display.Seconds(limit))
 		default:
 			return false
@@ -146,7 +146,7 @@ func p99LowerBound(interpolated, floor cluster.Opt[float64], mean float64) float
 }
 
 // findStalls reports a member that stalls repeatedly or, failing that, a single long and recent stall.
-func findStalls(s *search, m *cluster.Member) {
+func findStalls(s *detectorRun, m *cluster.Member) {
 	var all []cluster.Stall
 	var recent *cluster.Stall
 	for _, stall := range s.Stalls[m.ID] {
@@ -160,7 +160,7 @@ func findStalls(s *search, m *cluster.Member) {
 	}
 
 	switch {
-	case len(all) >= repeatedStalls:
+	case len(all) >= minRepeatedStalls:
 		last := all[len(all)-1]
 		f := s.add(MemberStallsRepeatedly, cluster.Warning, m.Label,
 			"Member %s stalled %d times in the last hour, most recently for about %.1f s. %s",
@@ -185,7 +185,7 @@ func clientsWouldNotice(s cluster.Stall) bool {
 
 // findSlowReads reports a member whose linearizable reads are slow. It skips followers while reads through
 // the leader are slow too, because every linearizable read waits for the leader.
-func findSlowReads(s *search, m *cluster.Member) {
+func findSlowReads(s *detectorRun, m *cluster.Member) {
 	limit, leader := s.limit(config.ThresholdMaxLatency), s.Verdict.Leader.Leader
 	typical, slow := s.slowReads(m.ID, limit)
 	_, slowLeader := s.slowReads(leader, limit)
@@ -201,30 +201,30 @@ func findSlowReads(s *search, m *cluster.Member) {
 		through, display.Seconds(typical), display.Seconds(limit))
 }
 
-// slowReads applies typicalIfSlow to a member's reads, but only if its latest reads are still slow. An outage
+// slowReads applies typicalReadLatency to a member's reads, but only if its latest reads are still slow. An outage
 // or one long stall also raises the median for minutes afterwards.
-func (s *search) slowReads(member cluster.ID, limit float64) (typical float64, slow bool) {
+func (s *detectorRun) slowReads(member cluster.ID, limit float64) (typical float64, slow bool) {
 	if lastReads, known := s.LastReads[member]; known {
-		if _, stillSlow := typicalIfSlow(lastReads, limit); !stillSlow {
+		if _, stillSlow := typicalReadLatency(lastReads, limit); !stillSlow {
 			return 0, false
 		}
 	}
-	return typicalIfSlow(cluster.RecentLatency(s.Reads[member]), limit)
+	return typicalReadLatency(cluster.RecentLatency(s.Reads[member]), limit)
 }
 
-// typicalIfSlow returns the median latency and whether it is far above limit. If there are too few samples
+// typicalReadLatency returns the median latency and whether it is far above limit. If there are too few samples
 // for a median, it uses the minimum instead.
-func typicalIfSlow(l cluster.Latency, limit float64) (typical float64, slow bool) {
+func typicalReadLatency(l cluster.Latency, limit float64) (typical float64, slow bool) {
 	if median, ok := l.Quantiles[0.5]; ok {
 		return median, limit > 0 && median > slowReadFactor*limit
 	}
 
-	enough := l.Count >= manySamples/2 || l.Count >= fewSamples && l.Min > 5*limit
+	enough := l.Count >= conclusiveSlowSamples/2 || l.Count >= minSlowSamples && l.Min > 5*limit
 	return l.Min, limit > 0 && enough && l.Min > slowReadFactor*limit
 }
 
 func inspectDisk(_ *Situation, f Finding) []display.Step {
-	return do(onHost(f.Member)+", check whether other programs are keeping the disk busy or the disk itself is slow:", showDisk)
+	return singleStep(onHostPhrase(f.Member)+", check whether other programs are keeping the disk busy or the disk itself is slow:", diskStatsCommand)
 }
 
 // inspectSlowSyncs suggests checking the disk and, while the cause is unknown, the CPU. A member that is waiting
@@ -233,11 +233,11 @@ func inspectSlowSyncs(s *Situation, f Finding) []display.Step {
 	if f.ExplainedBy != "" {
 		return inspectDisk(s, f)
 	}
-	return append(inspectDisk(s, f), display.Do("If the disk is fast, check whether the member is waiting for CPU time:", showCPU))
+	return append(inspectDisk(s, f), display.Do("If the disk is fast, check whether the member is waiting for CPU time:", cpuStatsCommand))
 }
 
 func inspectDiskAndCPU(_ *Situation, f Finding) []display.Step {
-	return do(onHost(f.Member)+", find out what caused the stall:", showDisk, showCPU)
+	return singleStep(onHostPhrase(f.Member)+", find out what caused the stall:", diskStatsCommand, cpuStatsCommand)
 }
 
 // CallsForCause returns the worst finding that warrants a search for the cause of slowness, and whether there is one.

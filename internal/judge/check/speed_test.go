@@ -11,7 +11,7 @@ import (
 )
 
 // The limits are written out, so that a change of a default fails here.
-func TestSpeedAtTheDefaultThresholds(t *testing.T) {
+func TestLatencyFindingsUseDefaultThresholds(t *testing.T) {
 	p99 := func(fsync, commit float64) Cluster {
 		disk := cluster.Disk{WALFsync: cluster.Known(fsync), BackendCommit: cluster.Known(commit)}
 		return Three().With(func(v *View) { v.Disks = map[cluster.ID]cluster.Disk{2: disk} })

@@ -15,7 +15,7 @@ type splitPart struct {
 	revision cluster.Opt[int64]
 }
 
-func findSplit(s *search) {
+func findSplit(s *detectorRun) {
 	v := &s.Verdict
 	if cluster.IsTrue(v.SplitBrain.Leaders) {
 		s.found = append(s.found, splitBrainFinding(s.observedParts()))
@@ -36,8 +36,8 @@ func splitBrainFinding(parts []splitPart) Finding {
 
 	f := Finding{
 		ID: SplitBrain, Severity: cluster.Critical,
-		Text:   count + " leaders are serving at the same time: the cluster has split " + outcome + ".",
-		briefs: []string{count + " leaders are serving linearizable reads simultaneously."},
+		Text:       count + " leaders are serving at the same time: the cluster has split " + outcome + ".",
+		alertTexts: []string{count + " leaders are serving linearizable reads simultaneously."},
 	}
 	for _, part := range parts {
 		text := part.leader + " leads the " + noun + " with " + display.List(part.members)
@@ -165,7 +165,7 @@ func withPeer(parts []splitPart, p cluster.UnlistedPeer) []splitPart {
 func (h Health) withSplit(parts []splitPart, doubts []string) Health {
 	f := splitBrainFinding(parts)
 	f.Figures = append(f.Figures, doubts...)
-	f.fixSteps = do("Stop all writes to every part of the cluster. Keep the data of each part: it may have writes that the others lack.")
+	f.fixSteps = singleStep("Stop all writes to every part of the cluster. Keep the data of each part: it may have writes that the others lack.")
 
 	superseded := func(f Finding) bool { return f.ID == SplitBrain || f.ID == InitialClusterIgnored }
 	h.Findings = slices.DeleteFunc(slices.Clone(h.Findings), superseded)
@@ -183,7 +183,7 @@ func (h Health) withUnconfirmedPeers(doubts []string) Health {
 
 	return h.With(Finding{
 		ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:],
-		fixSteps: do("Run diagnose on that host, and check that no client of this cluster still uses it. " +
+		fixSteps: singleStep("Run diagnose on that host, and check that no client of this cluster still uses it. " +
 			"If the address now belongs to another cluster, remove it from --initial-cluster."),
 	})
 }

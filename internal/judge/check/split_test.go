@@ -11,7 +11,7 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestUnlistedPeerSplitBrainRequiresProof(t *testing.T) {
+func TestSplitBrainWithUnlistedPeerRequiresProof(t *testing.T) {
 	type peer = cluster.UnlistedPeer
 	followM2 := func(p *peer) {
 		p.List.Members = []cluster.ListedMember{{ID: 2, Name: "m2"}, {ID: 3, Name: "m3"}}
@@ -66,7 +66,7 @@ func TestUnlistedPeerSplitBrainRequiresProof(t *testing.T) {
 	}
 }
 
-func TestUnlistedPeersIgnoresForeignMember(t *testing.T) {
+func TestOtherClustersMemberYieldsNoUnlistedPeers(t *testing.T) {
 	s := newScene(t, all(running, answers(Well)))
 	s.Foreign = true
 

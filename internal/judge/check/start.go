@@ -42,8 +42,8 @@ const (
 
 // These lists contain the findings that can follow when a member is not running.
 var (
-	whenNotRunning = []ID{MemberDown, MemberUnstarted, MemberUnknown, Unreachable, QuorumLost, CauseUnknown, PeerDown}
-	whenStopped    = append([]ID{MemberStopped, ContainerEnds}, whenNotRunning...)
+	notRunningEffects    = []ID{MemberDown, MemberUnstarted, MemberUnknown, Unreachable, QuorumLost, CauseUnknown, PeerDown}
+	stoppedMemberEffects = append([]ID{MemberStopped, ContainerEnds}, notRunningEffects...)
 )
 
 // fatalChecks fills in the fields that are common to checks which prevent a member from running. Their source
@@ -51,9 +51,9 @@ var (
 func fatalChecks(traits Trait, runbook string, checks []Check) []Check {
 	for i := range checks {
 		c := &checks[i]
-		c.Traits, c.Explains, c.Steps = c.Traits|traits|Stops, slices.Concat(whenStopped, c.Explains), unlessRunningAgain(c.Steps)
+		c.Traits, c.Explains, c.Steps = c.Traits|traits|StopsMember, slices.Concat(stoppedMemberEffects, c.Explains), unlessRunningAgain(c.Steps)
 		switch {
-		case slices.Contains(seenOnHost, c.ID):
+		case slices.Contains(hostDetectableChecks, c.ID):
 			c.Needs = []Source{Log, Host}
 		case c.Needs == nil:
 			c.Needs = inLog
@@ -69,13 +69,13 @@ func fatalChecks(traits Trait, runbook string, checks []Check) []Check {
 func unlessRunningAgain(steps func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		if f.Remark && f.Source == Log {
-			return do("No action is needed if the cause has been fixed. Otherwise, the problem may recur: see the runbook.")
+			return singleStep("No action is needed if the cause has been fixed. Otherwise, the problem may recur: see the runbook.")
 		}
 		return steps(s, f)
 	}
 }
 
-var start = subject{name: Start, checks: fatalChecks(0, "EtcdMemberDown", []Check{
+var startChecks = subject{name: Start, checks: fatalChecks(0, "EtcdMemberDown", []Check{
 	{
 		ID: ForcedStartRefused, Meaning: "etcd refuses --force-new-cluster because the member's database is ahead of its write-ahead log.",
 		Runbook: "EtcdQuorumLost#the-surviving-member-is-not-responding", Steps: restoreFromDatabase,
@@ -192,28 +192,28 @@ var start = subject{name: Start, checks: fatalChecks(0, "EtcdMemberDown", []Chec
 	{
 		ID: Killed, Meaning: "A member's process was killed or told to stop, and the log does not show what sent the signal.", Runbook: "EtcdMemberRestarting",
 		Steps: func(s *Situation, f Finding) []display.Step {
-			if f.Detail == bySignal {
+			if f.Detail == detailBySignal {
 				return findSignalSender(s, s.useSite(), f.Since)
 			}
 			return []display.Step{s.useSite().Do("On the member's host, check whether it was killed by the kernel for lack of memory, "+
 				"or by its supervisor after a timeout:",
 				func(site platform.Site) []string {
-					return append([]string{"journalctl -k --grep=oom"}, s.status(site)...)
+					return append([]string{"journalctl -k --grep=oom"}, s.statusCommands(site)...)
 				})}
 		},
 	},
 	{
 		ID: Crashed, Meaning: "A member has stopped with an error that no other check covers.", Runbook: "EtcdMemberRestarting",
-		Steps: afterCrash,
+		Steps: stepsAfterCrash,
 	},
 })}
 
-// afterCrash suggests upgrading, because a crash that no other check recognises is usually an etcd bug.
-func afterCrash(s *Situation, f Finding) []display.Step {
+// stepsAfterCrash suggests upgrading, because a crash that no other check recognises is usually an etcd bug.
+func stepsAfterCrash(s *Situation, f Finding) []display.Step {
 	release := "its minor version"
 	if version := s.Logs.versionOf(f.Member); version != "" {
 		release = "the minor version of " + version
 	}
-	return do("Read that line and the lines before it. If they mention no file or setting, or show a stack trace, " +
+	return singleStep("Read that line and the lines before it. If they mention no file or setting, or show a stack trace, " +
 		"this is probably an etcd bug: start the member again and upgrade to the newest release of " + release + ".")
 }

@@ -12,7 +12,7 @@ import (
 // which would create a new series on each scrape. It contains untrusted remote input.
 func (f Finding) Words() string {
 	var texts []string
-	if f.ID.Has(Steady) {
+	if f.ID.Has(StableText) {
 		if f.ID.Has(Connection) && len(f.Figures) > 0 { // These figures are addresses with their failure reasons.
 			texts = append(texts, f.Text+" Seen at "+strings.Join(f.Figures, "; ")+".")
 		}
@@ -24,8 +24,8 @@ func (f Finding) Words() string {
 
 // statements returns the ways to describe the finding in an alert, from the most specific to the most general.
 func (f Finding) statements() []string {
-	all := slices.Clone(f.briefs)
-	if f.ID.Has(Steady) {
+	all := slices.Clone(f.alertTexts)
+	if f.ID.Has(StableText) {
 		all = append(all, f.Text)
 	}
 
@@ -39,11 +39,11 @@ func (f Finding) statements() []string {
 // The text is never truncated. If it is too long, members are counted instead of named, and then a
 // more general statement is used.
 func causeText(heading string, first *node, roots []*node) string {
-	names, count := subjectOf(first.ID, roots)
+	names, count := formatIDWithMembers(first.ID, roots)
 
 	var otherNames, otherCount string
 	if i := slices.IndexFunc(roots, func(n *node) bool { return n.ID != first.ID && !n.hasEnded() }); i >= 0 {
-		otherNames, otherCount = subjectOf(roots[i].ID, roots)
+		otherNames, otherCount = formatIDWithMembers(roots[i].ID, roots)
 		otherNames = " Also found: " + otherNames + "."
 		otherCount = " Also found: " + otherCount + "."
 	}
@@ -76,9 +76,9 @@ func sharedStatements(first *node, roots []*node) []string {
 	return shared
 }
 
-// subjectOf formats an ID with the members on which it was found, in two forms: with their names, and with
+// formatIDWithMembers formats an ID with the members on which it was found, in two forms: with their names, and with
 // their count.
-func subjectOf(id ID, nodes []*node) (names, count string) {
+func formatIDWithMembers(id ID, nodes []*node) (names, count string) {
 	var labels []string
 	for _, n := range nodes {
 		if n.ID == id && n.Holder() != "" {

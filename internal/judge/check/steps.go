@@ -45,7 +45,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 		} else if c.Steps != nil {
 			f.Steps = append(f.Steps, s.withoutDiagnoseStep(c.Steps(&s, f), c)...)
 		} else if name := RunbookName(c.Runbook); name != "" {
-			f.Steps = do("Follow the runbook:", showRunbook+name)
+			f.Steps = singleStep("Follow the runbook:", showRunbook+name)
 		}
 		for j := range f.Steps {
 			f.Steps[j].Commands = append([]string{}, f.Steps[j].Commands...)
@@ -69,7 +69,7 @@ const showRunbook = "etcd-monitor render runbook "
 func Plan(findings []Finding) []display.Step {
 	steps := []display.Step{}
 	for _, f := range findings {
-		if f.ID.Has(StrikesAtStart) { // These steps go first, because other steps may start the member.
+		if f.ID.Has(HarmfulAtStart) { // These steps go first, because other steps may start the member.
 			steps = withSteps(steps, f.Steps)
 		}
 	}
@@ -105,8 +105,8 @@ func withSteps(steps, more []display.Step) []display.Step {
 	return steps
 }
 
-// Uses reports whether any of the steps runs the given program.
-func Uses(steps []display.Step, program string) bool {
+// StepsUseProgram reports whether any of the steps runs the given program.
+func StepsUseProgram(steps []display.Step, program string) bool {
 	return slices.ContainsFunc(steps, func(s display.Step) bool {
 		return slices.ContainsFunc(s.Commands, func(command string) bool { return slices.Contains(strings.Fields(command), program) })
 	})
@@ -138,8 +138,8 @@ func (e *Evidence) member(label string) *cluster.Member {
 // ctl returns a ctl command line for the cluster. The arguments in words must already be quoted.
 func (s *Situation) ctl(words string) string { return cmp.Or(s.Ctl, "etcd-monitor ctl") + " " + words }
 
-// onHost returns the opening phrase for a step to be run on a member's host.
-func onHost(member string) string { return "On the host of " + cmp.Or(member, "each member") }
+// onHostPhrase returns the opening phrase for a step to be run on a member's host.
+func onHostPhrase(member string) string { return "On the host of " + cmp.Or(member, "each member") }
 
 // useSite returns how the members are installed, and records that the current steps depend on it.
 func (s *Situation) useSite() platform.Site {
@@ -169,7 +169,7 @@ func (s *Situation) platformHints() []string {
 func (s *Situation) inspectMember(text string, more ...string) display.Step {
 	return s.useSite().Do(text, func(site platform.Site) []string {
 		if !site.Known() {
-			return s.status(site) // diagnose also reads the log and checks the disk.
+			return s.statusCommands(site) // diagnose also reads the log and checks the disk.
 		}
 		return slices.Concat(site.Status(), site.Log(), more)
 	})
@@ -186,6 +186,6 @@ const diagnoseCommand = "etcd-monitor diagnose --endpoints=ENDPOINT"
 // diagnoseFirst returns a step that runs diagnose. It replaces steps that would discard data when a log is
 // the only evidence.
 func diagnoseFirst(caution string) []display.Step {
-	return do(caution+" A log does not show the cluster's current state. This command queries the members and prints the appropriate repair:",
+	return singleStep(caution+" A log does not show the cluster's current state. This command queries the members and prints the appropriate repair:",
 		diagnoseCommand+" --log=FILE")
 }

@@ -43,9 +43,9 @@ type SlowProbes struct {
 	Throttled time.Duration
 }
 
-// explained reports whether throttling can account for at least half of the total time that the probes took.
+// explainedByThrottling reports whether throttling can account for at least half of the total time that the probes took.
 // The total is used because the probes run one after another, so a single pause cannot have delayed them all.
-func (p SlowProbes) explained() bool { return p.Throttled >= p.Took/2 }
+func (p SlowProbes) explainedByThrottling() bool { return p.Throttled >= p.Took/2 }
 
 // ThrottlingFindings returns a finding if throttling explains recent slow probes, which must be sorted oldest first.
 func ThrottlingFindings(slow []SlowProbes) []Finding {
@@ -55,7 +55,7 @@ func ThrottlingFindings(slow []SlowProbes) []Finding {
 	var explained, total int
 	for _, p := range slow {
 		total += p.Count
-		if p.explained() && !slices.Contains(slowAnyway, p.Member) {
+		if p.explainedByThrottling() && !slices.Contains(slowAnyway, p.Member) {
 			explained += p.Count
 			intervals = append(intervals, p.At)
 		}
@@ -68,7 +68,7 @@ func ThrottlingFindings(slow []SlowProbes) []Finding {
 	}
 
 	return []Finding{{
-		ID: MonitorThrottled, Severity: cluster.Warning, slowRegardless: slowAnyway,
+		ID: MonitorThrottled, Severity: cluster.Warning, slowBeyondThrottling: slowAnyway,
 		Text:    "etcd-monitor is being throttled by its own CPU limit, so etcd may be faster than the probes suggest.",
 		Figures: []string{fmt.Sprintf("The throttling was long enough to explain %d of the last %d slow probes.", explained, total)},
 	}}
@@ -79,7 +79,7 @@ func slowBeyondThrottling(slow []SlowProbes) (members []string) {
 	explained, total := map[string]int{}, map[string]int{}
 	for _, p := range slow {
 		total[p.Member] += p.Count
-		if p.explained() {
+		if p.explainedByThrottling() {
 			explained[p.Member] += p.Count
 		}
 	}
@@ -97,7 +97,7 @@ func slowBeyondThrottling(slow []SlowProbes) (members []string) {
 // it must do so for most members.
 func (f Finding) throttlingExplains(s *Situation, member string) bool {
 	if member == "" {
-		return 2*len(f.slowRegardless) < len(s.Verdict.Members)
+		return 2*len(f.slowBeyondThrottling) < len(s.Verdict.Members)
 	}
-	return !slices.Contains(f.slowRegardless, member)
+	return !slices.Contains(f.slowBeyondThrottling, member)
 }

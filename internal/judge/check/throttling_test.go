@@ -34,7 +34,7 @@ func TestThrottlingReportedOnlyIfItExplainsProbes(t *testing.T) {
 	}
 }
 
-func TestExplainNamesThrottlingAsPossibleCause(t *testing.T) {
+func TestAlertExplanationMentionsCPUThrottling(t *testing.T) {
 	const possible = "Possible cause (monitor_throttled)"
 	for _, c := range []struct {
 		cluster     Cluster
@@ -65,7 +65,7 @@ func TestExplainNamesThrottlingAsPossibleCause(t *testing.T) {
 	}
 }
 
-func TestThrottlingKeepsHealthAndOtherCauses(t *testing.T) {
+func TestThrottlingDoesNotAffectHealthOrOtherCauses(t *testing.T) {
 	for _, e := range Examples {
 		before, after := e.Cluster.Judged().Health, e.Cluster.Throttled().Judged().Health
 		if before.State != after.State || before.Summary() != after.Summary() || before.Caution() != after.Caution() {

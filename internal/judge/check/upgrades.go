@@ -17,10 +17,10 @@ const upgradeGuideURL = "https://etcd.io/docs/latest/upgrades/"
 // DowngradeGuide is the URL of etcd's downgrade documentation.
 const DowngradeGuide = "https://etcd.io/docs/latest/downgrades/downgrading-etcd/"
 
-// minors lists etcd's minor versions, starting with the oldest that can be monitored, with the caveats from
+// minorVersions lists etcd's minor versions, starting with the oldest that can be monitored, with the caveats from
 // etcd's upgrade guide for each. The caveat about a panic before 3.7.4 comes from the fix in that release's
 // etcdserver/apply/apply.go.
-var minors = []struct {
+var minorVersions = []struct {
 	version    cluster.Release
 	last       cluster.Release // the oldest release that can be upgraded to the next minor version
 	ended      string          // the date on which support ended, or "" if still supported
@@ -34,7 +34,7 @@ var minors = []struct {
 
 // SupportEnded returns the date on which the release's minor version stopped receiving fixes, or "" if it has not.
 func SupportEnded(r cluster.Release) string {
-	for _, m := range minors {
+	for _, m := range minorVersions {
 		if r.Minor() == m.version {
 			return m.ended
 		}
@@ -47,7 +47,7 @@ func SupportEnded(r cluster.Release) string {
 // beyond the last target.
 func UpgradesFrom(r cluster.Release) []Upgrade {
 	var steps []Upgrade
-	for _, m := range minors {
+	for _, m := range minorVersions {
 		to := m.last
 		for _, d := range Defects {
 			for _, f := range d.Fixed {
@@ -87,16 +87,16 @@ var kubernetes = []Kubernetes{
 	{cluster.Release{3, 7}, "1.37"},
 }
 
-// KubernetesOf returns the versions of Kubernetes whose API servers use this version of the
+// KubernetesForClient returns the versions of Kubernetes whose API servers use this version of the
 // client library, such as "3.6". It is unknown for versions that are not in the table.
-func KubernetesOf(client string) cluster.Opt[Kubernetes] {
+func KubernetesForClient(client string) cluster.Opt[Kubernetes] {
 	r, _ := cluster.ParseRelease(client + ".0")
-	return KubernetesWith(r)
+	return KubernetesForRelease(r)
 }
 
-// KubernetesWith returns the versions of Kubernetes that are released with the minor version of
+// KubernetesForRelease returns the versions of Kubernetes that are released with the minor version of
 // this release.
-func KubernetesWith(r cluster.Release) cluster.Opt[Kubernetes] {
+func KubernetesForRelease(r cluster.Release) cluster.Opt[Kubernetes] {
 	for _, k := range kubernetes {
 		if k.Etcd == r.Minor() {
 			return cluster.Known(k)

@@ -17,7 +17,7 @@ func Conclude(findings []Finding) []Finding {
 		return nil
 	}
 
-	nodes := link(withoutExplainedUnknowns(findings))
+	nodes := buildCausalGraph(withoutExplainedUnknowns(findings))
 	for _, n := range nodes {
 		n.rank()
 	}
@@ -30,8 +30,8 @@ func Conclude(findings []Finding) []Finding {
 	return concluded
 }
 
-// Split separates the result of Conclude into the findings that belong to a fault and the remarks.
-func Split(concluded []Finding) (faults, remarks []Finding) {
+// SplitFaultsAndRemarks separates the result of Conclude into the findings that belong to a fault and the remarks.
+func SplitFaultsAndRemarks(concluded []Finding) (faults, remarks []Finding) {
 	i := slices.IndexFunc(concluded, func(f Finding) bool { return f.Remark })
 	if i < 0 {
 		return concluded, nil
@@ -49,7 +49,7 @@ func explains(cause, effect *Finding) bool {
 	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.hasEnded():
 		return false
 	case cause.Source == Host && cause.ID == PeerURLChanged && (effect.ID == PeerSchemeDiffers || effect.ID == PeerPortClosed):
-		return cause.Detail == notListening && cause.Member == effect.Member
+		return cause.Detail == detailNotListening && cause.Member == effect.Member
 	case cause.Source == Host && !cause.showsWhyItStopped() && effect.ID != NewClusterForced:
 		return false // This host problem takes effect only when the member next starts.
 	case cause.Source == Log && cause.Detail == OfClients:
@@ -66,15 +66,15 @@ func explains(cause, effect *Finding) bool {
 		return false // Neither a slow disk nor a wrong certificate closes a port.
 	case cause.Source == Handshakes && (effect.hostUnreachable || cause.Severity == cluster.Info):
 		return false
-	case cause.peersUnaffected && !slices.Contains(whenClientTLSFails, effect.ID):
+	case cause.peersUnaffected && !slices.Contains(clientTLSFailureEffects, effect.ID):
 		return false
-	case cause.onlyPeers && effect.ID == ConnectionsFailing:
+	case cause.isPeerCert && effect.ID == ConnectionsFailing:
 		return false
 	case cause.learner && slices.Contains(voterOnlyEffects, effect.ID):
 		return false
-	case effect.dueToOutage && !cause.ID.Has(Outage|Stops):
+	case effect.dueToOutage && !cause.ID.Has(Outage|StopsMember):
 		return false
-	case cause.Member == "" && cause.ID.Has(Stops):
+	case cause.Member == "" && cause.ID.Has(StopsMember):
 		return effect.Member == "" // A fatal error of an unidentified member cannot be linked to a named one.
 	}
 	return cause.canAffect(effect.Member)
@@ -87,7 +87,7 @@ func (f Finding) stallsMember(member string) bool {
 
 // isActualFault reports whether the finding is an actual fault, rather than a condition that may lead to one.
 func (f Finding) isActualFault() bool {
-	return f.ID.Has(DecidesHealth|Cause|Stops) || f.partitionsMembers || f.showsWhyItStopped()
+	return f.ID.Has(DecidesHealth|Cause|StopsMember) || f.partitionsMembers || f.showsWhyItStopped()
 }
 
 // withoutExplainedUnknowns removes each CauseUnknown finding for which another finding offers an explanation.
@@ -117,7 +117,7 @@ type fault struct {
 	firstIndex      int              // the lowest index among the findings
 }
 
-func link(findings []Finding) []*node {
+func buildCausalGraph(findings []Finding) []*node {
 	nodes := make([]*node, len(findings))
 	for i, f := range findings {
 		f.ExplainedBy = ""
@@ -150,7 +150,7 @@ func (n *node) rank() {
 
 	for _, c := range n.causes {
 		depth := 1 + c.longestPath(func(n *node) []*node { return n.causes })
-		if depth > n.depth || (depth == n.depth && position[c.ID] < position[n.ExplainedBy]) {
+		if depth > n.depth || (depth == n.depth && catalogueIndex[c.ID] < catalogueIndex[n.ExplainedBy]) {
 			n.depth, n.ExplainedBy = depth, c.ID
 		}
 	}

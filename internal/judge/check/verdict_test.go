@@ -142,7 +142,7 @@ func TestSummaryBeginsWithTheCause(t *testing.T) {
 
 func TestOnlyEqualFindingsAreFolded(t *testing.T) {
 	alarms := Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}, cluster.Alarm{Member: 2, Type: cluster.Corrupt}, cluster.Alarm{Member: 3, Type: cluster.NoSpace})
-	folded := check.Folded(Of(alarms, Well, Well).Findings())
+	folded := check.FoldByMember(Of(alarms, Well, Well).Findings())
 	if len(folded) != 2 || !strings.HasSuffix(folded[0].Text, "The same applies to m3.") || !strings.Contains(folded[1].Text, "CORRUPT") {
 		t.Errorf("%+v", folded)
 	}
@@ -154,7 +154,7 @@ func TestFoldingKeepsTheStepsOfEachMember(t *testing.T) {
 		a.Status.RaftIndex, a.Status.Applied = cluster.Opt[uint64]{}, cluster.Opt[uint64]{}
 	}
 
-	folded := check.Folded(Of(Well, Learner, behind).Findings())
+	folded := check.FoldByMember(Of(Well, Learner, behind).Findings())
 	if len(folded) != 1 || len(folded[0].Steps) != 2 || !strings.Contains(folded[0].Steps[1].Text, "m3") {
 		t.Errorf("%+v", folded)
 	}

@@ -23,10 +23,10 @@ const (
 	TooOldForKubernetes ID = "too_old_for_kubernetes"
 )
 
-var versions = subject{name: Versions, detectors: []func(*search){findVersions}, checks: []Check{
+var versions = subject{name: Versions, detectors: []func(*detectorRun){findVersions}, checks: []Check{
 	{
 		ID: ReleaseLosesData, Meaning: "A member is running a release that etcd's maintainers advise against.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady,
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | StableText,
 		Steps: fixedStep("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
 		Alert: CatchAll,
 	},
@@ -38,17 +38,17 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 	{
 		ID: DowngradeOpen, Meaning: "A downgrade is enabled.", Needs: []Source{ClientAPI}, Alert: "EtcdDowngradeOpen",
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("Finish the downgrade, or cancel it:", s.ctl("downgrade cancel"))
+			return singleStep("Finish the downgrade, or cancel it:", s.ctl("downgrade cancel"))
 		},
 		AlertDiffers: "The alert waits a day to allow time to finish.",
 	},
 	{
-		ID: VersionUnsupported, Meaning: "A minor version no longer receives fixes.", Needs: []Source{ClientAPI, Log}, Steps: upgrade,
+		ID: VersionUnsupported, Meaning: "A minor version no longer receives fixes.", Needs: []Source{ClientAPI, Log}, Steps: upgradeSteps,
 	},
 	{
 		ID: KnownDefect, Meaning: "A release has a known bug that can lose or leak data, or stall clients.", Needs: []Source{ClientAPI, Log},
-		Limits: "The list of bugs is current as of " + ReleasesAsOf + ".", Steps: upgrade,
-		Traits: Steady,
+		Limits: "The list of bugs is current as of " + ReleasesAsOf + ".", Steps: upgradeSteps,
+		Traits: StableText,
 		NoAlert: "Nearly every release but the newest has a known bug, so an alert would hardly ever resolve. " +
 			"A critical bug is also reported as release_loses_data.",
 	},
@@ -58,11 +58,11 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 	},
 	{
 		ID: TooOldForKubernetes, Meaning: "The Kubernetes version that uses the cluster requires a newer etcd release.",
-		Needs: []Source{MemberMetrics}, Steps: upgrade, Traits: Steady, Alert: CatchAll,
+		Needs: []Source{MemberMetrics}, Steps: upgradeSteps, Traits: StableText, Alert: CatchAll,
 	},
 }}
 
-var upgrade = fixedStep("Upgrade the members one at a time, first to the newest release of their minor version.")
+var upgradeSteps = fixedStep("Upgrade the members one at a time, first to the newest release of their minor version.")
 
 // Running is a member and the etcd version that it reported or logged.
 type Running struct{ Member, Version string }
@@ -103,9 +103,9 @@ func groupByRelease(running []Running) (all []releaseGroup) {
 	return all
 }
 
-// OfReleases returns the findings about version skew, unsupported versions and known bugs for the given
+// VersionFindings returns the findings about version skew, unsupported versions and known bugs for the given
 // members, attributed to source.
-func OfReleases(running []Running, source Source) []Finding {
+func VersionFindings(running []Running, source Source) []Finding {
 	all := groupByRelease(running)
 	found := slices.Concat(skewFindings(all), unsupportedFindings(all), defectFindings(all))
 	for i := range found {
@@ -114,7 +114,7 @@ func OfReleases(running []Running, source Source) []Finding {
 	return found
 }
 
-func findVersions(s *search) {
+func findVersions(s *detectorRun) {
 	running := s.runningVersions()
 	for _, g := range groupByRelease(running) {
 		if !slices.ContainsFunc(Defects, func(d Defect) bool { return d.Urgent && d.FixedIn(g.release).OK }) {
@@ -126,17 +126,17 @@ func findVersions(s *search) {
 		}
 	}
 
-	if members := s.downgrading(); len(members) > 0 {
+	if members := s.downgradingMembers(); len(members) > 0 {
 		f := s.add(DowngradeOpen, cluster.Warning, "", "A downgrade is enabled. Until it is finished or cancelled (etcdctl downgrade "+
 			"cancel), the cluster behaves like the older version, and new members can join only with that version.")
 		f.Members, f.Link = members, DowngradeGuide
 	}
-	s.found = append(s.found, OfReleases(running, ClientAPI)...)
+	s.found = append(s.found, VersionFindings(running, ClientAPI)...)
 	findKubernetesSkew(s, running)
 }
 
-// downgrading returns the members that report an enabled downgrade.
-func (e *Evidence) downgrading() (members []string) {
+// downgradingMembers returns the members that report an enabled downgrade.
+func (e *Evidence) downgradingMembers() (members []string) {
 	for i := range e.Verdict.Members {
 		if m := &e.Verdict.Members[i]; m.Status != nil && cluster.IsTrue(m.Status.DowngradeEnabled) {
 			members = append(members, m.Label)
@@ -253,7 +253,7 @@ func (e *Evidence) APIServers() []APIServers {
 	for i := range e.Verdict.Members {
 		m := &e.Verdict.Members[i]
 		for _, r := range e.Clients[m.ID] {
-			k, known := KubernetesOf(r.Name).Get()
+			k, known := KubernetesForClient(r.Name).Get()
 			if !known || r.PerSecond < minAPIServerRate {
 				continue
 			}
@@ -272,7 +272,7 @@ func (e *Evidence) APIServers() []APIServers {
 }
 
 // findKubernetesSkew reports version skew among the API servers, and etcd releases that are too old for them.
-func findKubernetesSkew(s *search, running []Running) {
+func findKubernetesSkew(s *detectorRun, running []Running) {
 	servers := s.APIServers()
 	if len(servers) > 1 {
 		var versions, members []string
@@ -309,13 +309,13 @@ func findKubernetesSkew(s *search, running []Running) {
 // during a downgrade.
 func (e *Evidence) Upgrades() []Upgrade {
 	all, servers := groupByRelease(e.runningVersions()), e.APIServers()
-	if len(all) == 0 || len(e.downgrading()) > 0 {
+	if len(all) == 0 || len(e.downgradingMembers()) > 0 {
 		return nil
 	}
 
 	steps := UpgradesFrom(all[0].release)
 	for i, u := range steps {
-		if k, known := KubernetesWith(u.To).Get(); known && len(servers) > 0 && k.Etcd.Compare(servers[0].etcd) > 0 {
+		if k, known := KubernetesForRelease(u.To).Get(); known && len(servers) > 0 && k.Etcd.Compare(servers[0].etcd) > 0 {
 			steps[i].Text = strings.TrimSpace(fmt.Sprintf("%s This version comes with Kubernetes %s; the API servers here are running %s.",
 				u.Text, k.Versions, servers[0].Kubernetes))
 		}

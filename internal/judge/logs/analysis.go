@@ -34,9 +34,9 @@ type Analysis struct {
 	now    time.Time
 	inputs []Input
 
-	members  members
-	groups   groups
-	periods  periods
+	members  memberTracker
+	groups   requestGroups
+	periods  symptomBuckets
 	timeline timeline
 	problems problems
 
@@ -58,7 +58,7 @@ type Analysis struct {
 // New returns an empty analysis. now supplies the year, which syslog timestamps omit.
 func New(now time.Time) *Analysis {
 	return &Analysis{
-		now: now, groups: groups{byName: map[string]*group{}}, periods: newPeriods(), problems: problems{},
+		now: now, groups: requestGroups{byName: map[string]*requestGroup{}}, periods: newPeriods(), problems: problems{},
 		clientErrors: map[string]*repeatedLine{}, warnings: map[string]*repeatedLine{},
 	}
 }
@@ -87,7 +87,7 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 		a.discardStaleEvidence(e)
 	}
 	if !e.Time.IsZero() {
-		a.from, a.to = earliest(a.from, e.Time), latest(a.to, e.Time)
+		a.from, a.to = earlierTime(a.from, e.Time), laterTime(a.to, e.Time)
 	}
 
 	if failed := a.addRestorePanic(e); failed {
@@ -114,15 +114,15 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 	a.stopping = m.shutdown != nil
 }
 
-// earliest returns the earlier of two times, ignoring a zero time.
-func earliest(a, b time.Time) time.Time {
+// earlierTime returns the earlier of two times, ignoring a zero time.
+func earlierTime(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
 	}
 	return a
 }
 
-func latest(a, b time.Time) time.Time {
+func laterTime(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}

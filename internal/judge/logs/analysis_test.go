@@ -122,7 +122,7 @@ func TestLinesAboutOneSlowRequestCountOnce(t *testing.T) {
 	}
 }
 
-func TestReportFindingKindsAndSummary(t *testing.T) {
+func TestReportClassifiesAndSummarisesIncidents(t *testing.T) {
 	stall := func(second float64) string { return line(second, "warn", "slow fdatasync", `,"took":"2s"`) }
 	full := line(0, "fatal", "failed to save", `,"error":"no space left on device"`)
 	peer := func(err string) string {
@@ -206,7 +206,7 @@ func TestKeysAreGroupedByPrefixOrResource(t *testing.T) {
 }
 
 // Every line has a new prefix, caller, peer and period, and there are too many members.
-func TestMemoryIsBounded(t *testing.T) {
+func TestLogAnalysisUsesBoundedMemory(t *testing.T) {
 	const rounds = 40_000
 	in, out := io.Pipe()
 	go func() {

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// reason identifies the log pattern that indicates a cause. Several reasons can map to the same cause.Kind.
-type reason int
+// causeReason identifies the log pattern that indicates a cause. Several reasons can map to the same cause.Kind.
+type causeReason int
 
 const (
-	byDefragmentation reason = iota
+	byDefragmentation causeReason = iota
 	byCompaction
 	bySlowSyncs
 	bySlowCommits
@@ -25,7 +25,7 @@ const (
 
 // suspect is a suspected cause and the member that it affects. member is nil if the whole cluster is affected.
 type suspect struct {
-	reason reason
+	reason causeReason
 	member *member
 }
 
@@ -89,7 +89,7 @@ func longMaintenance(ep episode) []suspect {
 // pattern recognises one cause in a member's log. Two patterns cannot rule each other out, because the
 // compiler rejects initialisation cycles.
 type pattern struct {
-	reason   reason
+	reason   causeReason
 	requires condition   // the evidence that the pattern requires
 	unless   []condition // any of these rules the pattern out
 }
@@ -128,7 +128,7 @@ var (
 	largeWritePattern = pattern{
 		reason: byLargeWrites,
 		requires: func(s, total *symptoms) bool {
-			return s.isHeavyLoad(s.bigWrites, total) && s.bigWrites.n >= s.applies.n
+			return s.isHeavyLoad(s.bigWrites, total) && s.bigWrites.n >= s.slowApplies.n
 		},
 		unless: []condition{delaysAllRequests},
 	}
@@ -141,7 +141,7 @@ var (
 	}
 	cpuStarvationPattern = pattern{
 		reason:   byStarvation,
-		requires: func(s, _ *symptoms) bool { return s.starved.n >= 3 && 10*s.starved.n >= s.slow.n },
+		requires: func(s, _ *symptoms) bool { return s.cpuWaits.n >= 3 && 10*s.cpuWaits.n >= s.slowRequests.n },
 		unless:   []condition{delaysSmallRequests},
 	}
 	slowCommitPattern = pattern{
@@ -158,7 +158,7 @@ var (
 )
 
 // reasonsOf returns all causes that affect one member.
-func reasonsOf(s, total *symptoms) (found []reason) {
+func reasonsOf(s, total *symptoms) (found []causeReason) {
 	for _, p := range patterns {
 		if p.matches(s, total) {
 			found = append(found, p.reason)
@@ -168,17 +168,19 @@ func reasonsOf(s, total *symptoms) (found []reason) {
 }
 
 // isSignificant reports whether the total time in t is at least a third of the slowest request's duration.
-func (s *symptoms) isSignificant(t tally) bool { return t.n > 0 && t.sum >= s.slow.longest.Seconds()/3 }
+func (s *symptoms) isSignificant(t tally) bool {
+	return t.n > 0 && t.sum >= s.slowRequests.longest.Seconds()/3
+}
 
 // isHeavyLoad reports whether large requests account for a significant part of the delay. Without traces, a request
 // that waited for the disk looks the same as an expensive one, so long syncs rule this out.
 func (s *symptoms) isHeavyLoad(l requestLoad, total *symptoms) bool {
 	waited := s.traced == 0 && total.syncs.longest >= l.longest/2
-	return s.isSignificant(l.tally) && !waited && (l.sum >= s.slow.sum/20 || l.longest >= s.slow.longest*3/4)
+	return s.isSignificant(l.tally) && !waited && (l.sum >= s.slowRequests.sum/20 || l.longest >= s.slowRequests.longest*3/4)
 }
 
 // delayedInStore counts the small requests that were held up in the database.
-func (s *symptoms) delayedInStore() int64 { return s.applies.n + s.locked.n }
+func (s *symptoms) delayedInStore() int64 { return s.slowApplies.n + s.storeWaits.n }
 
 func syncsOutlastDefrags(s, _ *symptoms) bool { return s.syncs.sum > s.defrags.sum }
 
@@ -198,12 +200,12 @@ func outlastsCompactions(s, _ *symptoms) bool {
 // writes cannot be applied and reads wait for a lock. In contrast, a process that is paused at random incurs
 // only a small fraction of its delays in those steps.
 func waitedForManyCommits(s, _ *symptoms) bool {
-	return s.applies.n >= 3 && 3*s.delayedInStore() >= s.slow.n && 5*s.starved.n < s.delayedInStore()
+	return s.slowApplies.n >= 3 && 3*s.delayedInStore() >= s.slowRequests.n && 5*s.cpuWaits.n < s.delayedInStore()
 }
 
 // waitedForOneLongCommit reports whether a single delayed write blocked all the reads behind it.
 func waitedForOneLongCommit(s, _ *symptoms) bool {
-	return s.delayedInStore() >= 5 && 2*s.delayedInStore() >= s.slow.n && s.starved.n == 0 && s.locked.longest >= time.Second
+	return s.delayedInStore() >= 5 && 2*s.delayedInStore() >= s.slowRequests.n && s.cpuWaits.n == 0 && s.storeWaits.longest >= time.Second
 }
 
 // writeRate returns the writes and bytes per second, or zeros if the period is too short. It uses the
@@ -234,7 +236,7 @@ func suggestsSlowNetwork(members []*symptoms) bool {
 		if s.writes.n < 5 {
 			continue
 		}
-		if s.writes.mean() < 0.6*s.writes.longest.Seconds() || 10*s.waits.n < 9*s.slow.n {
+		if s.writes.mean() < 0.6*s.writes.longest.Seconds() || 10*s.raftWaits.n < 9*s.slowRequests.n {
 			return false
 		}
 		means = append(means, s.writes.mean())

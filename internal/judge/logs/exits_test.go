@@ -40,9 +40,9 @@ func listedExits(t *testing.T) (all []listedExit) {
 	return all
 }
 
-// TestEveryExitInEtcdSourceIsListed shows what is new when go.mod gets another etcd. To compare another release, set
+// TestAllFatalExitsInEtcdSourceAreCatalogued shows what is new when go.mod gets another etcd. To compare another release, set
 // ETCD_SOURCE to a checkout of it.
-func TestEveryExitInEtcdSourceIsListed(t *testing.T) {
+func TestAllFatalExitsInEtcdSourceAreCatalogued(t *testing.T) {
 	var found []exit
 	if dir := os.Getenv("ETCD_SOURCE"); dir != "" {
 		found = exitsIn(t, dir, "")

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFatalLines(t *testing.T) {
+func TestLastFatalLineOfEmbeddingProgramIsKept(t *testing.T) {
 	const journal = "2026-03-04T11:12:13.000000+0000 node k3s[7]: "
 	const fatal = journal + `time="2026-03-04T11:12:13Z" level=fatal msg="no route"` + "\n"
 	for log, want := range map[string]bool{

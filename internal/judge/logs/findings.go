@@ -45,7 +45,7 @@ func (a *Analysis) findings() []Finding {
 // explainedByStops reports whether the elections or waits in f can be explained by a member that had stopped.
 func explainedByStops(f Finding, urgent []Finding) bool {
 	return f.noSlowRequests && slices.ContainsFunc(urgent, func(stop Finding) bool {
-		return stop.ID.Has(check.Stops) && !f.From.Before(stop.From.Add(-time.Minute))
+		return stop.ID.Has(check.StopsMember) && !f.From.Before(stop.From.Add(-time.Minute))
 	})
 }
 
@@ -69,9 +69,9 @@ func (a *Analysis) evidence(found []Finding) check.Logs {
 // conclude returns the findings in verdict order with their steps, the remarks about the etcd versions, and
 // the overall plan.
 func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Finding, versions []check.Finding, plan []display.Step) {
-	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.OfLoggedReleases(l.Members)))
+	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.LoggedVersionFindings(l.Members)))
 	all = check.Advise(all, check.Situation{Logs: l, LogAlone: true, Config: config.Cluster{Site: site}})
-	faults, _ := check.Split(all)
+	faults, _ := check.SplitFaultsAndRemarks(all)
 	plan = check.Plan(faults)
 
 	concluded = []Finding{}

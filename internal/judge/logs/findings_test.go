@@ -178,7 +178,7 @@ func TestAmbiguousErrorsGetTheRightFinding(t *testing.T) {
 	}
 }
 
-func TestVersionRemarksAreNotFindings(t *testing.T) {
+func TestVersionNotesAreReportedApartFromFindings(t *testing.T) {
 	r := explain(t, begins("a", "3.5.1"))
 	if len(r.Findings) > 0 || len(r.Steps) > 0 || len(r.Versions) == 0 || !strings.HasPrefix(r.Summary, "No slow request") {
 		t.Errorf("got %+v", r)
@@ -253,7 +253,7 @@ func TestLogShipperFieldsIdentifyTheMember(t *testing.T) {
 		}
 
 		r := explain(t, log.String())
-		caveat := strings.Contains(r.Summary, someMember) && strings.Contains(fmt.Sprint(r.Notes), "mixed")
+		caveat := strings.Contains(r.Summary, ambiguousMemberLabel) && strings.Contains(fmt.Sprint(r.Notes), "mixed")
 		if ids(r) != "slow_disk" || r.Findings[0].Member != want || caveat != (want == "") {
 			t.Errorf("%s: %s %q", layout, r.Summary, r.Notes)
 		}

@@ -13,34 +13,34 @@ type forcedStart struct {
 	at, last time.Time
 	quote    string
 
-	removing    bool // member removals that are logged now are due to the flag
-	removed     bool
-	rejected    bool // a removed member was still running
-	memberAdded bool // a member has been added since
+	removing            bool // member removals that are logged now are due to the flag
+	removedMembers      bool
+	rejectedRemovedPeer bool // a removed member was still running
+	memberAdded         bool // a member has been added since
 }
 
 // trackForcedStart tracks a start with --force-new-cluster and its consequences. Until a member serves
 // clients, the membership changes that it logs are old ones being replayed.
 func (m *member) trackForcedStart(e *etcdlog.Entry) {
-	switch f := m.forced; {
+	switch f := m.forcedStart; {
 	case hasPrefix(e.Message, "forcing restart member", "forcing restart of member"):
-		if f == nil || f.memberAdded || !f.removed {
-			m.forced = &forcedStart{at: e.Time, last: e.Time, quote: quote(e, e.Message)}
+		if f == nil || f.memberAdded || !f.removedMembers {
+			m.forcedStart = &forcedStart{at: e.Time, last: e.Time, quote: quote(e, e.Message)}
 		}
 		// The forced start removed members if the commit index rose, because etcd appends a raft entry for
 		// each removal. Older releases do not log the previous index, so removals are assumed.
 		before := e.Number("wal-commit-index")
-		m.forced.removing = before == 0 || e.Number("commit-index") > before
+		m.forcedStart.removing = before == 0 || e.Number("commit-index") > before
 	case f == nil, f.memberAdded:
 	case beginsProcess(e):
 		f.removing = false
 	case string(e.Message) == "removed member" && f.removing && !m.serving:
-		f.removed = true
+		f.removedMembers = true
 	case string(e.Message) == "added member" && m.serving:
 		f.memberAdded, f.last = true, e.Time
-	case f.removed && hasPrefix(e.Message, "rejected stream from remote peer because it was removed",
+	case f.removedMembers && hasPrefix(e.Message, "rejected stream from remote peer because it was removed",
 		"rejected Raft message from removed member", "rejected the stream from peer", "reject message from removed member"):
-		f.rejected, f.last = true, e.Time
+		f.rejectedRemovedPeer, f.last = true, e.Time
 	}
 }
 
@@ -48,7 +48,7 @@ func (m *member) trackForcedStart(e *etcdlog.Entry) {
 // start removed members and none have been added since.
 func (a *Analysis) reportForcedStarts() (urgent, minor []Finding) {
 	for _, writer := range a.members.all {
-		start, m := writer.forced, writer.resolved()
+		start, m := writer.forcedStart, writer.canonical()
 		if start == nil {
 			continue
 		}
@@ -59,9 +59,9 @@ func (a *Analysis) reportForcedStarts() (urgent, minor []Finding) {
 		switch {
 		case start.memberAdded:
 			f.Text += ". Members have been added since, and another start with that flag would remove them."
-		case start.rejected:
+		case start.rejectedRemovedPeer:
 			f.Severity, f.Text = cluster.Critical, f.Text+", which removed all other members. At least one of them was running."
-		case start.removed:
+		case start.removedMembers:
 			f.Severity, f.Text = cluster.Warning, f.Text+", which removed all other members."
 		default:
 			f.Text += ", which removes all other members, if there are any."

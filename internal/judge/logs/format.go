@@ -13,8 +13,8 @@ import (
 // maxTextBytes is the maximum number of bytes kept from a key, a name or an error.
 const maxTextBytes = 256
 
-// clip returns a copy of text, truncated to maxTextBytes bytes.
-func clip(text []byte) string {
+// truncateText returns a copy of text, truncated to maxTextBytes bytes.
+func truncateText(text []byte) string {
 	if len(text) > maxTextBytes {
 		return string(text[:maxTextBytes]) + "..."
 	}

@@ -22,8 +22,8 @@ const (
 	noKey       = "(no key)"
 )
 
-// group counts the slow requests of one kind for one prefix or resource.
-type group struct {
+// requestGroup counts the slow requests of one kind for one prefix or resource.
+type requestGroup struct {
 	name      string
 	op        operation
 	expensive bool
@@ -33,13 +33,13 @@ type group struct {
 	callers     map[string]int64
 }
 
-// groups holds the request groups that took the most time. The remaining requests are totalled under "(others)".
-type groups struct {
-	byName map[string]*group // keyed by whether it is expensive, its operation and its key prefix
+// requestGroups holds the request groups that took the most time. The remaining requests are totalled under "(others)".
+type requestGroups struct {
+	byName map[string]*requestGroup // keyed by whether it is expensive, its operation and its key prefix
 	buffer []byte
 }
 
-func (gs *groups) add(r *request) *group {
+func (gs *requestGroups) add(r *request) *requestGroup {
 	if len(gs.byName) >= maxGroups {
 		gs.mergeMinorGroups()
 	}
@@ -53,7 +53,7 @@ func (gs *groups) add(r *request) *group {
 	return g
 }
 
-func (gs *groups) get(worked bool, op operation, prefix []byte) *group {
+func (gs *requestGroups) get(worked bool, op operation, prefix []byte) *requestGroup {
 	outcome := byte('-')
 	if worked {
 		outcome = '+'
@@ -62,7 +62,7 @@ func (gs *groups) get(worked bool, op operation, prefix []byte) *group {
 
 	g := gs.byName[string(gs.buffer)]
 	if g == nil {
-		g = &group{name: resourceName(string(prefix)), op: op, expensive: worked}
+		g = &requestGroup{name: resourceName(string(prefix)), op: op, expensive: worked}
 		if isBinary(prefix) {
 			g.name = binaryKeys
 		}
@@ -78,7 +78,7 @@ func isBinary(prefix []byte) bool {
 		len(prefix) < 64 && bytes.ContainsRune(prefix, utf8.RuneError)
 }
 
-func (g *group) addCaller(host string, requests int64) {
+func (g *requestGroup) addCaller(host string, requests int64) {
 	if g.callers == nil {
 		g.callers = map[string]int64{}
 	}
@@ -90,7 +90,7 @@ func (g *group) addCaller(host string, requests int64) {
 
 // mergeMinorGroups merges the less significant half of the groups into "(others)". That makes room for new groups, so an
 // expensive one is found however late in the log it first appears.
-func (gs *groups) mergeMinorGroups() {
+func (gs *requestGroups) mergeMinorGroups() {
 	keys := slices.SortedFunc(maps.Keys(gs.byName), func(a, b string) int {
 		return cmp.Or(compareByCost(gs.byName[a], gs.byName[b]), cmp.Compare(a, b))
 	})
@@ -103,7 +103,7 @@ func (gs *groups) mergeMinorGroups() {
 	}
 }
 
-func (g *group) merge(other *group) {
+func (g *requestGroup) merge(other *requestGroup) {
 	g.took.merge(other.took)
 	g.bytes, g.keys = max(g.bytes, other.bytes), max(g.keys, other.keys)
 	for host, requests := range other.callers {
@@ -112,7 +112,7 @@ func (g *group) merge(other *group) {
 }
 
 // compareByCost sorts expensive groups before those that only waited, and then by descending total time.
-func compareByCost(a, b *group) int {
+func compareByCost(a, b *requestGroup) int {
 	switch {
 	case a.expensive && !b.expensive:
 		return -1

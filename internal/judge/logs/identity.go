@@ -16,21 +16,21 @@ func (m *member) recordIdentity(e *etcdlog.Entry) {
 	case "Running: ":
 		m.name = cmp.Or(nameAtStart(e), m.name)
 		if match := pathFlag.FindSubmatch(e.Raw("args")); match != nil {
-			m.paths[1] = clip(match[1])
+			m.paths[1] = truncateText(match[1])
 		}
 
 	case "starting an etcd server":
-		m.name, m.version = cmp.Or(nameAtStart(e), m.name), cmp.Or(clip(e.Text("etcd-version")), m.version)
-		m.voters, m.paths[0] = cmp.Or(m.voters, countInitialMembers(e.Text("initial-cluster"))), clip(e.Text("data-dir"))
+		m.name, m.version = cmp.Or(nameAtStart(e), m.name), cmp.Or(truncateText(e.Text("etcd-version")), m.version)
+		m.voters, m.paths[0] = cmp.Or(m.voters, countInitialMembers(e.Text("initial-cluster"))), truncateText(e.Text("data-dir"))
 
 	case "starting with client TLS":
 		certificate, _, _ := bytes.Cut(bytes.TrimPrefix(e.Text("tls-info"), []byte("cert = ")), []byte(","))
-		m.paths[1] = clip(certificate)
+		m.paths[1] = truncateText(certificate)
 
 	case "published local member to cluster through raft":
 		_, published, _ := bytes.Cut(e.Text("local-member-attributes"), []byte("Name:"))
 		published, _, _ = bytes.Cut(published, []byte(" ClientURLs"))
-		m.name = cmp.Or(clip(e.Text("name")), clip(published), m.name)
+		m.name = cmp.Or(truncateText(e.Text("name")), truncateText(published), m.name)
 	}
 
 	if id := e.Text("cluster-id"); len(id) > 1 && len(id) <= maxIDLength && string(id) != m.clusterID {
@@ -50,9 +50,9 @@ func nameAtStart(e *etcdlog.Entry) string {
 		return ""
 	}
 	if match := nameFlag.FindSubmatch(e.Raw("args")); match != nil {
-		return clip(match[1])
+		return truncateText(match[1])
 	}
-	return clip(e.Text("name"))
+	return truncateText(e.Text("name"))
 }
 
 // countInitialMembers counts the names in a value of --initial-cluster.
@@ -68,7 +68,7 @@ func countInitialMembers(initial []byte) int {
 
 // recordRaftIdentity extracts the number of voters from a raft message, and the member ID if it is still unknown.
 // The message may be truncated, so a value is used only if its closing delimiter is present.
-func (ms *members) recordRaftIdentity(m *member, message []byte) {
+func (ms *memberTracker) recordRaftIdentity(m *member, message []byte) {
 	if _, rest, ok := bytes.Cut(message, []byte(" switched to configuration voters=(")); ok {
 		if voters, _, whole := bytes.Cut(rest, []byte(")")); whole {
 			m.voters = max(m.voters, len(bytes.Fields(voters))) // A restart replays the additions one at a time.
@@ -84,7 +84,7 @@ func (ms *members) recordRaftIdentity(m *member, message []byte) {
 
 // voters returns the largest number of voters that any member logged. Smaller numbers are ignored because a
 // member that stops while replaying its WAL has seen only the first few members.
-func (ms *members) voters() cluster.Opt[int] {
+func (ms *memberTracker) voters() cluster.Opt[int] {
 	most := 0
 	for _, m := range ms.distinct() {
 		most = max(most, m.voters)

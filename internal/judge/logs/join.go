@@ -10,9 +10,9 @@ const (
 	joinWindow = 250 * time.Millisecond
 	// maxRecentRequests is the maximum number of requests per member that are held while waiting for further lines.
 	maxRecentRequests = 128
-	// After sampledFrom identical messages in a second, etcd logs only one in every sampledEvery. See
+	// After samplingThreshold identical messages in a second, etcd logs only one in every samplingInterval. See
 	// DefaultZapLoggerConfig in etcd's client/pkg/logutil/zap.go.
-	sampledFrom, sampledEvery = 100, 100
+	samplingThreshold, samplingInterval = 100, 100
 	// probeKey is the key read by our probes and by etcdctl endpoint health.
 	probeKey = "health"
 )
@@ -22,29 +22,29 @@ type recentRequests struct {
 	ring       [maxRecentRequests]request
 	first, len int
 
-	second   int64
-	inSecond [statsLine + 1]int // the number of lines of each kind logged in the current second
+	currentSecond   int64
+	linesThisSecond [statsLine + 1]int // the number of lines of each kind logged in the current second
 }
 
 func (q *recentRequests) at(i int) *request { return &q.ring[(q.first+i)%maxRecentRequests] }
 
-// join adds a line to the request that it is about. The lines have no common ID, so they are joined
+// joinRequestLine adds a line to the request that it is about. The lines have no common ID, so they are joined
 // by key, time and duration.
-func (a *Analysis) join(m *member, line *request) {
-	q := &m.recent
-	if second := line.end.Unix(); second != q.second {
-		q.second, q.inSecond = second, [statsLine + 1]int{}
+func (a *Analysis) joinRequestLine(m *member, line *request) {
+	q := &m.pendingRequests
+	if second := line.end.Unix(); second != q.currentSecond {
+		q.currentSecond, q.linesThisSecond = second, [statsLine + 1]int{}
 	}
-	q.inSecond[line.lines]++
-	if q.inSecond[line.lines] >= sampledFrom && !line.end.IsZero() {
+	q.linesThisSecond[line.lines]++
+	if q.linesThisSecond[line.lines] >= samplingThreshold && !line.end.IsZero() {
 		a.sampled = true
-		if line.sampleable && q.inSecond[line.lines] > sampledFrom {
-			line.unlogged = sampledEvery - 1
+		if line.sampleable && q.linesThisSecond[line.lines] > samplingThreshold {
+			line.droppedBySampling = samplingInterval - 1
 		}
 	}
 
 	for q.len > 0 && (q.len == maxRecentRequests || line.end.Sub(q.at(0).end).Abs() > joinWindow) {
-		a.finishOldest(m)
+		a.flushOldestRequest(m)
 	}
 
 	line.key, line.caller = line.key[:min(len(line.key), maxTextBytes)], line.caller[:min(len(line.caller), maxAddressBytes)]
@@ -95,16 +95,16 @@ func (r *request) merge(line *request) {
 	}
 	switch line.lines {
 	case traceLine:
-		r.steps, r.stepsLost, r.unlogged = line.steps, line.stepsLost, line.unlogged
+		r.steps, r.stepsLost, r.droppedBySampling = line.steps, line.stepsLost, line.droppedBySampling
 	case statsLine:
 		r.caller = append(r.caller[:0], line.caller...)
 	case applyLine:
 	}
 }
 
-// finishOldest removes the oldest request from the member's queue and adds it to the statistics.
-func (a *Analysis) finishOldest(m *member) {
-	q := &m.recent
+// flushOldestRequest removes the oldest request from the member's queue and adds it to the statistics.
+func (a *Analysis) flushOldestRequest(m *member) {
+	q := &m.pendingRequests
 	r := q.at(0)
 	q.first, q.len = (q.first+1)%maxRecentRequests, q.len-1
 	if r.failed && r.op == opRead && string(r.key) == probeKey {

@@ -16,11 +16,11 @@ const maxMembers = 64
 // maxIDLength is the maximum length of a member ID, in hexadecimal digits.
 const maxIDLength = 16
 
-// unnamed is the label of a member about which nothing is known.
-const unnamed = "the member"
+// unnamedMemberLabel is the label of a member about which nothing is known.
+const unnamedMemberLabel = "the member"
 
-// someMember is the label used if a log mixes lines from members that cannot be distinguished.
-const someMember = "a member"
+// ambiguousMemberLabel is the label used if a log mixes lines from members that cannot be distinguished.
+const ambiguousMemberLabel = "a member"
 
 // member holds what the logs reveal about one etcd member.
 type member struct {
@@ -32,49 +32,49 @@ type member struct {
 	mergedInto        *member   // set if this is a duplicate of another member, as with rotated logs
 	label             string    // the unique display name, assigned when all logs have been read
 
-	mixed           bool // lines from other members may have been attributed to it
+	hasMixedLines   bool // lines from other members may have been attributed to it
 	mayHaveSwitched bool // another process's log may have begun since its ID last appeared
 
-	lines        int64
-	lastAt       time.Time // the time of its last line
-	startedAt    logPosition
-	readyAt      logPosition // when it last began to serve clients
-	serving      bool        // its process has served clients, and has not ended since
-	fatalAt      logPosition
-	recentErrors recentErrors
-	forced       *forcedStart // nil unless it logged a start with --force-new-cluster
-	shutdown     *shutdown    // nil unless its latest process has begun to shut down
-	recent       recentRequests
-	defrag       logPosition // the start of a defragmentation that has not finished
+	lines           int64
+	lastAt          time.Time // the time of its last line
+	startedAt       logPosition
+	readyAt         logPosition // when it last began to serve clients
+	serving         bool        // its process has served clients, and has not ended since
+	fatalAt         logPosition
+	recentErrors    recentErrors
+	forcedStart     *forcedStart // nil unless it logged a start with --force-new-cluster
+	shutdown        *shutdown    // nil unless its latest process has begun to shut down
+	pendingRequests recentRequests
+	defragStartedAt logPosition // the start of a defragmentation that has not finished
 
 	plaintextConnTimes [2]time.Time           // the times of the last two non-TLS connections to its peer port
 	dialFailures       map[string]dialFailure // keyed by peer ID
 }
 
-// resolved returns the member under which the lines of m are reported.
-func (m *member) resolved() *member {
+// canonical returns the member under which the lines of m are reported.
+func (m *member) canonical() *member {
 	if m.mergedInto != nil {
-		return m.mergedInto.resolved()
+		return m.mergedInto.canonical()
 	}
 	return m
 }
 
-// members attributes log lines to members. Few lines name their member, so a line is attributed to the same
+// memberTracker attributes log lines to members. Few lines name their member, so a line is attributed to the same
 // member as the previous line with the same prefix in the same file, until a different ID appears.
-type members struct {
-	all      []*member
-	file     string
-	bySource map[string]*member // keyed by line prefix, for the current file
-	files    int
-	overflow bool
+type memberTracker struct {
+	all            []*member
+	file           string
+	bySource       map[string]*member // keyed by line prefix, for the current file
+	fileCount      int
+	hitMemberLimit bool
 }
 
-func (ms *members) open(file string) {
+func (ms *memberTracker) open(file string) {
 	ms.file, ms.bySource = file, map[string]*member{}
-	ms.files++
+	ms.fileCount++
 }
 
-func (ms *members) memberFor(e *etcdlog.Entry) *member {
+func (ms *memberTracker) memberFor(e *etcdlog.Entry) *member {
 	source := e.Source[:min(len(e.Source), maxTextBytes)]
 	m := ms.bySource[string(source)]
 	if m == nil {
@@ -104,26 +104,26 @@ func (ms *members) memberFor(e *etcdlog.Entry) *member {
 	return m
 }
 
-func (ms *members) assign(source []byte, m *member) {
+func (ms *memberTracker) assign(source []byte, m *member) {
 	if len(ms.bySource) < maxMembers || ms.bySource[string(source)] != nil {
 		ms.bySource[string(source)] = m
 	}
 }
 
 // bySourceOrNew returns the member that had this line prefix in an earlier file, or creates a new member.
-func (ms *members) bySourceOrNew(source string) *member {
+func (ms *memberTracker) bySourceOrNew(source string) *member {
 	for _, m := range ms.all {
 		if source != "" && m.source == source {
-			return m.resolved()
+			return m.canonical()
 		}
 	}
 	return ms.create(source)
 }
 
-func (ms *members) create(source string) *member {
+func (ms *memberTracker) create(source string) *member {
 	if len(ms.all) == maxMembers {
-		ms.overflow = true
-		return ms.all[maxMembers-1].resolved()
+		ms.hitMemberLimit = true
+		return ms.all[maxMembers-1].canonical()
 	}
 	m := &member{source: source, file: ms.file, dialFailures: map[string]dialFailure{}}
 	ms.all = append(ms.all, m)
@@ -131,14 +131,14 @@ func (ms *members) create(source string) *member {
 }
 
 // identify returns the member with the given ID, which appeared in a line attributed to current.
-func (ms *members) identify(current *member, id string) *member {
+func (ms *memberTracker) identify(current *member, id string) *member {
 	// If two members' lines are interleaved under one prefix, a line without an ID could come from either.
-	mixed := current.mixed || current.id != "" && !current.mayHaveSwitched
-	current.mixed = mixed
+	mixed := current.hasMixedLines || current.id != "" && !current.mayHaveSwitched
+	current.hasMixedLines = mixed
 
 	if known := ms.withID(id); known != nil {
-		known.mixed = known.mixed || mixed
-		if current.id == "" && !ms.overflow {
+		known.hasMixedLines = known.hasMixedLines || mixed
+		if current.id == "" && !ms.hitMemberLimit {
 			current.mergedInto = known
 			known.name, known.version = cmp.Or(known.name, current.name), cmp.Or(current.version, known.version)
 			known.voters = cmp.Or(known.voters, current.voters)
@@ -153,11 +153,11 @@ func (ms *members) identify(current *member, id string) *member {
 	if current.id != "" {
 		current = ms.create(current.source)
 	}
-	current.id, current.mixed = cmp.Or(current.id, id), mixed
+	current.id, current.hasMixedLines = cmp.Or(current.id, id), mixed
 	return current
 }
 
-func (ms *members) withID(id string) *member {
+func (ms *memberTracker) withID(id string) *member {
 	for _, m := range ms.all {
 		if m.id == id {
 			return m
@@ -166,23 +166,23 @@ func (ms *members) withID(id string) *member {
 	return nil
 }
 
-func (ms *members) distinct() []*member {
+func (ms *memberTracker) distinct() []*member {
 	return slices.DeleteFunc(slices.Clone(ms.all), func(m *member) bool { return m.mergedInto != nil })
 }
 
 // assignLabels assigns a unique label to each distinct member and returns those members.
-func (ms *members) assignLabels() []*member {
+func (ms *memberTracker) assignLabels() []*member {
 	distinct := ms.distinct()
 	uses := map[string]int{}
 	for _, m := range distinct {
 		file, _, _ := strings.Cut(filepath.Base(m.file), ".log")
-		if m.file == StandardInput || ms.files == 1 && len(distinct) == 1 {
+		if m.file == StandardInput || ms.fileCount == 1 && len(distinct) == 1 {
 			file = ""
 		}
 		if m.name == "default" { // etcd uses this name if none is configured.
 			m.name = ""
 		}
-		m.label = cmp.Or(m.name, m.source, file, m.id, unnamed)
+		m.label = cmp.Or(m.name, m.source, file, m.id, unnamedMemberLabel)
 		uses[m.label]++
 	}
 
@@ -196,7 +196,7 @@ func (ms *members) assignLabels() []*member {
 }
 
 // peerLabel returns the label of the member with that ID, or the ID if its log is not among the inputs.
-func (ms *members) peerLabel(id string) string {
+func (ms *memberTracker) peerLabel(id string) string {
 	if m := ms.withID(id); m != nil && id != "" {
 		return m.label
 	}
@@ -205,15 +205,15 @@ func (ms *members) peerLabel(id string) string {
 
 // displayLabel returns the label under which the lines of a member are quoted.
 func (m *member) displayLabel() string {
-	if m.mixed {
-		return someMember
+	if m.hasMixedLines {
+		return ambiguousMemberLabel
 	}
 	return m.label
 }
 
 // identity returns the member's label for use in a finding, or "" if the log does not identify the member.
 func (m *member) identity() string {
-	if m.mixed || m.label == unnamed {
+	if m.hasMixedLines || m.label == unnamedMemberLabel {
 		return ""
 	}
 	return m.label

@@ -104,7 +104,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 	for name := range e.Names() {
 		telling := slices.ContainsFunc(quotedFieldSuffixes, func(end string) bool { return strings.HasSuffix(name, end) })
 		if value := e.Text(name); telling && len(fields) < maxQuoted && !slices.Contains([]string{"", "[]", "null"}, string(value)) {
-			fields = append(fields, clip([]byte(name))+"="+masked(value))
+			fields = append(fields, truncateText([]byte(name))+"="+masked(value))
 		}
 	}
 	if len(fields) == 0 {
@@ -114,7 +114,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 }
 
 // masked returns log text with recognisable secrets masked, truncated to maxTextBytes bytes.
-func masked(text []byte) string { return clip([]byte(logging.MaskExternal(string(text)))) }
+func masked(text []byte) string { return truncateText([]byte(logging.MaskExternal(string(text)))) }
 
 func hasPrefix(line []byte, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return bytes.HasPrefix(line, []byte(prefix)) })
@@ -178,7 +178,7 @@ func (a *Analysis) reportClientErrors() (all []Finding) {
 	return all
 }
 
-var numbers = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
+var numberPattern = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
 
 // addWarning records a line that matches no problem type, unless the timeline and the cause analysis already
 // cover it.
@@ -195,7 +195,7 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 		return
 	}
 
-	key := numbers.ReplaceAllString(clip(e.Message), "0")
+	key := numberPattern.ReplaceAllString(truncateText(e.Message), "0")
 	if m != nil {
 		key = m.explanation()
 	} else if len(a.warnings) >= maxWarnings && a.warnings[key] == nil {

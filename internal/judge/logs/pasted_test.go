@@ -47,7 +47,7 @@ func TestEveryEtcdAPIErrorMatchesARule(t *testing.T) {
 	}
 }
 
-func TestReadSplitsExportedAndMergedLogs(t *testing.T) {
+func TestExportedAndMergedLogsAreSplitIntoEntries(t *testing.T) {
 	e := strings.TrimSpace(line(0, "warn", "slow fdatasync", `,"took":"2s"`))
 	q, csv := strconv.Quote(e), `t,"`+strings.ReplaceAll(e, `"`, `""`)+"\"\n"
 	for log, members := range map[string]int{

@@ -9,13 +9,13 @@ import (
 
 // dialFailure is the last failed connection of a member to one peer.
 type dialFailure struct {
-	reason reason // byTimeouts or byRefusals
+	reason causeReason // byTimeouts or byRefusals
 	text   string
 	at     time.Time
 }
 
 // classifyDialError distinguishes an unreachable peer (byTimeouts) from one that refuses the connection (byRefusals).
-func classifyDialError(text []byte) reason {
+func classifyDialError(text []byte) causeReason {
 	switch {
 	case containsAny(text, "lookup ") && !containsAny(text, "canceled"): // The rest of the error concerns the DNS server, not the peer.
 		return byTimeouts
@@ -38,7 +38,7 @@ func (m *member) addDialFailure(peer []byte, e *etcdlog.Entry) {
 	why := classifyDialError(e.Text("error"))
 
 	if why != unexplained && (known || len(m.dialFailures) < maxMembers) {
-		m.dialFailures[id] = dialFailure{reason: why, text: clip(e.Text("error")), at: e.Time}
+		m.dialFailures[id] = dialFailure{reason: why, text: truncateText(e.Text("error")), at: e.Time}
 	}
 }
 
@@ -48,11 +48,11 @@ var dialTargetPattern = regexp.MustCompile(`dial tcp ([\d.]+:\d+|\[[\da-f:.]+\]:
 
 // failingPeers returns the peers to which connections are still failing for the given reason, in the format
 // of [check.Finding.Peers].
-func (a *Analysis) failingPeers(why reason) map[string]string {
+func (a *Analysis) failingPeers(why causeReason) map[string]string {
 	addresses := map[string]string{}
 	for _, m := range a.members.all {
 		for id, failure := range m.dialFailures {
-			if failure.reason != why || m.resolved().lastAt.Sub(failure.at) > 3*proberInterval {
+			if failure.reason != why || m.canonical().lastAt.Sub(failure.at) > 3*proberInterval {
 				continue
 			}
 

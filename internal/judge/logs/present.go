@@ -47,14 +47,14 @@ func (r *recurrence) observe(at time.Time) {
 	} else if gap > time.Second {
 		r.interval = gap
 	}
-	r.last = latest(r.last, at)
+	r.last = laterTime(r.last, at)
 }
 
 // isRecent reports whether a timestamp is recent and falls within the lifetime of the Process. A timestamp
 // in the future is rejected, because it means that the clock has since been set back.
 func (a *Analysis) isRecent(at time.Time) bool {
 	const slack = 200 * time.Millisecond // The kernel records process start times in clock ticks.
-	return at.After(latest(a.Process.Started.Add(-slack), a.now.Add(-recentWindow))) && at.Before(a.now.Add(time.Minute))
+	return at.After(laterTime(a.Process.Started.Add(-slack), a.now.Add(-recentWindow))) && at.Before(a.now.Add(time.Minute))
 }
 
 // isOngoing reports whether a repeating line is ongoing: either it was logged after our probes began, or its next
@@ -81,7 +81,7 @@ func (a *Analysis) clearSymptoms() {
 	clear(a.periods.all)
 	clear(a.warnings)
 	for _, m := range a.members.all {
-		m.recent.len = 0
+		m.pendingRequests.len = 0
 	}
 }
 
@@ -100,7 +100,7 @@ func (a *Analysis) isOurHandshake(t *problemType, m *member, e *etcdlog.Entry, t
 	if a.Process == nil || !t.handshake || e.Level == etcdlog.Fatal || betweenPeers(m, e, text) {
 		return false
 	}
-	return a.Process.mayBeUs(callerOf(e)) && (t.vague || a.Process.RejectsUs)
+	return a.Process.mayBeUs(callerOf(e)) && (t.namesNoCause || a.Process.RejectsUs)
 }
 
 // isOurWarning reports whether our own probes may have caused a warning. A warning about a peer port may be
@@ -144,7 +144,7 @@ func (a *Analysis) liveProblemFinding(p *problem, all []*problem) (f Finding, sh
 		return f, true
 	case ends && f.ID != check.ErrorSurvived && !p.startedSince():
 		return f, true
-	case p.typ.handshake && (p.typ.vague || p.typ.peersOnly) && p.count <= maxStrayRejections:
+	case p.typ.handshake && (p.typ.namesNoCause || p.typ.peersOnly) && p.count <= maxStrayRejections:
 		return f, false
 	case f.Ended.IsZero() && a.isOngoing(p.recurrence):
 		return f, true
@@ -154,7 +154,7 @@ func (a *Analysis) liveProblemFinding(p *problem, all []*problem) (f Finding, sh
 	switch {
 	case ends && f.ID != check.ErrorSurvived:
 		return f, (p.fatal || p.typ.exits) && a.now.Sub(p.last.at) < recentWindow
-	case ofClients && f.ID != check.CertificateExpired && (ours || p.typ.vague):
+	case ofClients && f.ID != check.CertificateExpired && (ours || p.typ.namesNoCause):
 		return f, false
 	}
 	return f, a.isRecent(p.last.at)

@@ -36,17 +36,17 @@ func (p *problem) preventsJoin(other *problem) bool {
 
 // explains reports whether p gives the reason why the certificates in other were rejected.
 func (p *problem) explains(other *problem) bool {
-	return p.peerLines > 0 && !p.typ.vague && other.peerLines > 0 && other.typ.vague && p.coincidesWith(other)
+	return p.peerLines > 0 && !p.typ.namesNoCause && other.peerLines > 0 && other.typ.namesNoCause && p.coincidesWith(other)
 }
 
 // coincidesWith reports whether two problems of one member ended at about the same time.
 func (p *problem) coincidesWith(other *problem) bool {
-	return p.member.resolved() == other.member.resolved() && p.last.at.Sub(other.last.at).Abs() < time.Minute
+	return p.member.canonical() == other.member.canonical() && p.last.at.Sub(other.last.at).Abs() < time.Minute
 }
 
 // stillBlocksPeers reports whether the members were still rejecting each other's connections at the end of the log.
 func (p *problem) stillBlocksPeers() bool {
-	return p.peerLines > maxStrayRejections && p.member.resolved().lastAt.Sub(p.last.at) < time.Minute
+	return p.peerLines > maxStrayRejections && p.member.canonical().lastAt.Sub(p.last.at) < time.Minute
 }
 
 // explainedByCertificates reports whether f describes unexplained elections or waits that occurred entirely
@@ -57,7 +57,7 @@ func (a *Analysis) explainedByCertificates(f Finding) bool {
 	var from, to time.Time
 	for _, p := range a.problems {
 		if p.peerLines > maxStrayRejections {
-			from, to = earliest(from, p.from), latest(to, p.last.at)
+			from, to = earlierTime(from, p.from), laterTime(to, p.last.at)
 		}
 	}
 	return f.noSlowRequests && !to.IsZero() && f.From.After(from.Add(-margin)) && f.To.Before(to.Add(margin))

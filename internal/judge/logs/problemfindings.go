@@ -32,7 +32,7 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 	}
 	seen := map[statement]bool{}
 	for _, p := range all {
-		key := statement{text: string(p.typ.id) + p.typ.text, member: p.member.resolved(), peers: p.peers}
+		key := statement{text: string(p.typ.id) + p.typ.text, member: p.member.canonical(), peers: p.peers}
 		if seen[key] || slices.ContainsFunc(all, p.isConsequenceOf) {
 			continue
 		}
@@ -53,7 +53,7 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 }
 
 func (p *problem) finding(all []*problem) Finding {
-	m, t := p.member.resolved(), p.typ
+	m, t := p.member.canonical(), p.typ
 	f := newFinding(t.id, t.kindOrID(), cluster.Critical, p.from, p.last.at)
 	f.Member, f.Detail = m.identity(), t.detail
 	f.Text = m.sentence(t.verb.present + p.text() + "." + p.certificateDetails(all))
@@ -99,20 +99,20 @@ func (p *problem) text() string {
 
 // rank returns a sort key that orders problems by effect, with the vague ones last within each effect.
 func (p *problem) rank() int {
-	if p.typ.vague {
+	if p.typ.namesNoCause {
 		return 2*int(p.typ.effect) + 1
 	}
 	return 2 * int(p.typ.effect)
 }
 
 func (p *problem) startedSince() bool {
-	return p.recovered || p.member.resolved().readyAt.after(p.last) || p.member.readyAt.after(p.last)
+	return p.recovered || p.member.canonical().readyAt.after(p.last) || p.member.readyAt.after(p.last)
 }
 
 // keptRunning reports whether the process survived the problem: it either served clients or was still logging long
 // afterwards.
 func (p *problem) keptRunning() bool {
-	m := p.member.resolved()
+	m := p.member.canonical()
 	if p.fatal || m.fatalAt.after(p.last) && m.fatalAt.at.Sub(p.last.at) < time.Minute {
 		return false
 	}
@@ -136,5 +136,5 @@ func (p *problem) isConsequenceOf(other *problem) bool {
 
 	// A full database or an expired certificate does not end the process, unless its line is fatal.
 	ends := other.typ.effect == effectStops || other.fatal
-	return p.typ.effect == effectStops && p.typ.vague && !other.typ.vague && ends && p.coincidesWith(other)
+	return p.typ.effect == effectStops && p.typ.namesNoCause && !other.typ.namesNoCause && ends && p.coincidesWith(other)
 }

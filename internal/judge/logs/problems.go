@@ -22,13 +22,13 @@ const (
 	effectDegrades               // a minor problem, listed after the causes of slowness
 )
 
-// verb is the phrase between the member's name and the text of a problem. It is empty if the text includes a verb.
-type verb struct{ present, past string }
+// verbPhrase is the phrase between the member's name and the text of a problem. It is empty if the text includes a verb.
+type verbPhrase struct{ present, past string }
 
 var (
-	doesNotStart = verb{present: "fails to start: ", past: "failed to start: "}
-	cannotRun    = verb{present: "cannot run: ", past: "could not run: "}
-	hasStopped   = verb{present: "has stopped: ", past: "had stopped: "}
+	doesNotStart = verbPhrase{present: "fails to start: ", past: "failed to start: "}
+	cannotRun    = verbPhrase{present: "cannot run: ", past: "could not run: "}
+	hasStopped   = verbPhrase{present: "has stopped: ", past: "had stopped: "}
 )
 
 // problemType maps a problem that etcd logs explicitly to its entry in the check catalogue.
@@ -37,18 +37,18 @@ type problemType struct {
 	detail string
 	kind   string // the kind field of the JSON output; defaults to the ID
 	effect effect
-	verb   verb
+	verb   verbPhrase
 	text   string // the description, such as "it cannot load its certificate or key"
 
 	level   etcdlog.Level  // the minimum log level for a match
 	phrases []string       // matches if the message or its error contains any of these
 	pattern *regexp.Regexp // optional, for messages that no fixed phrase can match
 
-	vague     bool // names no cause, so it is listed after problems that do
-	broad     bool // its phrases also occur in harmless lines
-	fallback  bool // applies only if no other cause matches, so it needs the untruncated error
-	exits     bool // the process ends although the line is not fatal
-	handshake bool // concerns TLS connections
+	namesNoCause     bool // names no cause, so it is listed after problems that do
+	mayMatchHarmless bool // its phrases also occur in harmless lines
+	fallback         bool // applies only if no other cause matches, so it needs the untruncated error
+	exits            bool // the process ends although the line is not fatal
+	handshake        bool // concerns TLS connections
 
 	peersOnly bool // treated as a mere warning unless the connection is between peers
 }
@@ -144,15 +144,15 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 	followsFromShutdown := a.causedByShutdown(t, m, e)
 
 	switch {
-	case t == nil, followsFromShutdown, t.peersOnly && !betweenPeers(m, e, text), t.peersOnly && t.vague && m.tooRareForAPeer(e.Time):
+	case t == nil, followsFromShutdown, t.peersOnly && !betweenPeers(m, e, text), t.peersOnly && t.namesNoCause && m.tooRareForAPeer(e.Time):
 		a.addWarning(e, text)
 	case a.isOurHandshake(t, m, e, text):
 	case t.id == check.JoinPeersUnreachable:
-		a.record(t, m, e, text).addJoinAttempts(m.recentErrors)
+		a.recordProblem(t, m, e, text).addJoinAttempts(m.recentErrors)
 	case t.id == check.Crashed:
 		a.addCrash(t, m, e, text)
 	default:
-		a.record(t, m, e, text)
+		a.recordProblem(t, m, e, text)
 	}
 	m.recentErrors.add(e, text)
 }
@@ -183,7 +183,7 @@ func (a *Analysis) trackProcess(m *member, e *etcdlog.Entry) {
 		m.serving = true
 		for key, p := range a.problems {
 			switch {
-			case p.member.resolved() != m || p.fatal || p.typ.effect != effectStops || m.startedAt.after(p.last):
+			case p.member.canonical() != m || p.fatal || p.typ.effect != effectStops || m.startedAt.after(p.last):
 			case p.typ.id == check.DataDirLocked: // The member is serving, so its database was slow to open rather than locked.
 				delete(a.problems, key)
 			default:
@@ -206,13 +206,13 @@ func (a *Analysis) addRequestError(m *member, e *etcdlog.Entry) {
 	}
 	for i := 0; len(text) > 0 && i < len(problemTypes); i++ {
 		if t := &problemTypes[i]; t.effect == effectDisables && t.matches(text) {
-			a.record(t, m, e, text)
+			a.recordProblem(t, m, e, text)
 			return
 		}
 	}
 }
 
-func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []byte) *problem {
+func (a *Analysis) recordProblem(t *problemType, m *member, e *etcdlog.Entry, text []byte) *problem {
 	ofPeers := t.handshake && betweenPeers(m, e, text)
 	key := problemKey{typ: t, member: m, peers: ofPeers && a.Process != nil}
 	p := a.problems[key]
@@ -234,7 +234,7 @@ func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []by
 	}
 	p.fatal = p.fatal || e.Level == etcdlog.Fatal
 	p.survived = m.serving && !e.NoLevel && !t.exits
-	p.from = earliest(p.from, e.Time)
+	p.from = earlierTime(p.from, e.Time)
 	if now := (logPosition{e.Time, a.entryCount}); now.after(p.last) {
 		p.last = now
 	}

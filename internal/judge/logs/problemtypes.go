@@ -338,7 +338,7 @@ var runtimeProblems = []problemType{
 		pattern: regexp.MustCompile(`^((listener|discovery) failed: )?open \S+: no such file`),
 	},
 	{
-		id: check.CertificateFiles, level: etcdlog.Fatal, broad: true, verb: doesNotStart, text: "it cannot load its certificate or key",
+		id: check.CertificateFiles, level: etcdlog.Fatal, mayMatchHarmless: true, verb: doesNotStart, text: "it cannot load its certificate or key",
 		phrases: []string{".crt", ".pem", ".key", "tls: ", "x509: ", "TLS", "cert-file", "key-file"},
 	},
 	{
@@ -383,12 +383,12 @@ var runtimeProblems = []problemType{
 		phrases: []string{"certificate authentication failed", "CommonName authentication failed"},
 	},
 	{
-		id: check.CertificateRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true, vague: true,
+		id: check.CertificateRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true, namesNoCause: true,
 		text:    "has connections that are failing because a certificate is missing or rejected",
 		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
 	},
 	{ // Any program can connect to a peer port, so only outgoing connections are certain to involve a peer.
-		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true, vague: true,
+		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true, namesNoCause: true,
 		text:    "is rejecting connections without TLS on its peer port, either from a peer that has an http URL for it or from another program",
 		pattern: regexp.MustCompile(`^rejected connection.*does not look like a TLS handshake`),
 	},
@@ -443,7 +443,7 @@ var fallbackProblems = []problemType{
 		},
 	},
 	{ // These errors result from etcd closing its own listeners during a shutdown.
-		id: check.Crashed, level: etcdlog.Fatal, vague: true, verb: hasStopped,
+		id: check.Crashed, level: etcdlog.Fatal, namesNoCause: true, verb: hasStopped,
 		text: "it was already shutting down, and the log does not show why",
 		phrases: []string{
 			"server is stopping", "http: Server closed", "mux: server closed", "mux: listener closed", "the server has been stopped",
@@ -463,8 +463,8 @@ var fallbackProblems = []problemType{
 		phrases: []string{"status=203/EXEC"},
 		pattern: regexp.MustCompile(`code=exited, status=2[0-4]\d/[A-Z]`), // systemd's own exit codes; see systemd.exec(5).
 	},
-	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, vague: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
+	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, namesNoCause: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGQUIT", phrases: []string{"SIGQUIT: quit"}},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGABRT", phrases: []string{"SIGABRT: abort"}},
-	{id: check.Crashed, level: etcdlog.Fatal, vague: true, broad: true, phrases: []string{""}},
+	{id: check.Crashed, level: etcdlog.Fatal, namesNoCause: true, mayMatchHarmless: true, phrases: []string{""}},
 }

@@ -19,25 +19,25 @@ const (
 type recentErrors []recentError
 
 type recentError struct {
-	at             time.Time
-	level          etcdlog.Level
-	bare, complete bool
-	text           []byte // the line with secrets not yet masked, because masking every line is too slow
-	messageLen     int    // the length of the message at the start of text
+	at                     time.Time
+	level                  etcdlog.Level
+	noLevel, errorComplete bool
+	text                   []byte // the line with secrets not yet masked, because masking every line is too slow
+	messageLen             int    // the length of the message at the start of text
 }
 
-// routine reports whether the line has no log level and may therefore be merely informational.
-func (w recentError) routine() bool { return w.bare && w.level != etcdlog.Fatal }
+// mayBeRoutine reports whether the line has no log level and may therefore be merely informational.
+func (w recentError) mayBeRoutine() bool { return w.noLevel && w.level != etcdlog.Fatal }
 
 func (w *recentErrors) add(e *etcdlog.Entry, text []byte) {
 	// Lines without a level are mostly routine, so only the last one is kept.
-	*w = slices.DeleteFunc(*w, recentError.routine)
+	*w = slices.DeleteFunc(*w, recentError.mayBeRoutine)
 	if len(*w) == maxRecentErrors {
 		*w = slices.Delete(*w, 0, 1)
 	}
 
 	text = bytes.Clone(text[:min(len(text), 4*maxTextBytes)])
-	*w = append(*w, recentError{at: e.Time, level: e.Level, bare: e.NoLevel, complete: !e.IsFieldCutOff("error"), text: text, messageLen: min(len(e.Message), len(text))})
+	*w = append(*w, recentError{at: e.Time, level: e.Level, noLevel: e.NoLevel, errorComplete: !e.IsFieldCutOff("error"), text: text, messageLen: min(len(e.Message), len(text))})
 }
 
 // repeatedBy reports whether e is the Go runtime's copy of a panic that etcd has just logged. The copy omits
@@ -45,7 +45,7 @@ func (w *recentErrors) add(e *etcdlog.Entry, text []byte) {
 func (w recentErrors) repeatedBy(e *etcdlog.Entry) bool {
 	message, isPanic := bytes.CutPrefix(e.Message, []byte("panic: "))
 	return isPanic && slices.ContainsFunc(w, func(old recentError) bool {
-		return old.level == etcdlog.Fatal && !old.bare && old.messageLen > 0 && bytes.HasPrefix(message, old.text[:old.messageLen])
+		return old.level == etcdlog.Fatal && !old.noLevel && old.messageLen > 0 && bytes.HasPrefix(message, old.text[:old.messageLen])
 	})
 }
 
@@ -69,18 +69,18 @@ func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, t
 	exited := containsAny(e.Message, "process exited")
 	recent := slices.DeleteFunc(slices.Clone(m.recentErrors), func(w recentError) bool {
 		known := matchRule(w.text, true)
-		return e.Time.Sub(w.at).Abs() > recentErrorWindow || w.routine() && !exited || known != nil && known.harmless
+		return e.Time.Sub(w.at).Abs() > recentErrorWindow || w.mayBeRoutine() && !exited || known != nil && known.harmless
 	})
 
-	if n := len(recent); n > 0 && (recent[n-1].routine() || recent[n-1].level == etcdlog.Error) {
+	if n := len(recent); n > 0 && (recent[n-1].mayBeRoutine() || recent[n-1].level == etcdlog.Error) {
 		last := recent[n-1]
-		if t := matchProblemType(last.text, etcdlog.Fatal, !last.complete); t.effect != effectDegrades && !t.broad {
-			a.record(t, m, e, last.text)
+		if t := matchProblemType(last.text, etcdlog.Fatal, !last.errorComplete); t.effect != effectDegrades && !t.mayMatchHarmless {
+			a.recordProblem(t, m, e, last.text)
 			return
 		}
 	}
 
-	if p := a.record(crashed, m, e, text); p.count == 1 {
+	if p := a.recordProblem(crashed, m, e, text); p.count == 1 {
 		for _, w := range recent {
 			p.precedingErrors = append(p.precedingErrors, masked(w.text))
 		}

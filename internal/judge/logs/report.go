@@ -103,11 +103,11 @@ func (a *Analysis) Report() (Report, error) {
 		if a.Process != nil { // The tail of a log rarely includes the member name.
 			m.name = cmp.Or(m.name, a.Process.Name)
 		}
-		for m.recent.len > 0 {
-			a.finishOldest(m)
+		for m.pendingRequests.len > 0 {
+			a.flushOldestRequest(m)
 		}
-		if !m.defrag.at.IsZero() { // The log ends during a defragmentation.
-			a.periods.at(m, m.lastAt).defrags.add(max(0, m.lastAt.Sub(m.defrag.at)))
+		if !m.defragStartedAt.at.IsZero() { // The log ends during a defragmentation.
+			a.periods.at(m, m.lastAt).defrags.add(max(0, m.lastAt.Sub(m.defragStartedAt.at)))
 		}
 	}
 	a.members.mergeUnidentified()
@@ -241,16 +241,16 @@ const (
 
 // reportGroups returns the groups that took the most time, with the remainder totalled by operation.
 func (a *Analysis) reportGroups(worked bool) []Requests {
-	byName := map[[2]string]*group{} // Several prefixes can map to one resource.
-	rows := func() []*group {
-		return slices.SortedFunc(maps.Values(byName), func(a, b *group) int {
+	byName := map[[2]string]*requestGroup{} // Several prefixes can map to one resource.
+	rows := func() []*requestGroup {
+		return slices.SortedFunc(maps.Values(byName), func(a, b *requestGroup) int {
 			return cmp.Or(compareByCost(a, b), cmp.Compare(a.name, b.name), cmp.Compare(a.op, b.op))
 		})
 	}
-	addTo := func(name string, g *group) {
+	addTo := func(name string, g *requestGroup) {
 		key := [2]string{name, string(g.op)}
 		if byName[key] == nil {
-			byName[key] = &group{name: name, op: g.op}
+			byName[key] = &requestGroup{name: name, op: g.op}
 		}
 		byName[key].merge(g)
 	}
@@ -296,9 +296,9 @@ func (a *Analysis) notesOnInput() (notes []string) {
 		add(in.Lines.Etcd == 0, in.Name+" is not etcd's own log, so it does not show the state of the members.")
 		add(in.Lines.Exported > 0, "No host or pod was found in the labels of "+in.Name+", so members may be mixed up. Export one file for each member.")
 	}
-	add(slices.ContainsFunc(a.members.all, func(m *member) bool { return m.mixed }),
+	add(slices.ContainsFunc(a.members.all, func(m *member) bool { return m.hasMixedLines }),
 		"Lines from several members are mixed, with no host or pod to distinguish them, so no member is named. Give each member its own file.")
-	add(a.members.overflow, fmt.Sprintf("Only %d members are tracked separately; lines from any others are attributed to the last one.",
+	add(a.members.hitMemberLimit, fmt.Sprintf("Only %d members are tracked separately; lines from any others are attributed to the last one.",
 		maxMembers))
 	return notes
 }
@@ -313,7 +313,7 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 
 	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" had to be omitted.")
 	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" had to be omitted from the timeline.")
-	add(a.periods.width > episodeLength*initialPeriodWidth,
+	add(a.periods.width > maxEpisodePeriods*initialPeriodWidth,
 		fmt.Sprintf("The log is so long that it was analysed in periods of %s. A shorter excerpt gives a more precise result.",
 			time.Duration(a.periods.width)*time.Second))
 	add(r.lines().WithoutZone > 0, "Some timestamps in the log have no time zone. They are shown unchanged and merged as if they were UTC.")

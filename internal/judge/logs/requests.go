@@ -43,14 +43,14 @@ type request struct {
 	revision int64
 
 	applyTime time.Duration // how long a write took to apply, if that was slow
-	steps     steps
+	steps     traceDurations
 
 	sizeLost, stepsLost bool // the line was truncated before the size or the steps
 	failed              bool
 
 	// Since etcd 3.7, all traces have the same message, so they are sampled like other frequent lines.
-	sampleable bool
-	unlogged   int // the number of similar requests dropped by sampling
+	sampleable        bool
+	droppedBySampling int // the number of similar requests dropped by sampling
 }
 
 // addRequestLine processes the entry if it describes a request, and reports whether it does.
@@ -75,7 +75,7 @@ func (a *Analysis) addRequestLine(m *member, e *etcdlog.Entry) bool {
 	// Ignore a statistics line below warning level, because at debug level etcd logs one for every request,
 	// slow or not.
 	if r.lines != 0 && (r.lines != statsLine || e.Level >= etcdlog.Warn) {
-		a.join(m, &r)
+		a.joinRequestLine(m, &r)
 	}
 	return true
 }
@@ -164,15 +164,15 @@ func writeOperation(content []byte) operation {
 	return opOther
 }
 
-// steps totals the durations of a trace's steps, grouped by what each step can wait for.
-type steps struct {
+// traceDurations totals the durations of a trace's steps, grouped by what each step can wait for.
+type traceDurations struct {
 	raft      time.Duration // waits for the disk, the network, the leader or earlier requests
 	store     time.Duration // reads the index or the database, after waiting for their locks
 	computing time.Duration // needs nothing but the CPU
 }
 
 // readSteps parses the steps of a trace, each of the form "'name' {fields} (duration: 1ms)".
-func readSteps(list []byte) (s steps) {
+func readSteps(list []byte) (s traceDurations) {
 	for {
 		step, rest, found := bytes.Cut(list, []byte("(duration: "))
 		if !found {
@@ -237,12 +237,12 @@ func hostOf(remote []byte) string {
 
 // These are the sizes from which a request is expensive for etcd. A smaller request takes a few milliseconds.
 const (
-	largeBytes = 1 << 20
-	manyKeys   = 1000
+	largeRequestBytes = 1 << 20
+	largeKeyCount     = 1000
 
-	// sizeableBytes is the response size at which a read is slower than most, although it does not take 100
+	// mediumReadBytes is the response size at which a read is slower than most, although it does not take 100
 	// ms on its own.
-	sizeableBytes = 256 << 10
+	mediumReadBytes = 256 << 10
 )
 
 // isExpensive reports whether the request was slow because of what it asked for, not because it waited.
@@ -257,6 +257,6 @@ func (r *request) isExpensive() bool {
 	if own.Seconds() > float64(r.bytes)/1e6+float64(r.keys)/5000 {
 		return false
 	}
-	large := r.bytes >= largeBytes || r.keys >= manyKeys
-	return large && (own >= 100*time.Millisecond || own >= r.took/3) || r.bytes >= sizeableBytes && own >= r.took*3/4
+	large := r.bytes >= largeRequestBytes || r.keys >= largeKeyCount
+	return large && (own >= 100*time.Millisecond || own >= r.took/3) || r.bytes >= mediumReadBytes && own >= r.took*3/4
 }

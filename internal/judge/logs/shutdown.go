@@ -76,9 +76,9 @@ func (a *Analysis) lastSignal(m *member) (signal string, at time.Time) {
 	}
 
 	// Rotated logs may be given in any order.
-	startedSince := slices.ContainsFunc(a.members.all, func(part *member) bool { return part.resolved() == m && part.startedAt.after(s.began) })
+	startedSince := slices.ContainsFunc(a.members.all, func(part *member) bool { return part.canonical() == m && part.startedAt.after(s.began) })
 	switch {
-	case startedSince, m.mixed, a.Process != nil && !a.isRecent(s.began.at):
+	case startedSince, m.hasMixedLines, a.Process != nil && !a.isRecent(s.began.at):
 		return "", time.Time{}
 	case s.noZone:
 		return s.signal, time.Time{}

@@ -13,23 +13,23 @@ type symptoms struct {
 	from, to            time.Time
 	firstSlow, lastSlow time.Time
 
-	slow       tally // all slow requests
-	traced     int64 // slow requests that have a trace
-	truncated  int64 // lines truncated before a size or a duration
-	waits      tally // requests that spent their time waiting for raft
-	applies    tally // small writes whose apply was slow
-	locked     tally // small requests that were slow in the store
-	starved    tally // small requests that were slow in steps that need only the CPU
-	largeReads requestLoad
-	writes     requestLoad // all slow writes
-	bigWrites  requestLoad // large values, and deletions of many keys
+	slowRequests tally // all slow requests
+	traced       int64 // slow requests that have a trace
+	truncated    int64 // lines truncated before a size or a duration
+	raftWaits    tally // requests that spent their time waiting for raft
+	slowApplies  tally // small writes whose apply was slow
+	storeWaits   tally // small requests that were slow in the store
+	cpuWaits     tally // small requests that were slow in steps that need only the CPU
+	largeReads   requestLoad
+	writes       requestLoad // all slow writes
+	bigWrites    requestLoad // large values, and deletions of many keys
 
 	unloggedWrites float64 // estimated total seconds of the slow writes dropped by sampling
 
 	firstRevision, lastRevision revisionAt
 
-	syncs, heartbeats, defrags, compactions tally
-	readIndex, elections, restarts, dropped int64
+	syncs, heartbeats, defrags, compactions               tally
+	lateReadIndexes, elections, restarts, droppedMessages int64
 
 	timeouts, refusals peerErrors
 }
@@ -38,17 +38,17 @@ type symptoms struct {
 type requestLoad struct {
 	tally
 
-	bytes       float64
-	largest     int64
-	keys        int64 // the largest number of keys in any one request
-	group       string
-	groupWeight float64
+	bytes         float64
+	maxBytes      int64
+	maxKeys       int64 // the largest number of keys in any one request
+	dominantGroup string
+	groupWeight   float64
 }
 
 func (l *requestLoad) addRequest(r *request, group string) {
 	l.merge(requestLoad{
 		tally: tally{n: 1, sum: r.took.Seconds(), longest: r.took},
-		bytes: float64(r.bytes), largest: r.bytes, keys: r.keys, group: group, groupWeight: float64(r.bytes + 100*r.keys + 100),
+		bytes: float64(r.bytes), maxBytes: r.bytes, maxKeys: r.keys, dominantGroup: group, groupWeight: float64(r.bytes + 100*r.keys + 100),
 	})
 }
 
@@ -56,13 +56,13 @@ func (l *requestLoad) addRequest(r *request, group string) {
 // counter for each group.
 func (l *requestLoad) merge(other requestLoad) {
 	l.tally.merge(other.tally)
-	l.bytes, l.largest, l.keys = l.bytes+other.bytes, max(l.largest, other.largest), max(l.keys, other.keys)
+	l.bytes, l.maxBytes, l.maxKeys = l.bytes+other.bytes, max(l.maxBytes, other.maxBytes), max(l.maxKeys, other.maxKeys)
 
 	switch {
-	case l.group == other.group:
+	case l.dominantGroup == other.dominantGroup:
 		l.groupWeight += other.groupWeight
 	case l.groupWeight < other.groupWeight:
-		l.group, l.groupWeight = other.group, other.groupWeight-l.groupWeight
+		l.dominantGroup, l.groupWeight = other.dominantGroup, other.groupWeight-l.groupWeight
 	default:
 		l.groupWeight -= other.groupWeight
 	}
@@ -78,30 +78,30 @@ type peerErrors struct {
 	last time.Time
 
 	// These fields describe the single error that the report quotes.
-	peer   string // the peer's member ID
-	text   string
-	quoted time.Time
+	peer     string // the peer's member ID
+	text     string
+	quotedAt time.Time
 }
 
 func (p *peerErrors) merge(other peerErrors) {
 	// Prefer quoting a recent "no route" error to a timeout. Hosts rate-limit their ICMP rejections, so the
 	// same fault produces both errors.
-	saysLess := strings.Contains(p.text, "no route") && strings.Contains(other.text, "timeout") && other.last.Sub(p.quoted) < time.Minute
+	saysLess := strings.Contains(p.text, "no route") && strings.Contains(other.text, "timeout") && other.last.Sub(p.quotedAt) < time.Minute
 	if other.n > 0 && !saysLess {
-		p.peer, p.text, p.quoted = other.peer, other.text, other.quoted
+		p.peer, p.text, p.quotedAt = other.peer, other.text, other.quotedAt
 	}
 
 	p.n += other.n
-	p.last = latest(p.last, other.last)
+	p.last = laterTime(p.last, other.last)
 }
 
-// slowStep is the duration from which a step of a small request is too slow to be explained by the request's
+// slowStepThreshold is the duration from which a step of a small request is too slow to be explained by the request's
 // own work.
-const slowStep = 50 * time.Millisecond
+const slowStepThreshold = 50 * time.Millisecond
 
 func (s *symptoms) addRequest(r *request, group string) {
-	s.slow.add(r.took)
-	s.firstSlow, s.lastSlow = earliest(s.firstSlow, r.end), latest(s.lastSlow, r.end)
+	s.slowRequests.add(r.took)
+	s.firstSlow, s.lastSlow = earlierTime(s.firstSlow, r.end), laterTime(s.lastSlow, r.end)
 	if r.lines&traceLine != 0 && !r.stepsLost {
 		s.traced++
 	}
@@ -110,7 +110,7 @@ func (s *symptoms) addRequest(r *request, group string) {
 	}
 	if r.op == opWrite || r.op == opDelete {
 		s.writes.addRequest(r, group)
-		s.unloggedWrites += float64(r.unlogged) * r.took.Seconds()
+		s.unloggedWrites += float64(r.droppedBySampling) * r.took.Seconds()
 	}
 
 	switch worked := r.isExpensive(); {
@@ -120,14 +120,14 @@ func (s *symptoms) addRequest(r *request, group string) {
 		s.bigWrites.addRequest(r, group)
 	case r.sizeLost:
 		s.truncated++
-	case r.steps.computing >= slowStep && r.keys < manyKeys:
-		s.starved.add(r.steps.computing)
+	case r.steps.computing >= slowStepThreshold && r.keys < largeKeyCount:
+		s.cpuWaits.add(r.steps.computing)
 	case r.applyTime > 0:
-		s.applies.add(r.applyTime)
-	case r.steps.store >= slowStep:
-		s.locked.add(r.steps.store)
+		s.slowApplies.add(r.applyTime)
+	case r.steps.store >= slowStepThreshold:
+		s.storeWaits.add(r.steps.store)
 	case r.steps.raft > 0:
-		s.waits.add(r.steps.raft)
+		s.raftWaits.add(r.steps.raft)
 	}
 }
 
@@ -144,7 +144,7 @@ func (s *symptoms) addRevision(r revisionAt) {
 }
 
 func (s *symptoms) addPeerError(peer, text []byte) {
-	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxIDLength)]), text: clip(text), last: s.to, quoted: s.to}
+	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxIDLength)]), text: truncateText(text), last: s.to, quotedAt: s.to}
 
 	switch classifyDialError(text) {
 	case byTimeouts:
@@ -156,13 +156,13 @@ func (s *symptoms) addPeerError(peer, text []byte) {
 }
 
 func (s *symptoms) merge(o *symptoms) {
-	s.from, s.to = earliest(s.from, o.from), latest(s.to, o.to)
-	s.firstSlow, s.lastSlow = earliest(s.firstSlow, o.firstSlow), latest(s.lastSlow, o.lastSlow)
-	s.slow.merge(o.slow)
-	s.waits.merge(o.waits)
-	s.applies.merge(o.applies)
-	s.locked.merge(o.locked)
-	s.starved.merge(o.starved)
+	s.from, s.to = earlierTime(s.from, o.from), laterTime(s.to, o.to)
+	s.firstSlow, s.lastSlow = earlierTime(s.firstSlow, o.firstSlow), laterTime(s.lastSlow, o.lastSlow)
+	s.slowRequests.merge(o.slowRequests)
+	s.raftWaits.merge(o.raftWaits)
+	s.slowApplies.merge(o.slowApplies)
+	s.storeWaits.merge(o.storeWaits)
+	s.cpuWaits.merge(o.cpuWaits)
 	s.syncs.merge(o.syncs)
 	s.heartbeats.merge(o.heartbeats)
 	s.defrags.merge(o.defrags)
@@ -177,17 +177,17 @@ func (s *symptoms) merge(o *symptoms) {
 	s.unloggedWrites += o.unloggedWrites
 	s.traced += o.traced
 	s.truncated += o.truncated
-	s.readIndex += o.readIndex
+	s.lateReadIndexes += o.lateReadIndexes
 	s.elections += o.elections
 	s.restarts += o.restarts
-	s.dropped += o.dropped
+	s.droppedMessages += o.droppedMessages
 	s.timeouts.merge(o.timeouts)
 	s.refusals.merge(o.refusals)
 }
 
 // symptomCount counts the lines that show that something was wrong.
 func (s *symptoms) symptomCount() int64 {
-	n := s.slow.n + s.syncs.n + s.heartbeats.n + s.readIndex + s.dropped + s.timeouts.n
+	n := s.slowRequests.n + s.syncs.n + s.heartbeats.n + s.lateReadIndexes + s.droppedMessages + s.timeouts.n
 	if !s.justRestarted() {
 		n += s.elections + s.refusals.n
 	}
@@ -201,10 +201,10 @@ const (
 	initialPeriodWidth = 5 // seconds
 	maxPeriods         = 6000
 
-	// An episode ends after episodeGap quiet periods, or once it has lasted for episodeLength periods of the
+	// An episode ends after maxQuietPeriods quiet periods, or once it has lasted for maxEpisodePeriods periods of the
 	// initial width.
-	episodeGap    = 2
-	episodeLength = 24
+	maxQuietPeriods   = 2
+	maxEpisodePeriods = 24
 )
 
 type periodKey struct {
@@ -212,16 +212,18 @@ type periodKey struct {
 	member *member
 }
 
-// periods holds each member's symptoms in time buckets of a few seconds. The buckets are widened if there are
+// symptomBuckets holds each member's symptoms in time buckets of a few seconds. The buckets are widened if there are
 // too many.
-type periods struct {
+type symptomBuckets struct {
 	width int64 // seconds
 	all   map[periodKey]*symptoms
 }
 
-func newPeriods() periods { return periods{width: initialPeriodWidth, all: map[periodKey]*symptoms{}} }
+func newPeriods() symptomBuckets {
+	return symptomBuckets{width: initialPeriodWidth, all: map[periodKey]*symptoms{}}
+}
 
-func (p *periods) at(m *member, t time.Time) *symptoms {
+func (p *symptomBuckets) at(m *member, t time.Time) *symptoms {
 	for len(p.all) >= maxPeriods {
 		p.widen()
 	}
@@ -232,11 +234,11 @@ func (p *periods) at(m *member, t time.Time) *symptoms {
 		s = &symptoms{}
 		p.all[key] = s
 	}
-	s.from, s.to = earliest(s.from, t), latest(s.to, t)
+	s.from, s.to = earlierTime(s.from, t), laterTime(s.to, t)
 	return s
 }
 
-func (p *periods) widen() {
+func (p *symptomBuckets) widen() {
 	wider := map[periodKey]*symptoms{}
 	for _, key := range p.sorted() {
 		s := p.all[key]
@@ -250,7 +252,7 @@ func (p *periods) widen() {
 	p.width, p.all = 2*p.width, wider
 }
 
-func (p *periods) sorted() []periodKey {
+func (p *symptomBuckets) sorted() []periodKey {
 	return slices.SortedFunc(maps.Keys(p.all), func(a, b periodKey) int { return cmp.Compare(a.number, b.number) })
 }
 
@@ -279,12 +281,12 @@ func (ep episode) members() []*member {
 }
 
 // episodes yields the episodes in chronological order.
-func (p *periods) episodes(yield func(episode) bool) {
+func (p *symptomBuckets) episodes(yield func(episode) bool) {
 	current := episode{}
 	var first, previous int64
 	for _, key := range p.sorted() {
 		// The length limit is in seconds, because a widened period can be as long as a whole episode.
-		ended := key.number-previous > episodeGap || (key.number-first)*p.width >= episodeLength*initialPeriodWidth
+		ended := key.number-previous > maxQuietPeriods || (key.number-first)*p.width >= maxEpisodePeriods*initialPeriodWidth
 		if len(current) > 0 && ended {
 			if !yield(current) {
 				return
@@ -296,7 +298,7 @@ func (p *periods) episodes(yield func(episode) bool) {
 			first = key.number
 		}
 		previous = key.number
-		current.add(key.member.resolved(), p.all[key])
+		current.add(key.member.canonical(), p.all[key])
 	}
 	if len(current) > 0 {
 		yield(current)

@@ -13,37 +13,37 @@ import (
 
 // eventType describes a kind of timeline event.
 type eventType struct {
-	kind string // the kind field of the event in the JSON output
-	text string // %s is the peer or the problem
-	rank int    // events with the highest rank are dropped first from a long timeline
+	kind         string // the kind field of the event in the JSON output
+	text         string // %s is the peer or the problem
+	dropPriority int    // events with the highest rank are dropped first from a long timeline
 }
 
 var (
 	problemEvent    = &eventType{kind: "problem", text: "logs a problem (%s)"}
-	started         = &eventType{kind: "start", text: "starts", rank: 1}
-	stopped         = &eventType{kind: "stop", text: "is told to stop", rank: 1}
-	becameLeader    = &eventType{kind: "election", text: "becomes the leader", rank: 1}
-	newLeader       = &eventType{kind: "election", text: "follows %s", rank: 2}
-	lostLeader      = &eventType{kind: "election", text: "loses its leader %s", rank: 1}
-	steppedDown     = &eventType{kind: "election", text: "steps down because it cannot reach a quorum", rank: 1}
-	campaigned      = &eventType{kind: "election", text: "calls an election", rank: 2}
+	started         = &eventType{kind: "start", text: "starts", dropPriority: 1}
+	stopped         = &eventType{kind: "stop", text: "is told to stop", dropPriority: 1}
+	becameLeader    = &eventType{kind: "election", text: "becomes the leader", dropPriority: 1}
+	newLeader       = &eventType{kind: "election", text: "follows %s", dropPriority: 2}
+	lostLeader      = &eventType{kind: "election", text: "loses its leader %s", dropPriority: 1}
+	steppedDown     = &eventType{kind: "election", text: "steps down because it cannot reach a quorum", dropPriority: 1}
+	campaigned      = &eventType{kind: "election", text: "calls an election", dropPriority: 2}
 	askedForVote    = &eventType{kind: "election"} // Counted, but not shown in the timeline.
-	memberRemoved   = &eventType{kind: "membership", text: "removes member %s", rank: 2}
-	slowSync        = &eventType{kind: "stall", text: "waits for its disk (fdatasync)", rank: 1}
-	lateHeartbeat   = &eventType{kind: "stall", text: "sends heartbeats late", rank: 3}
-	slowRequests    = &eventType{kind: "slow_requests", text: "logs a slow request", rank: 2}
-	peerLost        = &eventType{kind: "peer", text: "cannot reach %s", rank: 2}
-	peerQueueFull   = &eventType{kind: "peer", text: "drops messages for %s, whose queue is full", rank: 3}
-	defragmented    = &eventType{kind: "defragmentation", text: "defragments its database", rank: 1}
-	compacted       = &eventType{kind: "compaction", text: "compacts its history", rank: 4}
-	snapshotSent    = &eventType{kind: "snapshot", text: "sends a snapshot", rank: 3}
-	snapshotApplied = &eventType{kind: "snapshot", text: "replaces its database with a snapshot from the leader", rank: 2}
+	memberRemoved   = &eventType{kind: "membership", text: "removes member %s", dropPriority: 2}
+	slowSync        = &eventType{kind: "stall", text: "waits for its disk (fdatasync)", dropPriority: 1}
+	lateHeartbeat   = &eventType{kind: "stall", text: "sends heartbeats late", dropPriority: 3}
+	slowRequests    = &eventType{kind: "slow_requests", text: "logs a slow request", dropPriority: 2}
+	peerLost        = &eventType{kind: "peer", text: "cannot reach %s", dropPriority: 2}
+	peerQueueFull   = &eventType{kind: "peer", text: "drops messages for %s, whose queue is full", dropPriority: 3}
+	defragmented    = &eventType{kind: "defragmentation", text: "defragments its database", dropPriority: 1}
+	compacted       = &eventType{kind: "compaction", text: "compacts its history", dropPriority: 4}
+	snapshotSent    = &eventType{kind: "snapshot", text: "sends a snapshot", dropPriority: 3}
+	snapshotApplied = &eventType{kind: "snapshot", text: "replaces its database with a snapshot from the leader", dropPriority: 2}
 )
 
 // addEvent updates the timeline and the symptoms from an entry that does not describe a request.
 func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	note := func(t *eventType, peer []byte, took time.Duration) *symptoms {
-		a.timeline.add(event{eventKey: eventKey{t, m, clip(peer)}, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
+		a.timeline.add(event{eventKey: eventKey{t, m, truncateText(peer)}, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
 		return a.periods.at(m, e.Time)
 	}
 
@@ -54,7 +54,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		note(lateHeartbeat, nil, e.Duration("exceeded-duration")).heartbeats.add(e.Duration("exceeded-duration"))
 
 	case "starting an etcd server":
-		m.defrag, m.startedAt = logPosition{}, logPosition{e.Time, a.entryCount}
+		m.defragStartedAt, m.startedAt = logPosition{}, logPosition{e.Time, a.entryCount}
 		s := note(started, nil, 0)
 		if a.Process == nil || a.Process.Serves { // Count the restart as an excuse for peer errors only once the member serves.
 			s.restarts++
@@ -67,13 +67,13 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		note(memberRemoved, e.Text("removed-remote-peer-id"), 0)
 
 	case "defragmenting":
-		m.defrag = logPosition{e.Time, a.entryCount}
+		m.defragStartedAt = logPosition{e.Time, a.entryCount}
 	case "finished defragmenting directory":
 		took := e.Duration("took")
-		if took == 0 && !m.defrag.at.IsZero() { // etcd 3.4's text log omits the duration.
-			took = max(0, e.Time.Sub(m.defrag.at))
+		if took == 0 && !m.defragStartedAt.at.IsZero() { // etcd 3.4's text log omits the duration.
+			took = max(0, e.Time.Sub(m.defragStartedAt.at))
 		}
-		m.defrag = logPosition{}
+		m.defragStartedAt = logPosition{}
 		note(defragmented, nil, took).defrags.add(took)
 	case "finished scheduled compaction":
 		s := note(compacted, nil, e.Duration("took"))
@@ -91,7 +91,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		note(peerLost, peer, 0).addPeerError(peer, e.Text("error"))
 		m.addDialFailure(peer, e)
 	case "dropped internal Raft message since sending buffer is full", "dropped internal Raft message since sending buffer is full (overloaded network)":
-		note(peerQueueFull, e.Text("remote-peer-id"), 0).dropped++
+		note(peerQueueFull, e.Text("remote-peer-id"), 0).droppedMessages++
 
 	default:
 		a.members.recordRaftIdentity(m, e.Message)
@@ -104,7 +104,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		case t != nil:
 			note(t, peer, 0)
 		case bytes.HasPrefix(message, []byte("waiting for ReadIndex response")), bytes.HasPrefix(message, []byte("timed out waiting for read index")):
-			a.periods.at(m, e.Time).readIndex++
+			a.periods.at(m, e.Time).lateReadIndexes++
 		}
 	}
 }
@@ -182,7 +182,7 @@ func (e *event) tryMerge(other event, gap time.Duration) bool {
 	if e.eventKey != other.eventKey || other.from.Sub(e.to) > gap || e.from.Sub(other.to) > gap {
 		return false
 	}
-	e.from, e.to = earliest(e.from, other.from), latest(e.to, other.to)
+	e.from, e.to = earlierTime(e.from, other.from), laterTime(e.to, other.to)
 	e.took.merge(other.took)
 	return true
 }
@@ -202,7 +202,7 @@ func (t *timeline) shorten(limit int) {
 		return
 	}
 
-	slices.SortStableFunc(t.events, func(a, b event) int { return cmp.Or(cmp.Compare(a.typ.rank, b.typ.rank), byTime(b, a)) })
+	slices.SortStableFunc(t.events, func(a, b event) int { return cmp.Or(cmp.Compare(a.typ.dropPriority, b.typ.dropPriority), byTime(b, a)) })
 	for _, e := range t.events[limit:] {
 		t.dropped += e.took.n
 	}
@@ -220,7 +220,7 @@ func (t *timeline) mergeEvents() {
 		if e.typ == compacted {
 			gap *= 32
 		}
-		e.member = e.member.resolved()
+		e.member = e.member.canonical()
 
 		if i, ok := last[e.eventKey]; ok && folded[i].tryMerge(e, gap) {
 			continue

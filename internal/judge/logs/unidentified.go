@@ -14,7 +14,7 @@ import (
 
 // mergeUnidentified attributes each log without a member ID to a member with the same name or the same series
 // of rotated files.
-func (ms *members) mergeUnidentified() {
+func (ms *memberTracker) mergeUnidentified() {
 	for _, m := range slices.Backward(ms.distinct()) {
 		if m.id != "" {
 			continue
@@ -71,7 +71,7 @@ func (m *member) merge(other *member) {
 	m.version = cmp.Or(later.version, earlier.version)
 	m.clusterID = cmp.Or(later.clusterID, earlier.clusterID)
 	m.paths = cmp.Or(later.paths, earlier.paths)
-	m.forced = cmp.Or(later.forced, earlier.forced)
+	m.forcedStart = cmp.Or(later.forcedStart, earlier.forcedStart)
 
 	m.startedAt = cmp.Or(later.startedAt, earlier.startedAt)
 	m.readyAt = cmp.Or(later.readyAt, earlier.readyAt)
@@ -81,7 +81,7 @@ func (m *member) merge(other *member) {
 
 // notesOnIdentity returns a note about logs that are identified only by file name and so may come from the
 // same member.
-func (ms *members) notesOnIdentity() []string {
+func (ms *memberTracker) notesOnIdentity() []string {
 	distinct := ms.distinct()
 	var labels []string
 	for _, m := range distinct {

@@ -35,8 +35,8 @@ func (a *Analysis) reportCauses() (named, unknown []Finding) {
 	for ep := range a.periods.episodes {
 		total := ep.total()
 		for _, m := range ep.members() {
-			if s := ep[m]; s.slow.n > 0 {
-				a.timeline.add(event{eventKey: eventKey{typ: slowRequests, member: m}, from: s.firstSlow, to: s.lastSlow, took: s.slow})
+			if s := ep[m]; s.slowRequests.n > 0 {
+				a.timeline.add(event{eventKey: eventKey{typ: slowRequests, member: m}, from: s.firstSlow, to: s.lastSlow, took: s.slowRequests})
 			}
 		}
 
@@ -53,7 +53,7 @@ func (a *Analysis) reportCauses() (named, unknown []Finding) {
 	})
 	for _, e := range all {
 		if e.reason != unexplained {
-			named = append(named, a.describe(e))
+			named = append(named, a.findingForCause(e))
 		}
 	}
 
@@ -62,9 +62,9 @@ func (a *Analysis) reportCauses() (named, unknown []Finding) {
 	case rest == nil:
 		return named, nil
 	case len(all) > 1 && rest.weight > 10*all[1].weight && all[0] == rest:
-		return slices.Insert(named, 0, a.describe(rest)), nil
+		return slices.Insert(named, 0, a.findingForCause(rest)), nil
 	}
-	return named, []Finding{a.describe(rest)}
+	return named, []Finding{a.findingForCause(rest)}
 }
 
 func (e *causeEvidence) add(ep episode, total *symptoms) {
@@ -72,7 +72,7 @@ func (e *causeEvidence) add(ep episode, total *symptoms) {
 		e.symptoms.add(m, s)
 	}
 	e.episodes++
-	e.weight += total.slow.sum + total.syncs.sum + total.heartbeats.sum + total.defrags.sum + float64(total.elections+total.readIndex+total.timeouts.n)
+	e.weight += total.slowRequests.sum + total.syncs.sum + total.heartbeats.sum + total.defrags.sum + float64(total.elections+total.lateReadIndexes+total.timeouts.n)
 
 	if writes, bytes := total.writeRate(); writes > e.writes {
 		e.writes, e.bytes = writes, bytes
@@ -86,8 +86,8 @@ func (e *causeEvidence) label() string {
 	return e.member.label
 }
 
-// describe converts the evidence for a cause into a finding.
-func (a *Analysis) describe(e *causeEvidence) Finding {
+// findingForCause converts the evidence for a cause into a finding.
+func (a *Analysis) findingForCause(e *causeEvidence) Finding {
 	total := e.symptoms.total()
 	var f Finding
 	if e.member != nil {
@@ -116,12 +116,12 @@ func (a *Analysis) describe(e *causeEvidence) Finding {
 }
 
 func causeFinding(kind cause.Kind, text string, total *symptoms) Finding {
-	f := newFinding(check.OfCause(kind), string(kind), cluster.Warning, total.from, total.to)
+	f := newFinding(check.IDForCause(kind), string(kind), cluster.Warning, total.from, total.to)
 	f.Text = text
 	return f
 }
 
-func describeOnMember(r reason, member string, s *symptoms) (kind cause.Kind, text string) {
+func describeOnMember(r causeReason, member string, s *symptoms) (kind cause.Kind, text string) {
 	switch r {
 	case byDefragmentation:
 		return cause.Maintenance, fmt.Sprintf("A defragmentation blocked %s: %s.", member, s.defrags.describeWithMax("run"))
@@ -131,15 +131,15 @@ func describeOnMember(r reason, member string, s *symptoms) (kind cause.Kind, te
 		return cause.Disk, fmt.Sprintf("The disk of %s stalled: %s.", member, s.syncs.describeWithMax("fdatasync call"))
 	case bySlowCommits:
 		return cause.Disk, fmt.Sprintf("The disk of %s is probably slow: %s waited for database commits, up to %s.",
-			member, display.Count(s.applies.n+s.locked.n, "small request"), display.Seconds(max(s.applies.longest, s.locked.longest).Seconds()))
+			member, display.Count(s.slowApplies.n+s.storeWaits.n, "small request"), display.Seconds(max(s.slowApplies.longest, s.storeWaits.longest).Seconds()))
 	case byLargeReads:
-		return cause.LargeReads, fmt.Sprintf("Large reads of %s kept %s busy: %s.", printable(s.largeReads.group), member, s.largeReads.describe("read"))
+		return cause.LargeReads, fmt.Sprintf("Large reads of %s kept %s busy: %s.", printable(s.largeReads.dominantGroup), member, s.largeReads.describe("read"))
 	case byLargeWrites:
 		return cause.Writes, fmt.Sprintf("Large writes or deletions in %s kept %s busy: %s.",
-			printable(s.bigWrites.group), member, s.bigWrites.describe("request"))
+			printable(s.bigWrites.dominantGroup), member, s.bigWrites.describe("request"))
 	default:
 		return cause.CPU, fmt.Sprintf("The process of %s probably got too little CPU time: %s lost up to %s in steps that need only the CPU.",
-			member, display.Count(s.starved.n, "small request"), display.Seconds(s.starved.longest.Seconds()))
+			member, display.Count(s.cpuWaits.n, "small request"), display.Seconds(s.cpuWaits.longest.Seconds()))
 	}
 }
 
@@ -148,7 +148,7 @@ func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) Finding 
 	case byFlood:
 		return causeFinding(cause.Writes, fmt.Sprintf("A flood of writes, mostly to %s, overloaded the cluster: "+
 			"%s per second, about %s per second.",
-			printable(total.writes.group), display.Count(int64(e.writes), "write"), display.Bytes(e.bytes)), total)
+			printable(total.writes.dominantGroup), display.Count(int64(e.writes), "write"), display.Bytes(e.bytes)), total)
 
 	case byRoundTrips:
 		return causeFinding(cause.Network, "The network between the members is probably slow: "+
@@ -180,7 +180,7 @@ func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) Finding 
 
 	default:
 		f := causeFinding(cause.Unknown, a.describeUnknown(e, total), total)
-		f.noSlowRequests = total.slow.n == 0
+		f.noSlowRequests = total.slowRequests.n == 0
 		return f
 	}
 }
@@ -204,8 +204,8 @@ func (a *Analysis) describeUnknown(e *causeEvidence, total *symptoms) string {
 
 	text := "The log does not show why "
 	switch {
-	case total.slow.n > 0:
-		text += fmt.Sprintf("%s took up to %s.", display.Count(total.slow.n, "request"), display.Seconds(total.slow.longest.Seconds()))
+	case total.slowRequests.n > 0:
+		text += fmt.Sprintf("%s took up to %s.", display.Count(total.slowRequests.n, "request"), display.Seconds(total.slowRequests.longest.Seconds()))
 	case total.heartbeats.n > 0:
 		text += "the leader sent heartbeats late."
 	case total.elections > 0:
@@ -223,9 +223,9 @@ func (a *Analysis) describeUnknown(e *causeEvidence, total *symptoms) string {
 		text += " No slow sync was logged, although heartbeats were seconds late: suspect that the leader was paused or got no CPU time."
 	case total.heartbeats.n > 0:
 		text += " Late heartbeats point to the leader's disk or CPU, not to the network."
-	case total.slow.n > 0 && 10*total.waits.n >= 9*total.slow.n:
+	case total.slowRequests.n > 0 && 10*total.raftWaits.n >= 9*total.slowRequests.n:
 		text += " These requests were only waiting for raft: suspect the CPU or the disk of their member or of the leader, or the network."
-	case total.slow.n == 0 && total.elections > 0:
+	case total.slowRequests.n == 0 && total.elections > 0:
 		text += " If no election was won, too few members were running or could reach each other. " +
 			"Otherwise, suspect a disk, a lack of CPU time or the network."
 	default:
@@ -236,11 +236,11 @@ func (a *Analysis) describeUnknown(e *causeEvidence, total *symptoms) string {
 
 func (l requestLoad) describe(noun string) string {
 	text := l.describeWithMax(noun)
-	if l.largest >= sizeableBytes {
-		text += ", up to " + display.Bytes(float64(l.largest))
+	if l.maxBytes >= mediumReadBytes {
+		text += ", up to " + display.Bytes(float64(l.maxBytes))
 	}
-	if l.keys > 1 {
-		text += ", up to " + display.Count(l.keys, "key")
+	if l.maxKeys > 1 {
+		text += ", up to " + display.Count(l.maxKeys, "key")
 	}
 	return text
 }
@@ -257,18 +257,18 @@ func (s *symptoms) figures() string {
 	add(s.syncs.n, s.syncs.describeWithMax("slow sync"))
 	add(s.defrags.n, s.defrags.describeWithMax("defragmentation"))
 	add(s.compactions.longest.Milliseconds()/100, s.compactions.describeWithMax("compaction"))
-	add(s.slow.n, s.slow.describeWithMax("slow request"))
+	add(s.slowRequests.n, s.slowRequests.describeWithMax("slow request"))
 	add(s.largeReads.n+s.bigWrites.n, humanize.Comma(s.largeReads.n+s.bigWrites.n)+" large")
 	add(s.truncated, display.Count(s.truncated, "line")+" cut off")
-	add(s.waits.n, humanize.Comma(s.waits.n)+" waited for raft")
-	add(s.applies.n+s.locked.n, humanize.Comma(s.applies.n+s.locked.n)+" held up in the database")
+	add(s.raftWaits.n, humanize.Comma(s.raftWaits.n)+" waited for raft")
+	add(s.slowApplies.n+s.storeWaits.n, humanize.Comma(s.slowApplies.n+s.storeWaits.n)+" held up in the database")
 	add(s.writes.n-1, "slow writes took "+display.Seconds(s.writes.mean())+" on average")
 	add(s.heartbeats.n, display.Count(s.heartbeats.n, "late heartbeat"))
-	add(s.readIndex, display.Count(s.readIndex, "late ReadIndex response"))
+	add(s.lateReadIndexes, display.Count(s.lateReadIndexes, "late ReadIndex response"))
 	if !s.justRestarted() {
 		add(s.elections, display.Count(s.elections, "line")+" about elections")
 	}
 	add(s.timeouts.n+s.refusals.n, display.Count(s.timeouts.n+s.refusals.n, "failed connection")+" to peers")
-	add(s.dropped, display.Count(s.dropped, "dropped message"))
+	add(s.droppedMessages, display.Count(s.droppedMessages, "dropped message"))
 	return strings.Join(parts, "; ")
 }

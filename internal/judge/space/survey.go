@@ -31,8 +31,8 @@ type Database struct {
 // Full reports whether the file is known to be too close to the quota to disarm the alarm.
 func (d Database) Full() bool { return d.Quota > 0 && d.Size > Full*d.Quota }
 
-// Ample reports whether the file is known to be far below the quota.
-func (d Database) Ample() bool { return d.Quota > 0 && d.Size <= ampleFraction*d.Quota }
+// HasAmpleSpace reports whether the file is known to be far below the quota.
+func (d Database) HasAmpleSpace() bool { return d.Quota > 0 && d.Size <= ampleFraction*d.Quota }
 
 // Survey groups the started members of a cluster by what is known about their database size.
 type Survey struct {
@@ -62,10 +62,10 @@ func Of(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota) Survey {
 	return s
 }
 
-// Ample reports whether every member that may be running is known to have plenty of space. If so, any NOSPACE
+// AllHaveAmpleSpace reports whether every member that may be running is known to have plenty of space. If so, any NOSPACE
 // alarm is stale: the member that raised it has been removed, shrunk or given a larger quota.
-func (s Survey) Ample() bool {
-	tight := slices.ContainsFunc(s.Databases, func(d Database) bool { return !d.Ample() })
+func (s Survey) AllHaveAmpleSpace() bool {
+	tight := slices.ContainsFunc(s.Databases, func(d Database) bool { return !d.HasAmpleSpace() })
 	return len(s.Databases) > 0 && len(s.Unknown) == 0 && !tight
 }
 

@@ -24,7 +24,7 @@ func TestConditionShowsFindings(t *testing.T) {
 		}
 
 		wanted := []string{string(e.ID)}
-		if faults, _ := check.Split(findings); len(faults) > 0 {
+		if faults, _ := check.SplitFaultsAndRemarks(findings); len(faults) > 0 {
 			step := check.Plan(faults)[0]
 			step.Commands = display.OneLineEach(step.Commands) // This is their form in JSON.
 			wanted = append(wanted, step.String())

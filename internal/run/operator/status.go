@@ -44,7 +44,7 @@ func (a *clusterReport) message() string {
 	}
 
 	text := a.Summary + " Findings: " + strings.Join(ids, ", ") + "."
-	faults, _ := check.Split(a.Findings)
+	faults, _ := check.SplitFaultsAndRemarks(a.Findings)
 	if steps := check.Plan(faults); len(steps) > 0 {
 		text += " Next: " + steps[0].String()
 	}

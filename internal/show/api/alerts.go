@@ -52,7 +52,7 @@ func alertOf(a *alert.Alert, from string) alertJSON {
 		Level: a.Labels["severity"], Type: a.Labels["type"], Name: a.Labels["alertname"], Cluster: a.Cluster, Member: a.Labels["member"],
 		Message: a.Annotations["summary"], Details: a.Annotations["description"], StartsAt: toUTCMillis(a.StartsAt), EndsAt: nullableTime(a.EndsAt), Resolved: !a.Firing,
 		LastSeen: toUTCMillis(a.ReceivedAt), State: "active", SilencedBy: []string{}, InhibitedBy: []string{}, Labels: a.Labels, Annotations: a.Annotations,
-		Fingerprint: a.Fingerprint, RunbookURL: a.Annotations["runbook_url"], Source: from, Check: check.OfKind(a.Labels["kind"]),
+		Fingerprint: a.Fingerprint, RunbookURL: a.Annotations["runbook_url"], Source: from, Check: check.IDForAlertKind(a.Labels["kind"]),
 	}
 	if line.Resolved {
 		line.State = "resolved"

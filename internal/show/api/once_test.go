@@ -58,7 +58,7 @@ func TestOutputNeverRepeatsFindingOrMeasurement(t *testing.T) {
 			t.Errorf("%s: the headline is not one sentence: %s", e.ID, headline)
 		}
 
-		faults, _ := check.Split(e.Cluster.Findings())
+		faults, _ := check.SplitFaultsAndRemarks(e.Cluster.Findings())
 		for _, f := range faults {
 			for _, fact := range slices.Concat([]string{f.Text}, f.Figures) {
 				for output, text := range texts {
@@ -176,7 +176,7 @@ func TestEquivalentFindingsAreShownOnce(t *testing.T) {
 		}
 
 		// Scripts and the readers of an alert look for a finding by its ID.
-		faults, _ := check.Split(c.cluster.Findings())
+		faults, _ := check.SplitFaultsAndRemarks(c.cluster.Findings())
 		for _, f := range faults {
 			expectAll(t, c.name, texts["diagnose"], "["+string(f.ID)+"]")
 		}

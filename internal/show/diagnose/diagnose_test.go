@@ -65,7 +65,7 @@ func textOf(t *testing.T, r Report) string {
 func TestStateCauseAndFirstStepFitIn24Lines(t *testing.T) {
 	for _, e := range checktest.Examples {
 		r := reportOf(e.Cluster)
-		faults, _ := check.Split(r.Findings)
+		faults, _ := check.SplitFaultsAndRemarks(r.Findings)
 		if len(faults) == 0 {
 			continue
 		}

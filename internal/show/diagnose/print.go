@@ -44,8 +44,8 @@ func Write(w io.Writer, format string, colours bool, reports ...Report) error {
 // displayReport lays out the report for text and Markdown output. The state, its cause and the next steps come
 // first, followed by the supporting details.
 func (r Report) displayReport() display.Report {
-	allFaults, allRemarks := check.Split(r.Findings)
-	faults, remarks := check.Split(check.Condense(r.Findings))
+	allFaults, allRemarks := check.SplitFaultsAndRemarks(r.Findings)
+	faults, remarks := check.SplitFaultsAndRemarks(check.Condense(r.Findings))
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
@@ -107,7 +107,7 @@ func (r Report) nextSteps(faults []check.Finding) display.Section {
 
 // withEnvironment inserts a step that sets etcdctl's environment variables before the first step that uses etcdctl.
 func (r Report) withEnvironment(steps []display.Step) []display.Step {
-	i := slices.IndexFunc(steps, func(s display.Step) bool { return check.Uses([]display.Step{s}, "etcdctl") })
+	i := slices.IndexFunc(steps, func(s display.Step) bool { return check.StepsUseProgram([]display.Step{s}, "etcdctl") })
 	if i < 0 {
 		return steps
 	}

@@ -53,7 +53,7 @@ func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
 	}
 
 	for _, c := range v.Cause.Findings {
-		id := check.OfCause(c.Kind)
+		id := check.IDForCause(c.Kind)
 		i := slices.IndexFunc(findings, func(f check.Finding) bool { return f.ID == id && f.Member == c.Member && f.Source != check.Log })
 		if i < 0 {
 			continue // An "unknown cause" has no finding if another finding may explain it.

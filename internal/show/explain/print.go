@@ -43,8 +43,8 @@ func Write(w io.Writer, format string, r logs.Report) error {
 // sections returns the sections of the report. The causes and next steps come first, followed by the
 // supporting details.
 func sections(r logs.Report) []display.Section {
-	faults, remarks := check.Split(withTimeRanges(r.Findings))
-	why, details := faultSections(check.Folded(faults))
+	faults, remarks := check.SplitFaultsAndRemarks(withTimeRanges(r.Findings))
+	why, details := faultSections(check.FoldByMember(faults))
 	if r.Unread != "" && r.Unread != r.Summary {
 		why.Items = append(why.Items, display.Item{Text: r.Unread})
 	}

@@ -76,7 +76,7 @@ func (m *member) saysOnly(what, when string, want ...check.ID) {
 
 	var got []check.ID
 	for _, f := range all[0].Findings {
-		if (f.Source == check.Host && f.ID != check.DataOnWrongDisk) || f.ID.Has(check.Stops) { // The data is in memory.
+		if (f.Source == check.Host && f.ID != check.DataOnWrongDisk) || f.ID.Has(check.StopsMember) { // The data is in memory.
 			got = append(got, f.ID)
 		}
 	}

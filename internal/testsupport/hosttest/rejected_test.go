@@ -37,7 +37,7 @@ func (s start) stops(version string) bool {
 		}
 		m.Settings.All, m.Files = append(m.Settings.All, keys...), map[string]host.File{"config-file": file}
 	}
-	return check.StopsOnHost(&host.Host{}, m, time.Now()) != ""
+	return check.StartBlocker(&host.Host{}, m, time.Now()) != ""
 }
 
 // inEachForm returns settings, written as name=value, as flags, as variables and as keys.

@@ -28,10 +28,10 @@ type findingRow struct {
 }
 
 func findingsPartOf(advised []check.Finding, events []store.Event, now time.Time) findingsPart {
-	faults, _ := check.Split(advised)
+	faults, _ := check.SplitFaultsAndRemarks(advised)
 	part := findingsPart{Steps: check.Plan(faults)}
 
-	_, remarks := check.Split(check.Condense(advised))
+	_, remarks := check.SplitFaultsAndRemarks(check.Condense(advised))
 	for _, row := range findingRows(remarks, events, now) {
 		if diagnose.IsVersionFinding(row.Finding) {
 			part.Versions = append(part.Versions, row)

@@ -23,7 +23,7 @@ type headline struct {
 }
 
 func headlineOf(health check.Health, events []store.Event, now time.Time) headline {
-	faults, _ := check.Split(check.Condense(health.Findings))
+	faults, _ := check.SplitFaultsAndRemarks(check.Condense(health.Findings))
 	h := headline{Faults: findingRows(faults, events, now)}
 
 	i := check.WorstEffect(health, faults)

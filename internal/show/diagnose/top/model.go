@@ -261,7 +261,7 @@ func (m Model) renderCluster(r *diagnose.Report, width int) (head, list []Line) 
 // findingLines renders the faults, with the first recommended step under the first fault, followed by the IDs
 // of the remaining findings.
 func findingLines(r *diagnose.Report, all []check.Finding, width int) (lines []Line) {
-	faults, remarks := check.Split(check.Condense(all))
+	faults, remarks := check.SplitFaultsAndRemarks(check.Condense(all))
 	for i, f := range faults {
 		lines = append(lines, wrap(fmt.Sprintf("%s: %s %s", f.Severity, f.Sentence(r.Time), check.Tags(f)), width)...)
 		if i == 0 && len(all[0].Steps) > 0 {
