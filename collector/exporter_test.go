@@ -136,7 +136,7 @@ func TestEachCollectorCanBeSwitchedOff(t *testing.T) {
 	}
 }
 
-func TestAllCollectorsButHashAreOnByDefault(t *testing.T) {
+func TestOnlyHashCollectorIsDisabledByDefault(t *testing.T) {
 	for _, i := range Infos() {
 		if off := i.Name == "hash"; i.Default == off {
 			t.Errorf("%s is on by default: %t", i.Name, i.Default)
@@ -163,7 +163,7 @@ func TestUnknownCollectorsAreRejected(t *testing.T) {
 	}
 }
 
-func TestReloadedUpdatesReloadMetrics(t *testing.T) {
+func TestConfigReloadUpdatesReloadMetrics(t *testing.T) {
 	e, err := New(Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -164,7 +164,7 @@ func TestOpenMetricsNamesDoNotClash(t *testing.T) {
 	}
 }
 
-func TestFormatsAreNegotiated(t *testing.T) {
+func TestExpositionFormatIsNegotiated(t *testing.T) {
 	sc := scenarios()[0]
 	t.Run("OpenMetrics", func(t *testing.T) {
 		resp, body := get(t, sc.handler(t), http.Header{"Accept": {"application/openmetrics-text;version=1.0.0"}})

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-func TestScrapeTimeFollowsTimeoutHeader(t *testing.T) {
+func TestScrapeDeadlineFollowsTimeoutHeader(t *testing.T) {
 	const none = 0
 	for _, tt := range []struct {
 		name   string

@@ -97,7 +97,7 @@ func TestLongAddressLabelsFitAndStayDistinct(t *testing.T) {
 	}
 }
 
-func TestDisablingProseRemovesOnlyText(t *testing.T) {
+func TestDisablingProseCollectorKeepsOtherLabels(t *testing.T) {
 	for _, e := range checktest.Examples {
 		without := labelsOf(t, map[string]bool{proseCollectorName: false}, e.Cluster.Judged())
 

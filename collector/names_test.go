@@ -16,7 +16,7 @@ func allFamilies() []*family {
 }
 
 // Every metric is exported in some scenario.
-func TestEveryFamilyAppearsInAScenario(t *testing.T) {
+func TestEveryMetricFamilyIsExportedByAScenario(t *testing.T) {
 	seen := map[string]bool{}
 	for _, sc := range scenarios() {
 		for l := range strings.Lines(sc.scrape(t)) {

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestProbesRecordAndForgetSeries(t *testing.T) {
+func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	p := NewProbes()
 	p.Observe("prod", "m1", "read_linearizable", 3*time.Millisecond)
 	p.Observe("prod", "m1", "read_linearizable", 700*time.Millisecond)

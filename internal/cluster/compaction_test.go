@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestCompactionOfDetectsStoppedCompaction(t *testing.T) {
+func TestStoppedCompactionIsDetected(t *testing.T) {
 	const minute, day = 60.0, 24 * 3600.0
 	now := time.Unix(100*24*3600, 0)
 	// member builds a digest from the uptime, the time since the last compaction (0 for none) and the

@@ -150,7 +150,7 @@ var alarmRows = []row{
 		stray alarm NOSPACE on a5`},
 }
 
-func TestAlarmsAreUnknownWithoutAnswers(t *testing.T) {
+func TestAlarmsAreUnknownIfNoMemberResponds(t *testing.T) {
 	dead := Judge(three.round(killed(m1), killed(m2), killed(m3)).Observation)
 	for _, m := range dead.Members {
 		if m.Alarms != nil {
@@ -168,7 +168,7 @@ func TestAlarmsAreUnknownWithoutAnswers(t *testing.T) {
 
 // A read that was cut short proves nothing: with 200 ms between members it
 // takes 1.7 s on a follower, and every election takes longer than a second.
-func TestJudgeTreatsShortReadsAsInconclusive(t *testing.T) { check(t, deadlineRows) }
+func TestJudgeTreatsEarlyTimeoutsAsInconclusive(t *testing.T) { check(t, deadlineRows) }
 
 var deadlineRows = []row{
 	{"a second, in the middle of an election", three.round(

@@ -96,7 +96,7 @@ func TestGrowthInUseAveragesOverCompactions(t *testing.T) {
 	}
 }
 
-func TestGrowthOfHandlesOutOfOrderPoints(t *testing.T) {
+func TestGrowthEstimateHandlesOutOfOrderPoints(t *testing.T) {
 	t.Parallel()
 	points := sizesWithRates(5, 5, 100)
 	points[3].At = points[2].At

@@ -7,7 +7,7 @@ import (
 
 // Each row pairs a naive formula with a real etcd observation that the formula gets wrong and Judge
 // gets right.
-func TestJudgeIsRightWhereNaiveFormulasFail(t *testing.T) {
+func TestJudgeAvoidsErrorsOfNaiveHealthFormulas(t *testing.T) {
 	for _, tt := range naive {
 		t.Run(tt.formula+"/"+tt.seen, func(t *testing.T) {
 			v := Judge(tt.round.Observation)

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestOptMethods(t *testing.T) {
+func TestOptAccessorsHideUnknownValue(t *testing.T) {
 	unknown := Opt[int]{V: 7}
 	if unknown.Or(1) != 1 || unknown.Ptr() != nil || Map(unknown, strconv.Itoa) != (Opt[string]{}) {
 		t.Error("an unknown value was read")

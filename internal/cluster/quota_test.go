@@ -2,7 +2,7 @@ package cluster
 
 import "testing"
 
-func TestQuotaOfPrefersStatusThenMetrics(t *testing.T) {
+func TestQuotaComesFromStatusBeforeMetrics(t *testing.T) {
 	withQuota, without := &Status{Quota: Known(8.0)}, &Status{}
 	for _, c := range []struct {
 		name       string

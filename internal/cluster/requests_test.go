@@ -2,7 +2,7 @@ package cluster
 
 import "testing"
 
-func TestSlowReadsAreCountedInWideRangeBucket(t *testing.T) {
+func TestSlowReadsAreCountedDespiteCoarseBuckets(t *testing.T) {
 	const probes, lists = 600, 4
 	for listSeconds, want := range map[float64]int{0.9: 0, 1.2: lists} {
 		l := RequestLatency{Op: RequestRead, Source: FromRangeHistogram, Durations: DigestIncrease{

@@ -107,7 +107,7 @@ var splitBrains = []row{
 }
 
 // More than one cluster in one list of endpoints.
-func TestJudgeTwoClusters(t *testing.T) { check(t, twoClusters) }
+func TestJudgeEndpointsFromDifferentClusters(t *testing.T) { check(t, twoClusters) }
 
 var twoClusters = []row{
 	{"a stray endpoint of another cluster counts for the split brain only", three.round(

@@ -3,7 +3,7 @@ package cluster
 import "testing"
 
 // Common deployments, and how they look from outside.
-func TestJudgeTopologies(t *testing.T) { check(t, topologies) }
+func TestJudgeCommonDeploymentTopologies(t *testing.T) { check(t, topologies) }
 
 var (
 	seven = five.started(m6, m7)
@@ -136,7 +136,7 @@ var topologies = []row{
 var m3Again = ListedMember{ID: m4, Name: "m3", ClientURLs: []string{urlOf(m3)}}
 
 // A cluster is restored from a snapshot under the addresses of the old one.
-func TestJudgeRestores(t *testing.T) { check(t, restores) }
+func TestJudgeClusterRestoredFromSnapshot(t *testing.T) { check(t, restores) }
 
 var restores = []row{
 	{"a member of the old cluster is still running: two clusters", restored.round(

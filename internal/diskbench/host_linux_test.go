@@ -84,7 +84,7 @@ func TestRunRefusesDiskOfRunningMember(t *testing.T) {
 	if _, err := Run(t.Context(), c); err == nil || !strings.Contains(err.Error(), "a running etcd member uses the disk") {
 		t.Errorf("not refused: %v", err)
 	}
-	if found := findMembers(c.Dir); !strings.Contains(fmt.Sprint(found.members), fmt.Sprintf("process %d ", member.PID())) {
+	if found := findMembers(c.Dir); !strings.Contains(fmt.Sprint(found.onSameDisk), fmt.Sprintf("process %d ", member.PID())) {
 		t.Errorf("process %d is not among %q", member.PID(), found)
 	}
 
@@ -93,7 +93,7 @@ func TestRunRefusesDiskOfRunningMember(t *testing.T) {
 	etcdtest.OK(t, err)
 	container := host{proc: t.TempDir(), sys: "/sys"}
 	etcdtest.OK(t, os.Symlink("/proc/locks", filepath.Join(container.proc, "locks")))
-	etcdtest.Eventually(t, time.Minute, "the locks reveal the member", func() bool { return len(container.findMembers(target).members) > 0 })
+	etcdtest.Eventually(t, time.Minute, "the locks reveal the member", func() bool { return len(container.findMembers(target).onSameDisk) > 0 })
 }
 
 // writeFiles creates files with their directories, or links if the text begins with an arrow.
@@ -138,7 +138,7 @@ func TestFindMembersDetectsSharedDisk(t *testing.T) {
 		"NFS":               {target: mount{device: "0:32", fileSystem: "nfs4"}, unchecked: 2},
 	} {
 		found := h.findMembers(c.target)
-		if len(found.members) != c.members || len(found.unchecked) != c.unchecked || h.volume(c.target).inMemory != c.inMemory {
+		if len(found.onSameDisk) != c.members || len(found.unchecked) != c.unchecked || h.volume(c.target).inMemory != c.inMemory {
 			t.Errorf("%s: %q, %+v", name, found, h.volume(c.target))
 		}
 		if name == "another disk" {
@@ -168,7 +168,7 @@ func TestRunMeasuresInjectedSyncDelay(t *testing.T) {
 	var r Report
 	slowed(t, "retval=0:delay_exit=50000", &r, os.Args[0], "measure", t.TempDir(), "1s")
 	if r.Sync.Min == nil || *r.Sync.Min < 0.05 || *r.Sync.Min > 0.075 || r.Sync.P99 != nil || strings.HasPrefix(r.Verdict, Pass) {
-		t.Errorf("the fastest sync took %s instead of 50 ms: %+v", seconds(r.Sync.Min), r)
+		t.Errorf("the fastest sync took %s instead of 50 ms: %+v", formatSeconds(r.Sync.Min), r)
 	}
 }
 
@@ -202,7 +202,7 @@ func TestSoakAgreesWithFio(t *testing.T) {
 
 		for percentile, got := range map[string]float64{"50.000000": *ours.Sync.P50, "99.000000": *ours.Sync.P99} {
 			want := fio.Jobs[0].Sync.Latency.Percentile[percentile] / 1e9
-			t.Logf("%s: p%.2s is %s, and %s with fio", delay, percentile, seconds(&got), seconds(&want))
+			t.Logf("%s: p%.2s is %s, and %s with fio", delay, percentile, formatSeconds(&got), formatSeconds(&want))
 			if math.Abs(got-want) > want/5 {
 				t.Error("they differ by more than a fifth")
 			}

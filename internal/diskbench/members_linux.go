@@ -117,7 +117,7 @@ func (s *memberSearch) classifyMember(pid, device, description string) bool {
 	shared := device == s.target.device || slices.ContainsFunc(disks, func(d string) bool { return slices.Contains(s.targetDisks, d) })
 	switch {
 	case shared:
-		s.members = append(s.members, description)
+		s.onSameDisk = append(s.onSameDisk, description)
 	case len(disks) == 0 || len(s.targetDisks) == 0:
 		s.unchecked = append(s.unchecked, description+", but it is unknown whether the two file systems share a disk")
 	default:

@@ -64,9 +64,9 @@ type Unfinished struct {
 	Seconds float64 `json:"waited_seconds"`
 }
 
-// judge sets the verdict. To pass, the sync latency must be within p99 and the slowest call must not be too
+// setVerdict sets the verdict. To pass, the sync latency must be within p99 and the slowest call must not be too
 // long, because a percentile hides rare stalls.
-func (r *Report) judge(p99 time.Duration) {
+func (r *Report) setVerdict(p99 time.Duration) {
 	limit, stall := p99.Seconds(), max(electionTimeout, p99).Seconds()
 	longest := r.longestCall()
 	hung := r.Unfinished != nil && (!r.Interrupted || r.Unfinished.Seconds > stall)
@@ -80,7 +80,7 @@ func (r *Report) judge(p99 time.Duration) {
 	r.Verdict = Fail
 	switch {
 	case hung:
-		r.Reason = fmt.Sprintf("a call to %s had not returned after %s", r.Unfinished.Call, seconds(&r.Unfinished.Seconds))
+		r.Reason = fmt.Sprintf("a call to %s had not returned after %s", r.Unfinished.Call, formatSeconds(&r.Unfinished.Seconds))
 	case r.Sync.P99 != nil && !fast:
 		actual, target := display.FormatDistinct(*r.Sync.P99, limit, display.PreciseSeconds, " s")
 		r.Reason = fmt.Sprintf("the p99 sync latency is %s, the target is at most %s", actual, target)
@@ -88,7 +88,7 @@ func (r *Report) judge(p99 time.Duration) {
 		actual, target := display.FormatDistinct(*r.Sync.P50, limit, display.PreciseSeconds, " s")
 		r.Reason = fmt.Sprintf("the median sync latency is %s, the target for the p99 is at most %s", actual, target)
 	case longest > stall:
-		r.Reason = fmt.Sprintf("the disk stalled for %s, long enough to cause an election", seconds(&longest))
+		r.Reason = fmt.Sprintf("the disk stalled for %s, long enough to cause an election", formatSeconds(&longest))
 	case r.Stopped != "":
 		r.Verdict, r.Reason = Unknown, "the run is incomplete: "+r.Stopped
 	case !fast:
@@ -96,12 +96,12 @@ func (r *Report) judge(p99 time.Duration) {
 	case r.InMemory:
 		r.Verdict, r.Reason = PassInMemory, "the targets were met, but the directory is in memory, so no disk was measured"
 	default:
-		r.Verdict, r.Reason = Pass, fmt.Sprintf("the p99 sync latency is %s, the target is at most %s", seconds(r.Sync.P99), seconds(&limit))
+		r.Verdict, r.Reason = Pass, fmt.Sprintf("the p99 sync latency is %s, the target is at most %s", formatSeconds(r.Sync.P99), formatSeconds(&limit))
 	}
 }
 
-// conclude sets the outcome, given the context of the run and the error that ended it, if any.
-func (r *Report) conclude(ctx context.Context, failure error) {
+// setOutcome sets the outcome, given the context of the run and the error that ended it, if any.
+func (r *Report) setOutcome(ctx context.Context, failure error) {
 	r.Outcome = r.ForPush("", "").Conclude(ctx, failure).Outcome
 }
 
@@ -148,16 +148,16 @@ func (r *Report) WriteText(to io.Writer) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "disk of %q (%s)\n", r.Directory, cmp.Or(r.FileSystem, "unknown file system"))
 	fmt.Fprintf(&text, "  appends of %d B to preallocated segments of %d MB, each followed by a sync\n\n", r.RecordSize, r.SegmentSize/1_000_000)
-	fmt.Fprintf(&text, "  %d syncs in %s: %.0f/s\n\n", r.Sync.Count, seconds(&r.Duration), r.Throughput)
+	fmt.Fprintf(&text, "  %d syncs in %s: %.0f/s\n\n", r.Sync.Count, formatSeconds(&r.Duration), r.Throughput)
 
 	d, table := r.Sync, &strings.Builder{}
 	fmt.Fprint(table, "  latency\tmin\tmean\tp50\tp95\tp99\tp99.9\tmax\n  sync")
 	for _, value := range []*float64{d.Min, d.Mean, d.P50, d.P95, d.P99, d.P999, d.Max} {
-		fmt.Fprint(table, "\t", seconds(value))
+		fmt.Fprint(table, "\t", formatSeconds(value))
 	}
 	text.WriteString(display.Aligned(table.String()))
 
-	fmt.Fprintf(&text, "  longest write before a sync: %s\n\n", seconds(r.LongestWrite))
+	fmt.Fprintf(&text, "  longest write before a sync: %s\n\n", formatSeconds(r.LongestWrite))
 	if r.Stopped != "" && r.Verdict != Unknown {
 		fmt.Fprintf(&text, "  the run is incomplete: %s\n", r.Stopped)
 	}
@@ -171,8 +171,8 @@ func (r *Report) WriteText(to io.Writer) error {
 	return err
 }
 
-// seconds formats a duration in seconds with three significant digits. It returns a dash if s is nil (not measured).
-func seconds(s *float64) string {
+// formatSeconds formats a duration in seconds with three significant digits. It returns a dash if s is nil (not measured).
+func formatSeconds(s *float64) string {
 	if s == nil {
 		return "-"
 	}

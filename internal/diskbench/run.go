@@ -51,7 +51,7 @@ type Config struct {
 // partial results along with the error. The report's Schema is empty if the measurement never started.
 func Run(ctx context.Context, c Config) (Report, error) {
 	r, err := c.measure(ctx)
-	r.conclude(ctx, err)
+	r.setOutcome(ctx, err)
 	return r, err
 }
 
@@ -96,7 +96,7 @@ func (c Config) measure(ctx context.Context) (Report, error) {
 	if err != nil {
 		r.Interrupted, r.Stopped = ctx.Err() != nil, err.Error()
 	}
-	r.judge(c.P99)
+	r.setVerdict(c.P99)
 	return r, err
 }
 
@@ -127,7 +127,7 @@ func inspectDir(dir string) (volume, error) {
 
 // nearbyMembers is the result of searching for running etcd members that use the benchmarked disk.
 type nearbyMembers struct {
-	members      []string // descriptions of the members on the same disk
+	onSameDisk   []string // descriptions of the members on the same disk
 	onOtherDisks []string // descriptions of this host's members on other disks
 	unchecked    []string // reasons why the search may have missed members
 }
@@ -138,19 +138,19 @@ func (c Config) checkSafeToRun(target volume, found nearbyMembers) ([]string, er
 		"Stop the member first, or add --force if it is not the leader and the other members are healthy"
 	warnings := []string{}
 
-	if len(found.members) > 0 {
-		text := fmt.Sprintf("a running etcd member uses the disk of %q: %s", c.Dir, joinFirstFew(found.members))
+	if len(found.onSameDisk) > 0 {
+		text := fmt.Sprintf("a running etcd member uses the disk of %q: %s", c.Dir, joinFirstFew(found.onSameDisk))
 		if !c.Force {
 			return nil, fmt.Errorf("%s\n%s", text, risk)
 		}
 		warnings = append(warnings, text+"; the member and the benchmark will slow each other down")
 	}
 
-	if len(found.members) == 0 && len(found.onOtherDisks) > 0 {
+	if len(found.onSameDisk) == 0 && len(found.onOtherDisks) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%q is not on the disk that the running etcd member uses, so the result does not apply to that member: %s",
 			c.Dir, joinFirstFew(found.onOtherDisks)))
 	}
-	if len(found.members) == 0 && len(found.unchecked) > 0 {
+	if len(found.onSameDisk) == 0 && len(found.unchecked) > 0 {
 		text := fmt.Sprintf("could not check whether a running etcd member uses the disk of %q: %s", c.Dir, joinFirstFew(found.unchecked))
 		if wal := enclosingWALDir(c.Dir); wal != "" && !c.Force {
 			return nil, fmt.Errorf("%s\n%q is the WAL of a member that may be running. %s", text, wal, risk)

@@ -55,13 +55,13 @@ func TestVerdictReflectsLatencyAndStalls(t *testing.T) {
 		}
 		r := c.report
 		r.Sync = h.distribution()
-		r.judge(DefaultP99)
+		r.setVerdict(DefaultP99)
 
 		if r.Verdict != c.verdict || !strings.Contains(r.Reason, c.reason) {
 			t.Errorf("%s: %s: %s", name, r.Verdict, r.Reason)
 		}
 		if r.Stopped == "" {
-			r.conclude(t.Context(), nil)
+			r.setOutcome(t.Context(), nil)
 			want := map[string]string{Pass: "passed", PassInMemory: "passed", Fail: "missed", Unknown: "inconclusive"}
 			if string(r.Outcome) != want[c.verdict] {
 				t.Errorf("%s: the outcome is %s", name, r.Outcome)

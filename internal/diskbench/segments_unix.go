@@ -29,8 +29,8 @@ type segments struct {
 	path    string
 	unnamed bool
 
-	cleaner *exec.Cmd // nil if no cleanup process is running
-	alive   io.Closer // the cleaner waits until this pipe is closed
+	cleaner     *exec.Cmd // nil if no cleanup process is running
+	cleanerPipe io.Closer // the cleaner waits until this pipe is closed
 }
 
 // newSegments prepares to create segment files in dir. It also returns a warning if a segment could be left
@@ -60,7 +60,7 @@ func (s *segments) startCleaner() error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	s.cleaner, s.alive = cmd, alive
+	s.cleaner, s.cleanerPipe = cmd, alive
 	return nil
 }
 
@@ -88,7 +88,7 @@ func (s *segments) remove(file *os.File) error {
 
 func (s *segments) close() {
 	if s.cleaner != nil {
-		_ = s.alive.Close()
+		_ = s.cleanerPipe.Close()
 		_ = s.cleaner.Wait() // remove has already reported any failure to delete the segment
 	}
 }

@@ -42,7 +42,7 @@ type writer struct {
 	mu           sync.Mutex // guards the fields below
 	syncs        *histogram
 	longestWrite time.Duration
-	call         string // the operation in progress, or ""
+	currentCall  string // the operation in progress, or ""
 	callStarted  time.Time
 	abandoned    bool
 }
@@ -88,7 +88,7 @@ func (w *writer) supervise(ctx context.Context) error {
 func (w *writer) abandonIfHung() (syncs int64, abandoned bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.abandoned = w.call != "" && time.Since(w.callStarted) > w.config.Timeout
+	w.abandoned = w.currentCall != "" && time.Since(w.callStarted) > w.config.Timeout
 	return w.syncs.count(), w.abandoned
 }
 
@@ -97,7 +97,7 @@ func (w *writer) writeLog(ctx context.Context) (err error) {
 	defer w.files.close()
 	for err == nil && ctx.Err() == nil {
 		var segment *os.File
-		err = w.timed(callCreate, func() (err error) {
+		err = w.timeCall(callCreate, func() (err error) {
 			segment, err = w.files.create()
 			return err
 		})
@@ -105,15 +105,15 @@ func (w *writer) writeLog(ctx context.Context) (err error) {
 			return err
 		}
 
-		err = w.fill(ctx, segment)
-		err = errors.Join(err, w.timed(callRemove, func() error { return w.files.remove(segment) }))
+		err = w.fillSegment(ctx, segment)
+		err = errors.Join(err, w.timeCall(callRemove, func() error { return w.files.remove(segment) }))
 	}
 	return err
 }
 
-// fill appends records to a new segment until it is full or ctx ends.
-func (w *writer) fill(ctx context.Context, segment *os.File) error {
-	err := w.timed(callPreallocate, func() error {
+// fillSegment appends records to a new segment until it is full or ctx ends.
+func (w *writer) fillSegment(ctx context.Context, segment *os.File) error {
+	err := w.timeCall(callPreallocate, func() error {
 		if err := checkSpace(disk.Of(w.config.Dir)); err != nil {
 			return err
 		}
@@ -128,14 +128,14 @@ func (w *writer) fill(ctx context.Context, segment *os.File) error {
 		// Use random data, because storage that compresses or deduplicates would appear too fast with repeated bytes.
 		_, _ = rand.Read(record) // it never fails
 
-		err := w.timed(callWrite, func() error {
+		err := w.timeCall(callWrite, func() error {
 			_, err := segment.Write(record)
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		if err := w.timed(callSync, func() error { return w.config.sync(segment) }); err != nil {
+		if err := w.timeCall(callSync, func() error { return w.config.sync(segment) }); err != nil {
 			return err
 		}
 	}
@@ -155,12 +155,12 @@ func checkSpace(space disk.Space, known bool) error {
 	return nil
 }
 
-// timed runs a file operation and tracks it as in progress. It records the duration of writes and syncs, the
+// timeCall runs a file operation and tracks it as in progress. It records the duration of writes and syncs, the
 // only operations that a write to etcd waits for.
-func (w *writer) timed(call string, do func() error) error {
+func (w *writer) timeCall(call string, do func() error) error {
 	w.mu.Lock()
 	if !w.abandoned {
-		w.call, w.callStarted = call, time.Now()
+		w.currentCall, w.callStarted = call, time.Now()
 	}
 	w.mu.Unlock()
 
@@ -174,7 +174,7 @@ func (w *writer) timed(call string, do func() error) error {
 		return err
 	}
 
-	w.call = ""
+	w.currentCall = ""
 	switch {
 	case err != nil:
 		if inFile, ok := errors.AsType[*fs.PathError](err); ok {
@@ -202,8 +202,8 @@ func (w *writer) report() Report {
 	if w.longestWrite > 0 {
 		r.LongestWrite = new(w.longestWrite.Seconds())
 	}
-	if w.call != "" {
-		r.Unfinished = &Unfinished{Call: w.call, Seconds: time.Since(w.callStarted).Seconds()}
+	if w.currentCall != "" {
+		r.Unfinished = &Unfinished{Call: w.currentCall, Seconds: time.Since(w.callStarted).Seconds()}
 	}
 	return r
 }

@@ -44,7 +44,7 @@ func TestRunWhenIdleWaitsForBusyCPU(t *testing.T) {
 	}
 }
 
-func TestCPUBusyFollowsLoad(t *testing.T) {
+func TestCPUBusyDetectionTracksLoad(t *testing.T) {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	for range 2 * runtime.GOMAXPROCS(0) {

@@ -94,8 +94,8 @@ type records struct {
 
 func (r *records) Keep(more ...store.Record) { r.list = append(r.list, more...) }
 
-// TestBackupsArePersistedWhenNewOrProven: a backup is stored when it is new, and again when it was proven.
-func TestBackupsArePersistedWhenNewOrProven(t *testing.T) {
+// TestBackupIsPersistedWhenNewOrRestoreTested: a backup is stored when it is new, and again when it was proven.
+func TestBackupIsPersistedWhenNewOrRestoreTested(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
 	if err := os.WriteFile(file, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)

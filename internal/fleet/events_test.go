@@ -87,9 +87,9 @@ func isRemovedFull(v *cluster.Verdict) {
 	v.StrayAlarms = []cluster.Alarm{{Member: 2, Type: "NOSPACE"}}
 }
 
-// TestTransitionsProduceEvents has one row for each thing that a round can show. Events are written
+// TestClusterStateChangesProduceEvents has one row for each thing that a round can show. Events are written
 // as in the log, followed by the message for people.
-func TestTransitionsProduceEvents(t *testing.T) {
+func TestClusterStateChangesProduceEvents(t *testing.T) {
 	t.Parallel()
 	joined, voter := cluster.ListedMember{ID: 2, IsLearner: true}, cluster.ListedMember{ID: 2}
 	for _, tt := range []struct {

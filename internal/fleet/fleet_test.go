@@ -117,9 +117,9 @@ func TestFleetAddsAndRemovesClusters(t *testing.T) {
 	})
 }
 
-// TestApplyIsAtomic: if one cluster cannot be created, the others stay as
+// TestInvalidConfigIsNotPartiallyApplied: if one cluster cannot be created, the others stay as
 // they were.
-func TestApplyIsAtomic(t *testing.T) {
+func TestInvalidConfigIsNotPartiallyApplied(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		f := New(Options{})

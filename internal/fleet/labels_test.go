@@ -57,7 +57,7 @@ func TestMemberLabelCountIsBounded(t *testing.T) {
 	}
 }
 
-func TestLateRoundDoesNotChangeLabels(t *testing.T) {
+func TestOutOfOrderRoundKeepsMemberLabels(t *testing.T) {
 	t.Parallel()
 	var l memberLabels
 	late, newer := labelled(true, map[cluster.ID]string{1: "old"}), labelled(true, map[cluster.ID]string{2: "new"})

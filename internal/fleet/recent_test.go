@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestRecentReusesLastRound: any number of concurrent callers cost etcd a single round.
-func TestRecentReusesLastRound(t *testing.T) {
+// TestRecentViewReusesLastPollingRound: any number of concurrent callers cost etcd a single round.
+func TestRecentViewReusesLastPollingRound(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		events := store.NewEvents(0, time.Now(), nil)
@@ -54,7 +54,7 @@ func TestRecentReusesLastRound(t *testing.T) {
 
 // After two of three members stop responding, only very recent rounds may report a healthy cluster.
 // While the outage lasts, callers do not wait for the unresponsive members.
-func TestRecentNeverServesStaleHealthyView(t *testing.T) {
+func TestStaleHealthyViewIsNotServedInOutage(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
@@ -89,7 +89,7 @@ func TestRecentNeverServesStaleHealthyView(t *testing.T) {
 }
 
 // Old Views are repeated only if they cannot mislead.
-func TestOldViewIsReusedOnlyIfNotMisleading(t *testing.T) {
+func TestCachedViewIsReusedOnlyIfNotMisleading(t *testing.T) {
 	view := func(quorum bool, up ...bool) *View {
 		v := &View{Health: check.Health{State: cluster.Degraded}}
 		v.Verdict.HasQuorum = cluster.Opt[bool]{V: quorum, OK: true}
@@ -133,7 +133,7 @@ func TestOldViewIsReusedOnlyIfNotMisleading(t *testing.T) {
 
 // Detecting one failed member quickly must not cause distant members to be reported as down before
 // they can respond.
-func TestRecentWaitsForDistantMembersIfOneIsDead(t *testing.T) {
+func TestDeadMemberDoesNotCutOffDistantMembers(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)

@@ -267,7 +267,7 @@ var clusterChanges = []struct {
 	}},
 }
 
-func TestRunningExporterAgreesWithNewOne(t *testing.T) {
+func TestRunningExporterMatchesFreshOneAfterChange(t *testing.T) {
 	for _, tc := range clusterChanges {
 		t.Run(tc.name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
@@ -320,7 +320,7 @@ func TestFormerMembersAreNotListedDuringOutage(t *testing.T) {
 }
 
 // A member logs each connection to its peer port.
-func TestStableClusterPeerPortIsDialledOnce(t *testing.T) {
+func TestPeerPortIsDialledOnceIfClusterIsStable(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := newChangingCluster(t)
 		c.exporter()

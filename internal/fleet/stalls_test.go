@@ -222,7 +222,7 @@ func TestSoakQuietClusterNeverStalls(t *testing.T) {
 	}
 }
 
-func TestOnlyUninterruptedTimeoutsCountAsWait(t *testing.T) {
+func TestOnlyConsecutiveTimeoutsCountAsStall(t *testing.T) {
 	const read = observe.OpReadSerializable
 	members, options := map[cluster.ID]string{1: "m1"}, &Options{}
 	for name, c := range map[string]struct {

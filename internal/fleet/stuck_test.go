@@ -25,7 +25,7 @@ func viewsOfAllCallers(t *testing.T, f *Fleet) map[string]View {
 	return views
 }
 
-func TestStuckRoundsAreNotServed(t *testing.T) {
+func TestStaleResultsAreNotServedWhilePollingHangs(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := New(Options{})
 		defer f.Stop()

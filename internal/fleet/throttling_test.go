@@ -88,7 +88,7 @@ func playThrottling(t *testing.T, phases []throttlingPhase) {
 }
 
 // The interval is also so long that five minutes would hold too few slow probes.
-func TestThrottlingIsMatchedToProbeEndingLater(t *testing.T) {
+func TestThrottlingExplainsProbeInNextInterval(t *testing.T) {
 	const interval, pause, threshold = 2 * time.Minute, 200 * time.Millisecond, 100 * time.Millisecond
 	var tracker throttlingTracker
 

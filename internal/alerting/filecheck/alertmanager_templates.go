@@ -38,25 +38,25 @@ func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 		found, err := filepath.Glob(glob)
 		switch {
 		case err != nil:
-			c.fail(n, yamlnode.IndexPath("templates", i), "%s: %s", n.Value, err)
+			c.addProblem(n, yamlnode.IndexPath("templates", i), "%s: %s", n.Value, err)
 		case len(found) > 0:
 			globs, files = append(globs, glob), append(files, found...)
 		case strings.ContainsAny(n.Value, "*?["):
 			unmatched[i] = glob
 		default:
-			c.fail(n, yamlnode.IndexPath("templates", i), "%s: file not found", glob)
+			c.addProblem(n, yamlnode.IndexPath("templates", i), "%s: file not found", glob)
 		}
 	}
 
 	if err := checkTemplateFiles(files); err != nil {
-		c.fail(list, "templates", "%s", err)
+		c.addProblem(list, "templates", "%s", err)
 		return
 	}
 
 	c.executeTemplates(ctx, top, globs)
 	if len(c.problems) > before {
 		for i, glob := range unmatched {
-			c.fail(yamlnode.Items(list)[i], yamlnode.IndexPath("templates", i), "%s: file not found", glob)
+			c.addProblem(yamlnode.Items(list)[i], yamlnode.IndexPath("templates", i), "%s: file not found", glob)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs 
 		c.sandbox, err = newSandbox(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
 	}
 	if err != nil {
-		c.fail(yamlnode.Get(top, "templates"), "templates", "%s", err)
+		c.addProblem(yamlnode.Get(top, "templates"), "templates", "%s", err)
 		return
 	}
 	t.ExternalURL = &url.URL{Scheme: "http", Host: "alertmanager.example.com"}
@@ -108,12 +108,12 @@ func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs 
 		if key == "html" {
 			execute = t.ExecuteHTMLString
 		}
-		for _, s := range samples(t) {
+		for _, s := range sampleNotifications(t) {
 			if !c.runInSandbox(n, path, n.Value, s.data) {
 				return
 			}
 			if _, err := execute(n.Value, s.data); err != nil {
-				c.fail(n, path, "the template fails with %s: %s", s.name, trimTemplateError(err))
+				c.addProblem(n, path, "the template fails with %s: %s", s.name, trimTemplateError(err))
 				return
 			}
 		}
@@ -130,15 +130,15 @@ func trimTemplateError(err error) string {
 	return s
 }
 
-// sample is a sample notification with which templates are tested.
-type sample struct {
+// sampleNotification is a sample notification with which templates are tested.
+type sampleNotification struct {
 	name string
 	data *template.Data
 }
 
-// samples returns realistic notifications: a single alert, several alerts with few common labels, an alert
+// sampleNotifications returns realistic notifications: a single alert, several alerts with few common labels, an alert
 // with only a name, and a resolved alert.
-func samples(t *template.Template) []sample {
+func sampleNotifications(t *template.Template) []sampleNotification {
 	since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	full := model.Alert{
 		StartsAt: since, GeneratorURL: "http://prometheus.example.com/graph?g0.expr=up",
@@ -163,7 +163,7 @@ func samples(t *template.Template) []sample {
 		}
 		return t.Data("sample", group, nil, "", received...)
 	}
-	return []sample{
+	return []sampleNotification{
 		{name: "an alert", data: notification(group, full)},
 		{name: "several alerts", data: notification(nil, full, bare, ended)},
 		{name: "an alert without labels", data: notification(nil, bare)},

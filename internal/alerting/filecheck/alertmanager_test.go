@@ -133,7 +133,7 @@ receivers:
 }
 
 // The list of known keys matches the pinned version of Alertmanager.
-func TestKeyListMatchesPinnedAlertmanager(t *testing.T) {
+func TestSupportedKeysMatchPinnedAlertmanager(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	cmd := suite.Command(t, "bash", "../compile.sh", "run", "./keys")

@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// maxDuration is the timeout for checking a file. It bounds work that no other limit covers, such as
+	// checkTimeout is the timeout for checking a file. It bounds work that no other limit covers, such as
 	// matching regular expressions and analysing HTML templates. Real files take a fraction of a second.
-	maxDuration = 10 * time.Second * slowdown
+	checkTimeout = 10 * time.Second * slowdown
 	// maxProblems caps the number of reported problems, because YAML aliases can repeat one mistake many times.
 	maxProblems = 1000
 )
@@ -36,7 +36,7 @@ type checker struct {
 // runWithTimeout runs the checks on a parsed file and returns the problems found. If the checks time out, their
 // goroutine is abandoned and the checker must not be used again.
 func (c *checker) runWithTimeout(checks func(context.Context)) error {
-	ctx, cancel := context.WithTimeout(context.Background(), maxDuration)
+	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
 
 	_, err := textfile.Await(ctx, func() (struct{}, error) {
@@ -45,7 +45,7 @@ func (c *checker) runWithTimeout(checks func(context.Context)) error {
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		late := checker{file: c.file}
-		late.fail(nil, "", "checking the file and its templates timed out after %s", maxDuration)
+		late.addProblem(nil, "", "checking the file and its templates timed out after %s", checkTimeout)
 		return late.err()
 	}
 	return err
@@ -59,14 +59,14 @@ func (c *checker) runInSandbox(n *yaml.Node, path, template string, data any) bo
 		return false
 	}
 	if err := c.sandbox.run(template, data); err != nil {
-		c.fail(n, path, "%s; the remaining templates were not run", err)
+		c.addProblem(n, path, "%s; the remaining templates were not run", err)
 		c.sandbox = nil
 	}
 	return c.sandbox != nil
 }
 
-// fail records a problem at a node.
-func (c *checker) fail(n *yaml.Node, key, format string, args ...any) {
+// addProblem records a problem at a node.
+func (c *checker) addProblem(n *yaml.Node, key, format string, args ...any) {
 	switch {
 	case len(c.problems) > maxProblems:
 		return
@@ -92,31 +92,31 @@ func (c *checker) err() error {
 	return slices.Compact(c.problems)
 }
 
-// documents parses the file and returns its non-empty YAML documents with merge keys expanded. It records a
+// parseDocuments parses the file and returns its non-empty YAML documents with merge keys expanded. It records a
 // problem and returns nil if the file is unreadable or invalid, or if its aliases exceed the expansion
 // limits.
-func (c *checker) documents() []*yaml.Node {
+func (c *checker) parseDocuments() []*yaml.Node {
 	data, err := textfile.Read(c.file, config.MaxFile)
 	if err != nil {
-		c.fail(nil, "", "%s", textfile.Reason(err))
+		c.addProblem(nil, "", "%s", textfile.Reason(err))
 		return nil
 	}
 
 	// Prometheus and Alertmanager reject some unprintable characters that our YAML parser accepts.
 	if line, column, why := textfile.Unprintable(data); why != "" {
-		c.fail(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
+		c.addProblem(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
 		return nil
 	}
 
 	all, err := config.Documents(data, math.MaxInt)
 	if err != nil {
 		line, column, why := config.InvalidYAML(data, err)
-		c.fail(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
+		c.addProblem(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
 		return nil
 	}
 
 	if line, column, why := config.ExpansionProblem(all); why != "" {
-		c.fail(&yaml.Node{Line: line, Column: column}, "", "%s", why)
+		c.addProblem(&yaml.Node{Line: line, Column: column}, "", "%s", why)
 		return nil
 	}
 
@@ -134,10 +134,10 @@ func (c *checker) documents() []*yaml.Node {
 // typographic characters substituted by an editor or a web page.
 func (c *checker) checkMapping(n *yaml.Node, path string) bool {
 	if line, column, why := config.MisleadingChar(n); why != "" {
-		c.fail(&yaml.Node{Line: line, Column: column}, "", "%s", why)
+		c.addProblem(&yaml.Node{Line: line, Column: column}, "", "%s", why)
 	}
 	if n.Kind != yaml.MappingNode {
-		c.fail(n, path, "must be a mapping")
+		c.addProblem(n, path, "must be a mapping")
 		return false
 	}
 	c.checkDuplicateKeys(n, path)
@@ -150,7 +150,7 @@ func (c *checker) checkDuplicateKeys(n *yaml.Node, path string) {
 		seen := map[string]int{}
 		yamlnode.Each(n, path, func(k, _ *yaml.Node, path string) {
 			if line, ok := seen[k.Value]; ok {
-				c.fail(k, path, "duplicate key (first at line %d)", line)
+				c.addProblem(k, path, "duplicate key (first at line %d)", line)
 			}
 			seen[k.Value] = k.Line
 		})

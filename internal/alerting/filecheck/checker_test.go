@@ -12,7 +12,7 @@ func TestHungCheckTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := checker{file: "slow.yml"}
 		got := fmt.Sprint(c.runWithTimeout(func(context.Context) { <-t.Context().Done() }))
-		if !strings.HasPrefix(got, c.file) || !strings.Contains(got, "timed out after "+maxDuration.String()) {
+		if !strings.HasPrefix(got, c.file) || !strings.Contains(got, "timed out after "+checkTimeout.String()) {
 			t.Error(got)
 		}
 	})

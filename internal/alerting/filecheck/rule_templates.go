@@ -60,7 +60,7 @@ func (c *ruleChecker) checkTemplate(n *yaml.Node, path string) bool {
 	}
 
 	if _, err := template.New("").Funcs(c.stubFuncs).Parse(templatePreamble + n.Value); err != nil {
-		c.fail(n, path, "%s", strings.TrimPrefix(err.Error(), "template: "))
+		c.addProblem(n, path, "%s", strings.TrimPrefix(err.Error(), "template: "))
 		return false
 	}
 	return c.runInSandbox(n, path, templatePreamble+n.Value, templateData{Labels: map[string]string{"cluster": "prod"}, Value: 1})

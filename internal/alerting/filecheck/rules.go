@@ -23,23 +23,23 @@ import (
 // error is a config.Problems.
 func Rules(file string, metric func(name string) bool) error {
 	c := &ruleChecker{checker: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
-	docs := c.documents()
+	docs := c.parseDocuments()
 	return c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs) })
 }
 
 func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
 	if err := c.prepareTemplates(ctx); err != nil {
-		c.fail(nil, "", "%s", err)
+		c.addProblem(nil, "", "%s", err)
 	}
 
 	for i, doc := range docs {
 		if i > 0 && yamlnode.Text(doc, "kind") == "" {
-			c.fail(doc, "", "Prometheus reads only the first document of a rule file")
+			c.addProblem(doc, "", "Prometheus reads only the first document of a rule file")
 		}
 		c.collectRuleSets(doc, "")
 	}
 	if len(c.sets) == 0 && len(c.problems) == 0 {
-		c.fail(nil, "", "has no rules: expected groups, or an object of kind PrometheusRule")
+		c.addProblem(nil, "", "has no rules: expected groups, or an object of kind PrometheusRule")
 	}
 
 	for _, s := range c.sets {
@@ -78,7 +78,7 @@ func (c *ruleChecker) collectRuleSets(n *yaml.Node, path string) {
 	if body != nil && body.Kind == yaml.MappingNode && yamlnode.Index(body, "groups") >= 0 { // An empty list may be null.
 		c.sets = append(c.sets, ruleSet{yamlnode.Get(body, "groups"), path})
 	} else {
-		c.fail(n, path, "is missing")
+		c.addProblem(n, path, "is missing")
 	}
 }
 
@@ -97,9 +97,9 @@ func (c *ruleChecker) checkGroups(s ruleSet) {
 		c.checkKind(yamlnode.Get(g, "rules"), at+".rules", yaml.SequenceNode, "a list of rules")
 		switch name := yamlnode.Text(g, "name"); {
 		case name == "":
-			c.fail(g, at+".name", "is missing")
+			c.addProblem(g, at+".name", "is missing")
 		case names[name]:
-			c.fail(yamlnode.Get(g, "name"), at+".name", "duplicate group %q", name)
+			c.addProblem(yamlnode.Get(g, "name"), at+".name", "duplicate group %q", name)
 		default:
 			names[name] = true
 		}
@@ -110,7 +110,7 @@ func (c *ruleChecker) checkGroups(s ruleSet) {
 // unchecked. A missing or null value is accepted.
 func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what string) {
 	if n != nil && n.Kind != kind {
-		c.fail(n, path, "must be %s", what)
+		c.addProblem(n, path, "must be %s", what)
 	}
 }
 
@@ -126,7 +126,7 @@ type ruleChecker struct {
 func (c *ruleChecker) checkKeys(n *yaml.Node, path string, keys ...string) {
 	yamlnode.Each(n, path, func(k, _ *yaml.Node, path string) {
 		if !slices.Contains(keys, k.Value) {
-			c.fail(k, path, "unknown key")
+			c.addProblem(k, path, "unknown key")
 		}
 	})
 }
@@ -155,14 +155,14 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 	for _, key := range []string{"for", "keep_firing_for"} {
 		if v := yamlnode.Get(r, key); v != nil {
 			if _, err := model.ParseDuration(v.Value); err != nil {
-				c.fail(v, yamlnode.KeyPath(path, key), "%q is not a duration like 5m", v.Value)
+				c.addProblem(v, yamlnode.KeyPath(path, key), "%q is not a duration like 5m", v.Value)
 			}
 		}
 	}
 
 	expr := yamlnode.Get(r, "expr")
 	if expr == nil || strings.TrimSpace(expr.Value) == "" {
-		c.fail(r, path+".expr", "is missing")
+		c.addProblem(r, path+".expr", "is missing")
 		return
 	}
 
@@ -172,16 +172,16 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 	for _, name := range ownMetricName.FindAllString(stringLiteral.ReplaceAllString(expr.Value, `""`), -1) {
 		base := histogramSuffix.ReplaceAllString(name, "")
 		if !c.recorded[name] && !c.metricExists(name) && !c.metricExists(base) && !strings.Contains(name, ":") {
-			c.fail(expr, path+".expr", "there is no metric %s", name)
+			c.addProblem(expr, path+".expr", "there is no metric %s", name)
 		}
 		optional := native && strings.HasPrefix(name, "etcd_monitor:")
 		if strings.Contains(name, ":") && !c.recorded[name] && !optional {
-			c.fail(expr, path+".expr", "no rule in this file records %s", name)
+			c.addProblem(expr, path+".expr", "no rule in this file records %s", name)
 		}
 	}
 
 	if (yamlnode.Get(r, "alert") == nil) == (yamlnode.Get(r, "record") == nil) {
-		c.fail(r, path, "must have either alert or record")
+		c.addProblem(r, path, "must have either alert or record")
 		return
 	}
 	if yamlnode.Get(r, "alert") != nil {
@@ -196,9 +196,9 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 	labels, notes := yamlnode.Get(r, "labels"), yamlnode.Get(r, "annotations")
 	switch s := yamlnode.Get(labels, "severity"); {
 	case s == nil:
-		c.fail(r, path+".labels.severity", "is missing, so the bundled Alertmanager configuration sends this alert only to the default route")
+		c.addProblem(r, path+".labels.severity", "is missing, so the bundled Alertmanager configuration sends this alert only to the default route")
 	case !slices.Contains(severities, s.Value):
-		c.fail(s, path+".labels.severity",
+		c.addProblem(s, path+".labels.severity",
 			"%q is not one of %s, so the bundled Alertmanager configuration sends this alert only to the default route",
 			s.Value, strings.Join(severities, ", "))
 	}
@@ -209,17 +209,17 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 	}
 	for _, key := range needed {
 		if yamlnode.Text(notes, key) == "" {
-			c.fail(r, yamlnode.KeyPath(path+".annotations", key), "is missing: notifications need this annotation")
+			c.addProblem(r, yamlnode.KeyPath(path+".annotations", key), "is missing: notifications need this annotation")
 		}
 	}
 	if u := yamlnode.Get(notes, "runbook_url"); u != nil && !strings.HasPrefix(u.Value, "https://") && !strings.HasPrefix(u.Value, "http://") {
-		c.fail(u, path+".annotations.runbook_url", "%q is not a URL", u.Value)
+		c.addProblem(u, path+".annotations.runbook_url", "%q is not a URL", u.Value)
 	}
 
 	yamlnode.Each(labels, path+".labels", func(_, v *yaml.Node, path string) {
 		valid := c.checkTemplate(v, path)
 		if (valid && strings.Contains(v.Value, "$value")) || strings.Contains(v.Value, ".Value") {
-			c.fail(v, path, "putting the sample value in a label creates a new alert whenever the value changes: use an annotation")
+			c.addProblem(v, path, "putting the sample value in a label creates a new alert whenever the value changes: use an annotation")
 		}
 	})
 	yamlnode.Each(notes, path+".annotations", func(_, v *yaml.Node, path string) { c.checkTemplate(v, path) })

@@ -44,11 +44,11 @@ func (b *budget) Write(p []byte) (int, error) { return len(p), b.spend(len(p)) }
 func (b *budget) spend(bytes int) error {
 	b.steps++
 	b.bytes += bytes
-	return b.check(0)
+	return b.checkLimits(0)
 }
 
-// check returns an error if a limit has been exceeded, or would be exceeded by the given number of additional bytes.
-func (b *budget) check(more float64) error {
+// checkLimits returns an error if a limit has been exceeded, or would be exceeded by the given number of additional bytes.
+func (b *budget) checkLimits(more float64) error {
 	switch {
 	case b.steps > maxSteps:
 		return limitError(fmt.Sprintf("%d steps", maxSteps))
@@ -77,30 +77,30 @@ func (b *budget) functions() template.FuncMap {
 }
 
 func (b *budget) join(separator string, list []string) (string, error) {
-	if err := b.check(float64(len(separator)) * float64(len(list))); err != nil {
+	if err := b.checkLimits(float64(len(separator)) * float64(len(list))); err != nil {
 		return "", err
 	}
 	return strings.Join(list, separator), nil
 }
 
-// compile compiles a regular expression if the budget allows it, estimating structBytes for each byte of the pattern.
-func (b *budget) compile(pattern string) (*regexp.Regexp, error) {
-	if err := b.check(structBytes * float64(len(pattern))); err != nil {
+// compileRegexp compiles a regular expression if the budget allows it, estimating structBytes for each byte of the pattern.
+func (b *budget) compileRegexp(pattern string) (*regexp.Regexp, error) {
+	if err := b.checkLimits(structBytes * float64(len(pattern))); err != nil {
 		return nil, err
 	}
 	return regexp.Compile(pattern)
 }
 
 func (b *budget) match(pattern, text string) (bool, error) {
-	expression, err := b.compile(pattern)
+	expression, err := b.compileRegexp(pattern)
 	return err == nil && expression.MatchString(text), err
 }
 
 func (b *budget) replaceAll(pattern, replacement, text string) (string, error) {
-	if err := b.check(float64(len(replacement)) * float64(len(text))); err != nil {
+	if err := b.checkLimits(float64(len(replacement)) * float64(len(text))); err != nil {
 		return "", err
 	}
-	expression, err := b.compile(pattern)
+	expression, err := b.compileRegexp(pattern)
 	if err != nil {
 		return "", err
 	}
@@ -121,7 +121,7 @@ func (b *budget) printf(format string, args ...any) (string, error) {
 			star = max(star, math.Abs(float64(v.Int())))
 		}
 	}
-	if err := b.check(float64(strings.Count(format, "%")) * max(largest, valueBytes)); err != nil {
+	if err := b.checkLimits(float64(strings.Count(format, "%")) * max(largest, valueBytes)); err != nil {
 		return "", err
 	}
 
@@ -133,7 +133,7 @@ func (b *budget) printf(format string, args ...any) (string, error) {
 			padding += width
 		}
 	}
-	if err := b.check(padding * largest / valueBytes); err != nil {
+	if err := b.checkLimits(padding * largest / valueBytes); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf(format, args...), nil

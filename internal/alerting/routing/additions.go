@@ -18,11 +18,11 @@ var bundledAlertMatchers = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + str
 // namePrefix is prepended to receiver names and YAML anchors, so that they do not clash with those in the user's file.
 const namePrefix = "etcd-"
 
-const additionsPreface = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
+const additionsHeader = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
 # the same name in your file, and put the route before your own. None of it touches other alerts.
 # The inhibit_rules are optional. They mute warnings that follow from another alert, and never a page.`
 
-const inhibitionsPreface = `# Optional: add these to the inhibit_rules of your Alertmanager. They mute those warnings of
+const inhibitionsHeader = `# Optional: add these to the inhibit_rules of your Alertmanager. They mute those warnings of
 # etcd-monitor that follow from another of its alerts, and never a page or other alerts.`
 
 // Additions returns the entries to add to an existing Alertmanager configuration: a route that matches only
@@ -34,7 +34,7 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 		return nil, err
 	}
 
-	route := yamlnode.Mapping("matchers", matchers(bundledAlertMatchers...))
+	route := yamlnode.Mapping("matchers", matchersNode(bundledAlertMatchers...))
 	route.Content = append(route.Content, yamlnode.Get(top, "route").Content...)
 	yamlnode.Descend(route, func(n *yaml.Node) {
 		n.HeadComment = "" // These comments apply only to the root route of a complete file.
@@ -59,7 +59,7 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 
 	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Get(top, "receivers"),
 		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"), "templates", yamlnode.List(templates))
-	additions.HeadComment = withRequirements(additionsPreface, d.Requirements)
+	additions.HeadComment = withRequirements(additionsHeader, d.Requirements)
 	return yamlnode.Dump(additions)
 }
 
@@ -71,10 +71,10 @@ func (d *Delivery) Mutes() ([]byte, error) {
 		return nil, err
 	}
 
-	route := yamlnode.Mapping("matchers", matchers(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...), "receiver", namePrefix+"nobody")
+	route := yamlnode.Mapping("matchers", matchersNode(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...), "receiver", namePrefix+"nobody")
 	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Sequence(yamlnode.Mapping("name", namePrefix+"nobody")),
 		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
-	additions.HeadComment = additionsPreface
+	additions.HeadComment = additionsHeader
 	return yamlnode.Dump(additions)
 }
 
@@ -87,7 +87,7 @@ func (d *Delivery) Inhibitions() ([]byte, error) {
 	}
 
 	additions := yamlnode.Mapping("inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
-	additions.HeadComment = inhibitionsPreface
+	additions.HeadComment = inhibitionsHeader
 	return yamlnode.Dump(additions)
 }
 
@@ -114,7 +114,7 @@ func inheritGlobal(global *yaml.Node, channel string, configs *yaml.Node) {
 	}
 }
 
-func matchers(all ...string) *yaml.Node {
+func matchersNode(all ...string) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 	for _, matcher := range all {
 		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.SingleQuotedStyle, Value: matcher})

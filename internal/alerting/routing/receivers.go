@@ -15,7 +15,7 @@ import (
 // file, "webhook" points to etcd-monitor itself, whereas alerts.webhook in the user's configuration points to
 // a third-party service.
 func (r *renderer) configureReceivers() {
-	all := yamlnode.Get(r.top, "receivers")
+	all := yamlnode.Get(r.root, "receivers")
 	var kept []*yaml.Node
 	for _, n := range yamlnode.Items(all) {
 		switch name := yamlnode.Text(n, "name"); name {
@@ -78,7 +78,7 @@ func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 		n := yamlnode.Clone(bundled)
 		yamlnode.Set(n, "name", "console")
 		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]
-		yamlnode.Set(c, "url", strings.TrimSuffix(r.o.ConsoleURL, "/")+"/api/v1/alerts/webhook")
+		yamlnode.Set(c, "url", strings.TrimSuffix(r.opts.ConsoleURL, "/")+"/api/v1/alerts/webhook")
 		if file := r.alerts.Console.TokenFile; file != "" {
 			yamlnode.Set(yamlnode.Get(yamlnode.Get(c, "http_config"), "authorization"), "credentials_file", file)
 		} else {

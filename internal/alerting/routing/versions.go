@@ -6,10 +6,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// requirements returns a sentence for each setting that does not work in Alertmanager 0.25, the oldest
+// versionRequirements returns a sentence for each setting that does not work in Alertmanager 0.25, the oldest
 // version that the manual covers. Settings that need url_file are among them: 0.25 would accept an inline URL
 // instead, but the URL is a secret and must not appear in the configuration.
-func requirements(a config.Alerts) []string {
+func versionRequirements(a config.Alerts) []string {
 	const refused = ": earlier versions fail to start if the configuration contains "
 	var all []string
 

@@ -39,7 +39,7 @@ func TestRenderListsRequiredAlertmanagerVersions(t *testing.T) {
 }
 
 // The file that takes the additions may have turned TLS off for a mail server of its own.
-func TestAdditionsRequireTLS(t *testing.T) {
+func TestAdditionsRequireTLSForEmail(t *testing.T) {
 	d, err := routing.Render(bundled, everything(), routing.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -32,13 +32,13 @@ var rulesByLimit = map[string][]string{
 	config.LimitRequestDuration:             {"EtcdServerGRPCRequestsSlow warning"},
 }
 
-// statusURL is the name of the annotation that links to the status page. In the output of WithPlaceholders,
+// statusURLAnnotation is the name of the annotation that links to the status page. In the output of WithPlaceholders,
 // its value is only the path of the page.
-const statusURL = "status_url"
+const statusURLAnnotation = "status_url"
 
 // Form returns a rule file with placeholders for all site-specific values, which the Helm chart fills in.
 func Form(files fs.FS, name string) ([]byte, error) {
-	top, err := readForm(files, name)
+	top, err := readWithPlaceholders(files, name)
 	if err != nil {
 		return nil, err
 	}
@@ -48,17 +48,17 @@ func Form(files fs.FS, name string) ([]byte, error) {
 
 // renderForSite returns a rule file with the labels and limits of a site.
 func renderForSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
-	top, err := readForm(files, name)
+	top, err := readWithPlaceholders(files, name)
 	if err != nil {
 		return nil, err
 	}
 
 	yamlnode.Descend(top, func(n *yaml.Node) { n.Value = site.Fill(n.Value) })
 	yamlnode.Descend(top, func(n *yaml.Node) {
-		switch link := yamlnode.Get(n, statusURL); {
+		switch link := yamlnode.Get(n, statusURLAnnotation); {
 		case link == nil:
 		case statusPage == "":
-			yamlnode.Drop(n, statusURL)
+			yamlnode.Drop(n, statusURLAnnotation)
 		default:
 			link.Value = strings.TrimSuffix(statusPage, "/") + link.Value
 		}
@@ -69,7 +69,7 @@ func renderForSite(files fs.FS, name string, site promql.Site, statusPage string
 	return yamlnode.Dump(top)
 }
 
-func readForm(files fs.FS, name string) (*yaml.Node, error) {
+func readWithPlaceholders(files fs.FS, name string) (*yaml.Node, error) {
 	source, err := readBundled(files, name)
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func parameterizeAnnotations(name string, rule *yaml.Node) (err error) {
 	if annotations == nil {
 		return nil
 	}
-	yamlnode.Set(annotations, statusURL, statusPath(name, rule))
+	yamlnode.Set(annotations, statusURLAnnotation, statusPath(name, rule))
 
 	for pair := range slices.Chunk(annotations.Content, 2) {
 		key, value := pair[0], pair[1]

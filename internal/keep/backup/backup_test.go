@@ -104,7 +104,7 @@ func TestBackupRecordIsWrittenAndRead(t *testing.T) {
 
 // Files left behind by a dead process are removed by the next one. Those of a
 // running process are not.
-func TestNewPartRemovesOnlyStaleFiles(t *testing.T) {
+func TestOnlyStalePartFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "a.db")
 	stale, other := filepath.Join(dir, ".a.db.1.part"), filepath.Join(dir, ".b.db.1.part")

@@ -115,7 +115,7 @@ func (f failing) Open(ctx context.Context, name string) (Content, error) {
 	return f.Directory.Open(ctx, name)
 }
 
-func TestScanCountsUnreadableBackupOrFails(t *testing.T) {
+func TestScanNeverSilentlySkipsUnreadableBackup(t *testing.T) {
 	snapshot := database(t, true, "key", "lease")
 	for name, c := range map[string]struct {
 		file   string

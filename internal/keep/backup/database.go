@@ -60,11 +60,11 @@ type Database struct {
 	// for a plain database.
 	Packing []Layer
 
-	limits      *limits
+	limits      *unpackLimits
 	closers     []func()
 	nextBackup  func() string // returns the name of another database in the archive, or ""
 	skippedCopy bool          // a copied database file in an archive was skipped
-	sealed      *SealedError  // set if an unreadable archive entry may be a database
+	sealedErr   *SealedError  // set if an unreadable archive entry may be a database
 }
 
 // Layer is one layer of compression or archiving around a database.
@@ -99,7 +99,7 @@ func (d *Database) CheckUnique() error {
 
 // isAnotherBackup reports whether an archive entry contains a database. It ignores the temporary files of a
 // data directory.
-func (l *limits) isAnotherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
+func (l *unpackLimits) isAnotherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
 	if strings.HasSuffix(name, ".snap.db") || strings.Contains(name, "db.tmp") {
 		return false
 	}
@@ -120,8 +120,8 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		err = d.find(io.NewSectionReader(c, 0, size), maxLayers, true)
 	}
 
-	if errors.Is(err, ErrNoDatabase) && d.sealed != nil {
-		err = d.sealed
+	if errors.Is(err, ErrNoDatabase) && d.sealedErr != nil {
+		err = d.sealedErr
 	}
 	if errors.Is(err, ErrNoDatabase) { // An exceeded limit may be the real cause, as errors in archive entries are ignored.
 		err = cmp.Or(d.limits.unpacked.err(), d.limits.searchErr, err)
@@ -137,7 +137,7 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		return nil, err
 	}
 
-	own := &byteBudget{left: d.Size + maxUnusedBytes, exceeded: errTooLong}
+	own := &byteBudget{left: d.Size + maxUnusedBytes, exceededErr: errTooLong}
 	d.Reader = own.limit(d.Reader)
 	d.limits.unpacked.left += maxUnpackRatio * size
 	return d, nil
@@ -198,7 +198,7 @@ func (d *Database) find(r io.Reader, layers int, copies bool) error {
 }
 
 func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
-	search := &byteBudget{left: maxSearchBytes, exceeded: errSearchLimit}
+	search := &byteBudget{left: maxSearchBytes, exceededErr: errSearchLimit}
 	for t := tar.NewReader(search.limit(r)); ; {
 		h, err := t.Next()
 		d.limits.searchErr = cmp.Or(d.limits.searchErr, search.err())
@@ -255,14 +255,14 @@ func (d *Database) noteSealedZip(f *zip.File, encrypted bool) {
 	switch {
 	case notBackupReason(File{Name: f.Name, Size: int64(f.UncompressedSize64)}) != "":
 	case encrypted:
-		d.sealed = &SealedError{"a password-protected zip archive", "unzip"}
+		d.sealedErr = &SealedError{"a password-protected zip archive", "unzip"}
 	default:
-		d.sealed = &SealedError{"a zip archive that is damaged, or compressed in an unusual way", "7z x"}
+		d.sealedErr = &SealedError{"a zip archive that is damaged, or compressed in an unusual way", "7z x"}
 	}
 }
 
 // nextBackupInZip returns the name of the first zip entry that contains a database, or "".
-func (l *limits) nextBackupInZip(files []*zip.File, layers int, copies bool) string {
+func (l *unpackLimits) nextBackupInZip(files []*zip.File, layers int, copies bool) string {
 	for _, f := range files {
 		c, err := f.Open()
 		if err != nil {
@@ -286,7 +286,7 @@ func (d *Database) findInEntry(r io.Reader, name string, size int64, layers int,
 		d.skippedCopy, err = true, ErrNoDatabase
 	}
 	if sealed, is := errors.AsType[*SealedError](err); is && notBackupReason(File{Name: name, Size: size}) == "" {
-		d.sealed = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " after extracting it"}
+		d.sealedErr = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " after extracting it"}
 	}
 
 	if err != nil {

@@ -191,7 +191,7 @@ func TestDatabaseReaderStopsDecompressionBomb(t *testing.T) {
 	}
 }
 
-func TestAmbiguousOrSealedArchivesAreRejected(t *testing.T) {
+func TestAmbiguousOrUnreadableArchivesAreRejected(t *testing.T) {
 	snapshot, copied := database(t, true, "key", "lease"), database(t, false, "key", "lease")
 	encrypted := zipped("a.db", snapshot)
 	encrypted[bytes.LastIndex(encrypted, []byte("PK\x01\x02"))+8] |= 1

@@ -40,7 +40,7 @@ func At(path string) Directory {
 	case err == nil && info.IsDir():
 		return Directory{root: path}
 	case err == nil: // one file
-		return Directory{filepath.Dir(path), escape(filepath.Base(path))}
+		return Directory{filepath.Dir(path), escapePattern(filepath.Base(path))}
 	case !strings.ContainsAny(path, metaCharacters):
 		return Directory{root: path}
 	}
@@ -56,9 +56,9 @@ func At(path string) Directory {
 // metaCharacters are the characters that start a wildcard in a pattern.
 const metaCharacters = `*?[`
 
-// escape returns a pattern that matches only the given path. It escapes with brackets, because on Windows a
+// escapePattern returns a pattern that matches only the given path. It escapes with brackets, because on Windows a
 // backslash is a path separator and not an escape character.
-func escape(name string) string {
+func escapePattern(name string) string {
 	escaped := strings.NewReplacer(`\`, `\\`, `*`, `[*]`, `?`, `[?]`, `[`, `[[]`).Replace(filepath.ToSlash(name))
 	return filepath.FromSlash(escaped)
 }
@@ -131,11 +131,11 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 func (d Directory) matches() ([]string, error) {
 	before, after, deep := strings.Cut(filepath.ToSlash(d.pattern), "**/")
 	if !deep {
-		return filepath.Glob(filepath.Join(escape(d.root), d.pattern))
+		return filepath.Glob(filepath.Join(escapePattern(d.root), d.pattern))
 	}
 	var all []string
 	for depth := range maxDepth + 1 {
-		found, err := filepath.Glob(filepath.Join(escape(d.root), before, strings.Repeat("*/", depth), after))
+		found, err := filepath.Glob(filepath.Join(escapePattern(d.root), before, strings.Repeat("*/", depth), after))
 		if err != nil {
 			return nil, err
 		}
@@ -202,8 +202,8 @@ type listing struct {
 type listedFile struct {
 	File
 
-	info   fs.FileInfo
-	linked bool // found through a symbolic link
+	info       fs.FileInfo
+	viaSymlink bool // found through a symbolic link
 }
 
 func (l *listing) name(path string) string {
@@ -270,7 +270,7 @@ func (l *listing) add(path string, depth int, linked, named bool) {
 		l.addDirectory(path, depth, linked)
 	case info.Mode().IsRegular():
 		file := File{Name: l.name(path), Size: info.Size(), Time: info.ModTime().UTC(), Named: named}
-		l.found = append(l.found, listedFile{File: file, info: info, linked: linked})
+		l.found = append(l.found, listedFile{File: file, info: info, viaSymlink: linked})
 	default:
 		l.skip(path, NoBackup, "it is not a regular file")
 	}
@@ -290,7 +290,7 @@ func (l *listing) files() ([]File, []Note, error) {
 	var files []File
 	for _, linked := range []bool{false, true} { // prefer a file to the links that point to it
 		for _, f := range l.found {
-			if f.linked != linked {
+			if f.viaSymlink != linked {
 				continue
 			}
 

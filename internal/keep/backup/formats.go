@@ -28,10 +28,10 @@ var fileFormats = []fileFormat{
 	{name: "encrypted with age", magic: "-----BEGIN AGE ENCRYPTED FILE-----", remedy: "age -d"},
 	{name: "encrypted with openssl", magic: "Salted__", remedy: "openssl enc -d"},
 	{name: "encrypted with openssl", magic: "U2FsdGVkX1", remedy: "openssl enc -d -a"},
-	gpg,
+	gpgFormat,
 }
 
-var gpg = fileFormat{name: "encrypted with gpg", magic: "-----BEGIN PGP MESSAGE-----", remedy: "gpg -d"}
+var gpgFormat = fileFormat{name: "encrypted with gpg", magic: "-----BEGIN PGP MESSAGE-----", remedy: "gpg -d"}
 
 // detectFormat returns the format of the file that starts with head, or nil if the file is not packed or the format
 // is unknown.
@@ -43,7 +43,7 @@ func detectFormat(head []byte) *fileFormat {
 		}
 	}
 	if isPGP(head) {
-		return &gpg
+		return &gpgFormat
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ type Hazard struct {
 	Backups []string
 	Text    string // describes what the other tool does with the records
 
-	tool *tool
+	tool *backupTool
 }
 
 // Hazards finds the records among files that endanger another tool's backups. A record remains dangerous
@@ -33,26 +33,26 @@ func Hazards(ctx context.Context, backend Backend, files []File) []Hazard {
 		}
 	}
 
-	records := map[*tool][]string{}
+	records := map[*backupTool][]string{}
 	for _, f := range files {
 		name, isRecord := DescribedBackup(f.Name)
-		if !isRecord || f.Name != beside(backend, name).name {
+		if !isRecord || f.Name != besideLocation(backend, name).name {
 			continue
 		}
 		t := toolByName(backend, name)
 		if t == nil && ofK3s[path.Dir(name)] {
 			t = k3s
 		}
-		if t != nil && mayBeOurs(ctx, beside(backend, name)) {
+		if t != nil && mayBeOurs(ctx, besideLocation(backend, name)) {
 			records[t] = append(records[t], f.Name)
 		}
 	}
 
 	var all []Hazard
 	for _, t := range tools {
-		if names := records[t]; len(names) > 0 && t.danger != "" {
+		if names := records[t]; len(names) > 0 && t.hazardText != "" {
 			text := fmt.Sprintf("records that an earlier version of etcd-monitor wrote (%d, such as %s) endanger the backups of %s, which %s",
-				len(names), backend.Path(names[0]), t.name, t.danger)
+				len(names), backend.Path(names[0]), t.name, t.hazardText)
 			all = append(all, Hazard{Records: names, Backups: onePerDirectory(backend, names, files), Text: text, tool: t})
 		}
 	}
@@ -98,8 +98,8 @@ func HazardsNear(ctx context.Context, backend Backend, name string) ([]Hazard, e
 	files, err := siblingFiles(ctx, backend, name)
 	if errors.Is(err, fs.ErrPermission) { // access keys may be allowed to read, but not to list
 		files = nil
-		if _, err = readAt(ctx, beside(backend, name)); err == nil {
-			files = []File{{Name: beside(backend, name).name}}
+		if _, err = readAt(ctx, besideLocation(backend, name)); err == nil {
+			files = []File{{Name: besideLocation(backend, name).name}}
 		}
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
@@ -129,7 +129,7 @@ func (h Hazard) Move(ctx context.Context, backend Backend) (moved int, err error
 	var errs []error
 	for _, record := range h.Records {
 		name, _ := DescribedBackup(record)
-		if err := move(ctx, backend, name, safeLocation(backend, name, h.tool)); err != nil {
+		if err := moveRecord(ctx, backend, name, safeLocation(backend, name, h.tool)); err != nil {
 			errs = append(errs, fmt.Errorf("cannot move %s (remove it manually): %w", backend.Path(record), err))
 			continue
 		}
@@ -138,8 +138,8 @@ func (h Hazard) Move(ctx context.Context, backend Backend) (moved int, err error
 	return moved, errors.Join(errs...)
 }
 
-func move(ctx context.Context, backend Backend, name string, to location) error {
-	from := beside(backend, name)
+func moveRecord(ctx context.Context, backend Backend, name string, to location) error {
+	from := besideLocation(backend, name)
 	r, err := readAt(ctx, from)
 	if err != nil {
 		return err
@@ -177,12 +177,12 @@ func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
 		for _, name := range append(originalNames(f.Name), f.Name) {
 			present[name] = true
 		}
-		if described, isRecord := DescribedBackup(f.Name); isRecord && f.Name == hidden(backend, described).name {
+		if described, isRecord := DescribedBackup(f.Name); isRecord && f.Name == hiddenLocation(backend, described).name {
 			candidates = append(candidates, location{backend, f.Name})
 		}
 	}
 
-	out := outside(backend, name).backend
+	out := outsideLocation(backend, name).backend
 	entries, err := os.ReadDir(out.Path(""))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -16,14 +16,14 @@ import (
 
 // A verdict is the decision on whether a file is a backup. Both fields are zero for a readable backup.
 type verdict struct {
-	excluded Note // why the file does not count as a backup
-	unread   Note // why its content is unknown
+	exclusionNote Note // why the file does not count as a backup
+	readErrorNote Note // why its content is unknown
 }
 
-func (v verdict) backup() bool { return v.excluded.Reason == "" }
+func (v verdict) backup() bool { return v.exclusionNote.Reason == "" }
 
 func exclude(f File, reason Reason, text string) verdict {
-	return verdict{excluded: Note{File: f.Name, Reason: reason, Text: text}}
+	return verdict{exclusionNote: Note{File: f.Name, Reason: reason, Text: text}}
 }
 
 // classifyByName classifies a file by its name and size alone. obvious is false if the file must be opened to decide.
@@ -81,7 +81,7 @@ func classifyWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
 	if against := notBackupReason(f); against != "" {
 		return exclude(f, NoBackup, "it is "+form+", and "+against)
 	}
-	return verdict{unread: Note{File: f.Name, Reason: Sealed, Text: "it is " + form + ", and counts as a backup although its content is unknown"}}
+	return verdict{readErrorNote: Note{File: f.Name, Reason: Sealed, Text: "it is " + form + ", and counts as a backup although its content is unknown"}}
 }
 
 // looksUnencrypted reports whether a file is evidently not encrypted: it starts with a known format or with plain
@@ -97,13 +97,13 @@ func looksUnencrypted(content io.ReaderAt) bool {
 
 // classifyUnreadable classifies an unreadable file by its name and size.
 func classifyUnreadable(f File, err error) verdict {
-	v := verdict{unread: unreadNote(f.Name, err)}
+	v := verdict{readErrorNote: unreadNote(f.Name, err)}
 	switch against := notBackupReason(f); {
-	case looksLikeBackup(f) && v.unread.Reason != Failed:
+	case looksLikeBackup(f) && v.readErrorNote.Reason != Failed:
 	case against != "":
-		v.excluded = Note{File: f.Name, Reason: NoBackup, Text: "it cannot be read, and " + against}
+		v.exclusionNote = Note{File: f.Name, Reason: NoBackup, Text: "it cannot be read, and " + against}
 	default:
-		v.excluded = Note{File: f.Name, Reason: Unreadable, Text: err.Error()}
+		v.exclusionNote = Note{File: f.Name, Reason: Unreadable, Text: err.Error()}
 	}
 	return v
 }

@@ -25,26 +25,26 @@ var (
 		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", baseUnpackLimit>>30, maxUnpackRatio)
 )
 
-// limits holds the unpacking limits for a whole file. They are shared by all its layers, because separate
+// unpackLimits holds the unpacking limits for a whole file. They are shared by all its layers, because separate
 // limits for each archive would multiply when archives are nested.
-type limits struct {
+type unpackLimits struct {
 	unpacked  byteBudget
 	searchErr error // why the search of an archive was abandoned, or nil
 }
 
-func newLimits() *limits {
-	return &limits{unpacked: byteBudget{left: baseUnpackLimit, exceeded: errUnpackedLimit}}
+func newLimits() *unpackLimits {
+	return &unpackLimits{unpacked: byteBudget{left: baseUnpackLimit, exceededErr: errUnpackedLimit}}
 }
 
 // byteBudget is a budget of bytes that is shared by several readers.
 type byteBudget struct {
-	left     int64 // negative once it is exceeded
-	exceeded error
+	left        int64 // negative once it is exceeded
+	exceededErr error
 }
 
 func (a *byteBudget) err() error {
 	if a.left < 0 {
-		return a.exceeded
+		return a.exceededErr
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func (l limitedReader) Read(p []byte) (int, error) {
 	n, err := l.from.Read(p)
 	l.left -= int64(n)
 	if l.left < 0 {
-		return 0, l.exceeded
+		return 0, l.exceededErr
 	}
 	return n, err
 }

@@ -32,9 +32,11 @@ type onDisk interface{ isOnDisk() }
 
 func (Directory) isOnDisk() {}
 
-func beside(backend Backend, name string) location { return location{backend, name + RecordSuffix} }
+func besideLocation(backend Backend, name string) location {
+	return location{backend, name + RecordSuffix}
+}
 
-func hidden(backend Backend, name string) location {
+func hiddenLocation(backend Backend, name string) location {
 	directory, base := path.Split(name)
 	if _, local := backend.(onDisk); !local {
 		directory += HiddenDirectory + "/"
@@ -42,7 +44,7 @@ func hidden(backend Backend, name string) location {
 	return location{backend, directory + "." + base + RecordSuffix}
 }
 
-func outside(backend Backend, name string) location {
+func outsideLocation(backend Backend, name string) location {
 	parent, directory := filepath.Split(realPath(filepath.Dir(backend.Path(name))))
 	return location{Directory{root: filepath.Join(parent, outsideDirectory, directory)}, path.Base(name) + RecordSuffix}
 }
@@ -52,17 +54,17 @@ func outside(backend Backend, name string) location {
 // newer.
 func locations(backend Backend, name string) []location {
 	if _, local := backend.(onDisk); local {
-		return []location{outside(backend, name), hidden(backend, name), beside(backend, name)}
+		return []location{outsideLocation(backend, name), hiddenLocation(backend, name), besideLocation(backend, name)}
 	}
-	return []location{hidden(backend, name), beside(backend, name)}
+	return []location{hiddenLocation(backend, name), besideLocation(backend, name)}
 }
 
 // safeLocation returns a location where a record does not mislead the tool t. t is nil if the tool is unknown.
-func safeLocation(backend Backend, name string, t *tool) location {
+func safeLocation(backend Backend, name string, t *backupTool) location {
 	if _, local := backend.(onDisk); local && t != nil && t.ownsDirectory {
-		return outside(backend, name)
+		return outsideLocation(backend, name)
 	}
-	return hidden(backend, name)
+	return hiddenLocation(backend, name)
 }
 
 // ownLocation returns where to write the record of a backup that we save.
@@ -70,7 +72,7 @@ func ownLocation(ctx context.Context, backend Backend, name string) location {
 	if t := toolOf(ctx, backend, name); t != nil {
 		return safeLocation(backend, name, t)
 	}
-	return beside(backend, name)
+	return besideLocation(backend, name)
 }
 
 // DescribedBackup returns the name of the backup that a record file describes. isRecord is false if name is not the

@@ -21,9 +21,9 @@ type Owner struct {
 	Configured []string
 }
 
-// seenMargin is the tolerance when a backup's time is compared with Owner.Seen. It allows for clock skew and
+// clockMargin is the tolerance when a backup's time is compared with Owner.Seen. It allows for clock skew and
 // for the time that a backup takes.
-const seenMargin = time.Minute
+const clockMargin = time.Minute
 
 // partition separates the cluster's own backups from those that evidently belong to another cluster. A backup
 // without a record is assumed to belong to the cluster, as configured.
@@ -104,7 +104,7 @@ func (o Owner) notRenamedReason(r Record, first *Record) string {
 
 // isAheadOfCluster reports whether a backup's revision is higher than the revision that the cluster had at a later time.
 func (o Owner) isAheadOfCluster(r Record) bool {
-	return o.Revision > 0 && r.Revision > o.Revision && r.TakenAt.Add(seenMargin).Before(o.Seen)
+	return o.Revision > 0 && r.Revision > o.Revision && r.TakenAt.Add(clockMargin).Before(o.Seen)
 }
 
 // knownAndDifferent reports whether a and b are both non-empty and different.

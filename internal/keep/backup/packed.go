@@ -39,14 +39,14 @@ func originalNames(name string) []string {
 // inheritRecords handles backups that were compressed or archived after they were taken: it gives each one
 // the record of its original file, newest backup first. A matching name is not enough: the unpacked content
 // must have the SHA-256 given in the record.
-func (d Directory) inheritRecords(ctx context.Context, findings []finding) {
-	var packed []*finding
+func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
+	var packed []*scanResult
 	for i := range findings {
 		if f := &findings[i]; f.backup() && f.record.SHA256 == "" && Stem(f.file.Name) != f.file.Name {
 			packed = append(packed, f)
 		}
 	}
-	slices.SortFunc(packed, func(a, b *finding) int { return Compare(b.record, a.record) })
+	slices.SortFunc(packed, func(a, b *scanResult) int { return Compare(b.record, a.record) })
 
 	began := time.Now()
 	for _, f := range packed {

@@ -32,8 +32,8 @@ func TestPromise(t *testing.T) {
 	}
 }
 
-// TestPromiseCountedBackupsStillCount: what a release counted as a backup, or as a tested one, still counts.
-func TestPromiseCountedBackupsStillCount(t *testing.T) {
+// TestPromiseScanStillRecognisesOldBackups: what a release counted as a backup, or as a tested one, still counts.
+func TestPromiseScanStillRecognisesOldBackups(t *testing.T) {
 	root := usualDirectories(t)
 	kinds, err := os.ReadDir(root)
 	if err != nil {

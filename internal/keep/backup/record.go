@@ -26,7 +26,7 @@ func ReadRecord(ctx context.Context, backend Backend, file File) (Record, error)
 	if r.Tail != "" {
 		tail, _ = readTail(ctx, backend, file) // if the file is unreadable, only sizes are compared
 	}
-	return r.matching(file, tail)
+	return r.recordFor(file, tail)
 }
 
 // RecordPath returns the path of a backup's record, for use in messages.
@@ -151,7 +151,7 @@ func UpdateRecord(ctx context.Context, backend Backend, name string, r Record) e
 	if _, from, err := readFirst(ctx, locations(backend, name)); err == nil && t == nil {
 		to = from
 	}
-	if to.String() == beside(backend, name).String() {
+	if to.String() == besideLocation(backend, name).String() {
 		return writeAt(ctx, to, r, "")
 	}
 	return writeAt(ctx, to, r, backend.Path(name))
@@ -169,7 +169,7 @@ func CopyRecord(ctx context.Context, from Backend, name, file string) error {
 	}
 
 	to, local := Of(file)
-	if l.name == beside(from, name).name {
+	if l.name == besideLocation(from, name).name {
 		return WriteRecord(ctx, to, local, r)
 	}
 	return UpdateRecord(ctx, to, local, r)
@@ -209,9 +209,9 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 	return os.Chtimes(l.String(), time.Time{}, taken)
 }
 
-// matching returns the record that matches the file's size and tail: either r or the record that r was
+// recordFor returns the record that matches the file's size and tail: either r or the record that r was
 // about to replace. An empty tail means unknown.
-func (r Record) matching(file File, tail string) (Record, error) {
+func (r Record) recordFor(file File, tail string) (Record, error) {
 	for c := &r; c != nil; c = c.Replaces {
 		if c.Size == file.Size && (c.Tail == "" || tail == "" || c.Tail == tail) {
 			found := *c

@@ -49,26 +49,26 @@ type Finder struct {
 // maxConcurrentReads is how many records are read in parallel, because each request to an object store is slow.
 const maxConcurrentReads = 16
 
-// retryAfter is how long to wait before retrying an object that was denied or archived, because object stores
+// deniedRetryInterval is how long to wait before retrying an object that was denied or archived, because object stores
 // charge for each request.
-const retryAfter = time.Hour
+const deniedRetryInterval = time.Hour
 
 // A cacheEntry holds the results of earlier scans for a file.
 type cacheEntry struct {
 	verdict
 
-	file     File
-	seen     time.Time // when the file was first listed
-	read     time.Time // when it was last read
-	tailOnly bool      // only the tail was read, for comparison with the record
-	tail     string    // see [Record]; "" if it is unknown
+	file      File
+	firstSeen time.Time // when the file was first listed
+	lastRead  time.Time // when it was last read
+	tailOnly  bool      // only the tail was read, for comparison with the record
+	tail      string    // see [Record]; "" if it is unknown
 
 	unpacked      bool   // the whole file was unpacked; see inheritRecords
 	contentSHA256 string // SHA-256 of the database in it; "" if unknown
 }
 
 // A finding is the result of one scan for a file.
-type finding struct {
+type scanResult struct {
 	cacheEntry
 
 	record    Record
@@ -112,7 +112,7 @@ func listFiles(ctx context.Context, backend Backend) (files []File, skipped []No
 
 // examineAll returns a finding for each file, except for the records of other files. After an error, the
 // findings for unexamined files are zero.
-func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) ([]finding, error) {
+func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) ([]scanResult, error) {
 	listed, originals := map[string]bool{}, map[string]bool{}
 	for _, file := range files {
 		listed[file.Name] = true
@@ -122,13 +122,13 @@ func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) 
 	}
 	files = slices.DeleteFunc(slices.Clone(files), func(file File) bool {
 		name, isRecord := DescribedBackup(file.Name)
-		return isRecord && (listed[name] || originals[name] || file.Name != beside(backend, name).name)
+		return isRecord && (listed[name] || originals[name] || file.Name != besideLocation(backend, name).name)
 	})
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
-	findings := make([]finding, len(files))
+	findings := make([]scanResult, len(files))
 	var all sync.WaitGroup
 	slots := make(chan struct{}, maxConcurrentReads)
 	for i, file := range files {
@@ -158,27 +158,27 @@ func recordLocations(backend Backend, name string, listed map[string]bool) []loc
 
 // examine classifies a file and reads its record. It returns an error only if the backend has stopped
 // responding, because one unreadable file must not prevent the others from being counted.
-func (f *Finder) examine(ctx context.Context, backend Backend, file File, records []location) (finding, error) {
+func (f *Finder) examine(ctx context.Context, backend Backend, file File, records []location) (scanResult, error) {
 	if v, obvious := classifyByName(file); obvious {
-		return finding{cacheEntry: cacheEntry{verdict: v, file: file, seen: time.Now()}}, nil
+		return scanResult{cacheEntry: cacheEntry{verdict: v, file: file, firstSeen: time.Now()}}, nil
 	}
 
 	r, _, recordErr := readFirst(ctx, records)
 	if backendDown(ctx, recordErr) {
-		return finding{}, recordErr
+		return scanResult{}, recordErr
 	}
 	if recordErr == nil {
 		j, err := f.entryWithTail(ctx, backend, file, r)
 		if err != nil {
-			return finding{}, err
+			return scanResult{}, err
 		}
-		if r, err := r.matching(file, j.tail); err == nil && !r.TakenAt.IsZero() {
-			return finding{cacheEntry: j, record: r.withCorrectedTime(file, time.Now())}, nil
+		if r, err := r.recordFor(file, j.tail); err == nil && !r.TakenAt.IsZero() {
+			return scanResult{cacheEntry: j, record: r.withCorrectedTime(file, time.Now())}, nil
 		}
 	}
 
 	j, err := f.classify(ctx, backend, file)
-	found := finding{cacheEntry: j, record: Record{TakenAt: TakenAt(File{Name: backend.Path(file.Name), Time: file.Time}, j.seen), Size: file.Size}}
+	found := scanResult{cacheEntry: j, record: Record{TakenAt: TakenAt(File{Name: backend.Path(file.Name), Time: file.Time}, j.firstSeen), Size: file.Size}}
 	if j.backup() && !errors.Is(recordErr, fs.ErrNotExist) {
 		found.recordErr = recordErr
 	}
@@ -199,24 +199,24 @@ func (f *Finder) cached(backend Backend, file File, recorded bool) (j cacheEntry
 	now := time.Now()
 	j, ok := f.cache[file.Name]
 	if !ok || j.file != file {
-		return cacheEntry{file: file, seen: now, read: now, tailOnly: recorded}, false
+		return cacheEntry{file: file, firstSeen: now, lastRead: now, tailOnly: recorded}, false
 	}
 
 	// Permissions and storage classes can change without affecting a file's size or time.
 	_, local := backend.(onDisk)
-	final := j.unread.Reason == "" || j.unread.Reason == Sealed
-	waiting := !local && j.unread.Reason != Failed && now.Sub(j.read) < retryAfter
+	final := j.readErrorNote.Reason == "" || j.readErrorNote.Reason == Sealed
+	waiting := !local && j.readErrorNote.Reason != Failed && now.Sub(j.lastRead) < deniedRetryInterval
 	if j.tailOnly == recorded && (final || waiting) {
 		return j, true
 	}
-	j.read, j.tailOnly = now, recorded
+	j.lastRead, j.tailOnly = now, recorded
 	return j, false
 }
 
 // entryWithTail returns the cache entry for a file that has a record, reading the file's tail unless it is cached.
 func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, r Record) (cacheEntry, error) {
 	j, valid := f.cached(backend, file, true)
-	if valid && (j.tail != "" || j.unread.Reason != "") {
+	if valid && (j.tail != "" || j.readErrorNote.Reason != "") {
 		return j, nil
 	}
 
@@ -230,7 +230,7 @@ func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, 
 		return cacheEntry{}, err
 	}
 	if err != nil && !errors.Is(err, fs.ErrPermission) { // the backup may belong to another user; its record is enough to count it
-		j.unread = unreadNote(file.Name, err)
+		j.readErrorNote = unreadNote(file.Name, err)
 	}
 	return j, nil
 }
@@ -260,11 +260,11 @@ func (f *Finder) classify(ctx context.Context, backend Backend, file File) (cach
 
 // updateCache caches the findings of a scan, even a failed one, so that the next scan continues where this
 // one stopped.
-func (f *Finder) updateCache(findings []finding) {
+func (f *Finder) updateCache(findings []scanResult) {
 	cache := make(map[string]cacheEntry, len(findings))
 	complete := true
 	for _, found := range findings {
-		if found.seen.IsZero() {
+		if found.firstSeen.IsZero() {
 			complete = false
 			continue
 		}
@@ -282,7 +282,7 @@ func (f *Finder) updateCache(findings []finding) {
 }
 
 // summarize builds the State of a cluster's backups from the findings of a scan.
-func summarize(findings []finding, skipped []Note, of Owner) State {
+func summarize(findings []scanResult, skipped []Note, of Owner) State {
 	s := State{LeftOut: skipped}
 	for _, n := range skipped {
 		if n.Reason == Unreadable {
@@ -293,15 +293,15 @@ func summarize(findings []finding, skipped []Note, of Owner) State {
 	var all []Found
 	for _, found := range findings {
 		switch {
-		case found.seen.IsZero():
+		case found.firstSeen.IsZero():
 			continue
 		case found.backup():
 			all = append(all, Found{found.file.Name, found.record})
 		default:
-			s.LeftOut = append(s.LeftOut, found.excluded)
+			s.LeftOut = append(s.LeftOut, found.exclusionNote)
 		}
-		if found.unread.Reason != "" {
-			s.Unread = append(s.Unread, found.unread)
+		if found.readErrorNote.Reason != "" {
+			s.Unread = append(s.Unread, found.readErrorNote)
 		}
 		if found.recordErr != nil {
 			s.Unread = append(s.Unread, Note{File: found.file.Name, Reason: NoRecord, Text: found.recordErr.Error()})

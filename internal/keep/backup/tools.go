@@ -13,57 +13,57 @@ import (
 // A tool is another program that lists, dates and prunes backups by its own rules. Files that we write near
 // its backups must not match those rules, which TestGuestChecksAreInvisibleToOtherBackupTools spells out in
 // full.
-type tool struct {
+type backupTool struct {
 	name string
 	// backup matches the path of one of its backups.
 	backup *regexp.Regexp
 	// ownsDirectory is true if even a hidden file in a backup's directory on disk misleads the tool.
 	ownsDirectory bool
-	// danger describes what the tool does with a record named NAME.json. It is empty if moving the record
+	// hazardText describes what the tool does with a record named NAME.json. It is empty if moving the record
 	// would not help.
-	danger string
+	hazardText string
 }
 
 var (
 	// Gardener accepts any suffix after the time in a name, but ignores names with a different prefix
 	// (etcd-backup-restore, ParseSnapshot).
-	gardener = &tool{
-		name:   "Gardener",
-		backup: regexp.MustCompile(`/(Full|Incr)-\d+-\d+-\d+(\.[^/]*)?$`),
-		danger: "takes them for snapshots, and may try to restore one",
+	gardener = &backupTool{
+		name:       "Gardener",
+		backup:     regexp.MustCompile(`/(Full|Incr)-\d+-\d+-\d+(\.[^/]*)?$`),
+		hazardText: "takes them for snapshots, and may try to restore one",
 	}
 	// k3s lists every file under its directory as a snapshot. Among the files with its configurable name
 	// prefix, it keeps only the newest ones (pkg/etcd/snapshot.go). RKE2 uses the same code.
-	k3s = &tool{
+	k3s = &backupTool{
 		name:          "k3s or RKE2",
 		backup:        regexp.MustCompile(`/([^/]+-[^/]+-1\d{9}|etcd-snapshot-1\d{9})(\.zip)?$`),
 		ownsDirectory: true,
-		danger:        "takes them for snapshots, and removes real snapshots in their place",
+		hazardText:    "takes them for snapshots, and removes real snapshots in their place",
 	}
 	// OpenShift prunes directories, and dates each by the newest file in it (cluster-etcd-operator,
 	// prune-backups).
-	openShift = &tool{
-		name:   "OpenShift",
-		backup: regexp.MustCompile(`/snapshot_\d{4}-\d\d-\d\d_\d{6}[^/]*\.db$`),
-		danger: "dates a backup by the newest file in its directory, and may remove newer backups first",
+	openShift = &backupTool{
+		name:       "OpenShift",
+		backup:     regexp.MustCompile(`/snapshot_\d{4}-\d\d-\d\d_\d{6}[^/]*\.db$`),
+		hazardText: "dates a backup by the newest file in its directory, and may remove newer backups first",
 	}
 	// kubespray prunes directories by their ctime, which changes irreversibly whenever an entry is added or
 	// removed (roles/etcd/handlers/backup_cleanup.yml).
-	kubespray = &tool{
+	kubespray = &backupTool{
 		name:          "kubespray",
 		backup:        regexp.MustCompile(`/etcd-\d{4}-\d\d-\d\d_\d\d:\d\d:\d\d/[^/]+$`),
 		ownsDirectory: true,
 	}
 
 	// Gardener comes first, because its names also match the k3s pattern.
-	tools = []*tool{gardener, k3s, openShift, kubespray}
+	tools = []*backupTool{gardener, k3s, openShift, kubespray}
 )
 
 // k3sPrefixes are the default prefixes of the snapshot names that k3s prunes.
 var k3sPrefixes = []string{"etcd-snapshot", "on-demand"}
 
 // toolByName returns the tool whose naming scheme matches the backup, or nil.
-func toolByName(backend Backend, name string) *tool {
+func toolByName(backend Backend, name string) *backupTool {
 	full := backend.Path(name)
 	if _, local := backend.(onDisk); local {
 		full = filepath.ToSlash(filepath.Join(realPath(filepath.Dir(full)), filepath.Base(full)))
@@ -82,7 +82,7 @@ func toolByName(backend Backend, name string) *tool {
 
 // toolOf returns the tool that a record next to the file would mislead, or nil. That is the tool that created
 // the file, or k3s if the directory contains k3s snapshots.
-func toolOf(ctx context.Context, backend Backend, name string) *tool {
+func toolOf(ctx context.Context, backend Backend, name string) *backupTool {
 	if t := toolByName(backend, name); t != nil {
 		return t
 	}

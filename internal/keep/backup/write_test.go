@@ -82,7 +82,7 @@ func TestOpenBackupCanBeReplacedOrRemoved(t *testing.T) {
 	}
 }
 
-func TestFailedPutLeavesNothing(t *testing.T) {
+func TestFailedPutLeavesNoFiles(t *testing.T) {
 	at := At(t.TempDir())
 	if err := os.Mkdir(at.Path("taken"), 0o700); err != nil {
 		t.Fatal(err)

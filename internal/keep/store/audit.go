@@ -41,11 +41,11 @@ const maxAuditEntries = 1000
 // Audit is the in-memory audit log of recent changes. Unauthenticated callers cannot evict the entries of
 // authenticated users. It is safe for concurrent use.
 type Audit struct {
-	origin string // distinguishes our changes from those of other processes
-	keeper Keeper // persists changes; may be nil
+	processID string // distinguishes our changes from those of other processes
+	keeper    Keeper // persists changes; may be nil
 
 	mu                       sync.Mutex // guards the fields below
-	last                     uint64     // last ID used
+	lastID                   uint64     // last ID used
 	authenticated, anonymous ring[Change]
 }
 
@@ -53,7 +53,7 @@ type Audit struct {
 // previous process. If k is not nil, changes are also persisted through it.
 func NewAudit(start time.Time, k Keeper) *Audit {
 	return &Audit{
-		origin: rand.Text()[:8], keeper: k, last: firstID(start),
+		processID: rand.Text()[:8], keeper: k, lastID: firstID(start),
 		authenticated: ring[Change]{max: maxAuditEntries}, anonymous: ring[Change]{max: maxAuditEntries},
 	}
 }
@@ -62,13 +62,13 @@ func NewAudit(start time.Time, k Keeper) *Audit {
 func (a *Audit) Add(c Change) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.last++
-	c.ID = a.last
+	a.lastID++
+	c.ID = a.lastID
 	a.push(c)
 	if a.keeper == nil {
 		return
 	}
-	if r, err := NewRecord(ChangeKind, strconv.FormatUint(c.ID, 10)+"-"+a.origin, c.Time, c.Cluster, c.User, c); err == nil {
+	if r, err := NewRecord(ChangeKind, strconv.FormatUint(c.ID, 10)+"-"+a.processID, c.Time, c.Cluster, c.User, c); err == nil {
 		a.keeper.Keep(r)
 	}
 }
@@ -79,7 +79,7 @@ func (a *Audit) Refill(changes []Change) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	newer := slices.Concat(a.authenticated.all(), a.anonymous.all())
-	first := a.last + 1
+	first := a.lastID + 1
 	for _, c := range newer {
 		first = min(first, c.ID)
 	}

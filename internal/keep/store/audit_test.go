@@ -7,7 +7,7 @@ import (
 
 // Unauthenticated callers can send any number of requests without pushing out the
 // changes by authenticated users.
-func TestAnonymousChangesDoNotEvictUserChanges(t *testing.T) {
+func TestAnonymousAuditEntriesDoNotEvictUserEntries(t *testing.T) {
 	t.Parallel()
 	a := NewAudit(time.Unix(1, 0), nil)
 	a.Add(Change{User: "ann", Outcome: Done})

@@ -11,7 +11,7 @@ import (
 // row holds the metrics of one member, or of the cluster if the ID is 0.
 type row struct {
 	id cluster.ID
-	packed
+	packedValues
 }
 
 // decodedPoint is a complete point in a deltaRing, as opposed to a delta.
@@ -25,7 +25,7 @@ type decodedPoint struct {
 // with only max set is empty and ready to use.
 type deltaRing struct {
 	max, n        int
-	dropped       decodedPoint // the point before the oldest
+	base          decodedPoint // the point before the oldest
 	deltas        []byte       // encoded deltas that lead from dropped to newest
 	absoluteTimes []time.Time  // times that cannot be encoded as a delta
 	newest        decodedPoint
@@ -56,21 +56,21 @@ func sameInstant(a, b time.Time) bool {
 func (t *deltaRing) trimTo(n int) {
 	for ; t.n > n; t.n-- {
 		step, size := binary.Varint(t.deltas)
-		t.dropped.at = t.dropped.at.Add(time.Duration(step))
+		t.base.at = t.base.at.Add(time.Duration(step))
 		if step == 0 {
-			t.dropped.at, t.absoluteTimes = t.absoluteTimes[0], t.absoluteTimes[1:]
+			t.base.at, t.absoluteTimes = t.absoluteTimes[0], t.absoluteTimes[1:]
 		}
-		t.dropped.rows, t.deltas = applyDelta(t.dropped.rows, t.deltas[size:])
+		t.base.rows, t.deltas = applyDelta(t.base.rows, t.deltas[size:])
 	}
 }
 
 // all yields the points, oldest first. The rows are only valid until the next point is yielded.
 func (t *deltaRing) all(yield func(time.Time, []row) bool) {
 	rest := *t
-	rest.dropped.rows = slices.Clone(t.dropped.rows)
+	rest.base.rows = slices.Clone(t.base.rows)
 	for rest.n > 0 {
 		rest.trimTo(rest.n - 1)
-		if !yield(rest.dropped.at, rest.dropped.rows) {
+		if !yield(rest.base.at, rest.base.rows) {
 			return
 		}
 	}
@@ -87,8 +87,8 @@ func appendDelta(b []byte, from, to []row) []byte {
 		}
 		var changed int64
 		var steps []byte
-		for f := range now.packed {
-			if step := int32(now.packed[f] - was.packed[f]); step != 0 {
+		for f := range now.packedValues {
+			if step := int32(now.packedValues[f] - was.packedValues[f]); step != 0 {
 				changed, steps = changed|1<<f, binary.AppendVarint(steps, int64(step))
 			}
 		}
@@ -110,7 +110,7 @@ func applyDelta(rows []row, b []byte) ([]row, []byte) {
 		rows[i].id += cluster.ID(next())
 		for f, changed := 0, next(); changed != 0; f, changed = f+1, changed>>1 {
 			if changed&1 != 0 {
-				rows[i].packed[f] += uint32(next())
+				rows[i].packedValues[f] += uint32(next())
 			}
 		}
 	}

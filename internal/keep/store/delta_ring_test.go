@@ -24,7 +24,7 @@ func FuzzTrail(f *testing.F) {
 			for i := range rows {
 				rows[i].id = cluster.ID([]uint64{0, 1, random.Uint64()}[random.IntN(3)])
 				for f := range NumMetrics {
-					rows[i].packed[f] = []uint32{0, 0, 1, 1 << 31, unknown, random.Uint32()}[random.IntN(6)]
+					rows[i].packedValues[f] = []uint32{0, 0, 1, 1 << 31, packedUnknown, random.Uint32()}[random.IntN(6)]
 				}
 			}
 			kept.push(at(n), slices.Clone(rows))

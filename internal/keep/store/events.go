@@ -111,20 +111,20 @@ var EventTypes = []EventType{
 	BenchmarkFinished, ConfigReloaded, ConfigRejected, RemedyProposed, RemedySucceeded, RemedyFailed, LockLeftBehind,
 }
 
-// defaultEvents is how many events are kept by default.
-const defaultEvents = 2000
+// defaultMaxEvents is how many events are kept by default.
+const defaultMaxEvents = 2000
 
 // Events stores the most recent events of all clusters and notifies callers that are waiting for the next
 // one. It is safe for concurrent use. A nil *Events discards all events.
 type Events struct {
-	origin string // distinguishes our events from those of other processes in a shared store
-	salt   uint64 // added to IDs to avoid collisions with other processes in the same millisecond
-	keeper Keeper // persists events; may be nil
+	processID string // distinguishes our events from those of other processes in a shared store
+	salt      uint64 // added to IDs to avoid collisions with other processes in the same millisecond
+	keeper    Keeper // persists events; may be nil
 
-	mu     sync.Mutex // guards the fields below
-	last   uint64     // last ID used
-	recent ring[Event]
-	signal chan struct{} // closed and replaced at each event
+	mu      sync.Mutex // guards the fields below
+	lastID  uint64     // last ID used
+	recent  ring[Event]
+	changed chan struct{} // closed and replaced at each event
 }
 
 // NewEvents returns an Events that keeps the last limit events, or 2000 if limit is 0. IDs are derived from
@@ -132,8 +132,8 @@ type Events struct {
 // persisted through it.
 func NewEvents(limit int, start time.Time, k Keeper) *Events {
 	return &Events{
-		origin: rand.Text()[:8], salt: mrand.Uint64N(1000), keeper: k, last: firstID(start),
-		recent: ring[Event]{max: cmp.Or(limit, defaultEvents)}, signal: make(chan struct{}),
+		processID: rand.Text()[:8], salt: mrand.Uint64N(1000), keeper: k, lastID: firstID(start),
+		recent: ring[Event]{max: cmp.Or(limit, defaultMaxEvents)}, changed: make(chan struct{}),
 	}
 }
 
@@ -148,7 +148,7 @@ func (l *Events) Refill(events []Event) {
 	defer l.mu.Unlock()
 	newer := l.recent.all()
 	l.recent = ring[Event]{max: l.recent.max}
-	first := l.last + 1
+	first := l.lastID + 1
 	if len(newer) > 0 {
 		first = newer[0].ID
 	}
@@ -205,7 +205,7 @@ func EventTime(recordID string) time.Time {
 
 // recordOf returns the event in the form in which it is stored.
 func (l *Events) recordOf(e *Event) (Record, error) {
-	return NewRecord(EventKind, RecordID(e.ID)+"-"+l.origin, e.Time, e.Cluster, e.subject(), e)
+	return NewRecord(EventKind, RecordID(e.ID)+"-"+l.processID, e.Time, e.Cluster, e.subject(), e)
 }
 
 // Add stores events and assigns their IDs.
@@ -215,10 +215,10 @@ func (l *Events) Add(events ...Event) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.last = max(l.last, firstID(time.Now())+l.salt)
+	l.lastID = max(l.lastID, firstID(time.Now())+l.salt)
 	for _, e := range events {
-		l.last++
-		e.ID = l.last
+		l.lastID++
+		e.ID = l.lastID
 		l.recent.push(e)
 		if l.keeper == nil {
 			continue
@@ -227,8 +227,8 @@ func (l *Events) Add(events ...Event) {
 			l.keeper.Keep(r)
 		}
 	}
-	close(l.signal)
-	l.signal = make(chan struct{})
+	close(l.changed)
+	l.changed = make(chan struct{})
 }
 
 // EventFilter selects events. The zero filter selects all.
@@ -268,7 +268,7 @@ func (l *Events) List(f EventFilter) ([]Event, <-chan struct{}) {
 		}
 	}
 	slices.Reverse(list)
-	return list, l.signal
+	return list, l.changed
 }
 
 // Last returns the ID of the newest event. Before the first event, it is smaller
@@ -279,5 +279,5 @@ func (l *Events) Last() uint64 {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.last
+	return l.lastID
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestEventsListFiltersAndNotifies(t *testing.T) {
+func TestEventLogFiltersEventsAndNotifiesWaiters(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	l := NewEvents(3, start, nil)
 	first := l.Last()

@@ -24,9 +24,9 @@ const (
 	// maxMembers is the maximum number of members for which data are kept. It exceeds the number of members
 	// that a verdict can list, so only members that have not been seen for a while are dropped.
 	maxMembers = 256
-	// maxFields limits the number of distinct Status fields per member for which impossible values are
+	// maxRejectedFields limits the number of distinct Status fields per member for which impossible values are
 	// counted. A real response has fewer fields.
-	maxFields = 32
+	maxRejectedFields = 32
 )
 
 // Options sets the limits of a Memory. A zero field selects the default.
@@ -133,7 +133,7 @@ func (m *Memory) recordMember(member *cluster.Member, at time.Time) {
 		*counts = map[string]uint64{}
 	}
 	for _, field := range member.Status.Rejected {
-		if _, ok := (*counts)[field]; ok || len(*counts) < maxFields {
+		if _, ok := (*counts)[field]; ok || len(*counts) < maxRejectedFields {
 			(*counts)[field]++
 		}
 	}

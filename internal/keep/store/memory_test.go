@@ -62,7 +62,7 @@ func TestMemoryIsEmptyBeforeFirstRound(t *testing.T) {
 	}
 }
 
-func TestRecordCountsChanges(t *testing.T) {
+func TestMemoryCountsLeaderAndMembershipChanges(t *testing.T) {
 	m := New(Options{})
 	for _, v := range []cluster.Verdict{
 		verdict(at(0), 2, 1, 2, 3),
@@ -90,7 +90,7 @@ func TestRecordCountsChanges(t *testing.T) {
 	}
 }
 
-func TestRecordReturnsChanges(t *testing.T) {
+func TestRecordingNewTermReturnsLeaderChange(t *testing.T) {
 	m := New(Options{})
 	if got := m.Record(verdict(at(0), 2, 1)); got != nil {
 		t.Errorf("the first round changed %v", got)
@@ -101,7 +101,7 @@ func TestRecordReturnsChanges(t *testing.T) {
 	}
 }
 
-func TestLatestIgnoresLateOlderRound(t *testing.T) {
+func TestLatestVerdictIgnoresOutOfOrderRound(t *testing.T) {
 	m := New(Options{})
 	m.Record(verdict(at(20), 2, 1))
 	m.Record(verdict(at(10), 2, 1))
@@ -110,7 +110,7 @@ func TestLatestIgnoresLateOlderRound(t *testing.T) {
 	}
 }
 
-func TestChangesAreBounded(t *testing.T) {
+func TestMemoryKeepsOnlyNewestClusterChanges(t *testing.T) {
 	m := New(Options{Changes: 3})
 	for i := range 10 {
 		m.Record(verdict(at(i), uint64(i), 1))
@@ -121,7 +121,7 @@ func TestChangesAreBounded(t *testing.T) {
 	}
 }
 
-func TestChangesTruncateNamesAndDropURLs(t *testing.T) {
+func TestStoredMemberListsHaveShortNamesAndNoURLs(t *testing.T) {
 	m := New(Options{})
 	m.Record(verdict(at(0), 2, 1))
 	v := verdict(at(10), 2, 1, 2)
@@ -167,7 +167,7 @@ func TestMembersThatLeftAreForgotten(t *testing.T) {
 
 // A server that invents new members in every round, with long names and too many
 // fields, does not fill the memory, whether the list is confirmed or not.
-func TestInventedMembersAreBounded(t *testing.T) {
+func TestMemoryIsBoundedIfMemberIDsKeepChanging(t *testing.T) {
 	for _, stale := range []bool{false, true} {
 		m := New(Options{Points: 10, Changes: 10})
 		next := cluster.ID(1000)
@@ -192,7 +192,7 @@ func TestInventedMembersAreBounded(t *testing.T) {
 		if n := len(m.members.entries); n > maxMembers+1 {
 			t.Errorf("stale %v: %d members kept", stale, n)
 		}
-		if len(s.Rejected) > maxMembers*maxFields {
+		if len(s.Rejected) > maxMembers*maxRejectedFields {
 			t.Errorf("stale %v: %d rejections kept", stale, len(s.Rejected))
 		}
 		if s.Latency[0].Member != 1 || s.Latency[0].Count != 100 {

@@ -30,35 +30,35 @@ var Metrics = [NumMetrics]struct {
 	Cluster    string    // Prometheus metric for the cluster; "" if there is none
 	Scale      float64   // factor from the Prometheus unit, such as 1e6 for seconds to microseconds
 	resolution int64     // in memory, values are rounded down to multiples of it
-	of         func(metricSource) number
+	of         func(metricSource) metricValue
 }{
 	Up: {
 		Column: "up", Worst: Min, Metric: "etcd_monitor_member_up", Cluster: "etcd_monitor_cluster_up", Scale: 1, resolution: 1,
-		of: func(s metricSource) number { return bit(s.Up) },
+		of: func(s metricSource) metricValue { return boolToNumber(s.Up) },
 	},
 	Confirmed: {
 		Column: "confirmed", Worst: Min, Metric: "etcd_monitor_member_confirmed", Cluster: "etcd_monitor_cluster_has_quorum", Scale: 1, resolution: 1,
-		of: func(s metricSource) number { return bit(s.Confirmed) },
+		of: func(s metricSource) metricValue { return boolToNumber(s.Confirmed) },
 	},
 	Size: {
 		Column: "size", Worst: Max, Metric: "etcd_monitor_member_db_size_bytes", Scale: 1, resolution: pageSize,
-		of: func(s metricSource) number { return s.status.DBSize },
+		of: func(s metricSource) metricValue { return s.status.DBSize },
 	},
 	InUse: {
 		Column: "in_use", Worst: Max, Metric: "etcd_monitor_member_db_in_use_bytes", Scale: 1, resolution: pageSize,
-		of: func(s metricSource) number { return s.status.DBInUse },
+		of: func(s metricSource) metricValue { return s.status.DBInUse },
 	},
 	Lag: {
 		Column: "lag", Worst: Max, Metric: "etcd_monitor_member_raft_lag_entries", Scale: 1, resolution: 1,
-		of: func(s metricSource) number { return cluster.Map(s.Lag, signed) },
+		of: func(s metricSource) metricValue { return cluster.Map(s.Lag, clampToInt64) },
 	},
 	RTT: {
 		Column: "rtt", Worst: Max, Metric: "etcd_monitor_member_rtt_seconds", Scale: 1e6, resolution: 1,
-		of: func(s metricSource) number { return cluster.Map(s.RoundTrip(), time.Duration.Microseconds) },
+		of: func(s metricSource) metricValue { return cluster.Map(s.RoundTrip(), time.Duration.Microseconds) },
 	},
 	Fsync: {
 		Column: "fsync", Worst: Max, Metric: "etcd_monitor_member_wal_fsync_duration_seconds_bucket", Scale: 1e6, resolution: 1,
-		of: func(s metricSource) number { return microseconds(s.disk.WALFsync) },
+		of: func(s metricSource) metricValue { return microseconds(s.disk.WALFsync) },
 	},
 }
 
@@ -74,21 +74,21 @@ type metricSource struct {
 	disk   cluster.Disk
 }
 
-// number is the value of a metric.
-type number = cluster.Opt[int64]
+// metricValue is the value of a metric.
+type metricValue = cluster.Opt[int64]
 
-func bit(o cluster.Opt[bool]) number {
+func boolToNumber(o cluster.Opt[bool]) metricValue {
 	if cluster.IsTrue(o) {
 		return cluster.Known[int64](1)
 	}
-	return number{OK: o.OK}
+	return metricValue{OK: o.OK}
 }
 
-func signed(n uint64) int64 { return int64(min(n, math.MaxInt64)) }
+func clampToInt64(n uint64) int64 { return int64(min(n, math.MaxInt64)) }
 
-func microseconds(seconds cluster.Opt[float64]) number {
+func microseconds(seconds cluster.Opt[float64]) metricValue {
 	s, known := seconds.Get()
-	return number{V: int64(min(s*1e6, math.MaxUint32)), OK: known && s >= 0}
+	return metricValue{V: int64(min(s*1e6, math.MaxUint32)), OK: known && s >= 0}
 }
 
 // Values holds an optional value for each metric.
@@ -99,24 +99,24 @@ func (v *Values) Is(f Metric) cluster.Opt[bool] {
 	return cluster.Map(v[f], func(n int64) bool { return n > 0 })
 }
 
-// packed is the compact form of Values. It stores each value as a multiple of the metric's resolution.
-type packed [NumMetrics]uint32
+// packedValues is the compact form of Values. It stores each value as a multiple of the metric's resolution.
+type packedValues [NumMetrics]uint32
 
-const unknown = math.MaxUint32 // marks a missing value; real values are capped just below it
+const packedUnknown = math.MaxUint32 // marks a missing value; real values are capped just below it
 
-func (v *Values) pack() (p packed) {
+func (v *Values) pack() (p packedValues) {
 	for f, o := range v {
-		p[f] = unknown
+		p[f] = packedUnknown
 		if n, known := o.Get(); known && n >= 0 {
-			p[f] = uint32(min(n/Metrics[f].resolution, unknown-1))
+			p[f] = uint32(min(n/Metrics[f].resolution, packedUnknown-1))
 		}
 	}
 	return p
 }
 
-func (p *packed) unpack() (v Values) {
+func (p *packedValues) unpack() (v Values) {
 	for f, n := range p {
-		if n != unknown {
+		if n != packedUnknown {
 			v[f] = cluster.Known(int64(n) * Metrics[f].resolution)
 		}
 	}

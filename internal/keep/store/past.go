@@ -49,7 +49,7 @@ func PointsOf(rows []Row) []Point {
 		var values Values
 		for f := range values {
 			worst, known := Worst.Of(Metric(f), &r.Sums[f])
-			values[f] = number{V: int64(worst), OK: known}
+			values[f] = metricValue{V: int64(worst), OK: known}
 		}
 		if r.Member == 0 {
 			p.Values = values

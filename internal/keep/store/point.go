@@ -57,14 +57,14 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 // shrunkSince reports whether the member's database is smaller than in before. It also returns true if the
 // size was unknown and has become known, as the database may have shrunk meanwhile.
 func (r row) shrunkSince(before []row) bool {
-	return slices.ContainsFunc(before, func(was row) bool { return was.id == r.id && r.packed[Size] < was.packed[Size] })
+	return slices.ContainsFunc(before, func(was row) bool { return was.id == r.id && r.packedValues[Size] < was.packedValues[Size] })
 }
 
 // hasShortGrowthHistory reports whether a member is reporting its size, but its growth estimate covers less than
 // cluster.GrowthMinSpan.
 func (m *Memory) hasShortGrowthHistory(r row) bool {
 	s := m.members.get(r.id)
-	return s != nil && r.packed[Size] != unknown && s.growth.Or(cluster.Growth{}).Over < cluster.GrowthMinSpan
+	return s != nil && r.packedValues[Size] != packedUnknown && s.growth.Or(cluster.Growth{}).Over < cluster.GrowthMinSpan
 }
 
 // estimateGrowth updates the growth of the members.
@@ -78,8 +78,8 @@ func (m *Memory) estimateGrowth(members []row) {
 
 	for at, rows := range m.points.all {
 		for _, r := range rows {
-			if list, ok := sizes[r.id]; ok && r.packed[Size] != unknown && r.packed[InUse] != unknown {
-				sizes[r.id] = append(list, cluster.SizePoint{At: at, Size: int64(r.packed[Size]) * pageSize, InUse: int64(r.packed[InUse]) * pageSize})
+			if list, ok := sizes[r.id]; ok && r.packedValues[Size] != packedUnknown && r.packedValues[InUse] != packedUnknown {
+				sizes[r.id] = append(list, cluster.SizePoint{At: at, Size: int64(r.packedValues[Size]) * pageSize, InUse: int64(r.packedValues[InUse]) * pageSize})
 			}
 		}
 	}
@@ -126,7 +126,7 @@ func (m *Memory) Points(since time.Time) []Point {
 
 // pointOf combines a verdict with the disk latencies.
 func pointOf(v *cluster.Verdict, disks map[cluster.ID]cluster.Disk) Point {
-	p := Point{At: v.Start, Values: Values{Up: bit(cluster.Known(v.Up)), Confirmed: bit(v.HasQuorum)}, Members: make([]MemberPoint, min(len(v.Members), maxMembers))}
+	p := Point{At: v.Start, Values: Values{Up: boolToNumber(cluster.Known(v.Up)), Confirmed: boolToNumber(v.HasQuorum)}, Members: make([]MemberPoint, min(len(v.Members), maxMembers))}
 	for i := range p.Members {
 		s := metricSource{Member: &v.Members[i], status: &cluster.Status{}}
 		if s.Status != nil {

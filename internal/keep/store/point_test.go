@@ -49,7 +49,7 @@ func TestPointsStoreKnownMemberValues(t *testing.T) {
 	}
 }
 
-func TestPointsWithUnknownValues(t *testing.T) {
+func TestPointOfEmptyVerdictHasOnlyUpMetric(t *testing.T) {
 	m := New(Options{})
 	m.Record(cluster.Verdict{Start: t0})
 	m.Point(nil)

@@ -133,7 +133,7 @@ func (s Sum) AppendTo(b []byte) []byte {
 	return b
 }
 
-var errSum = errors.New("invalid encoding of downsampled history data")
+var errInvalidSum = errors.New("invalid encoding of downsampled history data")
 
 // skipVarints skips n varints in b and returns the rest. The last byte of a varint is less than 0x80.
 func skipVarints(b []byte, n uint64) ([]byte, error) {
@@ -146,7 +146,7 @@ func skipVarints(b []byte, n uint64) ([]byte, error) {
 		}
 	}
 	if n > 0 {
-		return nil, errSum
+		return nil, errInvalidSum
 	}
 	return nil, nil
 }
@@ -157,7 +157,7 @@ func readSum(b []byte, counts bool) (s Sum, rest []byte, err error) {
 	next := func() uint64 {
 		v, n := binary.Uvarint(b)
 		if n <= 0 {
-			err, b = errSum, nil
+			err, b = errInvalidSum, nil
 			return 0
 		}
 		b = b[n:]
@@ -176,7 +176,7 @@ func readSum(b []byte, counts bool) (s Sum, rest []byte, err error) {
 	if s.Min != s.Max {
 		n := next()
 		if n > maxBins || n > uint64(len(b)) {
-			return Sum{}, nil, errSum
+			return Sum{}, nil, errInvalidSum
 		}
 		if !counts && err == nil {
 			b, err = skipVarints(b, 2*n)
@@ -190,7 +190,7 @@ func readSum(b []byte, counts bool) (s Sum, rest []byte, err error) {
 			s.counts = append(s.counts, c)
 		}
 		if all != s.N && err == nil {
-			err = errSum
+			err = errInvalidSum
 		}
 	}
 

@@ -13,25 +13,25 @@ import (
 // longer than any call may take.
 const tick = 100 * time.Nanosecond
 
-// maxStretch is the maximum factor by which a window is extended to collect enough samples for a 99th
+// maxWindowStretch is the maximum factor by which a window is extended to collect enough samples for a 99th
 // percentile. The alternative, more frequent probes, would add load to etcd.
-const maxStretch = 3
+const maxWindowStretch = 3
 
 // sample is one latency. Together with its entry in window.sorted it takes 12
 // bytes.
 type sample struct {
-	at   int32  // seconds since Memory.epoch
-	took uint32 // ticks
+	at    int32  // seconds since Memory.epoch
+	ticks uint32 // ticks
 }
 
 // window holds the latest latencies of one operation on one member. It also keeps a sorted copy, because
 // every scrape needs quantiles and sorting a thousand values per member would dominate the cost of a scrape.
 type window struct {
-	samples ring[sample]
-	sorted  []uint32 // ticks
-	old     int      // number of oldest samples that are kept beyond the maximum age
-	latency cluster.Latency
-	stale   bool // the cached latency must be recomputed
+	samples      ring[sample]
+	sorted       []uint32 // ticks
+	overdueCount int      // number of oldest samples that are kept beyond the maximum age
+	latency      cluster.Latency
+	stale        bool // the cached latency must be recomputed
 }
 
 // add adds a sample. Samples arrive almost in order of time.
@@ -48,22 +48,22 @@ func (w *window) add(s sample, maxAge int32) {
 		w.drop()
 	}
 	w.samples.push(s)
-	i, _ := slices.BinarySearch(w.sorted, s.took)
-	w.sorted = slices.Insert(w.sorted, i, s.took)
+	i, _ := slices.BinarySearch(w.sorted, s.ticks)
+	w.sorted = slices.Insert(w.sorted, i, s.ticks)
 	w.stale = true
 }
 
 // expire drops samples older than maxAge seconds, except those that are needed to have enough samples (see
-// maxStretch).
+// maxWindowStretch).
 func (w *window) expire(now, maxAge int32) {
-	for w.old < w.samples.n && now-w.samples.at(w.old).at > maxAge {
-		w.old++
+	for w.overdueCount < w.samples.n && now-w.samples.at(w.overdueCount).at > maxAge {
+		w.overdueCount++
 		w.stale = true
 	}
 
-	for w.old > 0 {
+	for w.overdueCount > 0 {
 		needed := w.samples.n <= cluster.MinLatencySamples
-		withinReach := now-w.samples.at(0).at <= maxStretch*maxAge
+		withinReach := now-w.samples.at(0).at <= maxWindowStretch*maxAge
 		if needed && withinReach {
 			return
 		}
@@ -72,10 +72,10 @@ func (w *window) expire(now, maxAge int32) {
 }
 
 func (w *window) drop() {
-	i, _ := slices.BinarySearch(w.sorted, w.samples.at(0).took)
+	i, _ := slices.BinarySearch(w.sorted, w.samples.at(0).ticks)
 	w.sorted = slices.Delete(w.sorted, i, i+1)
 	w.samples.pop()
-	w.old = max(w.old-1, 0)
+	w.overdueCount = max(w.overdueCount-1, 0)
 	w.stale = true
 }
 
@@ -91,10 +91,10 @@ func (w *window) summary(scratch []float64) cluster.Latency {
 	}
 	w.latency, w.stale = cluster.LatencyOf(scratch), false
 
-	if w.old > 0 {
+	if w.overdueCount > 0 {
 		recent := scratch[:0]
-		for i := w.old; i < w.samples.n; i++ {
-			recent = append(recent, inSeconds(w.samples.at(i).took))
+		for i := w.overdueCount; i < w.samples.n; i++ {
+			recent = append(recent, inSeconds(w.samples.at(i).ticks))
 		}
 		w.latency = cluster.ExtendLatencyWindow(cluster.LatencyOf(recent), w.latency)
 	}
@@ -130,8 +130,8 @@ func (m *Memory) Sample(member cluster.ID, op string, at time.Time, took time.Du
 		s.windows[op] = w
 	}
 	w.add(sample{
-		at:   m.seconds(at),
-		took: uint32(min((took+tick/2)/tick, math.MaxUint32)),
+		at:    m.seconds(at),
+		ticks: uint32(min((took+tick/2)/tick, math.MaxUint32)),
 	}, m.maxAge())
 }
 
@@ -145,7 +145,7 @@ func (m *Memory) seconds(t time.Time) int32 {
 }
 
 func (m *Memory) maxAge() int32 {
-	return int32(min(m.opts.MaxAge/time.Second, math.MaxInt32/maxStretch))
+	return int32(min(m.opts.MaxAge/time.Second, math.MaxInt32/maxWindowStretch))
 }
 
 // latencies returns the summaries of all windows that have recent samples as of now, sorted by member and operation.
@@ -155,7 +155,7 @@ func (m *Memory) latencies(now time.Time) []Latency {
 	for id, h := range m.members.entries {
 		for op, w := range h.value.windows {
 			w.expire(m.seconds(now), m.maxAge())
-			if w.samples.n == w.old {
+			if w.samples.n == w.overdueCount {
 				continue // Old samples alone do not reflect the current latency.
 			}
 			if w.stale {

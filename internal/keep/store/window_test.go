@@ -59,7 +59,7 @@ func TestLatencyWindowLimitsCountAndAge(t *testing.T) {
 	}
 }
 
-func TestSamplesByMemberAndOperation(t *testing.T) {
+func TestLatencyIsTrackedPerMemberAndOperation(t *testing.T) {
 	m := New(Options{})
 	m.Sample(2, "b", t0, time.Second)
 	m.Sample(2, "a", t0, 2*time.Second)

@@ -23,16 +23,16 @@ const (
 // content reads an object in blocks, so that many small reads at different offsets, as in an archive, need
 // few requests.
 type content struct {
-	object
+	objectReader
 
-	block []byte // the most recently read block
-	start int64  // offset of block, in bytes
-	next  int64  // offset of the next Read
+	block       []byte // the most recently read block
+	blockOffset int64  // offset of block, in bytes
+	readOffset  int64  // offset of the next Read
 }
 
 // Open implements [backup.Backend].
 func (b *Backend) Open(ctx context.Context, name string) (backup.Content, error) {
-	c := &content{object: b.object(ctx, name)}
+	c := &content{objectReader: b.object(ctx, name)}
 	if text := b.records.get(name); text != "" {
 		c.block, c.size = []byte(text), int64(len(text))
 		return c, nil
@@ -71,7 +71,7 @@ func (b *Backend) Stat(ctx context.Context, name string) (backup.File, error) {
 // load reads the block at the given offset. The block is empty if the offset is past the end of the object.
 // If the connection breaks, load resumes where it stopped.
 func (c *content) load(at int64, size int) error {
-	c.block, c.start = c.block[:0], at
+	c.block, c.blockOffset = c.block[:0], at
 	failures, stalls := 0, 0
 	for {
 		position, missing := at+int64(len(c.block)), int64(size-len(c.block))
@@ -101,13 +101,13 @@ func (c *content) load(at int64, size int) error {
 		if n > 0 {
 			failures = 1
 		}
-		if e, ok := errors.AsType[brokenError](err); ok && e.stalled {
+		if e, ok := errors.AsType[brokenResponseError](err); ok && e.stalled {
 			stalls++
 		}
 		if failures == maxAttempts || stalls == maxStalls {
 			return c.backend.explain("read", c.name, err)
 		}
-		if interrupted := pause(c.ctx, failures); interrupted != nil {
+		if interrupted := waitBeforeRetry(c.ctx, failures); interrupted != nil {
 			return c.backend.explain("read", c.name, err)
 		}
 	}
@@ -115,8 +115,8 @@ func (c *content) load(at int64, size int) error {
 
 // receive appends at most limit bytes, starting at position, to the block and returns how many it appended.
 func (c *content) receive(position, limit int64) (int, error) {
-	if c.end != unknown {
-		limit = max(0, min(limit, c.end-position))
+	if c.bodyEnd != unknown {
+		limit = max(0, min(limit, c.bodyEnd-position))
 	}
 	had := len(c.block)
 	c.block = slices.Grow(c.block, int(limit))
@@ -137,7 +137,7 @@ func (c *content) ReadAt(p []byte, at int64) (int, error) {
 			return n, io.EOF
 		}
 
-		if end := c.start + int64(len(c.block)); position < c.start || position >= end {
+		if end := c.blockOffset + int64(len(c.block)); position < c.blockOffset || position >= end {
 			size := firstBlockSize
 			if position == end { // sequential read, so use a large block
 				size = nextBlockSize
@@ -149,14 +149,14 @@ func (c *content) ReadAt(p []byte, at int64) (int, error) {
 				return n, io.EOF
 			}
 		}
-		n += copy(p[n:], c.block[position-c.start:])
+		n += copy(p[n:], c.block[position-c.blockOffset:])
 	}
 	return n, nil
 }
 
 func (c *content) Read(p []byte) (int, error) {
-	n, err := c.ReadAt(p, c.next)
-	c.next += int64(n)
+	n, err := c.ReadAt(p, c.readOffset)
+	c.readOffset += int64(n)
 	if n > 0 && errors.Is(err, io.EOF) {
 		err = nil
 	}

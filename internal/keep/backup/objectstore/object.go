@@ -19,9 +19,9 @@ const unknown = -1
 
 var errChanged = errors.New("the object was replaced while it was being read: try again")
 
-// object reads byte ranges from one version of an object. It relies on the headers of each response, because
+// objectReader reads byte ranges from one version of an object. It relies on the headers of each response, because
 // a store may send a different range than requested, or the whole object.
-type object struct {
+type objectReader struct {
 	ctx     context.Context
 	backend *Backend
 	name    string
@@ -33,21 +33,21 @@ type object struct {
 	modified    time.Time
 	gzipEncoded bool // it is stored with Content-Encoding: gzip
 
-	body      io.ReadCloser // body of the last response; nil once consumed
-	from, end int64         // offsets in the object of the unread part of body
+	body               io.ReadCloser // body of the last response; nil once consumed
+	bodyStart, bodyEnd int64         // offsets in the object of the unread part of body
 }
 
-func (b *Backend) object(ctx context.Context, name string) object {
-	return object{ctx: ctx, backend: b, name: name, size: unknown}
+func (b *Backend) object(ctx context.Context, name string) objectReader {
+	return objectReader{ctx: ctx, backend: b, name: name, size: unknown}
 }
 
 // bodyContains reports whether the unread part of the open response body contains the byte at position.
-func (o *object) bodyContains(position int64) bool {
-	return o.body != nil && o.from <= position && (o.end == unknown || position < o.end)
+func (o *objectReader) bodyContains(position int64) bool {
+	return o.body != nil && o.bodyStart <= position && (o.bodyEnd == unknown || position < o.bodyEnd)
 }
 
 // request requests count bytes starting at position. o.body stays nil if the object ends before position.
-func (o *object) request(position, count int64) error {
+func (o *objectReader) request(position, count int64) error {
 	o.closeBody()
 	info, err := o.get(position, count)
 	if err == nil && !o.gotResponse && info.Headers.Get("Content-Range") == "" && !strings.HasSuffix(o.name, backup.RecordSuffix) {
@@ -77,7 +77,7 @@ func (o *object) request(position, count int64) error {
 // the range when it decompresses an object with Content-Encoding: gzip, which it does unless the client
 // accepts gzip (https://cloud.google.com/storage/docs/transcoding). We do not accept gzip by default, because
 // a proxy could then compress an object that is stored uncompressed.
-func (o *object) retryAcceptingGzip(position, count int64) (minio.ObjectInfo, error) {
+func (o *objectReader) retryAcceptingGzip(position, count int64) (minio.ObjectInfo, error) {
 	o.gzipEncoded = true
 	info, err := o.get(position, count)
 	if err != nil || info.ContentEncoding == "" || info.Size != unknown { // a known size rules out a proxy that compresses on the fly
@@ -87,7 +87,7 @@ func (o *object) retryAcceptingGzip(position, count int64) (minio.ObjectInfo, er
 	return o.get(position, count)
 }
 
-func (o *object) get(position, count int64) (minio.ObjectInfo, error) {
+func (o *objectReader) get(position, count int64) (minio.ObjectInfo, error) {
 	o.closeBody()
 	var options minio.GetObjectOptions
 	options.Set("Range", fmt.Sprintf("bytes=%d-%d", position, position+count-1))
@@ -105,15 +105,15 @@ func (o *object) get(position, count int64) (minio.ObjectInfo, error) {
 
 // acceptResponse records which range of the object a response contains. It returns an error if the range does not
 // include position or the object has changed.
-func (o *object) acceptResponse(info minio.ObjectInfo, position int64) error {
+func (o *objectReader) acceptResponse(info minio.ObjectInfo, position int64) error {
 	size := info.Size
-	o.from, o.end = 0, size
+	o.bodyStart, o.bodyEnd = 0, size
 	if text := info.Headers.Get("Content-Range"); text != "" {
 		var last int64
 		size = unknown // the total size may be "*"
-		n, _ := fmt.Sscanf(text, "bytes %d-%d/%d", &o.from, &last, &size)
-		o.end = last + 1
-		if n < 2 || o.from < 0 || o.from > position || o.end <= position || size != unknown && size < o.end {
+		n, _ := fmt.Sscanf(text, "bytes %d-%d/%d", &o.bodyStart, &last, &size)
+		o.bodyEnd = last + 1
+		if n < 2 || o.bodyStart < 0 || o.bodyStart > position || o.bodyEnd <= position || size != unknown && size < o.bodyEnd {
 			return fmt.Errorf("requested data from offset %d, but the object store returned the range %q", position, text)
 		}
 	}
@@ -132,29 +132,29 @@ func (o *object) acceptResponse(info minio.ObjectInfo, position int64) error {
 
 // read fills p starting at position, which must lie within the open response body. It returns fewer bytes
 // without an error only at the end of an object of unknown size.
-func (o *object) read(p []byte, position int64) (int, error) {
-	skipped, err := io.CopyN(io.Discard, o.body, position-o.from)
-	o.from += skipped
+func (o *objectReader) read(p []byte, position int64) (int, error) {
+	skipped, err := io.CopyN(io.Discard, o.body, position-o.bodyStart)
+	o.bodyStart += skipped
 	n := 0
 	if err == nil {
 		n, err = io.ReadFull(o.body, p)
-		o.from += int64(n)
+		o.bodyStart += int64(n)
 	}
 
 	// EOF means that the response has ended normally, because stallTransport reports a broken connection as a
-	// brokenError.
+	// brokenResponseError.
 	ended := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
-	if ended && o.end == unknown && o.size == unknown {
-		o.size, o.end, err = o.from, o.from, nil
+	if ended && o.bodyEnd == unknown && o.size == unknown {
+		o.size, o.bodyEnd, err = o.bodyStart, o.bodyStart, nil
 	}
-	if err == nil && o.from == o.end {
+	if err == nil && o.bodyStart == o.bodyEnd {
 		o.closeBody()
 	}
 	return n, mapEOF(err)
 }
 
 // closeBody closes the open response body and discards its unread part.
-func (o *object) closeBody() {
+func (o *objectReader) closeBody() {
 	if o.body != nil {
 		_ = o.body.Close() // read-only, so the error is irrelevant
 		o.body = nil

@@ -94,7 +94,7 @@ func (b *Backend) List(ctx context.Context) ([]backup.File, error) {
 // list returns the backend's objects whose names start with literal, and adds their ETags to tags.
 func (b *Backend) list(ctx context.Context, literal string, tags map[string]string) ([]backup.File, error) {
 	var files []backup.File
-	for o := range b.client.ListObjectsIter(observe(ctx, newPageValidator()), b.bucket, minio.ListObjectsOptions{Prefix: b.root + literal, Recursive: true}) {
+	for o := range b.client.ListObjectsIter(withObserver(ctx, newPageValidator()), b.bucket, minio.ListObjectsOptions{Prefix: b.root + literal, Recursive: true}) {
 		if o.Err != nil {
 			return nil, b.explain("list", literal, o.Err)
 		}
@@ -104,7 +104,7 @@ func (b *Backend) list(ctx context.Context, literal string, tags map[string]stri
 			continue
 		}
 
-		included, named, err := match(b.pattern, name)
+		included, named, err := selectsObject(b.pattern, name)
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", b.Path(b.pattern), err)
@@ -119,9 +119,9 @@ func (b *Backend) list(ctx context.Context, literal string, tags map[string]stri
 	return files, ctx.Err()
 }
 
-// match reports whether pattern matches name or one of its parent directories, as it would on disk. named is
+// selectsObject reports whether pattern matches name or one of its parent directories, as it would on disk. named is
 // true if the pattern selects the object itself by name.
-func match(pattern, name string) (included, named bool, err error) {
+func selectsObject(pattern, name string) (included, named bool, err error) {
 	above, record := backup.DescribedBackup(name)
 	if strings.HasSuffix(name, "/") { // an empty directory
 		return false, false, nil
@@ -131,15 +131,15 @@ func match(pattern, name string) (included, named bool, err error) {
 	}
 	// A key is not a clean path: it may contain a leading slash or consecutive slashes.
 	for ; above != ""; above = above[:max(0, strings.LastIndex(above, "/"))] {
-		if ok, err := matches(pattern, above); ok || err != nil {
+		if ok, err := matchGlob(pattern, above); ok || err != nil {
 			return ok, !record && above == name && strings.Trim(path.Base(pattern), "*") != "", err
 		}
 	}
 	return false, false, nil
 }
 
-// matches is path.Match, but **/ stands for any number of directories, including none.
-func matches(pattern, name string) (bool, error) {
+// matchGlob is path.Match, but **/ stands for any number of directories, including none.
+func matchGlob(pattern, name string) (bool, error) {
 	before, after, deep := strings.Cut(pattern, "**/")
 	if !deep {
 		return path.Match(pattern, name)

@@ -14,7 +14,7 @@ const maxPages = 10_000
 
 // newPageValidator returns an observer that validates the pages of one listing. Without it, the client would follow
 // continuation tokens forever, and would treat any document, such as a proxy's login page, as an empty list.
-func newPageValidator() observer {
+func newPageValidator() responseObserver {
 	seen := map[string]bool{} // by continuation token
 	return func(request *http.Request, answer *http.Response, body []byte) error {
 		query := request.URL.Query()

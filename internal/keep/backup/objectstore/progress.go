@@ -22,18 +22,18 @@ var StallTimeout = 30 * time.Second
 // at most 1000 keys of 1024 bytes, and encoding can triple their size.
 const maxResponseSize = 16 << 20
 
-// brokenError means that the store's response was missing or incomplete. It implements [net.Error]. It does
+// brokenResponseError means that the store's response was missing or incomplete. It implements [net.Error]. It does
 // not wrap the cause, because a reader would mistake a wrapped io.EOF for the end of the object.
-type brokenError struct {
+type brokenResponseError struct {
 	reason  string
 	stalled bool
 }
 
-func (e brokenError) Error() string { return e.reason }
-func (e brokenError) Timeout() bool { return e.stalled }
-func (brokenError) Temporary() bool { return true }
+func (e brokenResponseError) Error() string { return e.reason }
+func (e brokenResponseError) Timeout() bool { return e.stalled }
+func (brokenResponseError) Temporary() bool { return true }
 
-var errCutOff = brokenError{reason: "the connection broke before the object store's response was complete"}
+var errCutOff = brokenResponseError{reason: "the connection broke before the object store's response was complete"}
 
 // mapEOF converts an EOF error to errCutOff and returns other errors unchanged.
 func mapEOF(err error) error {
@@ -45,11 +45,11 @@ func mapEOF(err error) error {
 
 // An observer inspects the HTTP responses during one call to the minio-go client, which exposes too little of
 // them. If the observer returns an error, the request fails.
-type observer func(request *http.Request, answer *http.Response, body []byte) error
+type responseObserver func(request *http.Request, answer *http.Response, body []byte) error
 
 type observerKey struct{}
 
-func observe(ctx context.Context, o observer) context.Context {
+func withObserver(ctx context.Context, o responseObserver) context.Context {
 	return context.WithValue(ctx, observerKey{}, o)
 }
 
@@ -61,23 +61,23 @@ func (t stallTransport) RoundTrip(request *http.Request) (*http.Response, error)
 	// The client retries every request except the lookup of the bucket's region, so retry that here.
 	repeat := request.Method == http.MethodGet && request.URL.Query().Has("location")
 	for attempt := 1; ; attempt++ {
-		answer, err := t.exchange(request)
+		answer, err := t.sendAndBuffer(request)
 		if !repeat || attempt == maxAttempts || err == nil && answer.StatusCode < http.StatusInternalServerError {
 			return answer, err
 		}
 		if err == nil {
 			_ = answer.Body.Close() // the body is in memory, so this cannot fail
 		}
-		if err := pause(request.Context(), attempt); err != nil {
+		if err := waitBeforeRetry(request.Context(), attempt); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// exchange sends a request and buffers the whole response, unless it is the content of an object. Buffering
+// sendAndBuffer sends a request and buffers the whole response, unless it is the content of an object. Buffering
 // lets the client retry if the body is cut off, because it only retries errors from RoundTrip, not from
 // reading the body.
-func (t stallTransport) exchange(request *http.Request) (*http.Response, error) {
+func (t stallTransport) sendAndBuffer(request *http.Request) (*http.Response, error) {
 	answer, err := t.send(request)
 	if err != nil || request.Header.Get("Range") != "" && answer.StatusCode < http.StatusMultipleChoices {
 		return answer, err
@@ -89,10 +89,10 @@ func (t stallTransport) exchange(request *http.Request) (*http.Response, error) 
 		return nil, err
 	}
 	if len(body) > maxResponseSize {
-		return nil, brokenError{reason: fmt.Sprintf("the object store's response is larger than %d MiB", maxResponseSize>>20)}
+		return nil, brokenResponseError{reason: fmt.Sprintf("the object store's response is larger than %d MiB", maxResponseSize>>20)}
 	}
 
-	if see, ok := request.Context().Value(observerKey{}).(observer); ok {
+	if see, ok := request.Context().Value(observerKey{}).(responseObserver); ok {
 		if err := see(request, answer, body); err != nil {
 			return nil, err
 		}
@@ -108,9 +108,9 @@ func (t stallTransport) send(request *http.Request) (*http.Response, error) {
 		limit *= 2
 	}
 	ctx, cancel := context.WithCancelCause(request.Context())
-	d := &deadline{ctx: ctx, cancel: cancel, limit: limit}
+	d := &stallTimer{ctx: ctx, cancel: cancel, limit: limit}
 	d.timer = time.AfterFunc(limit, func() {
-		cancel(brokenError{reason: fmt.Sprintf("the object store has not sent or accepted any data for %s", limit), stalled: true})
+		cancel(brokenResponseError{reason: fmt.Sprintf("the object store has not sent or accepted any data for %s", limit), stalled: true})
 	})
 
 	request = request.WithContext(ctx)
@@ -127,19 +127,19 @@ func (t stallTransport) send(request *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// deadline cancels a request when its timer fires.
-type deadline struct {
+// stallTimer cancels a request when its timer fires.
+type stallTimer struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
 	limit  time.Duration
 
-	sending sync.Mutex // guards the body of the request
+	bodyMu sync.Mutex // guards the body of the request
 }
 
 // failureCause returns the error to report for a failed request: the stall if there was one, and otherwise err.
-func (d *deadline) failureCause(err error) error {
-	if stall, ok := errors.AsType[brokenError](context.Cause(d.ctx)); ok {
+func (d *stallTimer) failureCause(err error) error {
+	if stall, ok := errors.AsType[brokenResponseError](context.Cause(d.ctx)); ok {
 		return stall
 	}
 	return mapEOF(err)
@@ -148,9 +148,9 @@ func (d *deadline) failureCause(err error) error {
 // end cancels the request and blocks further reads of its body, which the client rewinds or refills for the
 // next request. As documented for [http.RoundTripper], the transport may keep reading the body after it has
 // returned.
-func (d *deadline) end() {
-	d.sending.Lock()
-	defer d.sending.Unlock()
+func (d *stallTimer) end() {
+	d.bodyMu.Lock()
+	defer d.bodyMu.Unlock()
 
 	d.timer.Stop()
 	d.cancel(nil)
@@ -161,12 +161,12 @@ func (d *deadline) end() {
 type requestBody struct {
 	io.ReadCloser
 
-	deadline *deadline
+	deadline *stallTimer
 }
 
 func (s requestBody) Read(p []byte) (int, error) {
-	s.deadline.sending.Lock()
-	defer s.deadline.sending.Unlock()
+	s.deadline.bodyMu.Lock()
+	defer s.deadline.bodyMu.Unlock()
 	if err := context.Cause(s.deadline.ctx); err != nil {
 		return 0, err
 	}
@@ -180,7 +180,7 @@ func (s requestBody) Read(p []byte) (int, error) {
 type responseBody struct {
 	io.ReadCloser
 
-	deadline *deadline
+	deadline *stallTimer
 }
 
 func (r responseBody) Read(p []byte) (int, error) {
@@ -198,8 +198,8 @@ func (r responseBody) Close() error {
 	return r.ReadCloser.Close()
 }
 
-// pause waits before the next attempt, for about as long as minio-go waits between its own retries.
-func pause(ctx context.Context, failures int) error {
+// waitBeforeRetry waits before the next attempt, for about as long as minio-go waits between its own retries.
+func waitBeforeRetry(ctx context.Context, failures int) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()

@@ -24,7 +24,7 @@ func (h *hastyTransport) RoundTrip(request *http.Request) (*http.Response, error
 }
 
 // The client rewinds a body to repeat a request, so a late read would take bytes from the next attempt.
-func TestBodyIsNotReadAfterItsRequest(t *testing.T) {
+func TestRequestBodyIsNotReadAfterRoundTrip(t *testing.T) {
 	for _, failure := range []error{nil, errCutOff} {
 		part, next := strings.NewReader("part"), &hastyTransport{err: failure}
 		request := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "http://127.0.0.1:1/a", part)

@@ -36,7 +36,7 @@ var explanations = map[string]string{
 // by a retention period. Stores do not share a common code for this.
 var objectLockedPattern = regexp.MustCompile(`(?i)object ?lock|\bWORM\b|retention|legal hold`)
 
-var isCode = regexp.MustCompile(`^[A-Za-z]`)
+var errorCodePattern = regexp.MustCompile(`^[A-Za-z]`)
 
 // explain wraps err with the action, the location and advice for the user. The result wraps fs.ErrNotExist if
 // the object does not exist, fs.ErrPermission if the access keys do not allow the action, and
@@ -54,7 +54,7 @@ func (b *Backend) explain(action, name string, err error) error {
 			err = request.Err
 		}
 		if _, syntax := errors.AsType[*xml.SyntaxError](err); syntax || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = brokenError{reason: "the object store's response is incomplete or is not XML"}
+			err = brokenResponseError{reason: "the object store's response is incomplete or is not XML"}
 		}
 		return fmt.Errorf("%s: %w", at, err)
 	case r.Code == "NoSuchKey":
@@ -64,14 +64,14 @@ func (b *Backend) explain(action, name string, err error) error {
 			at, backup.ErrArchived)
 	case action != "read" && action != "list" && objectLockedPattern.MatchString(r.Code+" "+r.Message):
 		return fmt.Errorf("%s: the object is locked, so it was kept and no space was freed (%s: %s): %w", at, r.Code, r.Message, fs.ErrPermission)
-	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !isCode.MatchString(r.Code): // the client has put the HTTP status in Code
-		return fmt.Errorf("%s: %w", at, brokenError{reason: "the object store's response is incomplete or is not valid for S3 (" + r.Code + ")"})
+	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !errorCodePattern.MatchString(r.Code): // the client has put the HTTP status in Code
+		return fmt.Errorf("%s: %w", at, brokenResponseError{reason: "the object store's response is incomplete or is not valid for S3 (" + r.Code + ")"})
 	case r.Code == "AccessDenied":
 		return fmt.Errorf("%s: the access keys do not allow this operation: %w", at, fs.ErrPermission)
 	case explanations[r.Code] != "":
 		return fmt.Errorf("%s: %s (%s)", at, explanations[r.Code], r.Code)
 	case r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests: // a failure of the store, not of this object
-		return fmt.Errorf("%s: %w", at, brokenError{reason: fmt.Sprintf("%v (%s)", err, r.Code)})
+		return fmt.Errorf("%s: %w", at, brokenResponseError{reason: fmt.Sprintf("%v (%s)", err, r.Code)})
 	case r.StatusCode >= http.StatusMultipleChoices && r.StatusCode < http.StatusBadRequest:
 		return fmt.Errorf("%s: %s", at, explanations["PermanentRedirect"])
 	}

@@ -12,7 +12,7 @@ import (
 // the records of new backups.
 type recordCache struct {
 	mu     sync.Mutex
-	tags   map[string]string // ETags from the last listing, by object name
+	etags  map[string]string // ETags from the last listing, by object name
 	byName map[string]cachedRecord
 }
 
@@ -23,7 +23,7 @@ type cachedRecord struct{ tag, text string }
 func (r *recordCache) updateETags(tags map[string]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tags = tags
+	r.etags = tags
 	maps.DeleteFunc(r.byName, func(name string, k cachedRecord) bool { return tags[name] != k.tag })
 }
 
@@ -31,7 +31,7 @@ func (r *recordCache) updateETags(tags map[string]string) {
 func (r *recordCache) get(name string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if k := r.byName[name]; k.tag == r.tags[name] {
+	if k := r.byName[name]; k.tag == r.etags[name] {
 		return k.text
 	}
 	return ""

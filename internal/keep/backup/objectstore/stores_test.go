@@ -243,7 +243,7 @@ func TestListRejectsEndlessOrInvalidListings(t *testing.T) {
 }
 
 // An address names the object with exactly that key, and a list finds it by that name.
-func TestKeysAreLiteral(t *testing.T) {
+func TestObjectKeysAreNotCleanedOrExpanded(t *testing.T) {
 	store := s3test.NewMemory(nil)
 	all := served(t, store.ServeHTTP)
 	listed := []string{"/east/a.db", "//a.db", "[east]/a.db", "[/a.db", "east-*/a?.db", "east//a.db", "a b/c+d%20e%.db", `a\b/#ü&=.db`, "a..b/c...db", "east/../a.db", "east/./a.db"}
@@ -308,7 +308,7 @@ func TestArchivedAndLockedErrorsAreExplained(t *testing.T) {
 }
 
 // An upload in parts replaces the object as a whole or not at all, and leaves no parts.
-func TestSweepUploadInParts(t *testing.T) {
+func TestSweepMultipartUploadIsAtomic(t *testing.T) {
 	suite.Rules(t) // It hashes gigabytes.
 	s3test.Environment(t, "http://127.0.0.1:1")
 	old, content := []byte("old"), noise(partSize+1000)

@@ -20,7 +20,7 @@ const partSize, maxParts = 8 << 20, 10_000
 func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64) error {
 	b.records.invalidate(name)
 	var unfinished, vanished bool // unfinished: a multipart upload is open; vanished: aborting it returned 404
-	observed := observe(ctx, func(request *http.Request, answer *http.Response, _ []byte) error {
+	observed := withObserver(ctx, func(request *http.Request, answer *http.Response, _ []byte) error {
 		done := answer.StatusCode < http.StatusMultipleChoices
 		switch {
 		case request.URL.Query().Has("uploads") && done:
@@ -58,7 +58,7 @@ func (b *Backend) hasSameContent(ctx context.Context, name string, r io.Reader, 
 		return false
 	}
 
-	stored := &content{object: b.object(ctx, name)}
+	stored := &content{objectReader: b.object(ctx, name)}
 	defer stored.closeBody()
 	got, err := backup.Tail(stored, size)
 	return err == nil && got == want && stored.size == size
@@ -67,7 +67,7 @@ func (b *Backend) hasSameContent(ctx context.Context, name string, r io.Reader, 
 // Remove implements [backup.Backend].
 func (b *Backend) Remove(ctx context.Context, name string) error {
 	b.records.invalidate(name)
-	ctx = observe(ctx, func(_ *http.Request, answer *http.Response, _ []byte) error {
+	ctx = withObserver(ctx, func(_ *http.Request, answer *http.Response, _ []byte) error {
 		if answer.Header.Get("X-Amz-Delete-Marker") == "true" {
 			b.versioned.Store(true)
 		}

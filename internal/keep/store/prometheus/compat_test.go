@@ -45,8 +45,8 @@ func replay(t *testing.T, answer func(r *http.Request) (code int, before, after 
 	return reader, log
 }
 
-// TestPastFlagsPartialResponses tests responses that lack data, in the form in which each server sends them.
-func TestPastFlagsPartialResponses(t *testing.T) {
+// TestReaderFlagsPartialResponses tests responses that lack data, in the form in which each server sends them.
+func TestReaderFlagsPartialResponses(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		before, after string
@@ -74,8 +74,8 @@ func TestPastFlagsPartialResponses(t *testing.T) {
 	}
 }
 
-// TestPastReadsDownsampledThanosData tests a Thanos that has points only every five minutes, or every hour.
-func TestPastReadsDownsampledThanosData(t *testing.T) {
+// TestReaderUsesDownsampledThanosData tests a Thanos that has points only every five minutes, or every hour.
+func TestReaderUsesDownsampledThanosData(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	for _, tt := range []struct {
@@ -104,9 +104,9 @@ func TestPastReadsDownsampledThanosData(t *testing.T) {
 	}
 }
 
-// TestPastStopsSendingRejectedParameter tests a server that rejects what Prometheus does not have, as Google Cloud
+// TestReaderStopsSendingRejectedParameter tests a server that rejects what Prometheus does not have, as Google Cloud
 // does.
-func TestPastStopsSendingRejectedParameter(t *testing.T) {
+func TestReaderStopsSendingRejectedParameter(t *testing.T) {
 	t.Parallel()
 	var rejected atomic.Int32
 	reader, _ := replay(t, func(r *http.Request) (int, string, string, bool) {

@@ -41,7 +41,7 @@ const (
 	minStep = time.Minute
 	// oneScrapeWindow is long enough to contain one scrape, even a late one, at the longest supported scrape
 	// interval of two minutes. rateWindow is long enough for the two scrapes that a rate needs.
-	oneScrape, twoScrapes = 130 * time.Second, 5 * time.Minute
+	oneScrapeWindow, rateWindow = 130 * time.Second, 5 * time.Minute
 )
 
 var errResultType = errors.New("the query returned an unexpected result type")
@@ -78,8 +78,8 @@ func New(c config.Prometheus, naming *config.Naming, log *slog.Logger) (*Reader,
 
 // authTransport adds the credentials to requests.
 type authTransport struct {
-	c    config.Prometheus
-	next http.RoundTripper
+	config config.Prometheus
+	next   http.RoundTripper
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -91,39 +91,39 @@ func (l authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	switch {
-	case l.c.TokenFile != "":
-		token, err := secret(l.c.TokenFile)
+	case l.config.TokenFile != "":
+		token, err := secret(l.config.TokenFile)
 		if err != nil {
 			return nil, err
 		}
 		r.Header.Set("Authorization", "Bearer "+token)
-	case l.c.Username != "":
+	case l.config.Username != "":
 		password := ""
-		if l.c.PasswordFile != "" {
+		if l.config.PasswordFile != "" {
 			var err error
-			password, err = secret(l.c.PasswordFile)
+			password, err = secret(l.config.PasswordFile)
 			if err != nil {
 				return nil, err
 			}
 		}
-		r.SetBasicAuth(l.c.Username, password)
+		r.SetBasicAuth(l.config.Username, password)
 	}
 
-	if l.c.Tenant != "" {
-		r.Header.Set("X-Scope-OrgID", l.c.Tenant)
+	if l.config.Tenant != "" {
+		r.Header.Set("X-Scope-OrgID", l.config.Tenant)
 	}
 	return l.next.RoundTrip(r)
 }
 
-// query returns the PromQL expression that aggregates a metric over each step. If several exporters report
+// buildQuery returns the PromQL expression that aggregates a metric over each step. If several exporters report
 // the same member, the maximum is used, because it comes from an exporter that could reach the member.
-func query(metric store.Metric, name, selector string, a store.Aggregate, step time.Duration) string {
+func buildQuery(metric store.Metric, name, selector string, a store.Aggregate, step time.Duration) string {
 	over := model.Duration(step).String()
 	if histogram, ok := strings.CutSuffix(name, "_bucket"); ok {
 		// The second operand covers native histograms, which may be all that Prometheus stores. It takes the
 		// quantile first, because max() ignores native histograms.
 		return fmt.Sprintf("histogram_quantile(0.99, max by (member, le) (rate(%[1]s_bucket%[2]s[%[3]s])))"+
-			" or max by (member) (histogram_quantile(0.99, rate(%[1]s%[2]s[%[3]s])))", histogram, selector, model.Duration(max(step, twoScrapes)))
+			" or max by (member) (histogram_quantile(0.99, rate(%[1]s%[2]s[%[3]s])))", histogram, selector, model.Duration(max(step, rateWindow)))
 	}
 	if a == store.Worst {
 		a = store.Metrics[metric].Worst
@@ -132,9 +132,9 @@ func query(metric store.Metric, name, selector string, a store.Aggregate, step t
 	if a == store.P95 {
 		values = fmt.Sprintf("quantile_over_time(0.95, %s%s[%s])", name, selector, over)
 	}
-	if step < oneScrape {
+	if step < oneScrapeWindow {
 		// A step without a scrape takes the value of the previous scrape, unless the series has ended.
-		values += fmt.Sprintf(" or (%[1]s%[2]s and last_over_time(%[1]s%[2]s[%[3]s]))", name, selector, model.Duration(oneScrape))
+		values += fmt.Sprintf(" or (%[1]s%[2]s and last_over_time(%[1]s%[2]s[%[3]s]))", name, selector, model.Duration(oneScrapeWindow))
 	}
 	return "max by (member) (" + values + ")"
 }
@@ -190,7 +190,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	var mu sync.Mutex // guards rows and errs
 	rows, errs := map[rowKey]*store.Row{}, []error(nil)
 	fetch := func(metric store.Metric, name string) {
-		value, _, _, err := prometheus.QueryRange(ctx, query(metric, name, selector, s.Aggregate, step), span)
+		value, _, _, err := prometheus.QueryRange(ctx, buildQuery(metric, name, selector, s.Aggregate, step), span)
 		mu.Lock()
 		defer mu.Unlock()
 		matrix, ok := value.(model.Matrix)
@@ -203,7 +203,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 			if !known && series.Metric["member"] != "" {
 				continue
 			}
-			fill(rows, id, metric, series.Values, step)
+			fillRows(rows, id, metric, series.Values, step)
 		}
 	}
 
@@ -234,8 +234,8 @@ type rowKey struct {
 	member cluster.ID
 }
 
-// fill stores the values of a metric in the rows they belong to.
-func fill(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, values []model.SamplePair, step time.Duration) {
+// fillRows stores the values of a metric in the rows they belong to.
+func fillRows(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, values []model.SamplePair, step time.Duration) {
 	for _, v := range values {
 		value := float64(v.Value) * store.Metrics[metric].Scale
 		if math.IsNaN(value) || value < 0 || value > 1<<62 {

@@ -65,8 +65,8 @@ func past(from time.Time) string {
 	return b.String()
 }
 
-// TestPastQueriesRealPrometheus queries a real Prometheus.
-func TestPastQueriesRealPrometheus(t *testing.T) {
+// TestReaderLoadsHistoryFromRealPrometheus queries a real Prometheus.
+func TestReaderLoadsHistoryFromRealPrometheus(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -217,9 +217,9 @@ func TestTokenFileIsRereadForEachRequest(t *testing.T) {
 	}
 }
 
-// TestPastRejectsRedirectAndEndlessResponse: a token does not follow a redirect, and a response without an end is an
+// TestReaderRejectsRedirectAndEndlessResponse: a token does not follow a redirect, and a response without an end is an
 // error.
-func TestPastRejectsRedirectAndEndlessResponse(t *testing.T) {
+func TestReaderRejectsRedirectAndEndlessResponse(t *testing.T) {
 	t.Parallel()
 	token := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(token, []byte("secret"), 0o600); err != nil {

@@ -19,14 +19,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// header lists the columns of a CSV export. The metric columns are between step_seconds and sums.
-var header = slices.Concat([]string{"kind", "time", "cluster", "member", "name", "step_seconds"}, columns,
+// csvHeader lists the columns of a CSV export. The metric columns are between step_seconds and sums.
+var csvHeader = slices.Concat([]string{"kind", "time", "cluster", "member", "name", "step_seconds"}, metricColumns,
 	[]string{"sums", "id", "subject", "body", "source", "format"})
 
 // exportCSV writes the history as CSV. If the history is empty, it does not even write the header.
 func (h *History) exportCSV(ctx context.Context, to io.Writer) error {
 	w := csv.NewWriter(to)
-	title := sync.OnceValue(func() error { return w.Write(header) })
+	title := sync.OnceValue(func() error { return w.Write(csvHeader) })
 	err := h.export(ctx, func(l *line) error { return cmp.Or(title(), w.Write(l.cells())) })
 	w.Flush()
 	return errors.Join(err, w.Error())
@@ -39,7 +39,7 @@ func (l *line) cells() []string {
 		step = strconv.FormatInt(l.Step, 10)
 	}
 	row := []string{string(l.Kind), l.Time.Format(time.RFC3339Nano), store.EscapeCell(l.Cluster), l.Member, store.EscapeCell(l.Name), step}
-	for _, c := range columns {
+	for _, c := range metricColumns {
 		text := ""
 		if v := l.Values[c]; v != nil {
 			text = strconv.FormatFloat(*v, 'f', -1, 64)
@@ -107,7 +107,7 @@ func newCSVReader(r *bufio.Reader, head []byte) (next func() (*line, int, error)
 		names[i] = columnName(names[i])
 	}
 	for i, name := range names {
-		if name != "" && !slices.Contains(header, name) || slices.Contains(names[:i], name) {
+		if name != "" && !slices.Contains(csvHeader, name) || slices.Contains(names[:i], name) {
 			if row, err := in.Read(); err == nil && checkFormat(formatOf(names, row)) != nil {
 				return nil, checkFormat(formatOf(names, row))
 			}
@@ -115,7 +115,7 @@ func newCSVReader(r *bufio.Reader, head []byte) (next func() (*line, int, error)
 				return nil, fmt.Errorf("line 1: duplicate CSV column %q", name)
 			}
 			return nil, fmt.Errorf("line 1: unknown CSV column %q (valid columns: %s); the file must be a JSON or CSV export",
-				name, strings.Join(header, ","))
+				name, strings.Join(csvHeader, ","))
 		}
 	}
 

@@ -142,7 +142,7 @@ func addColumns(ctx context.Context, tx *sql.Tx, e engine) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range columns {
+	for _, name := range metricColumns {
 		if !slices.Contains(existing, name) {
 			if _, err := tx.ExecContext(ctx, `ALTER TABLE etcd_points ADD COLUMN `+name+` bigint`); err != nil {
 				return err

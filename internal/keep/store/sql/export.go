@@ -119,7 +119,7 @@ func lineOf(l *rollupLevel, s series, r *store.Row) *line {
 	}
 	for i, sum := range r.Sums {
 		if sum.N > 0 {
-			out.Values[columns[i]] = new(sum.Mean())
+			out.Values[metricColumns[i]] = new(sum.Mean())
 		}
 	}
 	return out

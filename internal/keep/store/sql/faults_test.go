@@ -214,7 +214,7 @@ func databaseFails(t *testing.T, pg *config.PostgreSQL) {
 }
 
 // While nothing is written, keeping a point takes no time, even after the queue has filled.
-func TestPointsDoNotWaitForTheDatabase(t *testing.T) {
+func TestQueueingPointsNeverBlocksOnDatabase(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, err := New(settings(filepath.Join(t.TempDir(), "history.db"), nil), slog.New(slog.DiscardHandler))
 		ok(t, err)
@@ -297,9 +297,9 @@ func TestWritesContinueDuringPgDump(t *testing.T) {
 	}
 }
 
-// TestNewSucceedsWithDamagedFile: a file that cannot be used does not keep the monitor from starting.
+// TestDamagedDatabaseDoesNotPreventStartup: a file that cannot be used does not keep the monitor from starting.
 // That of another program stays as it is.
-func TestNewSucceedsWithDamagedFile(t *testing.T) {
+func TestDamagedDatabaseDoesNotPreventStartup(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "history.db")
 	ok(t, open(t, settings(path, nil)).Close())

@@ -32,38 +32,38 @@ const (
 // History stores history in an SQL database. It implements store.Keeper and store.Archive, and is safe for
 // concurrent use.
 type History struct {
-	c      config.Storage
-	log    *slog.Logger
-	db     *sql.DB
-	levels []rollupLevel
-	source string        // identifies this process among those that write to the same database
-	wake   chan struct{} // wakes the writer
+	config    config.Storage
+	log       *slog.Logger
+	db        *sql.DB
+	levels    []rollupLevel
+	processID string        // identifies this process among those that write to the same database
+	wake      chan struct{} // wakes the writer
 
 	mu            sync.Mutex // guards the fields below
 	engine        engine     // nil until the first successful connection
 	points        queue[pointRow]
 	records       queue[record]
-	marks         marks
-	slots         map[string]int64 // time of the last point, by cluster
+	marks         pendingMarks
+	lastSlots     map[string]int64 // time of the last point, by cluster
 	interval      time.Duration    // time between points
 	stats         store.Stats
 	unloggedDrops uint64        // dropped rows that were not logged yet
 	dropsLoggedAt time.Time     // when dropped rows were last logged
-	progress      chan struct{} // closed and replaced when the queue gets shorter
+	queueShrank   chan struct{} // closed and replaced when the queue gets shorter
 
-	seriesIDs map[member]int64 // cache of series IDs; used only by the writer
+	seriesIDs map[seriesKey]int64 // cache of series IDs; used only by the writer
 }
 
 // pointRow is a row of etcd_points: the values of a cluster or a member at one time.
 type pointRow struct {
-	member
+	seriesKey
 	label  string
 	at     int64 // Unix time of the slot
 	values store.Values
 }
 
-// member identifies a series: a member of a cluster, or the cluster itself if the ID is 0.
-type member struct {
+// seriesKey identifies a series: a member of a cluster, or the cluster itself if the ID is 0.
+type seriesKey struct {
 	cluster string
 	id      cluster.ID
 }
@@ -73,8 +73,8 @@ type member struct {
 // monitor from starting.
 func New(c config.Storage, log *slog.Logger) (*History, error) {
 	h := &History{
-		c: c, log: log, levels: levelsOf(c.Rollups, c.Metrics), source: rand.Text(), wake: make(chan struct{}, 1),
-		slots: map[string]int64{}, progress: make(chan struct{}), seriesIDs: map[member]int64{},
+		config: c, log: log, levels: levelsOf(c.Rollups, c.Metrics), processID: rand.Text(), wake: make(chan struct{}, 1),
+		lastSlots: map[string]int64{}, queueShrank: make(chan struct{}), seriesIDs: map[seriesKey]int64{},
 		stats: store.Stats{Written: map[string]uint64{}, Dropped: map[string]uint64{}, Free: -1},
 	}
 	h.points = queue[pointRow]{capacity: maxQueuedPoints, size: func(*pointRow) int { return 1 }, drop: func(*pointRow) { h.countDropped(store.PointKind) }}
@@ -103,8 +103,8 @@ func New(c config.Storage, log *slog.Logger) (*History, error) {
 
 // Name returns the name of the database for logs.
 func (h *History) Name() string {
-	if h.c.Path != "" {
-		return h.c.Path
+	if h.config.Path != "" {
+		return h.config.Path
 	}
 	return "postgresql"
 }
@@ -122,14 +122,14 @@ func (h *History) connect(ctx context.Context) error {
 	if _, ok := h.connected(); ok {
 		return nil
 	}
-	var e engine = sqliteFile{h.c.Path}
-	if h.c.Path == "" {
+	var e engine = sqliteFile{h.config.Path}
+	if h.config.Path == "" {
 		var err error
-		e, err = detectPostgresEngine(ctx, h.db, h.c.PostgreSQL.Timescale)
+		e, err = detectPostgresEngine(ctx, h.db, h.config.PostgreSQL.Timescale)
 		if err != nil {
 			return err
 		}
-	} else if err := createFile(h.c.Path); err != nil {
+	} else if err := createFile(h.config.Path); err != nil {
 		return err
 	}
 	if err := migrate(ctx, h.db, e, h.levels); err != nil {
@@ -152,18 +152,18 @@ func (h *History) connected() (engine, bool) {
 func (h *History) Point(name string, labels map[cluster.ID]string, interval time.Duration, p store.Point) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	slot, last := p.At.Truncate(interval).Unix(), h.slots[name]
+	slot, last := p.At.Truncate(interval).Unix(), h.lastSlots[name]
 	if slot == last && p.At.Sub(time.Unix(slot, 0)) > interval/2 { // this slot is taken and the next is near, so use the next
 		slot += seconds(interval)
 	}
 	if slot <= last && last-slot <= 2*seconds(interval) { // skip a repeated slot, unless the clock was set back
 		return
 	}
-	h.slots[name], h.interval = slot, interval
+	h.lastSlots[name], h.interval = slot, interval
 	for _, m := range p.All() {
-		h.points.push(pointRow{member: member{name, m.ID}, label: labels[m.ID], at: slot, values: m.Values})
+		h.points.push(pointRow{seriesKey: seriesKey{name, m.ID}, label: labels[m.ID], at: slot, values: m.Values})
 	}
-	if len(h.points.items) >= h.c.Batch {
+	if len(h.points.items) >= h.config.Batch {
 		background.Wake(h.wake)
 	}
 }
@@ -178,7 +178,7 @@ func (h *History) Keep(records ...store.Record) {
 			h.keepMark(r)
 			continue
 		}
-		h.records.push(record{Record: r, source: h.source})
+		h.records.push(record{Record: r, source: h.processID})
 		background.Wake(h.wake)
 	}
 }
@@ -199,7 +199,7 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 	dropped := maps.Clone(h.stats.Dropped)
 	for _, r := range records {
 		if !waiting[key{r.Kind, r.ID}] {
-			h.records.push(record{Record: r, source: h.source})
+			h.records.push(record{Record: r, source: h.processID})
 		}
 	}
 	h.mu.Unlock()
@@ -229,7 +229,7 @@ func (h *History) Flush(ctx context.Context) error {
 	h.mu.Unlock()
 	for {
 		h.mu.Lock()
-		done, progress := h.points.first >= points && h.records.first >= records, h.progress
+		done, progress := h.points.first >= points && h.records.first >= records, h.queueShrank
 		h.mu.Unlock()
 		if done {
 			return nil
@@ -285,11 +285,11 @@ func (h *History) Run(ctx context.Context) {
 			continue
 		}
 
-		h.report(err)
+		h.recordAttempt(err)
 		h.resetAfterFailure(err)
 		if err == nil {
 			backoff, wake = 0, h.wake
-			next.Reset(h.c.Flush)
+			next.Reset(h.config.Flush)
 			continue
 		}
 		backoff, wake = min(max(2*backoff, time.Second), maxBackoff), nil
@@ -325,9 +325,9 @@ func (h *History) flushOnShutdown(ctx context.Context) {
 	}
 }
 
-// report records the outcome of a write attempt. It logs a line when writes start failing or recover, and at
+// recordAttempt records the outcome of a write attempt. It logs a line when writes start failing or recover, and at
 // most one line a minute about dropped rows.
-func (h *History) report(err error) {
+func (h *History) recordAttempt(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	was := h.stats

@@ -90,7 +90,7 @@ func TestRollupsMatchRawPoints(t *testing.T) {
 			ok(t, h.write(t.Context()))
 		}
 		sumAll(t, pair[0], now)
-		clear(pair[0].slots)
+		clear(pair[0].lastSlots)
 		for _, p := range late {
 			pair[0].Point("east", labels, interval, p)
 		}
@@ -248,8 +248,8 @@ func TestOnlyIdenticalEventsAreDeduplicated(t *testing.T) {
 	})
 }
 
-// TestRecordsArePaged: records with the same time are neither lost nor repeated.
-func TestRecordsArePaged(t *testing.T) {
+// TestRecordQueriesSupportPagination: records with the same time are neither lost nor repeated.
+func TestRecordQueriesSupportPagination(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
@@ -321,7 +321,7 @@ func TestExpireAppliesRetentionPerLevel(t *testing.T) {
 		now := time.Now().Truncate(24 * time.Hour).Add(12 * time.Hour)
 		for _, days := range []int{100, 60, 10, 1} {
 			at := now.AddDate(0, 0, -days)
-			clear(h.slots)
+			clear(h.lastSlots)
 			h.Point("east", labels, interval, pointOf(at, map[cluster.ID]int64{1: 4096}))
 			event, err := store.NewRecord(store.EventKind, fmt.Sprint(days), at, "east", "x", days)
 			ok(t, err)
@@ -370,9 +370,9 @@ func TestFailedRollupDoesNotBlockMaintenance(t *testing.T) {
 	}
 }
 
-// TestPastLimitsRowsAndSeries: the result of a long history is bounded, whatever the step. The
+// TestHistoryQueryLimitsRowsAndSeries: the result of a long history is bounded, whatever the step. The
 // cluster itself is never left out for its members.
-func TestPastLimitsRowsAndSeries(t *testing.T) {
+func TestHistoryQueryLimitsRowsAndSeries(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	now := time.Now().Truncate(time.Hour)

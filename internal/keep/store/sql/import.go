@@ -36,8 +36,8 @@ const maxImportRowSize = 8 << 20
 
 // A batch is written when it reaches one of these sizes.
 const (
-	batchRows  = 5000
-	batchBytes = 4 << 20
+	maxBatchRows  = 5000
+	maxBatchBytes = 4 << 20
 )
 
 // sumRow is a row of a rollup table, such as etcd_sums_60.
@@ -76,7 +76,7 @@ func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error)
 
 		rows++
 		in.bytes += len(l.Cluster) + len(l.Name) + len(l.Encoded) + len(l.ID) + len(l.Subject) + len(l.Body) + len(l.Source)
-		if rows%batchRows == 0 || in.bytes >= batchBytes {
+		if rows%maxBatchRows == 0 || in.bytes >= maxBatchBytes {
 			if err := in.flush(ctx); err != nil {
 				return rows, err
 			}
@@ -157,7 +157,7 @@ func (in *importer) add(l *line) error {
 	case l.Kind == store.PointKind, l.Kind == sumKind:
 		return in.addValues(l)
 	case !slices.Contains(store.Kinds, l.Kind):
-		return fmt.Errorf("unknown kind %q: must be one of %s, %s, %s", l.Kind, store.PointKind, sumKind, joined(store.Kinds))
+		return fmt.Errorf("unknown kind %q: must be one of %s, %s, %s", l.Kind, store.PointKind, sumKind, joinWithCommas(store.Kinds))
 	case l.ID == "":
 		return fmt.Errorf("the %s has no id", l.Kind)
 	case !json.Valid(l.Body) || string(l.Body) == "null":
@@ -165,11 +165,11 @@ func (in *importer) add(l *line) error {
 	}
 
 	r := store.Record{Kind: l.Kind, ID: l.ID, Time: l.Time, Cluster: l.Cluster, Subject: l.Subject, Body: l.Body}
-	in.records = append(in.records, record{Record: r, source: cmp.Or(l.Source, in.h.source), imported: true})
+	in.records = append(in.records, record{Record: r, source: cmp.Or(l.Source, in.h.processID), imported: true})
 	return nil
 }
 
-func joined[T ~string](list []T) string {
+func joinWithCommas[T ~string](list []T) string {
 	texts := make([]string, len(list))
 	for i, t := range list {
 		texts[i] = string(t)
@@ -183,7 +183,7 @@ func (in *importer) addValues(l *line) error {
 		return errors.New("the cluster field is missing")
 	}
 
-	m := pointRow{member: member{cluster: l.Cluster}, label: l.Name, at: l.Time.Unix()}
+	m := pointRow{seriesKey: seriesKey{cluster: l.Cluster}, label: l.Name, at: l.Time.Unix()}
 	if l.Member != "" {
 		id, err := strconv.ParseUint(l.Member, 16, 64)
 		if err != nil || id == 0 {
@@ -193,9 +193,9 @@ func (in *importer) addValues(l *line) error {
 	}
 
 	for name, v := range l.Values {
-		i := slices.Index(columns, name)
+		i := slices.Index(metricColumns, name)
 		if i < 0 {
-			return fmt.Errorf("unknown value name %q: must be one of %s", name, joined(columns))
+			return fmt.Errorf("unknown value name %q: must be one of %s", name, joinWithCommas(metricColumns))
 		}
 		if v == nil {
 			continue
@@ -263,6 +263,6 @@ func (in *importer) writeSums(ctx context.Context, l *rollupLevel, rows []sumRow
 	}
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		return insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO NOTHING", rows,
-			func(r *sumRow) []any { return []any{h.seriesIDs[r.member], r.at, r.encoded} })
+			func(r *sumRow) []any { return []any{h.seriesIDs[r.seriesKey], r.at, r.encoded} })
 	})
 }

@@ -50,7 +50,7 @@ func openReadOnly(path string) (*sql.DB, error) {
 
 // reopenReadOnly reopens the SQLite file read-only, for a file that is not writable.
 func (h *History) reopenReadOnly(ctx context.Context) error {
-	path, err := filepath.Abs(h.c.Path)
+	path, err := filepath.Abs(h.config.Path)
 	if err != nil {
 		return err
 	}

@@ -20,9 +20,9 @@ const (
 	markRetention = 365 * 24 * time.Hour
 )
 
-// marks holds the revision marks that are waiting to be written. They are kept out of the record queue, where
+// pendingMarks holds the revision marks that are waiting to be written. They are kept out of the record queue, where
 // they would evict events while the database is down.
-type marks struct {
+type pendingMarks struct {
 	waiting  map[string]store.Record // the newest mark of each cluster, by record ID
 	lastWake time.Time               // when a mark last woke the writer
 }
@@ -57,7 +57,7 @@ func (h *History) writeMarks(ctx context.Context) error {
 			"ON CONFLICT (kind, id) DO UPDATE SET at = excluded.at, source = excluded.source, body = excluded.body",
 			ids, func(id *string) []any {
 				r := waiting[*id]
-				return []any{string(r.Kind), sanitize(r.ID), r.Time.UnixMilli(), sanitize(r.Cluster), sanitize(r.Subject), h.source, sanitize(string(r.Body))}
+				return []any{string(r.Kind), sanitize(r.ID), r.Time.UnixMilli(), sanitize(r.Cluster), sanitize(r.Subject), h.processID, sanitize(string(r.Body))}
 			})
 	})
 	if err != nil {

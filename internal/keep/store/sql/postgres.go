@@ -137,9 +137,9 @@ func (*postgres) lock(ctx context.Context, tx *sql.Tx, l lock) error {
 	return err
 }
 
-const byTime = ` PARTITION BY RANGE (at)`
+const partitionByTime = ` PARTITION BY RANGE (at)`
 
-func (*postgres) schema() [][]string { return postgresSchema(byTime) }
+func (*postgres) schema() [][]string { return postgresSchema(partitionByTime) }
 
 // postgresSchema returns the schema migrations for PostgreSQL. Larger columns come first to avoid padding.
 func postgresSchema(partitioned string) [][]string {
@@ -164,7 +164,7 @@ func (*postgres) columns() string {
 	return `SELECT attname::text FROM pg_attribute WHERE attrelid = to_regclass('etcd_points')`
 }
 
-func (*postgres) sums(l *rollupLevel) []string { return []string{sumsTable(l, byTime)} }
+func (*postgres) sums(l *rollupLevel) []string { return []string{sumsTable(l, partitionByTime)} }
 
 func sumsTable(l *rollupLevel, partitioned string) string {
 	return `CREATE TABLE IF NOT EXISTS ` + l.table + ` (at bigint NOT NULL, series integer NOT NULL, sums bytea NOT NULL, PRIMARY KEY (series, at))` + partitioned

@@ -32,7 +32,7 @@ func TestPromise(t *testing.T) {
 	promise.Check(t, "tables", tables)
 	exported := promise.Offer{}
 	exported.AddJSON("line", line{})
-	for _, name := range columns {
+	for _, name := range metricColumns {
 		exported.Add("line.values."+name, "number")
 	}
 	promise.Check(t, "export", exported)

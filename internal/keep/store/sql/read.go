@@ -28,7 +28,7 @@ const (
 // to be writable.
 func (h *History) Open(ctx context.Context) error {
 	err := h.connect(ctx)
-	if err == nil || h.c.Path == "" {
+	if err == nil || h.config.Path == "" {
 		return err
 	}
 
@@ -37,7 +37,7 @@ func (h *History) Open(ctx context.Context) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.engine = sqliteFile{h.c.Path}
+	h.engine = sqliteFile{h.config.Path}
 	return nil
 }
 
@@ -144,7 +144,7 @@ func (h *History) Records(ctx context.Context, f store.RecordFilter) ([]store.Re
 }
 
 // recordsQuery returns the query for the records that f selects, and its arguments.
-func recordsQuery(f store.RecordFilter) (query string, args arguments) {
+func recordsQuery(f store.RecordFilter) (query string, args bindArgs) {
 	query = `SELECT id, at, cluster, subject, body FROM etcd_records WHERE kind = ` + args.add(string(f.Kind))
 	if f.ID != "" {
 		query += " AND id = " + args.add(sanitize(f.ID))

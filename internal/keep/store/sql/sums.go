@@ -28,7 +28,7 @@ const (
 // not block the other tasks, because the disk would otherwise fill up.
 type maintenance struct {
 	lastSizeCheck, lastExpiry time.Time
-	failed                    map[int]int64 // start of the last step whose rollup failed, by level
+	lastFailedStep            map[int]int64 // start of the last step whose rollup failed, by level
 }
 
 func (u *maintenance) run(ctx context.Context, h *History) error {
@@ -72,8 +72,8 @@ func (h *History) expire(ctx context.Context, now time.Time) error {
 		}
 	}
 	for kind, keep := range map[store.Kind]time.Duration{
-		store.EventKind: h.c.Events, store.AlertKind: h.c.Alerts, store.ChangeKind: h.c.Audit, store.BenchmarkKind: h.c.Benchmarks,
-		store.BackupKind: h.c.Backups, store.MarkKind: markRetention,
+		store.EventKind: h.config.Events, store.AlertKind: h.config.Alerts, store.ChangeKind: h.config.Audit, store.BenchmarkKind: h.config.Benchmarks,
+		store.BackupKind: h.config.Backups, store.MarkKind: markRetention,
 	} {
 		if _, err := h.db.ExecContext(ctx, `DELETE FROM etcd_records WHERE kind = $1 AND at < $2`, string(kind), now.Add(-keep).UnixMilli()); err != nil {
 			errs = append(errs, fmt.Errorf("%s records: %w", kind, err))
@@ -87,19 +87,19 @@ func (h *History) expire(ctx context.Context, now time.Time) error {
 // one. A failed step is retried once the later steps are done. The first error is returned.
 func (u *maintenance) rollUp(ctx context.Context, h *History, now time.Time) (first error) {
 	began, failures := time.Now(), 0
-	if u.failed == nil {
-		u.failed = map[int]int64{}
+	if u.lastFailedStep == nil {
+		u.lastFailedStep = map[int]int64{}
 	}
 	for i := range h.levels[1:] {
 		for time.Since(began) < maxRollupTime && failures < maxFailedSteps {
-			at, err := h.rollUpNext(ctx, i+1, u.failed[i], now.Unix())
+			at, err := h.rollUpNext(ctx, i+1, u.lastFailedStep[i], now.Unix())
 			first = cmp.Or(first, err)
 			if at == 0 {
-				delete(u.failed, i)
+				delete(u.lastFailedStep, i)
 				break
 			}
 			if err != nil {
-				u.failed[i] = at
+				u.lastFailedStep[i] = at
 				failures++
 			}
 		}
@@ -184,7 +184,7 @@ func (h *History) rollUpStep(ctx context.Context, i int, at int64, ids []int64, 
 		}
 
 		next := h.levels[i+1].step
-		return markUnsummed(ctx, tx, next, []int64{stepStart(at, next)})
+		return markForRollup(ctx, tx, next, []int64{stepStart(at, next)})
 	})
 }
 
@@ -230,7 +230,7 @@ func readRows(ctx context.Context, q querier, l *rollupLevel, ids []int64, from,
 	}
 	what := "sums"
 	if l.step == 0 {
-		what = strings.Join(columns, ", ")
+		what = strings.Join(metricColumns, ", ")
 	}
 	list := strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ","), "[]")
 	query := fmt.Sprintf(`SELECT series, at, %s FROM %s WHERE series IN (%s) AND at >= $1 AND at < $2 ORDER BY series, at`, what, l.table, list)

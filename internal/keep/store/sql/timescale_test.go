@@ -110,7 +110,7 @@ func TestTimescaleStoresCompressesAndExpires(t *testing.T) {
 		t.Errorf("%d hours of 96 are left after the points of two days were dropped", n)
 	}
 
-	clear(h.slots)
+	clear(h.lastSlots)
 	late := now.Truncate(day).Add(-40 * time.Hour).Add(interval)
 	h.Point("east", labels, interval, pointOf(late, map[cluster.ID]int64{1: 1})) // into a compressed chunk
 	ok(t, h.write(t.Context()))
@@ -137,7 +137,7 @@ func TestTimescaleRollsUpLatePoints(t *testing.T) {
 	first := now.Add(-46 * time.Hour)
 	keep := func(at time.Time) {
 		t.Helper()
-		clear(h.slots)
+		clear(h.lastSlots)
 		for i := range series / 4 {
 			h.Point(fmt.Sprint("c", i), labels, interval, pointOf(at, map[cluster.ID]int64{1: 4096, 2: 4096, 3: 4096}))
 		}

@@ -35,7 +35,7 @@ func (h *History) write(ctx context.Context) error {
 // that row must not hold up the others: drain narrows the batch down to it and
 // drops it.
 func drain[T any](ctx context.Context, h *History, q *queue[T], write func(context.Context, []T) error, kind func(*T) store.Kind) error {
-	for batch := h.c.Batch; ; {
+	for batch := h.config.Batch; ; {
 		h.mu.Lock()
 		rows, next := q.head(batch)
 		h.mu.Unlock()
@@ -61,13 +61,13 @@ func drain[T any](ctx context.Context, h *History, q *queue[T], write func(conte
 		q.removeBefore(next)
 		count := h.stats.Written
 		if refused {
-			count, batch = h.stats.Dropped, h.c.Batch
+			count, batch = h.stats.Dropped, h.config.Batch
 		}
 		for i := range rows {
 			count[string(kind(&rows[i]))]++
 		}
-		close(h.progress)
-		h.progress = make(chan struct{})
+		close(h.queueShrank)
+		h.queueShrank = make(chan struct{})
 		h.mu.Unlock()
 	}
 }
@@ -87,19 +87,19 @@ func (h *History) prepare(ctx context.Context, l *rollupLevel, points []pointRow
 
 // resolveSeries looks up the series IDs that are not cached yet, and creates missing series.
 func (h *History) resolveSeries(ctx context.Context, points []pointRow) error {
-	labels := map[member]string{}
+	labels := map[seriesKey]string{}
 	for _, m := range points {
-		if _, ok := h.seriesIDs[m.member]; !ok {
-			labels[m.member] = m.label
+		if _, ok := h.seriesIDs[m.seriesKey]; !ok {
+			labels[m.seriesKey] = m.label
 		}
 	}
 	if len(labels) == 0 {
 		return nil
 	}
 
-	fresh := map[member]int64{}
+	fresh := map[seriesKey]int64{}
 	err := inTx(ctx, h.db, func(tx *sql.Tx) error {
-		order := func(a, b member) int { return cmp.Or(cmp.Compare(a.cluster, b.cluster), cmp.Compare(a.id, b.id)) }
+		order := func(a, b seriesKey) int { return cmp.Or(cmp.Compare(a.cluster, b.cluster), cmp.Compare(a.id, b.id)) }
 		for _, m := range slices.SortedFunc(maps.Keys(labels), order) { // all processes use the same order, to avoid deadlocks
 			var id int64
 			err := tx.QueryRowContext(ctx, `INSERT INTO etcd_series (cluster, member, label) VALUES ($1, $2, $3)
@@ -123,8 +123,8 @@ func sanitize(s string) string {
 	return strings.ReplaceAll(strings.ToValidUTF8(s, "\uFFFD"), "\x00", "\uFFFD")
 }
 
-// columns lists the column name of each store.Metric, in order.
-var columns = func() (names []string) {
+// metricColumns lists the column name of each store.Metric, in order.
+var metricColumns = func() (names []string) {
 	for _, f := range store.Metrics {
 		names = append(names, f.Column)
 	}
@@ -145,11 +145,11 @@ func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64
 		return err
 	}
 	points = slices.SortedStableFunc(slices.Values(points), func(a, b pointRow) int {
-		return cmp.Or(cmp.Compare(h.seriesIDs[a.member], h.seriesIDs[b.member]), cmp.Compare(a.at, b.at))
+		return cmp.Or(cmp.Compare(h.seriesIDs[a.seriesKey], h.seriesIDs[b.seriesKey]), cmp.Compare(a.at, b.at))
 	})
-	points = slices.CompactFunc(points, func(a, b pointRow) bool { return a.member == b.member && a.at == b.at })
+	points = slices.CompactFunc(points, func(a, b pointRow) bool { return a.seriesKey == b.seriesKey && a.at == b.at })
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
-		err := insert(ctx, tx, "etcd_points (series, at, "+strings.Join(columns, ", ")+")", onPointConflict(), points, h.valuesOf)
+		err := insert(ctx, tx, "etcd_points (series, at, "+strings.Join(metricColumns, ", ")+")", onPointConflict(), points, h.valuesOf)
 		if err != nil || len(h.levels) < 2 {
 			return err
 		}
@@ -159,7 +159,7 @@ func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64
 				times = append(times, stepStart(m.at, h.levels[1].step))
 			}
 		}
-		return markUnsummed(ctx, tx, h.levels[1].step, times)
+		return markForRollup(ctx, tx, h.levels[1].step, times)
 	})
 }
 
@@ -167,7 +167,7 @@ func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64
 // the same time, the values from the process that could reach the member take precedence.
 func onPointConflict() string {
 	var updates []string
-	for _, c := range columns {
+	for _, c := range metricColumns {
 		updates = append(updates, c+" = excluded."+c)
 	}
 	return "ON CONFLICT (series, at) DO UPDATE SET " + strings.Join(updates, ", ") + // up (1) beats down (0), which beats unknown (NULL)
@@ -175,7 +175,7 @@ func onPointConflict() string {
 }
 
 func (h *History) valuesOf(m *pointRow) []any {
-	row := []any{h.seriesIDs[m.member], m.at}
+	row := []any{h.seriesIDs[m.seriesKey], m.at}
 	for i, v := range m.values {
 		switch n, known := v.Get(); {
 		case !known:
@@ -189,27 +189,27 @@ func (h *History) valuesOf(m *pointRow) []any {
 	return row
 }
 
-// markUnsummed marks steps as needing a rollup. The rows stay locked until tx ends, so the process that does
+// markForRollup marks steps as needing a rollup. The rows stay locked until tx ends, so the process that does
 // the rollup sees everything that tx wrote.
-func markUnsummed(ctx context.Context, tx *sql.Tx, step int64, times []int64) error {
+func markForRollup(ctx context.Context, tx *sql.Tx, step int64, times []int64) error {
 	slices.Sort(times)
 	return insert(ctx, tx, "etcd_unsummed (step, at)", "ON CONFLICT (step, at) DO UPDATE SET at = excluded.at", slices.Compact(times),
 		func(at *int64) []any { return []any{step, *at} })
 }
 
-// maxPerInsert is the maximum number of rows per INSERT statement. The row count of a smaller statement is
+// maxRowsPerInsert is the maximum number of rows per INSERT statement. The row count of a smaller statement is
 // always a power of two, so that there are few distinct statements to prepare.
-const maxPerInsert = 128
+const maxRowsPerInsert = 128
 
 // insert inserts rows in batches. into names the table and its columns, after is appended to each statement,
 // and values returns one value per column.
 func insert[T any](ctx context.Context, tx *sql.Tx, into, after string, rows []T, values func(*T) []any) error {
 	for len(rows) > 0 {
-		n := maxPerInsert
+		n := maxRowsPerInsert
 		for n > len(rows) {
 			n /= 2
 		}
-		var args arguments
+		var args bindArgs
 		tuples := make([]string, n)
 		for i := range tuples {
 			tuples[i] = "(" + args.add(values(&rows[i])...) + ")"
@@ -222,11 +222,11 @@ func insert[T any](ctx context.Context, tx *sql.Tx, into, after string, rows []T
 	return nil
 }
 
-// arguments collects the bind parameters of an SQL statement.
-type arguments []any
+// bindArgs collects the bind parameters of an SQL statement.
+type bindArgs []any
 
 // add adds values, and returns their placeholders.
-func (a *arguments) add(values ...any) string {
+func (a *bindArgs) add(values ...any) string {
 	placeholders := make([]string, len(values))
 	for i, v := range values {
 		*a = append(*a, v)

@@ -31,7 +31,7 @@ type Store struct {
 // Find resolves the connection settings for a configured object store. It reads files, but does not send
 // requests or start programs.
 func Find(c config.ObjectStore) (Store, error) {
-	p, err := load(c)
+	p, err := loadProfiles(c)
 	if err != nil {
 		return Store{}, flattenError(err)
 	}
@@ -67,14 +67,14 @@ type profile struct {
 	inConfig, inCredentials section
 }
 
-// load reads the config and credentials files and selects the profile to use.
-func load(c config.ObjectStore) (*profiles, error) {
+// loadProfiles reads the config and credentials files and selects the profile to use.
+func loadProfiles(c config.ObjectStore) (*profiles, error) {
 	p := &profiles{storeConfig: c}
 	var err error
 	if p.config, err = readFile(envSetting("AWS_CONFIG_FILE"), "config"); err != nil {
 		return nil, err
 	}
-	named := cmp.Or(option("backup.s3.credentials_file", c.CredentialsFile), envSetting("AWS_SHARED_CREDENTIALS_FILE"))
+	named := cmp.Or(newSetting("backup.s3.credentials_file", c.CredentialsFile), envSetting("AWS_SHARED_CREDENTIALS_FILE"))
 	if p.credentials, err = readFile(named, "credentials"); err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func load(c config.ObjectStore) (*profiles, error) {
 		return nil, p.credentials.missingErr
 	}
 
-	name := cmp.Or(option("backup.s3.profile", c.Profile), envSetting("AWS_PROFILE"), envSetting("AWS_DEFAULT_PROFILE"))
+	name := cmp.Or(newSetting("backup.s3.profile", c.Profile), envSetting("AWS_PROFILE"), envSetting("AWS_DEFAULT_PROFILE"))
 	var found bool
 	p.selected, found = p.profile(cmp.Or(name.value, "default"))
 	if !found && p.selected.name != "default" {
@@ -97,11 +97,11 @@ func load(c config.ObjectStore) (*profiles, error) {
 func (p *profiles) profile(name string) (_ profile, found bool) {
 	inConfig := p.config.section("profile "+name, name)
 	inCredentials := p.credentials.section(name, "profile "+name)
-	return profile{name, merge(inConfig, inCredentials), inConfig, inCredentials}, inConfig != nil || inCredentials != nil
+	return profile{name, mergeSections(inConfig, inCredentials), inConfig, inCredentials}, inConfig != nil || inCredentials != nil
 }
 
-// merge returns the settings of two sections. The second takes precedence.
-func merge(first, second section) section {
+// mergeSections returns the settings of two sections. The second takes precedence.
+func mergeSections(first, second section) section {
 	all := section{}
 	maps.Copy(all, first)
 	maps.Copy(all, second)

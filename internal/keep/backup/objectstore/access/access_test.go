@@ -91,7 +91,7 @@ func wantError(t *testing.T, err error, want string) {
 
 const keysInVariables = "AWS_ACCESS_KEY_ID=variable AWS_SECRET_ACCESS_KEY=" + secret
 
-func TestPrecedenceOfKeys(t *testing.T) {
+func TestAccessKeySourcePrecedence(t *testing.T) {
 	const role = "role_arn = arn:a\nsource_profile = missing\n"
 	both := "[default]\n" + pair("default") + "[east]\n" + pair("east")
 	for name, c := range map[string]struct {
@@ -118,7 +118,7 @@ func TestPrecedenceOfKeys(t *testing.T) {
 	}
 }
 
-func TestFindToleratesFileFormattingVariants(t *testing.T) {
+func TestAWSConfigFormattingVariantsAreAccepted(t *testing.T) {
 	plain := "[default]\n" + pair("east") + "endpoint_url = https://east.example\n"
 	wide := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(strings.ReplaceAll(plain, "\n", "\r\n"))) {

@@ -43,7 +43,7 @@ func (p *profiles) store() (Store, error) {
 		store.PathStyle = pathStyle
 	}
 
-	ca := cmp.Or(option("backup.s3.ca_file", p.storeConfig.CAFile), envSetting("AWS_CA_BUNDLE"), p.selected.section["ca_bundle"])
+	ca := cmp.Or(newSetting("backup.s3.ca_file", p.storeConfig.CAFile), envSetting("AWS_CA_BUNDLE"), p.selected.section["ca_bundle"])
 	store.CAFile = expandHome(ca.value)
 	if ca.at != "" && ca.value != "" {
 		if _, err := textfile.ReadPool(store.CAFile); err != nil {
@@ -55,12 +55,12 @@ func (p *profiles) store() (Store, error) {
 
 // region returns the region that is configured, if any.
 func (p *profiles) region() setting {
-	return cmp.Or(option("backup.s3.region", p.storeConfig.Region), envSetting("AWS_REGION"), envSetting("AWS_DEFAULT_REGION"), p.selected.section["region"])
+	return cmp.Or(newSetting("backup.s3.region", p.storeConfig.Region), envSetting("AWS_REGION"), envSetting("AWS_DEFAULT_REGION"), p.selected.section["region"])
 }
 
 // storeEndpoint returns the URL of the store.
 func (p *profiles) storeEndpoint() (*url.URL, error) {
-	s := option("backup.s3.endpoint", p.storeConfig.Endpoint)
+	s := newSetting("backup.s3.endpoint", p.storeConfig.Endpoint)
 	if !s.isSet() {
 		var err error
 		if s, err = p.endpoint("s3"); err != nil {
@@ -121,7 +121,7 @@ func (p *profiles) services() (section, error) {
 	}
 
 	title := "services " + name.value
-	services := merge(p.config.section(title), p.credentials.section(title))
+	services := mergeSections(p.config.section(title), p.credentials.section(title))
 	switch {
 	case len(services) == 0:
 		return nil, name.errorf("refers to a [services NAME] section that is empty or missing in %s", p.config.path)

@@ -42,8 +42,8 @@ func (s setting) enabled() (bool, error) {
 	return false, s.errorf("must be true or false")
 }
 
-// option returns a setting that does not come from an AWS file. An empty value counts as unset.
-func option(name, value string) setting {
+// newSetting returns a setting that does not come from an AWS file. An empty value counts as unset.
+func newSetting(name, value string) setting {
 	if value == "" {
 		return setting{}
 	}
@@ -52,7 +52,7 @@ func option(name, value string) setting {
 
 // envSetting returns an environment variable as a setting. It trims white space, because Kubernetes Secrets
 // often end with a newline.
-func envSetting(name string) setting { return option(name, strings.TrimSpace(os.Getenv(name))) }
+func envSetting(name string) setting { return newSetting(name, strings.TrimSpace(os.Getenv(name))) }
 
 // A section maps lower-case names to settings. Nested settings have names such as "s3.endpoint_url".
 type section map[string]setting
@@ -109,26 +109,26 @@ func expandHome(path string) string {
 func (f *file) section(names ...string) section {
 	for _, name := range names {
 		if s := f.sections[name]; s != nil {
-			return merge(f.sections["DEFAULT"], s) // Python's configparser applies DEFAULT to every section
+			return mergeSections(f.sections["DEFAULT"], s) // Python's configparser applies DEFAULT to every section
 		}
 	}
 	return nil
 }
 
 var (
-	header     = regexp.MustCompile(`^\[([^\]]+)\]\s*([#;].*)?$`)
-	assignment = regexp.MustCompile(`^([[:print:]]+?)[\s\p{Zs}]*[=:](.*)$`)
-	comment    = regexp.MustCompile(`\s[#;].*$`)
-	lineEnd    = regexp.MustCompile(`\r\n?|\n`)
+	headerPattern     = regexp.MustCompile(`^\[([^\]]+)\]\s*([#;].*)?$`)
+	assignmentPattern = regexp.MustCompile(`^([[:print:]]+?)[\s\p{Zs}]*[=:](.*)$`)
+	commentPattern    = regexp.MustCompile(`\s[#;].*$`)
+	lineEnd           = regexp.MustCompile(`\r\n?|\n`)
 )
 
 // parser reads the format of Python's configparser, as the AWS CLI does. Like the SDKs, it also
 // allows a comment after a value, and quotes around it.
 type parser struct {
-	sections map[string]section
-	current  section
-	last     string // name of the last setting that is not nested
-	indent   int    // indentation of that setting
+	sections    map[string]section
+	current     section
+	lastSetting string // name of the last setting that is not nested
+	indent      int    // indentation of that setting
 }
 
 // parse parses the text of a config or credentials file into sections.
@@ -136,34 +136,34 @@ func parse(path, text string) (map[string]section, error) {
 	p := parser{sections: map[string]section{}}
 	for i, line := range lineEnd.Split(text, -1) {
 		at := fmt.Sprintf("%s:%d: ", path, i+1)
-		if err := p.line(strings.TrimPrefix(line, "\ufeff"), at); err != nil { // concatenated files contain several byte order marks
+		if err := p.parseLine(strings.TrimPrefix(line, "\ufeff"), at); err != nil { // concatenated files contain several byte order marks
 			return nil, fmt.Errorf("%s%w", at, err)
 		}
 	}
 	return p.sections, nil
 }
 
-// line parses one line. at is its position, in the form used by setting.at.
-func (p *parser) line(line, at string) error {
+// parseLine parses one line. at is its position, in the form used by setting.at.
+func (p *parser) parseLine(line, at string) error {
 	text := strings.TrimSpace(line)
 	if text == "" || text[0] == '#' || text[0] == ';' {
 		return nil
 	}
 	indent := strings.Index(line, text)
-	indented := p.last != "" && indent > p.indent
+	indented := p.lastSetting != "" && indent > p.indent
 
-	if indented && p.last == "credential_process" {
-		command := p.current[p.last]
+	if indented && p.lastSetting == "credential_process" {
+		command := p.current[p.lastSetting]
 		command.value += " " + text
-		p.current[p.last] = command
+		p.current[p.lastSetting] = command
 		return nil
 	}
-	if m := header.FindStringSubmatch(text); m != nil {
-		p.begin(m[1])
+	if m := headerPattern.FindStringSubmatch(text); m != nil {
+		p.beginSection(m[1])
 		return nil
 	}
 
-	m := assignment.FindStringSubmatch(text)
+	m := assignmentPattern.FindStringSubmatch(text)
 	switch {
 	case m == nil || text[0] == '[':
 		return errors.New("expected [section] or name = value, with the name and the whole value on one line")
@@ -172,16 +172,16 @@ func (p *parser) line(line, at string) error {
 	}
 
 	name := strings.ToLower(m[1])
-	if indented && p.current[p.last].value == "" {
-		name = p.last + "." + name
+	if indented && p.current[p.lastSetting].value == "" {
+		name = p.lastSetting + "." + name
 	} else {
-		p.last, p.indent = name, indent
+		p.lastSetting, p.indent = name, indent
 	}
 	return p.set(setting{name: name, value: valueOf(name, m[2]), at: at})
 }
 
-// begin starts a section, or continues one of the same name.
-func (p *parser) begin(title string) {
+// beginSection starts a section, or continues one of the same name.
+func (p *parser) beginSection(title string) {
 	name := strings.Join(strings.Fields(title), " ")
 	if kind, rest, found := strings.Cut(name, " "); found {
 		name = kind + " " + unquote(rest)
@@ -189,7 +189,7 @@ func (p *parser) begin(title string) {
 	if p.sections[name] == nil {
 		p.sections[name] = section{}
 	}
-	p.current, p.last = p.sections[name], ""
+	p.current, p.lastSetting = p.sections[name], ""
 }
 
 // set adds a setting to the current section.
@@ -206,7 +206,7 @@ func valueOf(name, text string) string {
 	if name == "credential_process" { // quotes and # belong to the command
 		return strings.TrimSpace(text)
 	}
-	return unquote(strings.TrimSpace(comment.ReplaceAllString(text, "")))
+	return unquote(strings.TrimSpace(commentPattern.ReplaceAllString(text, "")))
 }
 
 // unquote removes the quotes around a text.

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// timeout limits the total time of the programs and requests needed to obtain one set of keys. It is
+	// keyFetchTimeout limits the total time of the programs and requests needed to obtain one set of keys. It is
 	// needed because the S3 client does not pass on its caller's deadline.
-	timeout = 30 * time.Second
+	keyFetchTimeout = 30 * time.Second
 	// maxResponseSize is the maximum size of a response or program output that contains keys, in bytes.
 	maxResponseSize = 1 << 20
 )
@@ -28,10 +28,10 @@ type Keys struct {
 	config   config.ObjectStore
 	endpoint string
 
-	mu      sync.Mutex
-	files   [2]string // contents of the files when the keys were obtained
-	keys    credentials.Value
-	renewAt time.Time // zero: the keys do not expire
+	mu           sync.Mutex
+	fileContents [2]string // contents of the files when the keys were obtained
+	keys         credentials.Value
+	renewAt      time.Time // zero: the keys do not expire
 }
 
 // IsExpired always returns true, so that the client retrieves the keys for every request.
@@ -44,10 +44,10 @@ func (k *Keys) Retrieve() (credentials.Value, error) { return k.RetrieveWithCred
 // the store's transport, so the same CAs are trusted.
 func (k *Keys) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	cc = cmp.Or(cc, &credentials.CredContext{})
-	ctx, cancel := context.WithTimeoutCause(cmp.Or(cc.Context, context.Background()), timeout, fmt.Errorf("no response within %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(cmp.Or(cc.Context, context.Background()), keyFetchTimeout, fmt.Errorf("no response within %s", keyFetchTimeout))
 	defer cancel()
 
-	client := webclient.New(cmp.Or(cmp.Or(cc.Client, http.DefaultClient).Transport, http.DefaultTransport), timeout, maxResponseSize)
+	client := webclient.New(cmp.Or(cmp.Or(cc.Client, http.DefaultClient).Transport, http.DefaultTransport), keyFetchTimeout, maxResponseSize)
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 	keys, err := k.current(ctx, client)
@@ -63,17 +63,17 @@ func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Va
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	p, err := load(k.config)
+	p, err := loadProfiles(k.config)
 	if err != nil {
 		return credentials.Value{}, err
 	}
 	files := [2]string{p.config.text, p.credentials.text}
-	cached := k.keys.AccessKeyID != "" && files == k.files
-	if cached && (k.renewAt.IsZero() || now().Before(k.renewAt)) {
+	cached := k.keys.AccessKeyID != "" && files == k.fileContents
+	if cached && (k.renewAt.IsZero() || wallClockNow().Before(k.renewAt)) {
 		return k.keys, nil
 	}
 
-	keys, err := k.obtain(ctx, client, p)
+	keys, err := k.fetch(ctx, client, p)
 	if err != nil {
 		if !cached || expired(k.keys) {
 			return credentials.Value{}, err
@@ -81,16 +81,16 @@ func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Va
 		keys = k.keys // keep using the old keys until they expire, so that an upload can continue
 	}
 
-	k.files, k.keys, k.renewAt = files, keys, time.Time{}
+	k.fileContents, k.keys, k.renewAt = files, keys, time.Time{}
 	if !keys.Expiration.IsZero() {
-		k.renewAt = now().Add(keys.Expiration.Sub(now()) / 5 * 4)
+		k.renewAt = wallClockNow().Add(keys.Expiration.Sub(wallClockNow()) / 5 * 4)
 	}
 	return keys, nil
 }
 
-// obtain fetches new keys. It fails if the profile's endpoint has changed, because the keys would be for
+// fetch fetches new keys. It fails if the profile's endpoint has changed, because the keys would be for
 // another store.
-func (k *Keys) obtain(ctx context.Context, client *http.Client, p *profiles) (credentials.Value, error) {
+func (k *Keys) fetch(ctx context.Context, client *http.Client, p *profiles) (credentials.Value, error) {
 	endpoint, err := p.storeEndpoint()
 	if err != nil {
 		return credentials.Value{}, err
@@ -106,10 +106,10 @@ func (k *Keys) obtain(ctx context.Context, client *http.Client, p *profiles) (cr
 	return obtain(ctx, client)
 }
 
-// now returns the current time without the monotonic reading, which does not advance while the machine is suspended.
-func now() time.Time { return time.Now().Round(0) }
+// wallClockNow returns the current time without the monotonic reading, which does not advance while the machine is suspended.
+func wallClockNow() time.Time { return time.Now().Round(0) }
 
 // expired reports whether keys are temporary and have expired.
 func expired(keys credentials.Value) bool {
-	return !keys.Expiration.IsZero() && !now().Before(keys.Expiration)
+	return !keys.Expiration.IsZero() && !wallClockNow().Before(keys.Expiration)
 }

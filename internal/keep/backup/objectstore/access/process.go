@@ -33,7 +33,7 @@ func processSource(command setting) (source, error) {
 	}
 
 	return withValidation(command, func(ctx context.Context, _ *http.Client) (credentials.Value, error) {
-		output, err := run(ctx, words)
+		output, err := runProgram(ctx, words)
 		if err != nil {
 			return credentials.Value{}, err
 		}
@@ -77,9 +77,9 @@ func escapes(quote, next rune, windows bool) bool {
 	return quote == 0 || quote == '"' && (next == '"' || next == '\\')
 }
 
-// run runs a program and returns its standard output. Errors include neither the command nor its output, as
+// runProgram runs a program and returns its standard output. Errors include neither the command nor its output, as
 // both may contain secrets.
-func run(ctx context.Context, words []string) ([]byte, error) {
+func runProgram(ctx context.Context, words []string) ([]byte, error) {
 	var output limitedOutput
 	cmd := exec.CommandContext(ctx, expandHome(words[0]), words[1:]...)
 	cmd.Stdout = &output

@@ -25,8 +25,8 @@ const (
 	defaultRegion = "us-east-1"
 )
 
-// role returns a source that assumes a profile's role, using the keys from its source_profile or credential_source.
-func (p *profiles) role(of profile, via []string) (source, error) {
+// assumeRoleSource returns a source that assumes a profile's role, using the keys from its source_profile or credential_source.
+func (p *profiles) assumeRoleSource(of profile, via []string) (source, error) {
 	if err := p.rejectUnsupported(of.section["mfa_serial"]); err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (p *profiles) role(of profile, via []string) (source, error) {
 		if err != nil {
 			return credentials.Value{}, err
 		}
-		return call.withKeys(ctx, newRecordingClient(client), keys)
+		return call.assumeWithKeys(ctx, newRecordingClient(client), keys)
 	}), nil
 }
 
@@ -80,7 +80,7 @@ func (p *profiles) webIdentity(file, arn, session, duration setting) (source, er
 		if err != nil {
 			return credentials.Value{}, textfile.Reason(err)
 		}
-		return call.withToken(ctx, newRecordingClient(client), strings.TrimSpace(string(token)))
+		return call.assumeWithToken(ctx, newRecordingClient(client), strings.TrimSpace(string(token)))
 	}), nil
 }
 
@@ -97,7 +97,7 @@ func (p *profiles) newCall(arn, session, duration setting) (*stsCall, error) {
 	if arn.value == "" {
 		return nil, arn.errorf("is empty: put the value on the same line as the name")
 	}
-	input := sts.AssumeRoleInput{RoleArn: &arn.value, RoleSessionName: new(cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", now().Unix())))}
+	input := sts.AssumeRoleInput{RoleArn: &arn.value, RoleSessionName: new(cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", wallClockNow().Unix())))}
 	if duration.isSet() {
 		seconds, err := strconv.ParseInt(duration.value, 10, 32)
 		if err != nil || seconds <= 0 {
@@ -135,26 +135,26 @@ func (c *stsCall) client(x *recordingClient) *sts.Client {
 	return sts.New(options, sts.WithSigV4SigningRegion(c.region))
 }
 
-// withKeys assumes the role, signing the request with the given keys.
-func (c *stsCall) withKeys(ctx context.Context, x *recordingClient, keys credentials.Value) (credentials.Value, error) {
+// assumeWithKeys assumes the role, signing the request with the given keys.
+func (c *stsCall) assumeWithKeys(ctx context.Context, x *recordingClient, keys credentials.Value) (credentials.Value, error) {
 	answer, err := c.client(x).AssumeRole(ctx, &c.input, func(o *sts.Options) {
 		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 			return aws.Credentials{AccessKeyID: keys.AccessKeyID, SecretAccessKey: keys.SecretAccessKey, SessionToken: keys.SessionToken}, nil
 		})
 	})
 	if err != nil || answer.Credentials == nil {
-		return credentials.Value{}, c.failure(x, keys, "")
+		return credentials.Value{}, c.maskedError(x, keys, "")
 	}
 	return keysFromSTS(answer.Credentials), nil
 }
 
-// withToken assumes the role with a web identity.
-func (c *stsCall) withToken(ctx context.Context, x *recordingClient, token string) (credentials.Value, error) {
+// assumeWithToken assumes the role with a web identity.
+func (c *stsCall) assumeWithToken(ctx context.Context, x *recordingClient, token string) (credentials.Value, error) {
 	answer, err := c.client(x).AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{
 		RoleArn: c.input.RoleArn, RoleSessionName: c.input.RoleSessionName, DurationSeconds: c.input.DurationSeconds, WebIdentityToken: &token,
 	})
 	if err != nil || answer.Credentials == nil {
-		return credentials.Value{}, c.failure(x, credentials.Value{}, token)
+		return credentials.Value{}, c.maskedError(x, credentials.Value{}, token)
 	}
 	return keysFromSTS(answer.Credentials), nil
 }
@@ -167,8 +167,8 @@ func keysFromSTS(c *types.Credentials) credentials.Value {
 	}
 }
 
-// failure returns the error for a failed call, with the given keys and token masked.
-func (c *stsCall) failure(x *recordingClient, keys credentials.Value, token string) error {
+// maskedError returns the error for a failed call, with the given keys and token masked.
+func (c *stsCall) maskedError(x *recordingClient, keys credentials.Value, token string) error {
 	if x.err != nil {
 		return x.err
 	}

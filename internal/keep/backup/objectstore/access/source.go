@@ -69,7 +69,7 @@ func (p *profiles) selectedRole() (source, error) {
 	if !p.selected.section["role_arn"].isSet() || p.selected.section["web_identity_token_file"].isSet() {
 		return nil, nil
 	}
-	return p.role(p.selected, nil)
+	return p.assumeRoleSource(p.selected, nil)
 }
 
 // fromProfile returns the source that a profile defines. via lists the profiles whose source_profile settings
@@ -82,11 +82,11 @@ func (p *profiles) fromProfile(of profile, via []string) (source, error) {
 	case token.isSet():
 		return p.webIdentity(token, of.section["role_arn"], of.section["role_session_name"], of.section["duration_seconds"])
 	case of.section["role_arn"].isSet() && (len(via) == 0 || !hasKeys):
-		return p.role(of, via)
+		return p.assumeRoleSource(of, via)
 	}
 
 	return firstSource(
-		func() (source, error) { return p.singleSignOn(of) },
+		func() (source, error) { return p.ssoSource(of) },
 		of.inCredentials.keys,
 		func() (source, error) { return processSource(of.section["credential_process"]) },
 		of.inConfig.keys,

@@ -21,9 +21,9 @@ import (
 // errLogin is returned for any unusable SSO login. Only the AWS CLI can renew a login.
 var errLogin = errors.New("the SSO login is missing or has expired: run aws sso login with this profile")
 
-// singleSignOn returns the source for a profile's IAM Identity Center role. The user must have logged in with
+// ssoSource returns the source for a profile's IAM Identity Center role. The user must have logged in with
 // the AWS CLI.
-func (p *profiles) singleSignOn(of profile) (source, error) {
+func (p *profiles) ssoSource(of profile) (source, error) {
 	role, account := of.section["sso_role_name"], of.section["sso_account_id"]
 	origin := cmp.Or(role, account)
 	if !origin.isSet() {
@@ -33,7 +33,7 @@ func (p *profiles) singleSignOn(of profile) (source, error) {
 	login, region := of.section["sso_start_url"], of.section["sso_region"]
 	if name := of.section["sso_session"]; name.isSet() {
 		title := "sso-session " + name.value
-		session := merge(p.config.section(title), p.credentials.section(title))
+		session := mergeSections(p.config.section(title), p.credentials.section(title))
 		if len(session) == 0 {
 			return nil, name.errorf("refers to an [sso-session NAME] section that is empty or missing in %s", p.config.path)
 		}
