@@ -25,7 +25,7 @@ const undeleteHelp = "Restore deleted keys from the cluster's history or from a 
 	"If it is unclear which deletion you mean, undelete prints a command for each candidate and rejects --yes. " +
 	"The command fails if any keys are still missing at the end. It never changes an existing key and never prints values."
 
-// A selection builds a Chooser from one group of flags and arguments. It returns nil if none of them was given.
+// A chooserFactory builds a Chooser from one group of flags and arguments. It returns nil if none of them was given.
 type chooserFactory func() (undelete.Chooser, error)
 
 // undeleteSelections lists the ways to select the keys to restore. A command line must use exactly one of them.

@@ -42,7 +42,7 @@ type Options struct {
 	By       string         // the user who started the operation, recorded in the lock
 	Logger   *slog.Logger
 	Timeouts Timeouts // the zero value means DefaultTimeouts
-	// Ctl, Trust and Local are passed on to the [Facts].
+	// Ctl, TrustedMember and Local are copied to the [Facts] fields of the same names.
 	Ctl           func(endpoints []string) string
 	TrustedMember string
 	Local         *host.Member

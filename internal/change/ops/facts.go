@@ -171,7 +171,7 @@ func (f *Facts) checkOperable() error {
 // case, because checkOperable then refuses every plan and step.
 func (f *Facts) voterCount() int { return f.Voters.Or(0) }
 
-// quorumSize returns the quorum size, or 0 if it is unknown; see [Facts.voters].
+// quorumSize returns the quorum size, or 0 if it is unknown; see [Facts.voterCount].
 func (f *Facts) quorumSize() int { return f.QuorumSize.Or(0) }
 
 // CannotConnect reports whether the state of the cluster is unknown because connections or logins failed.

@@ -16,7 +16,7 @@ import (
 )
 
 // Upload takes a backup and stores it in a remote backend. The backup is first saved and tested in a
-// temporary directory under o.Work, which defaults to the system's temporary directory.
+// temporary directory under o.WorkDir, which defaults to the system's temporary directory.
 func Upload(ctx context.Context, o Options, backend backup.Backend, name string) (backup.Record, error) {
 	if err := checkReachable(ctx, backend, name); err != nil {
 		return backup.Record{}, err
