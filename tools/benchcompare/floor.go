@@ -103,7 +103,7 @@ type floorConn struct {
 	nextStreamID               uint32 // ID of the next HTTP/2 stream
 	firstHeaders, laterHeaders []byte // HPACK-encoded headers of the first request and of later requests
 	message                    []byte
-	keySuffix                  []byte // the slice of message that makes each put's key unique
+	keySuffix                  []byte // the bytes within message that are changed to make each put's key unique
 	inFlight                   int
 }
 

@@ -54,8 +54,8 @@ func newHarness(o options, s *source) (*harness, error) {
 	return b, nil
 }
 
-// topicFilesPattern matches, in a test's rule_files, a list of the per-topic files from which one bundled rule file is
-// generated.
+// topicFilesPattern matches a list of per-topic rule files in a test's rule_files setting. The files in such
+// a list are concatenated to generate one bundled rule file.
 var topicFilesPattern = regexp.MustCompile(`(\.\./exporter/\w+\.yml, )*\.\./exporter/\w+\.yml|(\.\./native/\w+\.yml, )*\.\./native/\w+\.yml`)
 
 // bundledFile returns the path of the bundled rule file that is generated from the listed per-topic files.

@@ -20,7 +20,7 @@ type source struct {
 // rule is an alerting or recording rule, with the positions of the parts that can be mutated.
 type rule struct {
 	name, query                string
-	labels                     map[string]string // labels that a recording rule sets, as several may share a name; nil for alerts
+	labels                     map[string]string // labels set by a recording rule, to tell apart rules with the same name; nil for alerts
 	expr                       span              // position of the query
 	forDuration, keepFiringFor span              // positions of the for and keep_firing_for values; empty if absent
 	severity                   span

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// writeConfig writes a configuration file that points other commands at the cluster, whichever ports it is
-// using. Without the file, they could reach the host's own etcd through the default endpoint or etcdctl's
-// environment variables. Those variables are ignored if the file has an etcd section.
+// writeConfig writes a configuration file that points other etcd-monitor commands at this cluster, whichever
+// ports it is using. Without the file, a command could reach the host's own etcd through the default endpoint
+// or etcdctl's environment variables. Commands ignore those variables if the file has an etcd section.
 func writeConfig(file string, members []member) error {
 	var text strings.Builder
 	text.WriteString("etcd:\n  endpoints:\n")

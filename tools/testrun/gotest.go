@@ -80,7 +80,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 
 	binaries := &testBinaries{dir: dir}
 	var runs []*exec.Cmd
-	position := map[*exec.Cmd]float64{} // position within the package, from 0 to 1; -1 to run first
+	position := map[*exec.Cmd]float64{} // sort key: relative position in its package (0 to 1), or -1 to run first
 	for _, p := range packages {
 		tests, err := g.selectTests(p)
 		if err != nil {
@@ -110,7 +110,8 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 		return nil, fmt.Errorf("compile the tests: %w", err)
 	}
 
-	// The tests of a package tend to be either all CPU-heavy or all mostly idle, so interleave the packages.
+	// Interleave the packages to even out the CPU load, because a package's tests tend to be either all
+	// CPU-heavy or all mostly idle.
 	slices.SortStableFunc(runs, func(a, b *exec.Cmd) int { return cmp.Compare(position[a], position[b]) })
 	return runs, nil
 }

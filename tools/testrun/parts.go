@@ -9,13 +9,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// raceTier is the name that .ci/parts.txt uses for a run without -tier. Only make test-race splits that run
-// into parts.
+// raceTier is the pseudo-tier under which .ci/parts.txt lists the tests of a run without the -tier flag. It
+// is called "race" because only make test-race splits such a run into parts.
 const raceTier = "race"
 
 var validPartTiers = append([]string{raceTier}, suite.Tiers...)
 
-// assignment is a line of .ci/parts.txt. It assigns the matching tests of the given tiers to a part.
+// assignment is a line of .ci/parts.txt. It assigns the matching tests of the given tiers to a part, which is
+// a named subset of the tests that CI runs together.
 type assignment struct {
 	part      string
 	tiers     []string
@@ -44,8 +45,8 @@ func parseAssignment(words []string) (assignment, error) {
 	return a, nil
 }
 
-// partition is the contents of .ci/parts.txt. It assigns the tests of each tier either to the part named gate
-// or to one of the other parts of the full suite.
+// partition is the contents of .ci/parts.txt. It divides the tests of each tier into named parts. The part
+// named "gate" holds the tests of the CI gate, and the other parts hold the rest of the full suite.
 type partition []assignment
 
 // names returns the names of the parts, sorted.

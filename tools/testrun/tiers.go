@@ -50,7 +50,8 @@ func (p *testPackage) classifyTests() error {
 		}
 	}
 
-	// A run without -tier starts every test, so that it sees every tier declaration.
+	// Put every test in raceTier. A run without -tier starts them all, and so can check the tier that each
+	// one declares.
 	p.tiers = map[string][]string{raceTier: tests}
 	for _, name := range tests {
 		reached := reachable(name, calls)

@@ -31,7 +31,8 @@ func Run(t testing.TB, binary, file string, args ...string) *Alertmanager {
 
 	address := freeport.For(t)
 	a := &Alertmanager{URL: "http://" + address, t: t}
-	// Not bound to the test's context: Cleanup shuts it down cleanly.
+	// The command does not use the test's context, which would kill it. A cleanup function stops it
+	// gracefully instead.
 	cmd := exec.Command(binary, append([]string{
 		"--config.file=" + file, "--storage.path=" + filepath.Join(t.TempDir(), "data"),
 		"--web.listen-address=" + address, "--cluster.listen-address=", "--web.external-url=" + a.URL, "--log.level=warn",

@@ -13,10 +13,12 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// WriteConfig copies the bundled Alertmanager configuration from the directory shipped and returns the path of the
-// copy. The copy uses the sinks' addresses and secret files, and every duration is divided by factor. webhook
-// replaces the URL of etcd-monitor's own receiver; "" selects the webhook sink. Nothing else changes, so the
-// tests cover the configuration that users get.
+// WriteConfig copies the bundled Alertmanager configuration and returns the path of the copy. The shipped
+// argument is the directory that contains the original. The copy uses the addresses and secret files of the
+// fake servers, and every duration is divided by factor.
+//
+// The webhook argument replaces the URL of etcd-monitor's own receiver; if it is empty, the fake webhook
+// server is used. Nothing else changes, so the tests cover the configuration that users get.
 func (s *Sinks) WriteConfig(t testing.TB, shipped string, factor int, webhook string) string {
 	t.Helper()
 	out := readFile(t, filepath.Join(shipped, "alertmanager.yml"))

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// The credentials that the sinks require. The secrets are also written to files in Sinks.Secrets.
+// These are the credentials that the fake servers require. The secrets are also written to files in the
+// directory Sinks.Secrets.
 const (
 	smtpUser, smtpPassword = "etcd-monitor@example.com", "the mail server's password"
 	routingKey             = "0123456789abcdef0123456789abcdef"
@@ -133,7 +134,8 @@ func (s *Sinks) add(n Notification) {
 	s.notes = append(s.notes, n)
 }
 
-// errorf fails the test, unless cleanup has begun. Cleanup may stop Alertmanager halfway through sending a message.
+// errorf fails the test, unless cleanup has begun. Errors during cleanup are expected, because Alertmanager
+// may be stopped halfway through sending a message.
 func (s *Sinks) errorf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

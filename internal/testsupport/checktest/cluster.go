@@ -21,8 +21,8 @@ var Now = time.Unix(1200, 0).UTC()
 
 const clusterID = 0xc1
 
-// Member describes a test member as a modification of a healthy one. Members are named m1, m2 and so on, with
-// IDs 1, 2 and so on, and m1 is the leader.
+// Member is a function that turns a healthy member's responses and member list entry into those of the member
+// under test. Members are named m1, m2 and so on, with IDs 1, 2 and so on, and m1 is the leader.
 type Member func(*cluster.Answer, *cluster.ListedMember)
 
 // Well is a healthy member.
@@ -98,8 +98,8 @@ func WithListedURLs(client, peer string) Member {
 	}
 }
 
-// Observed returns one observation of the given members. Endpoints that are rechecked in the second pass give
-// the same responses as in the first.
+// Observed returns an observation of a cluster with the given members. If an endpoint is queried a second
+// time to confirm a result, it gives the same responses again.
 func Observed(members ...Member) cluster.Observation {
 	o := cluster.Observation{Cluster: "main", Start: Now.Add(-time.Second), End: Now}
 	for i, change := range members {
@@ -248,7 +248,8 @@ func (c Cluster) WithSlownessCause(ago time.Duration, kind cause.Kind, member, t
 	return c
 }
 
-// Judged runs the checks as package fleet does, and returns the view with Health filled in.
+// Judged runs the health checks on the cluster, as package fleet does, and returns its view with the Health
+// field set.
 func (c Cluster) Judged() fleet.View {
 	c.Health = check.Assess(c.Evidence(Now))
 	if c.Cause != nil {

@@ -62,7 +62,7 @@ func unconfirmedRevision() Cluster {
 	return c
 }
 
-// Grows returns a change that makes a member's database grow at the given rate.
+// Grows returns an argument for [Cluster.With] that makes a member's database grow at the given rate.
 func Grows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
 	return func(v *fleet.View) {
 		v.Growth = map[cluster.ID]cluster.Growth{member: {Size: bytesPerSecond, InUse: bytesPerSecond, Over: 2 * time.Minute}}
@@ -99,7 +99,8 @@ func SlowSyncs(histogram string) Cluster {
 	})
 }
 
-// Stalled returns a change that records stalls on m2. ago lists how many seconds ago each stall ended, oldest first.
+// Stalled returns an argument for [Cluster.With] that records stalls on member m2. ago lists how many seconds
+// ago each stall ended, oldest first.
 func Stalled(why cluster.StallCause, length time.Duration, ago ...int) func(*fleet.View) {
 	var stalls fleet.Stalls
 	for _, seconds := range ago {
@@ -109,8 +110,8 @@ func Stalled(why cluster.StallCause, length time.Duration, ago ...int) func(*fle
 	return func(v *fleet.View) { v.Stalls = map[cluster.ID]fleet.Stalls{2: stalls} }
 }
 
-// ReadsTake returns a change that records the given number of linearizable reads on each member, all with the
-// same latency in seconds.
+// ReadsTake returns an argument for [Cluster.With] that records the given number of linearizable reads on
+// each member, all with the same latency in seconds.
 func ReadsTake(reads int, seconds float64, members ...string) func(*fleet.View) {
 	return func(v *fleet.View) {
 		for _, m := range members {
@@ -120,8 +121,8 @@ func ReadsTake(reads int, seconds float64, members ...string) func(*fleet.View) 
 	}
 }
 
-// OlderReadsTook returns a change that pads the latency windows from ReadsTake to the minimum sample count,
-// using older reads with the given latency in seconds.
+// OlderReadsTook returns an argument for [Cluster.With], to be applied after [ReadsTake]. It adds older reads
+// with the given latency in seconds, until each member has the minimum number of latency samples.
 func OlderReadsTook(seconds float64) func(*fleet.View) {
 	return func(v *fleet.View) {
 		v.Latency = slices.Clone(v.Latency)
@@ -185,8 +186,8 @@ func endangeredBackup() fleet.Backups {
 	return b
 }
 
-// SlowRequests returns a change that records requests to m2. all is their total number and slow is the number
-// that took 1.5 s. The rest took 1 ms.
+// SlowRequests returns an argument for [Cluster.With] that records requests to member m2. The all argument is
+// the total number of requests, and slow is how many of them took 1.5 s. The rest took 1 ms.
 func SlowRequests(op string, slow, all uint64) func(*fleet.View) {
 	fast := all - slow
 	latency := cluster.RequestLatency{

@@ -16,8 +16,8 @@ func (c Cluster) Throttled(slowAnyway ...string) Cluster {
 	return c
 }
 
-// SlowProbesAt returns one 200 ms probe for each entry in seconds. An entry is the end of the probe's
-// interval, counted from two minutes before Now.
+// SlowProbesAt returns records of slow probes of a member, one for each value in seconds. Each record holds a
+// single probe that took 200 ms, and is dated that many seconds after Now minus two minutes.
 func SlowProbesAt(member string, throttled time.Duration, seconds ...int) (slow []check.SlowProbes) {
 	start := Now.Add(-2 * time.Minute)
 	for _, s := range seconds {

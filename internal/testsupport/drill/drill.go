@@ -17,12 +17,13 @@ type Drill struct {
 	// Follows lists the runbook sections that the drill covers, such as "EtcdMemberDown#diagnosis". The drill
 	// must run every command in them and may not use other sections.
 	Follows []string
-	// Options describes the cluster. The drill sets the binary and the names.
+	// Options describes the cluster. The etcd binary and the member names are filled in when the drill runs.
 	Options etcdtest.Options
-	// AllowedFindings lists additional findings that the drill makes true. Findings about the state of processes and
-	// network links, and those for the alert passed to Diagnose, need not be listed.
+	// AllowedFindings lists further findings that diagnose may report because of the injected fault. Findings
+	// about the state of processes and network links are always allowed if true, as are those for the alert
+	// passed to Diagnose.
 	AllowedFindings []check.ID
-	// Only limits the drill to these releases, if the fault cannot be caused on the others.
+	// OnlyReleases limits the drill to these etcd releases, for faults that cannot be injected on the others.
 	Only []string
 	// Quick includes the drill in make test-integration.
 	Quick bool

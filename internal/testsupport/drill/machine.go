@@ -118,7 +118,7 @@ func (m *Machine) realPath(path string) string {
 		return m.DataDir() + strings.TrimPrefix(path, dataDir)
 	case strings.HasPrefix(path, manifests), path == platform.Parked, filepath.Dir(path) == platform.Parked:
 		return filepath.Join(m.site.Dir, "host-"+m.Name(), path)
-	case strings.HasPrefix(path, platform.Parked): // The test's own binaries may be in root's cache directory.
+	case strings.HasPrefix(path, platform.Parked): // Leave other paths under /root alone: the test's binaries may be cached there.
 		return path
 	case path == pki+"ca.crt" && c.CA() != nil:
 		return c.CA().File

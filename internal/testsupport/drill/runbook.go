@@ -139,10 +139,11 @@ func (m *Machine) requireNoFalseFindings(alert string, flags []string) {
 	})
 }
 
-// firstFinding captures all IDs on the first line of findings.
+// firstFinding captures the check IDs of the first finding in the WHY section of a diagnose report.
 var firstFinding = regexp.MustCompile(`\nWHY\n.*? \[(\w+(?:\] \[\w+)*)\]\n`)
 
-// leadsTo reports whether a check maps to the given alert, either directly or through a finding that it can cause.
+// leadsTo reports whether the given alert belongs to the check with this ID, or to a check for a problem that
+// this one can cause, directly or indirectly.
 func leadsTo(id check.ID, alert string) bool {
 	c := id.Check()
 	return c.Alert == alert || slices.ContainsFunc(c.Explains, func(effect check.ID) bool { return leadsTo(effect, alert) })

@@ -100,7 +100,7 @@ func (s *Site) exportClientEnv() {
 		"export ETCDCTL_CERT":   o.TLS.ClientAuth,
 		"export ETCDCTL_KEY":    o.TLS.ClientAuth,
 		"export ETCDCTL_USER":   o.Auth.RootPassword != "",
-		"export MONITOR":        false, // the site starts these two when a command needs them
+		"export MONITOR":        false, // $MONITOR and $PROM are set up on first use
 		"export PROM":           false,
 	}
 	s.Set("PASSWORD", o.Auth.RootPassword)
@@ -116,7 +116,8 @@ func (s *Site) exportClientEnv() {
 // Set sets the value that replaces a placeholder, such as MEMBER_ID, in commands.
 func (s *Site) Set(placeholder, value string) { s.placeholders[placeholder] = value }
 
-// InPlaceOf substitutes this machine for an example member in commands, such as m3 at 10.0.0.3, until undo is called.
+// InPlaceOf makes commands refer to this machine wherever a runbook mentions the example member with the
+// given number (3 stands for m3 and 10.0.0.3). Calling undo ends the substitution.
 func (m *Machine) InPlaceOf(example int) (undo func()) {
 	name, address := fmt.Sprintf("m%d", example), fmt.Sprintf("10.0.0.%d", example)
 	m.site.Set(name, m.Name())

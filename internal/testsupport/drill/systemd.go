@@ -45,7 +45,8 @@ kubectl() { crictl; }
 kubeadm() { crictl; }
 `
 
-// installFakeCommands also installs the fake commands as executables, for steps that start their own shell.
+// installFakeCommands writes the fake commands to dir as executables. Steps that start their own shell need
+// them, because they do not inherit the shell functions.
 func installFakeCommands(dir string) error {
 	const program = "#!/usr/bin/env bash" + fakeCommands + `"${0##*/}" "$@"`
 	for _, name := range []string{"systemctl", "crictl", "docker", "kubectl", "kubeadm"} {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openTerminal returns both ends of a new pseudo-terminal, which is closed when the test ends.
-// Commands ask for a confirmation only at a terminal.
+// openTerminal returns both ends of a new pseudo-terminal, which is closed when the test ends. Drills need
+// one because commands prompt for confirmation only if their input is a terminal.
 func openTerminal(t testing.TB) (keyboard, input *os.File, err error) {
 	if keyboard, err = os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0); err != nil {
 		return nil, nil, err

@@ -99,7 +99,7 @@ func PrintedCommands(output string) []string {
 // Step is a numbered step, as `repair quorum` and `snapshot restore` print it.
 type Step struct {
 	Text     string
-	Commands []string // the systemd variant of the commands
+	Commands []string // the step's shell commands, as printed for a host with systemd
 }
 
 var stepNumber = regexp.MustCompile(`(?m)^# \d+\. `)

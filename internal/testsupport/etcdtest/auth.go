@@ -32,8 +32,8 @@ type Role struct {
 	Grants []Grant
 }
 
-// Grant permits access to the keys from Key up to, but not including, RangeEnd;
-// an empty RangeEnd means the one key. Mode is clientv3.PermRead and the like.
+// Grant permits access to the keys from Key up to, but not including, RangeEnd. If RangeEnd is empty, it
+// covers only Key. Mode is a permission type such as clientv3.PermRead.
 type Grant struct {
 	Key, RangeEnd string
 	Mode          clientv3.PermissionType

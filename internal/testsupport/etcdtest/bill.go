@@ -26,7 +26,7 @@ type CostMeter struct {
 	c    *Cluster
 	pid  int
 	wall []time.Duration
-	// own is the CPU time used by the measured process, and etcd is the CPU time used by all members.
+	// processCPU is the CPU time used by the measured process, and etcdCPU is the CPU time used by all members.
 	own, etcd time.Duration
 }
 

@@ -44,9 +44,9 @@ func newCerts(dir string, o TLS) (certs, error) {
 	if cs.forPeers, err = ca.Config(cs.peer); err != nil {
 		return certs{}, err
 	}
-	// Our own clients accept a server certificate that is wrong on purpose.
-	// Setting its name as ServerName would not work, because gRPC uses the
-	// dialled name.
+	// If the test asked for a server certificate with custom hosts or expiry, it may be invalid, so this
+	// package's clients skip verification. Setting ServerName to match the certificate would not work,
+	// because gRPC verifies the dialled name.
 	cs.forClients.InsecureSkipVerify = len(o.ServerHosts) > 0 || !o.ServerNotAfter.IsZero()
 	cs.forPeers.ServerName = local[0]
 	return cs, nil

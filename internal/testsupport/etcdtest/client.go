@@ -40,7 +40,7 @@ func (c *Cluster) rootPassword() string {
 	return c.password
 }
 
-// dial is Dial, logged in as root if there is a password.
+// dial implements Dial. If password is not empty, the client logs in as root.
 func (c *Cluster) dial(ctx context.Context, password string, endpoints []string) (*clientv3.Client, error) {
 	cfg := clientv3.Config{
 		Context:     ctx,
@@ -49,9 +49,8 @@ func (c *Cluster) dial(ctx context.Context, password string, endpoints []string)
 		DialTimeout: callTimeout,
 		Logger:      zap.NewNop(),
 		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
-			// Clients often wait for a member that is starting. With the
-			// default of a second between attempts, they would wait much longer
-			// than necessary.
+			// Reconnect quickly, because clients often wait for a member to start. gRPC's default of one
+			// second between attempts would slow the tests down.
 			Backoff:           backoff.Config{BaseDelay: pollInterval, Multiplier: 1.5, MaxDelay: 10 * pollInterval},
 			MinConnectTimeout: callTimeout,
 		})},
@@ -66,10 +65,11 @@ func (c *Cluster) dial(ctx context.Context, password string, endpoints []string)
 	return cl, nil
 }
 
-// Client is Dial for a test. The client is closed when the test ends.
+// Client is like Dial, but fails the test on error and closes the client when the test ends.
 func (c *Cluster) Client(t testing.TB, endpoints ...string) *clientv3.Client {
 	t.Helper()
-	// The test's context is cancelled before the cleanup functions run, and they may still use the client.
+	// Detach the client from the test's context, which is cancelled before the cleanup functions run. They
+	// may still need the client.
 	cl, err := c.Dial(context.WithoutCancel(t.Context()), endpoints...)
 	OK(t, err)
 	t.Cleanup(func() { _ = cl.Close() })

@@ -11,7 +11,8 @@ import (
 )
 
 // DualStack returns options for three members that each listen on and advertise an IPv4 and an IPv6 address.
-// The last member advertises the URL given in lost instead of its IPv4 address.
+// The exception is the last member, which advertises the URL passed as the second argument instead of its
+// IPv4 address.
 func DualStack(t testing.TB, lost string) Options {
 	t.Helper()
 	o := Options{Members: 3}

@@ -26,7 +26,7 @@ func (c *Cluster) flags(m *Member) []string {
 		"--logger=zap",
 		"--log-outputs=stderr",
 		"--log-level=" + c.o.LogLevel,
-		// Logins are slow by design, and not what we test.
+		// Use the cheapest password hash, because the default cost makes every login slow.
 		"--bcrypt-cost=4",
 	}
 	if c.o.QuotaBytes != 0 {
@@ -44,8 +44,8 @@ func (c *Cluster) flags(m *Member) []string {
 	return slices.Concat(f, c.tlsFlags(), c.o.ExtraFlags, at(c.o.MemberFlags, m.index), m.joinFlags)
 }
 
-// initialCluster returns the member list at the time a member first starts.
-// etcd compares it with the list in the running cluster.
+// initialCluster returns the value of --initial-cluster for a member that starts for the first time. It must
+// list the current members, because etcd compares it with the running cluster's member list.
 func (c *Cluster) initialCluster() string {
 	var pairs []string
 	for _, m := range c.Members() {

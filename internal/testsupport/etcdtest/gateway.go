@@ -13,14 +13,13 @@ import (
 // Gateway starts etcd's TCP gateway in front of all members and returns its
 // address, as host:port. Each connection may reach a different member.
 func (c *Cluster) Gateway(ctx context.Context) (string, error) {
-	// The gateway ignores a member that was down until it retries it, by
-	// default a minute later. After a few restarts there would be no members
-	// left.
+	// Shorten the retry delay. By default, the gateway ignores a member for a minute after finding it down,
+	// so a few restarts would leave it with no members to use.
 	return c.startSubcommand(ctx, "gateway", []string{"--retry-delay=500ms"})
 }
 
-// GRPCProxy starts etcd's gRPC proxy in front of all members and returns its
-// address, as host:port and without TLS. It returns its own member list.
+// GRPCProxy starts etcd's gRPC proxy in front of all members and returns its address as host:port. The proxy
+// does not use TLS for its clients, and answers MemberList with its own list instead of the cluster's.
 func (c *Cluster) GRPCProxy(ctx context.Context) (string, error) {
 	var flags []string
 	if c.o.TLS.Client {

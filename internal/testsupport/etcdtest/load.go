@@ -66,7 +66,8 @@ func (c *Cluster) Fragment(ctx context.Context, mib int) error {
 			if status.DbSizeInUse < status.DbSize/4 {
 				break
 			}
-			// Freed pages count as used until the next transaction, and an idle member has none.
+			// Write a key, because freed pages count as in use until the next transaction, and an idle member
+			// commits none.
 			if _, err := client.Put(ctx, "etcdtest/put/0", ""); err != nil {
 				return err
 			}
@@ -116,7 +117,8 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 	if len(voters) == 0 {
 		return errors.New("no voter runs")
 	}
-	// With larger values, some databases would be full at 94 % of the quota.
+	// Write values of at most 1/64 of the quota. With larger values, etcd would reject writes while some
+	// databases are only 94 % full.
 	if err := voters[0].fill(ctx, int(min(c.o.QuotaBytes/64, 1<<20))); err != nil {
 		return err
 	}

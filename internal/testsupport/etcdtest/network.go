@@ -22,7 +22,7 @@ const (
 	Blackhole
 )
 
-// Placeholder indices for a dialler that is not a known member.
+// These values stand in for a member index when the side that opened a connection is not a known member.
 const (
 	client  = -1 // a client of the cluster
 	anyPeer = -2 // a peer that has not identified itself yet

@@ -18,9 +18,9 @@ type Options struct {
 	Token string   // initial cluster token; unique per cluster by default
 	Dir   string   // parent of the cluster's directory, which Close removes
 
-	// Binary is the path of an etcd binary to use instead of the etcd linked
-	// into this binary. Binaries are paths by member index, for clusters with
-	// mixed versions; "" means Binary.
+	// Binary is the path of an etcd binary to use instead of the etcd that is linked into the test binary.
+	// Binaries overrides that path by member index, for clusters with mixed versions; an empty entry falls
+	// back to Binary.
 	Binary   string
 	Binaries []string
 

@@ -108,8 +108,8 @@ func logTail(path string) string {
 	}
 	var all []string
 	for line := range strings.Lines(string(raw)) {
-		// The usage text that follows an error about a wrong flag would hide
-		// the error.
+		// Drop the usage text that etcd prints after an invalid flag. It would push the error itself out of
+		// the last lines.
 		if usage := strings.HasPrefix(line, "  "); !usage && line != "\n" {
 			all = append(all, line)
 		}

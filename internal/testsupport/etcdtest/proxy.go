@@ -16,7 +16,7 @@ type proxy struct {
 	ln      net.Listener // nil while the port is closed; guarded by the network's lock
 	target  string       // host:port
 	callee  int          // index of the member behind the proxy
-	dialler int          // client or anyPeer
+	dialler int          // who connects to this proxy: dialledByClient or dialledByAnyPeer
 }
 
 func (p *proxy) addr() string { return p.address }
@@ -107,7 +107,7 @@ type conn struct {
 	net             *network
 	callee, dialler int
 	peerID          string // hex ID of the dialling member, from its request header
-	stream          bool   // carries raft's messages from callee to dialler
+	stream          bool   // true for a Raft stream, whose messages flow from callee to dialler
 
 	abort func()        // closes the connection immediately
 	gone  chan struct{} // closed by abort
@@ -119,9 +119,8 @@ type chunk struct {
 	at   time.Time
 }
 
-// copy delivers what src sends to dst, possibly late or never, depending on the
-// state of the network, and then closes dst. sniff inspects the requests of a
-// peer.
+// copy forwards data from src to dst and then closes dst. Depending on the link's state, the data may be
+// delayed or never delivered. If sniff is not nil, it inspects the data to identify the peer that sent it.
 func (c *conn) copy(dst, src net.Conn, sniff *sniffer) {
 	queue := make(chan chunk, 256) // buffers data while the link is delayed
 	var wg sync.WaitGroup

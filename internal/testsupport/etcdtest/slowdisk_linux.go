@@ -41,8 +41,8 @@ func listenFdatasync() (int, error) {
 		{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ALLOW},
 	}
 	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
-	// A process that installs a filter must give up gaining privileges. That
-	// also applies to the threads that get a copy of the filter.
+	// The kernel requires no_new_privs to be set before a seccomp filter is installed. The setting also
+	// spreads to the other threads when they receive the filter.
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return 0, fmt.Errorf("renounce new privileges: %w", err)
 	}
@@ -85,7 +85,7 @@ func (d *disk) serve(listener int) {
 		}
 		time.AfterFunc(time.Duration(d.delay.Load()), func() {
 			v := seccompNotifResp{id: c.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
-			// This fails if the caller has ended, which does not matter.
+			// Ignore the error: the ioctl fails if the thread that called fdatasync has exited, which is harmless.
 			_, _, _ = unix.Syscall(unix.SYS_IOCTL, uintptr(listener), unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&v)))
 		})
 	}

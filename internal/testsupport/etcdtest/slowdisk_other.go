@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// disk is not supported on this system.
+// disk is a stub, because delaying disk syncs is supported only on Linux.
 type disk struct{}
 
 func (*disk) slow(time.Duration) error { return errors.ErrUnsupported }

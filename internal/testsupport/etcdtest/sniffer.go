@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// maxHead is how many bytes of an incomplete request are kept.
+// maxHead is the maximum number of bytes to buffer while waiting for the end of an HTTP request header.
 const maxHead = 16 << 10
 
 // sniffer inspects the requests on a connection between peers. It finds out
@@ -17,14 +17,14 @@ const maxHead = 16 << 10
 // member.
 type sniffer struct {
 	from   string // the dialling member's ID, in hex
-	stream bool   // the response carries the raft messages
+	stream bool   // true for a Raft stream, in which the HTTP response carries the messages
 
 	head []byte // the part of a request received so far
 	done bool
 }
 
-// feed inspects more bytes, and reports whether they identified the member for
-// the first time. A nil sniffer never does.
+// feed parses the next bytes of the connection. It returns true once, when they reveal which member opened
+// the connection. On a nil sniffer it always returns false.
 func (s *sniffer) feed(data []byte) bool {
 	if s == nil || s.done {
 		return false
@@ -46,9 +46,9 @@ func (s *sniffer) feed(data []byte) bool {
 			s.done, s.head = true, nil
 			return true
 		}
-		// A probe has neither sender nor body, but the next request on the
-		// connection may have them. Other requests with a body are never raft
-		// messages.
+		// This request does not name its sender. If it has no body, it is a health probe, and the next
+		// request on the connection may name one. If it has a body, it is not a Raft message, so stop
+		// inspecting.
 		if s.done = r.ContentLength != 0; s.done {
 			return false
 		}

@@ -15,8 +15,8 @@ func stopped(pid int) error {
 		if err != nil {
 			return fmt.Errorf("process %d: %w", pid, err)
 		}
-		// The state follows the name, which is in parentheses and may contain
-		// any character.
+		// In /proc/<pid>/stat, the process state follows the command name. The name is in parentheses and may
+		// itself contain them, so look for the last one.
 		if bytes.HasPrefix(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" T")) {
 			return nil
 		}

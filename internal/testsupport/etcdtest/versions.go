@@ -31,5 +31,5 @@ func Binary(t testing.TB, release string) string {
 
 // Older reports whether release, such as "3.5", precedes other. It returns false if other is "".
 func Older(release, other string) bool {
-	return goversion.Compare("go"+release, "go"+other) < 0 // Go numbers its releases in the same way.
+	return goversion.Compare("go"+release, "go"+other) < 0 // etcd's release numbers sort like Go's.
 }

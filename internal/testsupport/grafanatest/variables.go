@@ -62,8 +62,8 @@ func (d *Dashboard) OfflineView(listed, chosen Values) *View {
 	return v
 }
 
-// The supported queries of a variable: the values of a label, or any query
-// result, from which the variable's regular expression extracts the values.
+// These patterns match the two supported kinds of variable query. label_values() lists the values of a label.
+// query_result() runs any query, and the variable's regular expression extracts the values from its result.
 var (
 	labelValues = regexp.MustCompile(`^label_values\((.+), (\w+)\)$`)
 	queryResult = regexp.MustCompile(`^query_result\((.+)\)$`)

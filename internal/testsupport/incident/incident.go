@@ -33,7 +33,7 @@ var Kinds = []cause.Kind{cause.Disk, cause.CPU, cause.Network, cause.LargeReads,
 const (
 	BackgroundPrefix = "/app/leases/"  // continuous small reads and writes
 	LargeReadPrefix  = "/app/reports/" // read in a single range request, for cause.LargeReads
-	FloodPrefix      = "/app/status/"  // for cause.Writes
+	FloodPrefix      = "/app/status/"  // keys written by the flood of writes, for cause.Writes
 )
 
 // NewCluster starts three members with the given binary, or with the linked etcd if binary is "". Each member
@@ -63,8 +63,8 @@ func start(t testing.TB, o etcdtest.Options) *etcdtest.Cluster {
 	return c
 }
 
-// Prepare writes the data that a cause needs. Call it before injecting any cause or measuring anything,
-// because it is itself a flood of writes.
+// Prepare writes the keys that are needed to inject the given cause of slowness. Call it before injecting any
+// cause or measuring anything, because its writes slow the cluster down too.
 func Prepare(t testing.TB, c *etcdtest.Cluster, kind cause.Kind) {
 	t.Helper()
 	if kind != cause.LargeReads && kind != cause.Maintenance {

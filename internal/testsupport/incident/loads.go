@@ -12,13 +12,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Password is the root password of clusters created by Load.Start. The login load needs it.
+// Password is the root password of clusters created by Load.Start. The workload named "logins" authenticates with it.
 const Password = "secret"
 
 // Load is a client workload that matches no known cause of slowness, or only resembles one.
 type Load struct {
 	Name string
-	// Method is the gRPC method that the clients call most often, or "" if the call counts do not reveal the load.
+	// Method is the gRPC method that the clients call most often, or "" if the workload does not stand out in
+	// etcd's request counts.
 	Method string
 	// WriteHeavy is true if the load is write-heavy, so that a write flood is a correct diagnosis.
 	WriteHeavy bool

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// The worst case that must fit within every limit.
+// These constants describe the largest deployment whose output must fit within every limit: the members per
+// cluster, the number of clusters and the length of their names.
 const (
 	Members    = 5
 	Clusters   = 100

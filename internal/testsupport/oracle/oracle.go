@@ -25,7 +25,7 @@ const Value = "acknowledged"
 
 const (
 	prefix        = "/oracle/"
-	checkInterval = 500 * time.Millisecond // between two checks
+	checkInterval = 500 * time.Millisecond // pause between two checks
 	// timeout is the request timeout. It is long enough to outlast an election or a brief stall on a busy machine.
 	timeout = 6 * time.Second
 )
@@ -41,7 +41,7 @@ type Oracle struct {
 
 	mu           sync.Mutex
 	ended        *sync.Cond       // signalled when a check finishes or the test ends
-	acknowledged map[string]write // by key; no key is written twice
+	acknowledged map[string]write // acknowledged writes, by key; no key is written twice
 	last         result
 	lastSuccess  time.Time // when the last successful check ended
 	wrongData    error     // first error that wrapped ErrWrongData
@@ -64,7 +64,7 @@ func Start(t testing.TB, endpoints []string) *Oracle {
 	o := &Oracle{t: t, acknowledged: map[string]write{}}
 	o.ended = sync.NewCond(&o.mu)
 	for _, endpoint := range endpoints {
-		// By default, gRPC would wait for up to two minutes before it notices that a member is back.
+		// Reconnect quickly. With gRPC's default backoff, it could take two minutes to notice that a member is back.
 		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: checkInterval, Multiplier: 1, MaxDelay: checkInterval}, MinConnectTimeout: timeout}
 		c, err := clientv3.New(clientv3.Config{
 			Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithConnectParams(soon)},

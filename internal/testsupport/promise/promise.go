@@ -1,10 +1,10 @@
-// Package promise compares what the program offers with what released versions
-// offered, so that nothing that users build on disappears unnoticed. Only tests
-// import it.
+// Package promise checks backward compatibility. It compares the program's public interfaces with those of
+// released versions, so that nothing that users rely on disappears unnoticed. Only tests import it.
 //
-// The directory interfaces has a file for each kind of promise, such as commands or metrics. Each line
-// gives the releases that made a promise, its name, and its meaning, such as a type and a default. The
-// directory released has a subdirectory for each release, with sample files that the release wrote.
+// A promise is one element of an interface, such as a flag or a metric. The interfaces/ directory has a file
+// for each kind of promise. Each line lists the releases that made a promise, its name, and its meaning, such
+// as a type and a default. The released/ directory has a subdirectory for each release, with sample files
+// written by that release.
 package promise
 
 import (
@@ -16,25 +16,28 @@ import (
 	"testing"
 )
 
-// Variable names the release to record, if it is set. `make record-release` sets it.
+// Variable names the environment variable that switches the tests from checking promises to recording them.
+// Its value is the name of the release to record. `make record-release` sets it.
 const Variable = "ETCD_MONITOR_RECORD_RELEASE"
 
-// Offer has the meaning of each thing that the program offers, by its name.
+// Offer describes an interface of the current program. It maps the name of each element, such as a flag or a
+// metric, to its meaning, such as a type and a default.
 type Offer map[string]string
 
-// Add adds a thing. An empty meaning promises only that it exists.
+// Add adds an interface element, such as a flag. If meaning is empty, only the element's existence is promised.
 func (o Offer) Add(name, meaning string) { o[clean(name)] = clean(meaning) }
 
-// clean makes a text fit into a line.
+// clean replaces each run of white space with one space and trims the ends, so that s fits on one line.
 func clean(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// Promise is a thing that releases offered.
+// Promise is an interface element, such as a flag or a metric, that a release has provided and that later
+// versions must keep.
 type Promise struct {
 	Kind, Name, Meaning string
-	Since, Last         string // the first and the last release that offered it in this way
+	Since, Last         string // the first and last releases in which it had this meaning
 }
 
-// Dir is the directory of this package in the source tree.
+// Dir returns the directory of this package in the source tree.
 func Dir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.Getwd()
@@ -53,8 +56,8 @@ func Dir(t testing.TB) string {
 	}
 }
 
-// Check reports every promise of this kind that the offer does not keep. If a
-// release is being recorded, it writes the offer instead.
+// Check fails the test for each released promise of this kind that is missing from, or has another meaning
+// in, the current interface. If a release is being recorded, it records the current interface instead.
 func Check(t *testing.T, kind string, now Offer) {
 	t.Helper()
 	CheckFunc(t, kind, now, func(p Promise) string {
@@ -68,8 +71,8 @@ func Check(t *testing.T, kind string, now Offer) {
 	})
 }
 
-// CheckFunc is like Check, with a function that returns how a promise is broken, or
-// "" if it is kept.
+// CheckFunc is like Check, but uses a custom comparison. The broken function describes how a promise is
+// broken, or returns "" if it is kept.
 func CheckFunc(t *testing.T, kind string, now Offer, broken func(Promise) string) {
 	t.Helper()
 	dir := Dir(t)
@@ -91,7 +94,8 @@ func CheckFunc(t *testing.T, kind string, now Offer, broken func(Promise) string
 	}
 }
 
-// promises returns each name with its meaning, sorted and in the form that a ledger stores.
+// promises returns one sorted line for each element, consisting of its name and any meaning, separated by a
+// tab. The files in interfaces/ use this format.
 func (o Offer) promises() []string {
 	var promises []string
 	for name, meaning := range o {

@@ -15,8 +15,8 @@ import (
 	"testing"
 )
 
-// Samples returns the paths of a file as each release wrote it. If a release is being
-// recorded, it writes the result of create instead, and returns nothing.
+// Samples returns the path of the named sample file for every release that recorded one. If a release is
+// being recorded, it instead saves the result of create as that release's sample, and returns nil.
 func Samples(t *testing.T, name string, create func() []byte) []string {
 	t.Helper()
 	released := filepath.Join(Dir(t), "released")
@@ -33,7 +33,8 @@ func Samples(t *testing.T, name string, create func() []byte) []string {
 	return paths
 }
 
-// writeSample writes a file of a release. It fails if the file exists, because a release never changes.
+// writeSample writes a sample file to a release's directory. It fails if the file exists, because a recorded
+// release must never change.
 func writeSample(dir, name string, data []byte) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -11,9 +11,9 @@ import (
 // A fault is a way in which a store fails a request.
 type fault struct {
 	name string
-	// reason is a regular expression that the error must match if the fault makes a run fail.
+	// reason is a regular expression that the error must match if the fault makes the operation under test fail.
 	reason string
-	// transient is true if a run must still succeed when the fault occurs only once.
+	// transient is true if the operation under test must still succeed when the fault occurs only once.
 	transient bool
 	answer    func(w http.ResponseWriter, r *http.Request, store http.Handler)
 }

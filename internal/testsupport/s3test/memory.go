@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// pageSize is small, so that a few objects need several pages.
+// pageSize is the number of objects per page of a listing. It is small, so that a few objects are enough to
+// test pagination.
 const pageSize = 4
 
 // Memory is an in-memory object store with a single bucket, which accepts any bucket name. Unlike a [Server],

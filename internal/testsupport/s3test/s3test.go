@@ -43,8 +43,8 @@ func Start(t testing.TB, buckets ...string) *Server {
 	address := freeport.For(t)
 	dir, meta := t.TempDir(), t.TempDir()
 	s := &Server{URL: "http://" + address, Dir: dir, t: t, binary: buildtest.Tool(t, "versitygw"), args: []string{
-		"--access=" + AccessKey, "--secret=" + SecretKey, "--port=" + address, "--quiet", "--iam-dir=" + t.TempDir(), // needed for the right error code on an unknown access key
-		"posix", "--sidecar=" + meta, dir, // not every file system has extended attributes
+		"--access=" + AccessKey, "--secret=" + SecretKey, "--port=" + address, "--quiet", "--iam-dir=" + t.TempDir(), // without --iam-dir, an unknown access key gets the wrong error code
+		"posix", "--sidecar=" + meta, dir, // keep metadata in files, as not every file system has extended attributes
 	}}
 	for _, b := range buckets {
 		etcdtest.OK(t, os.Mkdir(filepath.Join(dir, b), 0o700))

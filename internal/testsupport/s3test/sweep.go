@@ -12,11 +12,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// runTimeout is the timeout for a run that hangs. It is long enough for every retry of a request to stall.
+// runTimeout limits one run of the operation under test, in case it hangs. It is long enough for a request
+// and all its retries to stall and time out.
 const runTimeout = 10 * time.Minute
 
-// A Sweep records the requests of a successful run, and then injects every fault into each request, both once
-// and permanently. Each run must terminate, and must either succeed or report the correct reason. A single
+// A Sweep tests how an operation handles object store failures. It records the requests of a successful run,
+// and then repeats the operation for every combination of request and fault, injecting the fault once or
+// permanently. Each run must terminate, and must either succeed or report the correct reason. A single
 // transient fault must not fail the run.
 type Sweep struct {
 	Objects map[string][]byte // initial contents of the store for each run
@@ -95,7 +97,8 @@ func (s Sweep) runAgainst(t *testing.T, b *faultInjector) error {
 	return err
 }
 
-// request identifies the same request across runs, even if other requests are sent concurrently.
+// request identifies an HTTP request by its kind and its position among requests of that kind. This is stable
+// across runs, even if requests of other kinds are sent concurrently.
 type request struct {
 	kind   string
 	number int // position among requests of the same kind, from 1
@@ -124,7 +127,8 @@ func (b *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	// A server notices that the client has left only after it has read the request.
+	// Also cancel the request when the run ends. The server detects a client's disconnect only after reading
+	// the request body, so a fault that stalls could otherwise block forever.
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(b.ended, cancel)()

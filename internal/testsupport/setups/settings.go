@@ -15,7 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// defaultSamples is the effective value of probe.samples: 0 for the small fleets in these set-ups.
+// defaultSamples is the number of probe samples that the exporter uses if probe.samples is 0 and it monitors
+// few members, as in these set-ups.
 const defaultSamples = 10
 
 // Settings are the configuration and the flags of an exporter.
@@ -23,8 +24,8 @@ type Settings struct {
 	// Source is where the settings come from: "chart", "defaults", "package", or a list of flags that the
 	// manual recommends.
 	Source string
-	// ProbeRate is the number of background reads of one kind per second, member and exporter; 0 if
-	// probes are off.
+	// ProbeRate is the number of read probes per second that one exporter sends to one member, for each kind
+	// of read. It is 0 if probes are disabled.
 	ProbeRate float64
 	// WriteProbe is true if write probes also run at ProbeRate, spread over the members.
 	WriteProbe bool
@@ -78,7 +79,8 @@ func allSettings(t testing.TB) []Settings {
 			s.WriteProbe = probe.Write
 		}
 
-		// The number of samples is compared through the rate, because 0 stands for the default.
+		// Leave probe.samples out of the comparison, because 0 and the default value are equivalent.
+		// ProbeRate already reflects the effective value.
 		flags := maps.Clone(s.flags)
 		delete(flags, "probe.samples")
 

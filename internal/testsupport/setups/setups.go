@@ -1,5 +1,5 @@
-// Package setups lists the deployments in which the exporter and the rules must do their main job. The
-// settings are read from the bundled files and the manual, so changes to those files are tested too.
+// Package setups lists the typical deployments against which the exporter and the alerting rules are tested.
+// The settings are read from the bundled files and the manual, so changes to those files are tested too.
 package setups
 
 import (
@@ -22,11 +22,12 @@ type Setup struct {
 	Settings
 }
 
-// All returns set-ups that cover every pairwise combination of four dimensions: the settings, the
-// number of voters, the number of exporters (one, or one per node) and the scrape interval.
+// All returns set-ups that cover every pairwise combination of four dimensions: the settings, the number of
+// voters, the number of exporters (one, or one per node) and the scrape interval.
 //
-// Settings and voters have the most values, so their cross product is the shortest possible table.
-// The other two dimensions cycle through their values along it.
+// The settings and the number of voters have the most values, so there is one set-up for each combination of
+// the two, which is the minimum. The other two dimensions cycle through their values from one set-up to the
+// next.
 func All(t testing.TB) []Setup {
 	t.Helper()
 	var all []Setup

@@ -69,7 +69,8 @@ func fromFile(t testing.TB, source, text string) Settings {
 	return Settings{Source: source, LocalEndpoint: len(first.Endpoints) == 1, monitoring: file.Monitoring}
 }
 
-// advice matches flags that are recommended together: a code span, or a command line.
+// advice matches a group of flags that the manual recommends, either in a Markdown code span or on an
+// `etcd-monitor serve` command line.
 var advice = regexp.MustCompile("(?m)`--[^`]+`|^etcd-monitor serve .*")
 
 // fromAdvice returns the settings that a page of the manual recommends.

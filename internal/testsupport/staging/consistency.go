@@ -18,7 +18,7 @@ func Inconsistencies(r diagnose.Report, explained ...check.Finding) []string {
 }
 
 // hiddenByHealthy lists the problems that a reader would miss because the report's first line says "healthy"
-// with no caution below it.
+// and no warning line follows it.
 func hiddenByHealthy(r diagnose.Report) (wrong []string) {
 	if r.Health != cluster.Healthy || r.Caution != "" {
 		return nil

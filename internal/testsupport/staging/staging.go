@@ -34,7 +34,8 @@ const (
 // Truth is the actual state of a cluster, including every injected fault.
 type Truth struct {
 	Members map[string]Condition // keyed by member label
-	// Also lists the findings that are true because of faults that Condition cannot express, such as an alarm.
+	// AllowedFindings lists the findings that are true because of faults that Condition cannot express, such
+	// as an alarm.
 	Also []check.ID
 	// SlowLogin is true if etcd takes seconds to verify the password.
 	SlowLogin bool
@@ -55,7 +56,8 @@ func (t Truth) Report(r diagnose.Report) (wrong []string) {
 		}
 	}
 
-	// A login that timed out has the same reason as a rejected one, so compare the help texts.
+	// Detect a login that is wrongly reported as rejected. Compare the help text, because the Reason is the
+	// same for a login that timed out.
 	for _, u := range r.Unreachable {
 		if u.Help == cluster.ReasonAuth.Help() && !slices.Contains(t.Also, check.LoginRejected) {
 			wrong = append(wrong, "the login is right, but is called rejected at "+u.Endpoint)
@@ -77,7 +79,7 @@ func (t Truth) allows(f check.Finding) bool {
 	case slices.Contains(t.Also, f.ID), f.ID.Check().Subject == check.Versions:
 		return true
 	case f.Severity == cluster.SeverityUnknown, f.ID == check.CauseUnknown:
-		return true // Such a finding makes no claim.
+		return true // A finding of "unknown" asserts nothing, so it cannot be false.
 	case f.ID.Has(check.Slowness) && !f.ID.Has(check.Cause) && t.RealTime:
 		return true
 	}

@@ -30,7 +30,7 @@ const (
 	TierVariable = "ETCDTEST_TIER"
 
 	// Soaking names the environment variable that enables the soak tests and all tiers. If its value is a
-	// duration, it overrides the length of soak tests that run for a fixed time.
+	// duration, soak tests that run for a set time use that duration instead of their default.
 	Soaking = "ETCD_MONITOR_SOAK"
 
 	// OtherTier, followed by a tier name, is the skip message for a test whose tier is not selected.
@@ -88,8 +88,9 @@ func wantedTier() string {
 // mainJobs is the set of tests that have called MainJob.
 var mainJobs sync.Map
 
-// MainJob allows a test to start the etcd version in go.mod under plain go test, and skips the test with
-// -short. Any other test may run concurrently, so the test must pass however slow etcd is.
+// MainJob marks a test that starts a real etcd (the version in go.mod) but still runs under plain go test. It
+// skips the test with -short. Any other test may run concurrently, so the test must pass however slow etcd
+// is.
 func MainJob(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -98,8 +99,9 @@ func MainJob(t testing.TB) {
 	mainJobs.Store(t, true)
 }
 
-// Starts fails the test if it is about to start program without a suitable tier. Every helper that starts a
-// program calls it, which ensures that plain go test needs only Go.
+// Starts declares that the test is about to start program, and fails the test unless it has declared a tier
+// that allows this. Every helper that starts a program calls Starts, which ensures that plain go test needs
+// only Go.
 func Starts(t testing.TB, program string) {
 	t.Helper()
 	_, isMainJob := mainJobs.Load(t)

@@ -1,5 +1,6 @@
-// Package witness is a client of one etcd member that keeps its own records, so that tests can
-// compare the exporter's figures with what an application sees. It imports nothing of etcd-monitor.
+// Package witness provides a client that sends requests to one etcd member and records their outcomes, so
+// that tests can compare the exporter's figures with what an application sees. It imports no other
+// etcd-monitor package.
 //
 // Requests are sent at random times, whether or not earlier ones have been answered.
 package witness

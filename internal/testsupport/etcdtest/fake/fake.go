@@ -38,7 +38,7 @@ type Cluster struct {
 	view                       // state reported by members that have a leader
 	changed      chan struct{} // closed and replaced on every state change
 	extraMembers []*pb.Member
-	exposed      [2]string // metrics text before and after the member's ID
+	exposed      [2]string // the /metrics text, split around the etcd_server_id series
 }
 
 // New starts n members, with the first one as the leader. They are closed when

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// ElectionTimeout is how long members keep reporting a leader after losing contact with it. If a majority
-	// remains, its first voter then becomes the leader. Real etcd takes between one and two election
-	// timeouts.
+	// ElectionTimeout is how long members keep reporting a leader after losing contact with it. After that
+	// time, if a majority is still connected, the first voter in that majority becomes the leader. Real etcd
+	// takes between one and two election timeouts.
 	ElectionTimeout = time.Second
 
 	// requestTimeout is how long etcd lets a request wait for a quorum.

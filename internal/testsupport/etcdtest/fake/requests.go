@@ -43,8 +43,9 @@ func rejecting(code codes.Code, text string) func(context.Context) ([]byte, erro
 	return func(context.Context) ([]byte, error) { return nil, status.Error(code, text) }
 }
 
-// kindOf returns the string that identifies a request for Script.Fault. It is the method name, followed for
-// Range requests by the consistency level and the key, because reads serve different purposes.
+// kindOf returns the string that identifies a request to Script.Fault, such as "KV/Range serializable
+// health". It is the method name. For Range requests, the consistency level and the key are appended, so that
+// a test can fail one kind of read but not the others.
 func kindOf(method string, request any) string {
 	r, ok := request.(*pb.RangeRequest)
 	switch {

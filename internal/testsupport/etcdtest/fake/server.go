@@ -87,7 +87,7 @@ func newServer(t testing.TB, c *Cluster, id uint64, name string) (*Server, error
 	pb.RegisterAuthServer(s.grpc, api)
 	pb.RegisterLeaseServer(s.grpc, api)
 	pb.RegisterWatchServer(s.grpc, watchServer{Server: s})
-	s.web = webServer(s.route) // TLS is already terminated by the port
+	s.web = webServer(s.route) // no TLS here: s.port decrypts connections first
 	return s, nil
 }
 

@@ -10,11 +10,12 @@ import (
 // A WebFault is a way in which an HTTP request fails.
 type WebFault struct {
 	Name string
-	// Says is a regular expression that an accurate client error message must match.
+	// ErrorPattern is a regular expression that the client's error message must match if it describes the
+	// fault correctly.
 	Says string
-	// Body is true if the status is 200, so that only a client that reads the body can detect the fault.
+	// InBodyOnly is true if the status is 200, so that only a client that reads the body can detect the fault.
 	Body bool
-	// JSON is true if the body is valid JSON but not the expected response.
+	// ValidJSON is true if the body is valid JSON but not the expected response.
 	JSON  bool
 	Serve http.HandlerFunc
 }

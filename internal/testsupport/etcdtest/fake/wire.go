@@ -35,10 +35,10 @@ type port struct {
 	t       testing.TB
 	addr    string
 	rpc     protocolListener
-	web     protocolListener // also takes every TLS connection; as in etcd, one handler serves both
+	web     protocolListener // HTTP and all TLS connections; as in etcd, its handler also serves gRPC
 	closing chan struct{}
-	// tls is nil for plain text. It is atomic because a connection may arrive at any time from another test's
-	// client that is still dialling the port's previous owner.
+	// tls is the TLS configuration, or nil for plain text. It is atomic because it may be read while it is
+	// being set: a client left over from another test, which used the same port, can connect at any time.
 	tls atomic.Pointer[tls.Config]
 	// frozen is nil unless the member is frozen. The channel is closed when it thaws.
 	frozen atomic.Pointer[chan struct{}]
