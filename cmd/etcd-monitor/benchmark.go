@@ -102,9 +102,9 @@ func (f *benchmarkFlags) config(file *config.File, kind string) (c benchmark.Con
 
 func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io.Writer) error {
 	f.settings.Warn(stderr,
-		cli.NoEffect{When: true, Flags: "benchmark-enabled benchmark-interval", Why: "only serve runs benchmarks on a schedule"},
-		cli.NoEffect{When: true, Flags: "member-metrics", Why: "a benchmark always tries to read the members' own metrics"},
-		cli.NoEffect{When: true, Flags: "platform", Why: "benchmarks do not print platform-specific commands"},
+		cli.NoEffectRule{When: true, Flags: "benchmark-enabled benchmark-interval", Why: "only serve runs benchmarks on a schedule"},
+		cli.NoEffectRule{When: true, Flags: "member-metrics", Why: "a benchmark always tries to read the members' own metrics"},
+		cli.NoEffectRule{When: true, Flags: "platform", Why: "benchmarks do not print platform-specific commands"},
 	)
 
 	file, err := f.settings.loadAndWarn(ctx, stderr, append([]string{"benchmark.pushgateway", "benchmark.slo"}, clusterSections...)...)

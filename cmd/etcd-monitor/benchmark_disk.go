@@ -42,7 +42,7 @@ func addDisk(benchmarkCmd *kingpin.CmdClause, common *benchmarkFlags) command {
 }
 
 func (f *diskFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
-	f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "* " + diskFlagExceptions, Why: "benchmark disk only writes to a directory"})
+	f.settings.Warn(stderr, cli.NoEffectRule{When: true, Flags: "* " + diskFlagExceptions, Why: "benchmark disk only writes to a directory"})
 	c, err := f.diskConfig()
 	if err != nil {
 		return cli.UsageError(err)
@@ -120,7 +120,7 @@ func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (dest dis
 
 	f.settings.Warn(stderr, f.push.noEffect(dest.gateway)...)
 	if dest.gateway.URL == "" {
-		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "config.file cluster cluster.name disk-name", Why: "benchmark disk uses it only when pushing to a Pushgateway"})
+		f.settings.Warn(stderr, cli.NoEffectRule{When: true, Flags: "config.file cluster cluster.name disk-name", Why: "benchmark disk uses it only when pushing to a Pushgateway"})
 		return dest, nil
 	}
 

@@ -118,10 +118,10 @@ func applyOverrides(all []*override, c *benchmark.Config) error {
 }
 
 // noEffect returns the flags that have no effect on a benchmark with configuration c.
-func (f *benchmarkFlags) noEffect(c benchmark.Config, configured config.Benchmark) []cli.NoEffect {
+func (f *benchmarkFlags) noEffect(c benchmark.Config, configured config.Benchmark) []cli.NoEffectRule {
 	typeIs := func(types ...string) bool { return slices.Contains(types, c.Type) }
 	wrongType := "the benchmark type is " + c.Type
-	return []cli.NoEffect{
+	return []cli.NoEffectRule{
 		{When: c.Type != configured.Type, Flags: "benchmark-type", Why: wrongType},
 		{When: !typeIs(benchmark.Mixed), Flags: "read-ratio", Why: wrongType},
 		{When: !typeIs(benchmark.Read, benchmark.Mixed, benchmark.Ranges, benchmark.CAS), Flags: "serializable", Why: wrongType},

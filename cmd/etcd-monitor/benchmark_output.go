@@ -94,8 +94,8 @@ func (f *pushFlags) check(g benchmark.Gateway) error {
 }
 
 // noEffect returns the flags that have no effect with the given Pushgateway settings.
-func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffect {
-	return []cli.NoEffect{
+func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffectRule {
+	return []cli.NoEffectRule{
 		{When: g.URL == "", Flags: "pushgateway.* !pushgateway.url prometheus.*", Why: "it needs --pushgateway.url or benchmark.pushgateway.url"},
 		{When: len(g.Naming.Site.OfClusters) == 0, Flags: "prometheus.keep-labels", Why: "no cluster has any of these labels"},
 		{
@@ -161,7 +161,7 @@ func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) command {
 	cmd.Flag("allow-differences", "Compare the results even if they were measured with different settings.").NoEnvar().BoolVar(&allowDifferences)
 
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
-		in.Warn(stderr, cli.NoEffect{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files and prints text"})
+		in.Warn(stderr, cli.NoEffectRule{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files and prints text"})
 
 		a, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(beforeFile) })
 		if err != nil {

@@ -88,7 +88,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 // check returns the errors that the serve command would report on startup with this configuration.
 func (f *serveFlags) check(ctx context.Context, c app.Configuration) error {
 	if l := c.File.Logging(); l.Output == "file" {
-		if err := disk.Writable(l.File.Path); err != nil {
+		if err := disk.CheckWritable(l.File.Path); err != nil {
 			return fmt.Errorf("logging.file.path: %w", err)
 		}
 	}

@@ -68,8 +68,8 @@ func (c *checkPrometheus) checkServer(stderr io.Writer, name string, s promcheck
 	}
 	tlsFlags := fmt.Sprintf("%[1]s.ca-file %[1]s.cert-file %[1]s.key-file %[1]s.insecure-skip-verify", name)
 	c.settings.Warn(stderr,
-		cli.NoEffect{When: strings.HasPrefix(strings.ToLower(s.URL), "http:"), Flags: tlsFlags, Why: "the URL does not begin with https"},
-		cli.NoEffect{When: s.InsecureSkipVerify, Flags: name + ".ca-file", Why: "the certificate is not verified"},
+		cli.NoEffectRule{When: strings.HasPrefix(strings.ToLower(s.URL), "http:"), Flags: tlsFlags, Why: "the URL does not begin with https"},
+		cli.NoEffectRule{When: s.InsecureSkipVerify, Flags: name + ".ca-file", Why: "the certificate is not verified"},
 	)
 	return nil
 }
@@ -80,7 +80,7 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 		return err
 	}
 	if c.options.Alertmanager.URL == "" {
-		c.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "alertmanager.*", Why: "it needs --alertmanager.url"})
+		c.settings.Warn(stderr, cli.NoEffectRule{When: true, Flags: "alertmanager.*", Why: "it needs --alertmanager.url"})
 		c.options.Alertmanager = promcheck.Server{}
 	} else if err := c.checkServer(stderr, "alertmanager", c.options.Alertmanager); err != nil {
 		return err

@@ -59,7 +59,7 @@ var errNoStorage = errors.New("no database is configured: use --storage.path, or
 // withHistory opens the configured database and calls fn. A missing database file is created unless mustExist
 // is set.
 func withHistory(ctx context.Context, s *settings, mustExist bool, stderr io.Writer, fn func(*sql.History, *config.File) error) error {
-	s.Warn(stderr, cli.NoEffect{When: true, Flags: "storage.prometheus-url", Why: "this command uses only the database"})
+	s.Warn(stderr, cli.NoEffectRule{When: true, Flags: "storage.prometheus-url", Why: "this command uses only the database"})
 	c, err := s.loadAndWarn(ctx, stderr, "storage")
 	if err != nil {
 		return err

@@ -210,7 +210,7 @@ func TestEveryFlagHasAnEffectOrAWarning(t *testing.T) {
 		}
 		for _, f := range flags {
 			// What --local finds depends on the machine, so package hosttest tries it on one of its own.
-			if (cli.NoEffect{Flags: readDirectly[v.name]}).Covers(f.Name) || v.name == "render config" || f.Name == "local" && second != "disk" && second != "compare" {
+			if (cli.NoEffectRule{Flags: readDirectly[v.name]}).Covers(f.Name) || v.name == "render config" || f.Name == "local" && second != "disk" && second != "compare" {
 				continue
 			}
 			flag := sampleOf(f)

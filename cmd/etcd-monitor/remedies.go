@@ -23,7 +23,7 @@ func addRemediesReset(remedies *kingpin.CmdClause) command {
 	name := cmd.Flag("cluster", "Name of the cluster, if several are configured.").NoEnvar().String()
 
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
-		s.Warn(stderr, cli.NoEffect{When: true, Flags: "db-quota-bytes metrics-urls member-metrics", Why: "this command only deletes a key"})
+		s.Warn(stderr, cli.NoEffectRule{When: true, Flags: "db-quota-bytes metrics-urls member-metrics", Why: "this command only deletes a key"})
 		file, err := s.loadAndWarn(ctx, stderr, clusterSections...)
 		if err != nil {
 			return err
@@ -36,7 +36,7 @@ func addRemediesReset(remedies *kingpin.CmdClause) command {
 		if operator, ok := c.ForOperations(); ok {
 			c = operator
 		}
-		s.Warn(stderr, cli.NoEffect{
+		s.Warn(stderr, cli.NoEffectRule{
 			When:  c.Operations.Enabled,
 			Flags: "cert key username password-file",
 			Why:   "the configured operations credentials override it",

@@ -19,7 +19,7 @@ func addRender(app *kingpin.Application) []command {
 	in.Record(cmd)
 	warnIfRunbookURL := func(c command) command {
 		return command{name: c.name, run: func(ctx context.Context, stdout, stderr io.Writer) error {
-			in.Warn(stderr, cli.NoEffect{When: true, Flags: "runbook-base-url", Why: "only rules and dashboards link to runbooks"})
+			in.Warn(stderr, cli.NoEffectRule{When: true, Flags: "runbook-base-url", Why: "only rules and dashboards link to runbooks"})
 			return c.run(ctx, stdout, stderr)
 		}}
 	}

@@ -24,7 +24,7 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) command {
 	s := addOfflineSettings(cmd, append([]string{"prometheus.etcd_selector"}, labelKeys...)...)
 
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
-		s.Warn(stderr, cli.NoEffect{When: *name != "" && *name != "native", Flags: "prometheus.etcd-selector", Why: "it applies only to the native dashboard"})
+		s.Warn(stderr, cli.NoEffectRule{When: *name != "" && *name != "native", Flags: "prometheus.etcd-selector", Why: "it applies only to the native dashboard"})
 		c, err := s.loadAndWarn(ctx, stderr, "prometheus")
 		if err != nil {
 			return err

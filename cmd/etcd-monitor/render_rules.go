@@ -72,7 +72,7 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 		"and apiserver uses only the Kubernetes API server's metrics.").Default(rules.Exporter).Enum(rules.Names...)
 
 	return printCommand(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
-		s.Warn(stderr, cli.NoEffect{
+		s.Warn(stderr, cli.NoEffectRule{
 			When: *name != rules.Native, Flags: "prometheus.etcd-selector native-limit.*", Why: "it applies only to the native rule set",
 		})
 		c, err := s.loadAndWarn(ctx, stderr, "prometheus")

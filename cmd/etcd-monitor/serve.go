@@ -69,7 +69,7 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if f.benchmark {
 		f.settings.Print(stderr, unknownVars)
 		const unusedFlags = "* !run-benchmark !local !config.file !benchmark-type !benchmark-ops !prometheus.cluster-label !prometheus.keep-labels !"
-		f.settings.Warn(stderr, cli.NoEffect{
+		f.settings.Warn(stderr, cli.NoEffectRule{
 			When: true, Flags: unusedFlags + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not start the server",
 		})
 		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
@@ -187,14 +187,14 @@ func (f *serveFlags) load(ctx context.Context, loader cli.Loader) (app.Configura
 // cases that the config package cannot detect.
 func (f *serveFlags) noEffectWarnings(c *config.File) []config.Warning {
 	systemd := f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket
-	warnings := f.settings.Ignored(
-		cli.NoEffect{When: f.settings.file == "" && f.pollInterval > 0, Flags: "config.poll-interval", Why: "it needs --config.file"},
-		cli.NoEffect{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket overrides it"},
-		cli.NoEffect{When: !c.Benchmark().Enabled && !c.API().Admin, Flags: "benchmark-type benchmark-ops", Why: "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
-		cli.NoEffect{When: !c.Dashboards(), Flags: "prometheus.etcd-selector", Why: "features.grafana_dashboards is false"},
+	warnings := f.settings.NoEffectWarnings(
+		cli.NoEffectRule{When: f.settings.file == "" && f.pollInterval > 0, Flags: "config.poll-interval", Why: "it needs --config.file"},
+		cli.NoEffectRule{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket overrides it"},
+		cli.NoEffectRule{When: !c.Benchmark().Enabled && !c.API().Admin, Flags: "benchmark-type benchmark-ops", Why: "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
+		cli.NoEffectRule{When: !c.Dashboards(), Flags: "prometheus.etcd-selector", Why: "features.grafana_dashboards is false"},
 		// The flags marked with ! are exempt from this warning. Either they also affect the status page and the
 		// API, or the config package already checks them.
-		cli.NoEffect{When: !c.Export(), Flags: "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", Why: "features.prometheus_export is false"},
+		cli.NoEffectRule{When: !c.Export(), Flags: "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", Why: "features.prometheus_export is false"},
 	)
 
 	const variable = "ETCD_MONITOR_WEB_LISTEN_ADDRESS"

@@ -58,7 +58,7 @@ func openLog(ctx context.Context, c config.Logging, stdout, stderr io.Writer) (*
 }
 
 func (l *serverLog) newLogger(c config.Logging, out io.Writer) (*slog.Logger, error) {
-	logger, flush, err := logging.New(logging.Options{Writer: out, Level: c.Level, Format: c.Format, Var: &l.level})
+	logger, flush, err := logging.New(logging.Options{Writer: out, Level: c.Level, Format: c.Format, LevelVar: &l.level})
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ func TestBidiCharactersAreEscapedOnTerminal(t *testing.T) {
 			etcdtest.OK(t, err)
 			var out io.Writer = write
 			if shown {
-				out = cli.NewScreen(write)
+				out = cli.NewTerminalWriter(write)
 			}
 			go func() {
 				runContext(t.Context(), args, out, out)

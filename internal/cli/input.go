@@ -31,15 +31,15 @@ type Input struct {
 	warned     []string
 }
 
-// NoEffect is a rule stating that Flags have no effect if When is true, for the reason Why.
-type NoEffect struct {
+// NoEffectRule is a rule stating that Flags have no effect if When is true, for the reason Why.
+type NoEffectRule struct {
 	When  bool
 	Flags string // space-separated names or glob patterns; a leading ! excludes a flag
 	Why   string
 }
 
 // Covers reports whether flag matches the rule's Flags.
-func (r NoEffect) Covers(flag string) bool {
+func (r NoEffectRule) Covers(flag string) bool {
 	covered := false
 	for pattern := range strings.FieldsSeq(r.Flags) {
 		pattern, except := strings.CutPrefix(pattern, "!")
@@ -92,12 +92,12 @@ func (in *Input) Has(flags ...string) bool {
 	})
 }
 
-// Ignored returns a warning for each given flag or environment variable that has no effect. The reason comes
+// NoEffectWarnings returns a warning for each given flag or environment variable that has no effect. The reason comes
 // from the first rule that applies.
-func (in *Input) Ignored(rows ...NoEffect) []config.Warning {
+func (in *Input) NoEffectWarnings(rows ...NoEffectRule) []config.Warning {
 	var list []config.Warning
 	for _, flag := range slices.Sorted(maps.Keys(in.given)) {
-		if i := slices.IndexFunc(rows, func(r NoEffect) bool { return r.When && r.Covers(flag) }); i >= 0 {
+		if i := slices.IndexFunc(rows, func(r NoEffectRule) bool { return r.When && r.Covers(flag) }); i >= 0 {
 			list = append(list, NoEffectWarning(config.Origin{Source: config.CommandLine, Name: "--" + flag}, rows[i].Why))
 		}
 	}
@@ -105,7 +105,7 @@ func (in *Input) Ignored(rows ...NoEffect) []config.Warning {
 	// For environment variables, skip rules that match all flags ("*"). If no flag has an effect, the
 	// variables were set for another command.
 	for _, flag := range slices.Sorted(maps.Keys(in.variables)) {
-		if i := slices.IndexFunc(rows, func(r NoEffect) bool { return r.When && r.Covers(flag) && !strings.HasPrefix(r.Flags, "*") }); i >= 0 {
+		if i := slices.IndexFunc(rows, func(r NoEffectRule) bool { return r.When && r.Covers(flag) && !strings.HasPrefix(r.Flags, "*") }); i >= 0 {
 			list = append(list, NoEffectWarning(config.Origin{Source: config.Environment, Name: in.variables[flag]}, rows[i].Why))
 		}
 	}
@@ -118,7 +118,9 @@ func NoEffectWarning(o config.Origin, why string) config.Warning {
 }
 
 // Warn prints a warning for each given flag that has no effect.
-func (in *Input) Warn(stderr io.Writer, rows ...NoEffect) { in.Print(stderr, in.Ignored(rows...)) }
+func (in *Input) Warn(stderr io.Writer, rows ...NoEffectRule) {
+	in.Print(stderr, in.NoEffectWarnings(rows...))
+}
 
 // WarnUnusedKeys warns about configuration keys in the given sections that have no effect. Other sections are
 // not checked, because they belong to other commands, and a key there may take effect with those commands'

@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	unknownFlag    = regexp.MustCompile(`^unknown long flag '--(.+)'$`)
-	unexpectedWord = regexp.MustCompile(`^unexpected ([\w-]+)$`)
+	unknownFlagPattern    = regexp.MustCompile(`^unknown long flag '--(.+)'$`)
+	unexpectedWordPattern = regexp.MustCompile(`^unexpected ([\w-]+)$`)
 )
 
 // unknownFlagHints contains hints for flags that etcd, etcdctl or etcdutl accepts but etcd-monitor does not. A key is
@@ -31,10 +31,10 @@ var unknownFlagHints = map[string]string{
 // Suggest extends an error about an unknown flag or command with the name that the user probably meant.
 func Suggest(app *kingpin.Application, err error) error {
 	model := app.Model()
-	if m := unexpectedWord.FindStringSubmatch(err.Error()); m != nil {
+	if m := unexpectedWordPattern.FindStringSubmatch(err.Error()); m != nil {
 		return unknownCommand(model, m[1])
 	}
-	m := unknownFlag.FindStringSubmatch(err.Error())
+	m := unknownFlagPattern.FindStringSubmatch(err.Error())
 	if m == nil {
 		return err
 	}

@@ -7,16 +7,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// Screen writes to a terminal and filters the text through textfile.Visible, because it may come from users
+// TerminalWriter writes to a terminal and filters the text through textfile.Visible, because it may come from users
 // or servers. Output to pipes and files is not filtered.
-type Screen struct {
+type TerminalWriter struct {
 	textfile.VisibleWriter
 	file *os.File
 }
 
-// NewScreen wraps file in a Screen, even if file is not a terminal.
-func NewScreen(file *os.File) *Screen {
-	return &Screen{VisibleWriter: textfile.VisibleWriter{To: file}, file: file}
+// NewTerminalWriter wraps file in a Screen, even if file is not a terminal.
+func NewTerminalWriter(file *os.File) *TerminalWriter {
+	return &TerminalWriter{VisibleWriter: textfile.VisibleWriter{To: file}, file: file}
 }
 
 // WrapIfTerminal wraps file in a Screen if it is a terminal. Otherwise it returns file unchanged.
@@ -24,14 +24,14 @@ func WrapIfTerminal(file *os.File) io.Writer {
 	if !IsTerminal(file) {
 		return file
 	}
-	return NewScreen(file)
+	return NewTerminalWriter(file)
 }
 
 // Direct returns the writer underneath any Output and Screen wrappers. Use it for output that contains
 // intentional control characters.
 func Direct(w io.Writer) io.Writer {
 	w = Unchecked(w)
-	if s, ok := w.(*Screen); ok {
+	if s, ok := w.(*TerminalWriter); ok {
 		return s.file
 	}
 	return w

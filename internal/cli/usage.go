@@ -55,8 +55,8 @@ type flagGroup struct {
 // Titles of the fallback groups for flags that match no entry in flagGroups: one for the command's own flags,
 // and one for flags inherited from its parent.
 const (
-	ownFlags       = "Flags"
-	inheritedFlags = "Flags for all subcommands"
+	ownFlagsTitle       = "Flags"
+	inheritedFlagsTitle = "Flags for all subcommands"
 )
 
 // flagGroups lists the flag groups in the order in which the help shows them. A flag with a configuration key
@@ -66,8 +66,8 @@ var flagGroups = []struct {
 	title       string
 	keys, names []string
 }{
-	{title: ownFlags},
-	{title: inheritedFlags},
+	{title: ownFlagsTitle},
+	{title: inheritedFlagsTitle},
 	{title: "Objectives and limits", names: []string{"slo-", "max-error-rate", "fuse-"}},
 	{title: "Search for the highest rate", names: []string{"find-"}},
 	{title: "Pushgateway", names: []string{"pushgateway.", "push-"}},
@@ -95,9 +95,9 @@ func groupFlags(own, all []*kingpin.FlagModel) []flagGroup {
 		}
 		title := groupTitle(f)
 		if title == "" {
-			title = inheritedFlags
+			title = inheritedFlagsTitle
 			if slices.ContainsFunc(own, func(o *kingpin.FlagModel) bool { return o.Name == f.Name }) {
-				title = ownFlags
+				title = ownFlagsTitle
 			}
 		}
 		byTitle[title] = append(byTitle[title], f)

@@ -48,11 +48,11 @@ func (d *document) checkFiles(path string) {
 var secretFiles = map[string]int{
 	"key_file":           MaxFile,
 	"credentials_file":   MaxFile,
-	"password_file":      textfile.MaxSecret,
-	"webhook_token_file": textfile.MaxSecret,
-	"client_secret_file": textfile.MaxSecret,
-	"token_file":         textfile.MaxSecret,
-	"dsn_file":           textfile.MaxSecret,
+	"password_file":      textfile.MaxSecretBytes,
+	"webhook_token_file": textfile.MaxSecretBytes,
+	"client_secret_file": textfile.MaxSecretBytes,
+	"token_file":         textfile.MaxSecretBytes,
+	"dsn_file":           textfile.MaxSecretBytes,
 }
 
 // read reads and checks the file configured at key. It returns false if the key is not set or an error was recorded.
@@ -71,7 +71,7 @@ func (d *document) read(key string) ([]byte, bool) {
 		d.failFile(key, fmt.Sprintf("the file is too large for a password or token (%d bytes)", len(data)))
 		return nil, false
 	}
-	if longest == textfile.MaxSecret && isPlaceholder(string(data)) {
+	if longest == textfile.MaxSecretBytes && isPlaceholder(string(data)) {
 		d.failFile(key, placeholderMessage)
 		return nil, false
 	}

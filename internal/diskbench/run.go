@@ -119,7 +119,7 @@ func inspectDir(dir string) (volume, error) {
 	}
 
 	// Check write access first, so that a user who lacks it is not advised to add --force.
-	if err := disk.Writable(dir + "/.etcd-monitor-benchmark"); err != nil {
+	if err := disk.CheckWritable(dir + "/.etcd-monitor-benchmark"); err != nil {
 		return volume{}, fmt.Errorf("cannot write to the directory: %w", err)
 	}
 	return volumeOf(dir), nil

@@ -86,7 +86,7 @@ func RepairLines(r *Replay, site platform.Site) []string {
 	}
 
 	if r.DropsDatabase { // A failed start can create or delete the database file.
-		commands = append(commands, platform.MoveToNew(db, data+".aside")...)
+		commands = append(commands, platform.MoveToNewDirectory(db, data+".aside")...)
 	}
 	if r.Backup != "" {
 		install := platform.Call("install -m 600", r.Backup, db)

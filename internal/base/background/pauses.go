@@ -17,9 +17,9 @@ const (
 // Pauses detects periods in which this process was not running, for example on a suspended virtual machine.
 // Such a pause makes all responses appear slow. The zero value is ready to use.
 type Pauses struct {
-	mu     sync.Mutex // guards the fields below
-	last   time.Time  // when the process was last seen running
-	recent []pause
+	mu              sync.Mutex // guards the fields below
+	lastSeenRunning time.Time  // when the process was last seen running
+	recent          []pause
 }
 
 type pause struct{ from, to time.Time }
@@ -44,11 +44,11 @@ func (p *Pauses) RecordRunning(at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.recent = slices.DeleteFunc(p.recent, func(old pause) bool { return at.Sub(old.to) > pauseRetention })
-	if !p.last.IsZero() && at.Sub(p.last) > 2*PauseCheckInterval {
-		p.recent = append(p.recent, pause{p.last, at})
+	if !p.lastSeenRunning.IsZero() && at.Sub(p.lastSeenRunning) > 2*PauseCheckInterval {
+		p.recent = append(p.recent, pause{p.lastSeenRunning, at})
 	}
-	if at.After(p.last) {
-		p.last = at
+	if at.After(p.lastSeenRunning) {
+		p.lastSeenRunning = at
 	}
 }
 

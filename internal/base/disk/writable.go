@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// Writable returns an error if this process could neither write to the file nor create it along with any
+// CheckWritable returns an error if this process could neither write to the file nor create it along with any
 // missing parent directories. It does not modify the file system.
-func Writable(path string) error {
+func CheckWritable(path string) error {
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():

@@ -38,7 +38,7 @@ func TestTableReplacesTabsAndNewlinesInCells(t *testing.T) {
 	}
 }
 
-func TestColouredReportOnlyAddsColourCodes(t *testing.T) {
+func TestReportColoursDoNotChangeText(t *testing.T) {
 	r := Report{Title: "main is unhealthy.", Sections: []Section{
 		{Title: "empty"},
 		{Title: "why", Table: [][]string{{"a", "healthy", "b"}}, Items: []Item{{Word: "critical", Text: "An unknown \x1b[2J name."}}},

@@ -20,20 +20,20 @@ func OneLine(command string) string {
 		return strings.Join(lines, " ")
 	case IsBlock(command):
 		shell, _, _ := strings.Cut(command, heredocShellArgs)
-		return runLines(shell, lines[1:len(lines)-1])
+		return evalCommand(shell, lines[1:len(lines)-1])
 	case strings.Contains(command, evalArgsFlags): // The command is already OneLine output, e.g. from JSON.
 		return command
 	case needsBash:
-		return runLines("bash", lines)
+		return evalCommand("bash", lines)
 	case len(lines) > 1:
-		return runLines("sh", lines)
+		return evalCommand("sh", lines)
 	case strings.Contains(command, " || ") && !strings.HasPrefix(command, "{ "):
 		return "{ " + command + "; }" // In "a && b || c", a failure of a would run c.
 	}
 	return command
 }
 
-func runLines(shell string, lines []string) string {
+func evalCommand(shell string, lines []string) string {
 	words := []string{shell + evalArgsFlags}
 	for _, line := range lines {
 		words = append(words, ShellQuote(line))

@@ -64,14 +64,14 @@ func (r Report) Text(colours bool) string {
 	return b.String()
 }
 
-// wordWidth is the width of the column for an item's label (Item.Word).
-const wordWidth = 10
+// labelWidth is the width of the column for an item's label (Item.Word).
+const labelWidth = 10
 
 func (it Item) writeText(b *strings.Builder, paint func(string) string) {
 	word, indent := "", "    "
 	if it.Word != "" {
-		word = paint(it.Word) + strings.Repeat(" ", max(wordWidth-len(it.Word), 1))
-		indent += strings.Repeat(" ", wordWidth)
+		word = paint(it.Word) + strings.Repeat(" ", max(labelWidth-len(it.Word), 1))
+		indent += strings.Repeat(" ", labelWidth)
 	}
 
 	fmt.Fprintf(b, "  %s%s\n", word, it.Text)

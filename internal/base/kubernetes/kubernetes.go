@@ -18,10 +18,10 @@ var WellKnownKeys = []string{"compact_rev_key", "/registry/namespaces/kube-syste
 // resources.
 var calicoPrefix = []byte("/calico/resources/")
 
-// WroteRevision reports whether a stored value was written by Kubernetes, given its key and the result of
+// WroteValue reports whether a stored value was written by Kubernetes, given its key and the result of
 // [Parse]. A database counts as a Kubernetes database if this is true for any of its revisions, including
 // superseded ones.
-func WroteRevision(key []byte, o Object) bool {
+func WroteValue(key []byte, o Object) bool {
 	switch {
 	case o.Encrypted, slices.ContainsFunc(WellKnownKeys, func(fixed string) bool { return fixed == string(key) }):
 		return true

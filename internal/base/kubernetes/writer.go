@@ -12,9 +12,9 @@ import (
 const (
 	// maxManagerNameLen is the maximum length of a field manager name that the API server accepts, in bytes.
 	maxManagerNameLen = 128
-	// maxWriters is the maximum number of field managers with the same latest timestamp that Writer lists. If
+	// maxTiedManagers is the maximum number of field managers with the same latest timestamp that Writer lists. If
 	// more are tied, Writer returns "", because the list would say little about who wrote the value.
-	maxWriters = 3
+	maxTiedManagers = 3
 )
 
 // Writer returns the field manager that probably wrote value: the manager with the latest timestamp in
@@ -25,26 +25,26 @@ const (
 func Writer(value []byte) string {
 	var names []string
 	var latest int64
-	for name, at := range managers(value) {
+	for name, at := range fieldManagers(value) {
 		if at > latest {
 			names, latest = names[:0], at
 		}
 		valid := at > 0 && len(name) > 0 && len(name) <= maxManagerNameLen
-		if valid && at == latest && len(names) <= maxWriters && !slices.Contains(names, string(name)) {
+		if valid && at == latest && len(names) <= maxTiedManagers && !slices.Contains(names, string(name)) {
 			names = append(names, string(name))
 		}
 	}
 
-	if len(names) > maxWriters {
+	if len(names) > maxTiedManagers {
 		return ""
 	}
 	slices.Sort(names)
 	return strings.Join(names, " or ")
 }
 
-// managers iterates over managedFields, yielding each manager's name and timestamp in Unix seconds. The
+// fieldManagers iterates over managedFields, yielding each manager's name and timestamp in Unix seconds. The
 // timestamp is zero or negative if the entry has none.
-func managers(value []byte) iter.Seq2[[]byte, int64] {
+func fieldManagers(value []byte) iter.Seq2[[]byte, int64] {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
 		return jsonManagers(value)

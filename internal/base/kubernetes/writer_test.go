@@ -42,7 +42,7 @@ func asJSON(entries []managed) []byte {
 	return fmt.Appendf(nil, `{"apiVersion":"x.io/v1","kind":"X","metadata":{"managedFields":[%s]}}`, strings.Join(list, ", "))
 }
 
-func TestWriterReturnsLatestFieldManager(t *testing.T) {
+func TestLastFieldManagerUsesLatestTimestamp(t *testing.T) {
 	for _, e := range []struct {
 		entries []managed
 		want    string
@@ -75,7 +75,7 @@ func FuzzWriter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value []byte) {
 		writer := Writer(value)
 		first, _, _ := strings.Cut(writer, " ")
-		if len(writer) > maxWriters*(maxManagerNameLen+len(" or ")) || !strings.Contains(string(value), first) {
+		if len(writer) > maxTiedManagers*(maxManagerNameLen+len(" or ")) || !strings.Contains(string(value), first) {
 			t.Errorf("%q", writer)
 		}
 	})

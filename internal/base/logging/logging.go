@@ -39,14 +39,14 @@ type Options struct {
 	Writer io.Writer // defaults to standard error; receives one write per line, serialised
 	Level  string    // one of Levels; defaults to info
 	Format string    // one of Formats; defaults to logfmt
-	// Var is initialised with Level. Use it with SetLevel to change the level later. It may be nil.
-	Var *slog.LevelVar
+	// LevelVar is initialised with Level. Use it with SetLevel to change the level later. It may be nil.
+	LevelVar *slog.LevelVar
 }
 
 // New returns a logger and a flush function that the caller must call once at exit. Lines are not buffered:
 // flush only returns an error if some lines could not be written, since that failure cannot itself be logged.
 func New(o Options) (logger *slog.Logger, flush func() error, err error) {
-	level := cmp.Or(o.Var, &slog.LevelVar{})
+	level := cmp.Or(o.LevelVar, &slog.LevelVar{})
 	if err := SetLevel(level, o.Level); err != nil {
 		return nil, nil, err
 	}

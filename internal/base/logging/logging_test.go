@@ -154,7 +154,7 @@ func nested(flat map[string]any) map[string]any {
 	return root
 }
 
-func TestBuiltinsCannotBeOverwritten(t *testing.T) {
+func TestAttributesCannotReplaceBuiltInFields(t *testing.T) {
 	for _, format := range []string{"json", "logfmt"} {
 		log, buf := newTest(t, format)
 		//nolint:sloglint // the forbidden keys are the subject

@@ -31,12 +31,12 @@ type Queue struct {
 	// were dropped. It may log.
 	OnGap func(dropped uint64)
 
-	to io.Writer
+	out io.Writer
 
 	mu              sync.Mutex    // guards the fields below
 	lines           [][]byte      // queued lines; lines[0] is being written
 	backlog         int           // total size of lines, in bytes
-	finished        uint64        // number of lines that have left the queue
+	dequeuedCount   uint64        // number of lines that have left the queue
 	lastProgress    time.Time     // when the write of lines[0] began
 	progress        chan struct{} // closed and replaced when a line leaves the queue
 	unreportedDrops uint64        // dropped lines not yet reported to OnGap
@@ -45,7 +45,7 @@ type Queue struct {
 }
 
 // NewQueue returns a Queue for a writer. Call Flush after the last line.
-func NewQueue(to io.Writer) *Queue { return &Queue{to: to, progress: make(chan struct{})} }
+func NewQueue(to io.Writer) *Queue { return &Queue{out: to, progress: make(chan struct{})} }
 
 // Write queues a line, or drops it if the queue is full. It never blocks or fails.
 func (q *Queue) Write(line []byte) (int, error) {
@@ -78,7 +78,7 @@ func (w losslessWriter) Write(line []byte) (int, error) {
 	defer q.mu.Unlock()
 
 	q.push(line)
-	for position := q.finished + uint64(len(q.lines)); q.finished < position; {
+	for position := q.dequeuedCount + uint64(len(q.lines)); q.dequeuedCount < position; {
 		if w.ctx.Err() != nil && q.stalled() {
 			break
 		}
@@ -116,7 +116,7 @@ func (q *Queue) Flush() error {
 // drain writes queued lines until the queue is empty.
 func (q *Queue) drain(line []byte) {
 	for more := true; more; {
-		_, err := q.to.Write(line)
+		_, err := q.out.Write(line)
 
 		// Call OnGap before removing the line from the queue, so that Flush cannot return before OnGap has logged.
 		if gap := q.noteProgress(err); gap > 0 && q.OnGap != nil {
@@ -150,7 +150,7 @@ func (q *Queue) pop() (next []byte, more bool) {
 	q.backlog -= len(q.lines[0])
 	q.lines[0] = nil
 	q.lines = q.lines[1:]
-	q.finished++
+	q.dequeuedCount++
 
 	close(q.progress)
 	q.progress = make(chan struct{})

@@ -16,11 +16,11 @@ const RestoreOverhead = 64_000_000 + 65_536
 // use. dataDir itself and its ownership are kept, because it may be a mount point. Any lines passed in before
 // run after the in-use check and before the move.
 func MoveAside(dataDir string, before ...string) []string {
-	return slices.Concat([]string{Call("require_unused", dataDir)}, before, MoveToNew(dataDir+"/member", dataDir+".old"))
+	return slices.Concat([]string{Call("require_unused", dataDir)}, before, MoveToNewDirectory(dataDir+"/member", dataDir+".old"))
 }
 
-// MoveToNew returns the lines that move a file, if it exists, to a [NewDirectory].
-func MoveToNew(file, prefix string) []string {
+// MoveToNewDirectory returns the lines that move a file, if it exists, to a [NewDirectory].
+func MoveToNewDirectory(file, prefix string) []string {
 	return display.If("[ -e "+quoted(file)+" ]", Call("mv", file)+" "+NewDirectory(prefix))
 }
 

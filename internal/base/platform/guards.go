@@ -14,14 +14,14 @@ import (
 // file generates [Script] lines that check a step's preconditions on the machine itself, without needing
 // etcd-monitor there.
 
-// Unlocked returns a shell condition that is true if no etcd process holds the database lock in dataDir.
-func Unlocked(dataDir string) string {
+// UnlockedCondition returns a shell condition that is true if no etcd process holds the database lock in dataDir.
+func UnlockedCondition(dataDir string) string {
 	return fmt.Sprintf("[ ! -e %[1]s ] || flock -n %[1]s true", quoted(dataDir+"/member/snap/db"))
 }
 
-// BelongsTo returns a shell condition that is true if dataDir belongs to the given member. It relies on each
+// BelongsToCondition returns a shell condition that is true if dataDir belongs to the given member. It relies on each
 // WAL file beginning with a checksum and the member ID (see Create and cut in etcd's wal.go).
-func BelongsTo(dataDir string, member uint64) string {
+func BelongsToCondition(dataDir string, member uint64) string {
 	return Call("holds_member", dataDir, hex.EncodeToString(binary.AppendUvarint(nil, member)))
 }
 

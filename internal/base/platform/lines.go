@@ -9,23 +9,23 @@ import (
 // operator who copies it. That would bypass the block's guards, so this file makes such lines fail outside
 // their block.
 
-// onlyInBlock is a line prefix that expands to nothing inside a block. Elsewhere the expansion fails, so the
+// blockOnlyPrefix is a line prefix that expands to nothing inside a block. Elsewhere the expansion fails, so the
 // shell aborts the line before it runs a command or opens a file. A guard function could not prevent a ">
 // file" redirection or a command after "||".
-const onlyInBlock = "${in_block?} "
+const blockOnlyPrefix = "${in_block?} "
 
-// enterBlock enables the lines prefixed with [onlyInBlock], but only if the shell has -e set and therefore
+// enterBlock enables the lines prefixed with [blockOnlyPrefix], but only if the shell has -e set and therefore
 // exits when a guard fails.
 const enterBlock = "case $- in *e*) in_block= ;; esac # Run the whole block, in a root shell (sudo -i)."
 
-// safeLinePattern matches the lines that need no [onlyInBlock]. Any other line is assumed to change something.
+// safeLinePattern matches the lines that need no [blockOnlyPrefix]. Any other line is assumed to change something.
 var safeLinePattern = regexp.MustCompile(strings.Join([]string{
 	`^([#()]|(if|else|fi|case|esac)\b|\w+=)|;;$`,              // shell syntax
 	`^(require_|is_|read_back |fail )|\|\| fail '[^|]*'$|^! `, // guards and reads
 	`^etcd-monitor ctl `, // ctl runs its own safety checks and asks for confirmation
 }, "|"))
 
-// confineToBlock splits commands into lines and prefixes [onlyInBlock] to each line that may change something.
+// confineToBlock splits commands into lines and prefixes [blockOnlyPrefix] to each line that may change something.
 func confineToBlock(commands []string) []string {
 	lines := strings.Split(escapeNewlines(strings.Join(commands, "\n")), "\n")
 
@@ -34,7 +34,7 @@ func confineToBlock(commands []string) []string {
 		// Guard loop conditions too: run on its own, a loop that waits for etcd to stop would never end.
 		command := strings.TrimPrefix(strings.TrimLeft(line, " "), "while ")
 		if !continued && !safeLinePattern.MatchString(command) {
-			lines[i] = strings.TrimSuffix(line, command) + onlyInBlock + command
+			lines[i] = strings.TrimSuffix(line, command) + blockOnlyPrefix + command
 		}
 		continued = strings.HasSuffix(line, `\`)
 	}

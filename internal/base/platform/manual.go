@@ -35,14 +35,14 @@ func (s ManualStep) At(site Site) display.Step {
 	return step
 }
 
-// readBackSeconds is how long the final check waits for etcd. It allows 20 seconds for the kubelet to notice
+// verifyWaitSeconds is how long the final check waits for etcd. It allows 20 seconds for the kubelet to notice
 // a manifest, plus time for an election.
-const readBackSeconds = 30
+const verifyWaitSeconds = 30
 
-// ReadBack returns the last step of a plan, which counts the keys and compares the members. The step always
+// VerifyDataStep returns the last step of a plan, which counts the keys and compares the members. The step always
 // exits successfully. ctl is the ctl command prefix for the cluster, or "" if the cluster's address is
 // unknown.
-func ReadBack(ctl string) ManualStep {
+func VerifyDataStep(ctl string) ManualStep {
 	outline := "this machine: reads the data back; changes nothing"
 	text := "Count the keys, and compare the members. Keep the old data until you know that all keys are there."
 	if ctl == "" {
@@ -51,7 +51,7 @@ func ReadBack(ctl string) ManualStep {
 	}
 
 	return Manual(outline, text, func(site Site) []string {
-		seconds := readBackSeconds
+		seconds := verifyWaitSeconds
 		if display.IsInstruction(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
 			seconds = 0
 		}

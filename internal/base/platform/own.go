@@ -10,18 +10,18 @@ import (
 // NativeRestore is like [Site.Restore], but also checks the backup's size and hash. Each script block runs the
 // guard lines first.
 func NativeRestore(s Site, backup Backup, guard []string) (_ display.Step, ok bool) {
-	return s.expandProcedure(s.Name.row().Restore, procedureInput{Backup: backup, guard: guard})
+	return s.expandProcedure(s.Name.platform().Restore, procedureInput{Backup: backup, guard: guard})
 }
 
 // NativeRecovery is like [Site.Recover], but also takes the database size in bytes. Each script block runs the
 // guard lines first.
 func NativeRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool) {
-	return s.expandProcedure(s.Name.row().Recover, procedureInput{Backup: Backup{Size: size}, guard: guard})
+	return s.expandProcedure(s.Name.platform().Recover, procedureInput{Backup: Backup{Size: size}, guard: guard})
 }
 
 // RecoversRemotely reports whether the platform's own recovery changes all members from one machine.
 func RecoversRemotely(s Site) bool {
-	p := s.Name.row()
+	p := s.Name.platform()
 	return p.Recover.Text != "" && p.Unit == "" && p.Manifest == ""
 }
 
@@ -82,8 +82,8 @@ func (s Site) expandCommand(command string, in procedureInput) []string {
 		return []string{MarkOf(db, s.PlanID).Absent()}
 	case setMark:
 		return []string{MarkOf(db, s.PlanID).Set()}
-	case moveDB:
-		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNew(db, db+".old")...)
+	case moveDBAside:
+		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNewDirectory(db, db+".old")...)
 	case requireBackup:
 		return in.Require(s)
 	case verifyBackupIfPresent:
@@ -94,7 +94,7 @@ func (s Site) expandCommand(command string, in procedureInput) []string {
 		const next = "Then repeat the step. Only the server that resets the cluster needs the backup."
 		return display.If("[ -e "+quoted(in.File)+" ]", in.require(s, next)...)
 	case keepEarlierCopy:
-		return MoveToNew("db", "db.old")
+		return MoveToNewDirectory("db", "db.old")
 	case requireRestoreSpace:
 		return []string{fmt.Sprintf("require_room %s $((%d - $(%s)))", data, needed, Call("spare_bytes", s.Data()))}
 	case requireReplaceSpace:

@@ -82,7 +82,7 @@ func Names() (names []string) {
 	return names
 }
 
-func (n Name) row() *Platform {
+func (n Name) platform() *Platform {
 	for i := range table {
 		if table[i].Name == n {
 			return &table[i]

@@ -79,12 +79,12 @@ func stepsOf(name Name) string {
 	line("Settings", display.Do(s.Configure()))
 	line("Expired certificates", display.Do("", s.Renew()...))
 
-	restore := outline(s, name.row().Restore)
+	restore := outline(s, name.platform().Restore)
 	if restore.Text == "" {
 		return text + "* **Restore, lost quorum, members:** as `ctl` prints them; see [Recovery](recovery.md) and [Operations](operations.md#members).\n"
 	}
-	recovery := outline(s, name.row().Recover)
-	replace := outline(s, name.row().Replace)
+	recovery := outline(s, name.platform().Recover)
+	replace := outline(s, name.platform().Replace)
 	if recovery.Text == restore.Text {
 		line("Restore, lost quorum", restore)
 	} else {
@@ -100,7 +100,7 @@ func outline(s Site, step display.Step) display.Step {
 	var commands []string
 	for _, command := range step.Commands {
 		switch {
-		case command == moveDB:
+		case command == moveDBAside:
 			commands = append(commands, "# Move `"+s.rancherRoot()+"/server/db` aside as `ctl` or `diagnose` prints it.")
 		case !strings.HasPrefix(command, "{"):
 			commands = append(commands, s.expandCommand(command, procedureInput{Backup: Backup{File: "FILE"}})...)
@@ -109,7 +109,7 @@ func outline(s Site, step display.Step) display.Step {
 	return display.Do(step.Text, commands...)
 }
 
-func TestInfer(t *testing.T) {
+func TestInferPlatformFromPaths(t *testing.T) {
 	for clues, want := range map[string]Name{
 		"/etc/kubernetes/pki/etcd/server.crt /var/log/pods/kube-system_etcd-a_1/etcd/0.log":     Kubeadm,
 		"/etc/kubernetes/pki/etcd/server.crt /var/log/containers/etcd-a_kube-system_etcd-1.log": Kubeadm,
@@ -131,7 +131,7 @@ func TestInfer(t *testing.T) {
 	}
 }
 
-func TestConfigureNamesActiveConfigFile(t *testing.T) {
+func TestFlagAdviceNamesActiveConfigFile(t *testing.T) {
 	for site, want := range map[Site]string{
 		{Name: Debian}: "/etc/default/etcd",
 		{Name: Debian, ConfigFile: "/etc/etcd.yml"}: "/etc/etcd.yml",

@@ -10,7 +10,7 @@ import (
 )
 
 //go:embed functions.sh
-var functions string
+var shellFunctions string
 
 var (
 	functionNamePattern = regexp.MustCompile(`(?m)^(\w+)\(\) \{`)
@@ -34,7 +34,7 @@ func Script(commands ...string) []string {
 		}
 	}
 
-	for _, function := range slices.Backward(strings.Split(strings.TrimSpace(functions), "\n\n")[1:]) {
+	for _, function := range slices.Backward(strings.Split(strings.TrimSpace(shellFunctions), "\n\n")[1:]) {
 		call := regexp.MustCompile(`\b` + functionNamePattern.FindStringSubmatch(function)[1] + `\b`)
 		if slices.ContainsFunc(slices.Concat(definitions, lines), call.MatchString) {
 			definitions = slices.Insert(definitions, 0, function)
@@ -77,7 +77,7 @@ func Call(name string, args ...string) string {
 // data directory than the plan assumes.
 func DefineIsStopped(s Site, dataDir string) string {
 	var ask []string
-	switch p := s.Name.row(); {
+	switch p := s.Name.platform(); {
 	case p.Manifest != "":
 		ask = []string{"! crictl ps -q --name '^etcd$' | grep -q ."}
 	case p.Unit != "":

@@ -31,7 +31,7 @@ func FormOf(s Site) Form {
 	if s.ConfigFile != "" {
 		return Keys
 	}
-	return cmp.Or(s.observedForm, s.Name.row().form)
+	return cmp.Or(s.observedForm, s.Name.platform().form)
 }
 
 // VariableFor returns the environment variable that corresponds to an etcd flag.
@@ -65,7 +65,7 @@ func Settings(s Site, settings ...string) string {
 // RejoinInstructions returns instructions for starting a member that a plan has stopped, after ctl has added it back
 // to the cluster.
 func RejoinInstructions(s Site) string {
-	if s.Name.row().Manifest == "" {
+	if s.Name.platform().Manifest == "" {
 		return "start the member on its old machine or a new one, with the settings that the command prints."
 	}
 

@@ -32,14 +32,14 @@ const UnknownHint = "The platform that starts etcd is unknown. Pass --platform t
 	"https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/platforms.md"
 
 // Known reports whether the platform is known.
-func (s Site) Known() bool { return s.Name.row() != &unknownPlatform }
+func (s Site) Known() bool { return s.Name.platform() != &unknownPlatform }
 
 // Title returns the platform's display name, or "" if the platform is unknown.
-func (s Site) Title() string { return s.Name.row().Title }
+func (s Site) Title() string { return s.Name.platform().Title }
 
 // Caveat returns a warning that the platform is unknown or its steps are untested, or "" if our tests run the steps.
 func (s Site) Caveat() string {
-	switch p := s.Name.row(); {
+	switch p := s.Name.platform(); {
 	case !s.Known():
 		return UnknownHint
 	case !p.Tested:
@@ -50,37 +50,37 @@ func (s Site) Caveat() string {
 }
 
 // Data returns the data directory.
-func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.row().DataDir, DefaultDataDir) }
+func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.platform().DataDir, DefaultDataDir) }
 
 // Configure returns a sentence that tells the user where to set etcd's flags, or "" if that is unknown.
 func (s Site) Configure() string {
 	if s.ConfigFile != "" {
 		return "Flags are keys in " + s.ConfigFile + "."
 	}
-	return strings.ReplaceAll(s.Name.row().Configure, "{config}", cmp.Or(s.ServerConfig, "/etc/rancher/"+string(s.Name)+"/config.yaml"))
+	return strings.ReplaceAll(s.Name.platform().Configure, "{config}", cmp.Or(s.ServerConfig, "/etc/rancher/"+string(s.Name)+"/config.yaml"))
 }
 
 // Status returns the commands that show whether the member is running.
-func (s Site) Status() []string { return s.fillPlaceholders(s.Name.row().Status) }
+func (s Site) Status() []string { return s.fillPlaceholders(s.Name.platform().Status) }
 
 // Log returns the commands that run etcd-monitor explain on the member's log.
-func (s Site) Log() []string { return s.fillPlaceholders(s.Name.row().Log) }
+func (s Site) Log() []string { return s.fillPlaceholders(s.Name.platform().Log) }
 
 // Stop returns the commands that stop the member and keep it stopped. otherPods lists other static pods to
 // stop with it, by manifest name without .yaml.
 func (s Site) Stop(otherPods ...string) []string {
-	return slices.Concat(s.forPods(otherPods, parkManifest), s.fillPlaceholders(s.Name.row().Stop))
+	return slices.Concat(s.forPods(otherPods, parkManifest), s.fillPlaceholders(s.Name.platform().Stop))
 }
 
 // Start returns the commands that undo Stop. They do not wait for the member.
 func (s Site) Start(otherPods ...string) []string {
-	return slices.Concat(s.fillPlaceholders(s.Name.row().Start), s.forPods(otherPods, "[ ! -e {parked} ] || "+unparkManifest))
+	return slices.Concat(s.fillPlaceholders(s.Name.platform().Start), s.forPods(otherPods, "[ ! -e {parked} ] || "+unparkManifest))
 }
 
 // forPods expands command once for each of the given static pods. It returns nil unless the member is itself
 // a static pod.
 func (s Site) forPods(pods []string, command string) (commands []string) {
-	if s.Name.row().Manifest == "" {
+	if s.Name.platform().Manifest == "" {
 		return nil
 	}
 
@@ -91,7 +91,7 @@ func (s Site) forPods(pods []string, command string) (commands []string) {
 	return commands
 }
 
-func (s Site) manifest() string { return cmp.Or(s.Manifest, s.Name.row().Manifest) }
+func (s Site) manifest() string { return cmp.Or(s.Manifest, s.Name.platform().Manifest) }
 
 // StartAndWait is like Start, but lets systemctl wait for the unit. Use it only for a member that can become
 // ready without its peers.
@@ -105,18 +105,18 @@ func (s Site) StartAndWait() []string {
 
 // Resume returns the commands that restart a member that exited on its own.
 func (s Site) Resume() []string {
-	if p := s.Name.row(); p.Resume != nil {
+	if p := s.Name.platform(); p.Resume != nil {
 		return s.fillPlaceholders(p.Resume)
 	}
 	return s.Start()
 }
 
 // Reload returns the commands that make a changed service definition take effect at the next start.
-func (s Site) Reload() []string { return s.fillPlaceholders(s.Name.row().Reload) }
+func (s Site) Reload() []string { return s.fillPlaceholders(s.Name.platform().Reload) }
 
 // Renew returns the commands that replace the member's expired certificates, or nil if the platform has no
 // such commands.
-func (s Site) Renew() []string { return s.fillPlaceholders(s.Name.row().Renew) }
+func (s Site) Renew() []string { return s.fillPlaceholders(s.Name.platform().Renew) }
 
 // Restart returns the commands that stop and start the member.
 func (s Site) Restart() []string {
@@ -137,14 +137,14 @@ func (s Site) StartForced() (start, afterwards []string) {
 // serving requests.
 func (s Site) ForceNewCluster(readyCheck string) []string {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
-	switch p := s.Name.row(); {
+	switch p := s.Name.platform(); {
 	case p.Manifest != "":
 		// Removing the flag makes the kubelet restart the pod, so etcd must have started first. The kubelet
 		// does not report that, so poll readyCheck.
 		force := s.fillPlaceholders([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`})[0]
 		return []string{
 			s.fillPlaceholders([]string{`sed -i --follow-symlinks '/^ *- --force-new-cluster/d' {parked}`})[0],
-			withCleanup(s.Start()[0], force, Await(readyCheck)),
+			withCleanup(s.Start()[0], force, RetryLoop(readyCheck)),
 		}
 	case p.Unit != "" && s.ConfigFile != "":
 		// First remove any force-new-cluster line, which may be set to false or left by an earlier attempt.
@@ -153,7 +153,7 @@ func (s Site) ForceNewCluster(readyCheck string) []string {
 		file := quoted(s.ConfigFile)
 		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
 		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file
-		return []string{remove, withCleanup(remove, force, s.StartAndWait()[0], Await(readyCheck))}
+		return []string{remove, withCleanup(remove, force, s.StartAndWait()[0], RetryLoop(readyCheck))}
 	case p.Unit != "":
 		return []string{withCleanup("systemctl unset-environment "+variable, "systemctl set-environment "+variable+"=true", s.StartAndWait()[0])}
 	}
@@ -169,10 +169,10 @@ func withCleanup(undo string, commands ...string) string {
 	return "(\n" + strings.Join(display.Indented(lines...), "\n") + "\n)"
 }
 
-// Await returns a shell loop that retries command for at least a minute, until it succeeds. On timeout it
+// RetryLoop returns a shell loop that retries command for at least a minute, until it succeeds. On timeout it
 // prints only the last error. The command's stdin is /dev/null, because any prompts would be hidden along
 // with its output.
-func Await(command string) string {
+func RetryLoop(command string) string {
 	return "(for _ in $(seq 60); do error=$(" + command + ` 2>&1 >/dev/null </dev/null) && exit; sleep 1; done; ` +
 		`printf 'The wait has timed out. %s\n' "$error" >&2; false)`
 }
@@ -188,7 +188,7 @@ func (s Site) Recover() (_ display.Step, ok bool) { return NativeRecovery(s, 0, 
 
 // Replace is like Restore, for replacing a member while the others have a quorum.
 func (s Site) Replace() (_ display.Step, ok bool) {
-	return s.expandProcedure(s.Name.row().Replace, procedureInput{})
+	return s.expandProcedure(s.Name.platform().Replace, procedureInput{})
 }
 
 // Do returns a step with the commands for this site. If the platform is unknown, the step's Released field
@@ -210,11 +210,11 @@ func (s Site) fillPlaceholders(commands []string) []string {
 // replacePlaceholders fills in all placeholders in one pass, so that braces within a path are not expanded again.
 func (s Site) replacePlaceholders(commands []string, more ...string) (filled []string) {
 	rootFlag := ""
-	if root := s.rancherRoot(); root+rancherEtcdSubdir != s.Name.row().DataDir {
+	if root := s.rancherRoot(); root+rancherEtcdSubdir != s.Name.platform().DataDir {
 		rootFlag = " --data-dir=" + quoted(root)
 	}
 
-	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{root}", rootFlag)...)
+	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.platform().Unit)), "{root}", rootFlag)...)
 	for _, command := range commands {
 		filled = append(filled, names.Replace(command))
 	}
@@ -228,7 +228,7 @@ func (s Site) rancherRoot() string {
 	if root, ok := strings.CutSuffix(s.Data(), rancherEtcdSubdir); ok {
 		return root
 	}
-	return strings.TrimSuffix(s.Name.row().DataDir, rancherEtcdSubdir)
+	return strings.TrimSuffix(s.Name.platform().DataDir, rancherEtcdSubdir)
 }
 
 func quoted(word string) string { return display.ShellQuote(word) }

@@ -130,7 +130,7 @@ func TestChangedLiveDatabaseSuggestsStopCommand(t *testing.T) {
 	}
 }
 
-func TestRemoteRestoreTriesToSaveCurrentDataFirst(t *testing.T) {
+func TestRemoteRestoreFirstCopiesCurrentData(t *testing.T) {
 	const standIn = `#!/bin/sh
 echo "$*"
 case "$*" in *"$FAILS"*) exit 1 ;; esac`
@@ -222,19 +222,19 @@ func TestJSONCommandsCanBeChainedWithUnusualPaths(t *testing.T) {
 	}
 }
 
-func TestAwaitPrintsOnlyLastError(t *testing.T) {
+func TestRetryLoopPrintsOnlyLastError(t *testing.T) {
 	for attempts, want := range map[string]string{"3": "", "99": "The wait has timed out. error 60\n"} {
 		const standIns = `n=1; sleep() { n=$((n + 1)); }; try() { echo "error $n" >&2; [ $n = $1 ]; }; `
-		out, err := exec.CommandContext(t.Context(), "sh", "-ec", standIns+Await("try "+attempts)).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), "sh", "-ec", standIns+RetryLoop("try "+attempts)).CombinedOutput()
 		if string(out) != want || (err == nil) != (want == "") {
 			t.Errorf("%s attempts: %v\n%s", attempts, err, out)
 		}
 	}
 }
 
-func TestReadBackAlwaysExitsZero(t *testing.T) {
+func TestVerifyDataStepAlwaysExitsZero(t *testing.T) {
 	for client, reads := range map[string]bool{"true": true, "false": false, "./absent": false} {
-		out, err := exec.CommandContext(t.Context(), "sh", "-c", ReadBack(client).At(Site{}).Commands[0]).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", VerifyDataStep(client).At(Site{}).Commands[0]).CombinedOutput()
 
 		succeeded, gaveUp := strings.Contains(string(out), "succeeded"), strings.Contains(string(out), "could not be read")
 		if err != nil || succeeded != reads || gaveUp == reads {

@@ -25,7 +25,7 @@ const (
 const (
 	requireNoMark       = "{once}"         // fails if the plan's [Mark] exists
 	setMark             = "{done}"         // creates the plan's [Mark]
-	moveDB              = "{move db}"      // moves the data of k3s or RKE2 aside
+	moveDBAside         = "{move db}"      // moves the data of k3s or RKE2 aside
 	requireRestoreSpace = "{room beside}"  // checks for space to restore next to the old data
 	requireReplaceSpace = "{room instead}" // checks for space to restore after the old data is moved out
 	requireSpaceInCwd   = "{room here}"    // checks that the database fits into the current directory
@@ -239,7 +239,7 @@ func rancherPlatform(own Platform) Platform {
 			[]string{"# On every server:", verifyBackupIfPresent}, checks, p.Stop,
 			[]string{"# On one, whose configuration must not have the key server:", requireBackup}, checks,
 			[]string{command, setMark, "systemctl start {unit}"},
-			[]string{"# On the others:", requireNoMark, moveDB, setMark, "systemctl start {unit}"},
+			[]string{"# On the others:", requireNoMark, moveDBAside, setMark, "systemctl start {unit}"},
 		)...)
 	}
 
@@ -249,6 +249,6 @@ func rancherPlatform(own Platform) Platform {
 	p.Recover = reset("Reset the cluster on the server with the latest data. That data is kept:", "", requireNoMark)
 	p.Replace = display.Do("From a working server, delete the node. Then move the member's data aside and start it with the address of another server "+
 		"in its configuration:", append(append([]string{"kubectl delete node NODE"}, p.Stop...),
-		moveDB, "systemctl start {unit}")...)
+		moveDBAside, "systemctl start {unit}")...)
 	return p
 }

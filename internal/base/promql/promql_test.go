@@ -12,7 +12,7 @@ var theirs = Site{
 	Selector: `job="«keep:x»"`, Limits: map[string]float64{"slow": 0.25},
 }
 
-func TestQueryForm(t *testing.T) {
+func TestQueryFormInsertsSitePlaceholders(t *testing.T) {
 	native := Options{Native: true}
 	for _, c := range []struct {
 		query, want string
@@ -48,7 +48,7 @@ func TestQueryForm(t *testing.T) {
 	}
 }
 
-func TestQueryFormRequiresLimitExactlyOnce(t *testing.T) {
+func TestQueryFormNeedsThresholdExactlyOnce(t *testing.T) {
 	for _, query := range []string{"a > 2", "a > 1 and b >= 1"} {
 		if form, err := QueryForm(query, Options{Limits: map[string]float64{"slow": 1}}); err == nil {
 			t.Errorf("%s became %s", query, form)
@@ -56,7 +56,7 @@ func TestQueryFormRequiresLimitExactlyOnce(t *testing.T) {
 	}
 }
 
-func TestTemplateForm(t *testing.T) {
+func TestTemplateFormInsertsSitePlaceholders(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{`cluster {{ $labels.cluster }} {{ $labels.cluster_id }}`, `cluster {{ $labels.etcd }} {{ $labels.cluster_id }}`},
 		{

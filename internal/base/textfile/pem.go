@@ -115,8 +115,8 @@ func asn1SequenceBody(der string) string {
 	return der[min(header, len(der)):]
 }
 
-// MaxPEM is the maximum size of a file with certificates or keys, in bytes.
-const MaxPEM = 1 << 20
+// MaxPEMBytes is the maximum size of a file with certificates or keys, in bytes.
+const MaxPEMBytes = 1 << 20
 
 // readPEMFile reads a file that is reloaded for each TLS handshake. It rejects named pipes, because reopening
 // one blocks until it has a writer. Inherited pipes such as --cacert=<(...) are allowed: they are empty on
@@ -124,9 +124,9 @@ const MaxPEM = 1 << 20
 func readPEMFile(name string) ([]byte, error) {
 	inherited := name == "/dev/stdin" || strings.HasPrefix(name, "/dev/fd/") || strings.HasPrefix(name, "/proc/self/fd/")
 	if inherited {
-		return Read(name, MaxPEM)
+		return Read(name, MaxPEMBytes)
 	}
-	return ReadRegular(name, MaxPEM)
+	return ReadRegular(name, MaxPEMBytes)
 }
 
 // ReadCertificates returns the certificates in a file, see Certificates.

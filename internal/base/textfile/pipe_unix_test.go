@@ -20,7 +20,7 @@ func TestRepeatedReadsRejectNamedPipes(t *testing.T) {
 
 	failure := func(_ any, err error) string { return fmt.Sprint(err) }
 	for name, got := range map[string]string{
-		"ReadRegular": failure(ReadRegular(pipe, MaxPEM)), "Secret": failure(Secret(pipe)), "ReadPEM": failure(ReadPEM(pipe)),
+		"ReadRegular": failure(ReadRegular(pipe, MaxPEMBytes)), "Secret": failure(Secret(pipe)), "ReadPEM": failure(ReadPEM(pipe)),
 		"ReadPool": failure(ReadPool(pipe)), "ReadCertificates": failure(ReadCertificates(pipe)), "ReadKeyPair": failure(ReadKeyPair(pipe, pipe)),
 	} {
 		if !strings.Contains(got, pipe+": not a regular file") {

@@ -17,8 +17,8 @@ type Records struct {
 	limit, remaining int
 }
 
-// NewRecords returns a reader for the records in r, each of which may be at most limit bytes long.
-func NewRecords(r io.Reader, limit int) *Records {
+// NewRecordReader returns a reader for the records in r, each of which may be at most limit bytes long.
+func NewRecordReader(r io.Reader, limit int) *Records {
 	return &Records{in: transform.NewReader(NewReader(r), encoding.UTF8Validator), limit: limit, remaining: limit}
 }
 

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// MaxSecret is the maximum size of a file with a password or token, in bytes.
-const MaxSecret = 4 << 10
+// MaxSecretBytes is the maximum size of a file with a password or token, in bytes.
+const MaxSecretBytes = 4 << 10
 
 // Read reads a file of at most limit bytes and returns it as UTF-8 without a byte-order mark. The file may be
 // a pipe; use [Await] to bound the wait. All errors are of type *fs.PathError.
@@ -32,7 +32,7 @@ func ReadRegular(name string, limit int64) ([]byte, error) {
 // Secret returns the password or token in a file, without trailing newlines. All other characters, including
 // spaces, are part of the secret.
 func Secret(name string) (string, error) {
-	text, err := ReadRegular(name, MaxSecret)
+	text, err := ReadRegular(name, MaxSecretBytes)
 	return strings.TrimRight(string(text), "\r\n"), err
 }
 

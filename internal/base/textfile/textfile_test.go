@@ -39,7 +39,7 @@ func utf16Of(text string, mark, bigEndian bool) string {
 	return string(out)
 }
 
-func TestTextNormalisesEncodingAndLineEndings(t *testing.T) {
+func TestEncodingAndLineEndingsAreNormalised(t *testing.T) {
 	const want = "kind: ü\nname: 漢\n"
 	for name, data := range map[string]string{
 		"UTF-8": want, "with mark": "\ufeff" + want, "UTF-16": utf16Of(want, true, false), "UTF-16, big-endian": utf16Of(want, true, true),
@@ -78,7 +78,7 @@ func TestReadEnforcesSizeLimitAndFileType(t *testing.T) {
 	if got, err := Secret(write("secret", "\ufeff “pass word” \r\n\r\n")); err != nil || got != " “pass word” " {
 		t.Errorf("%q, %v", got, err)
 	}
-	big := write("big", strings.Repeat("x", MaxSecret+1))
+	big := write("big", strings.Repeat("x", MaxSecretBytes+1))
 	for name, read := range map[string]func() error{
 		"read " + big + ": the file is larger than 4 KiB (4097 bytes)": func() error { _, err := Secret(big); return err },
 		"read " + dir + ": is a directory":                             func() error { _, err := Read(dir, 1<<20); return err },
@@ -125,8 +125,8 @@ func certificate(t *testing.T, name string) (cert, key string) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 }
 
-// TestCertificatesParsesWholeBundleOrFails: a bundle never silently becomes smaller.
-func TestCertificatesParsesWholeBundleOrFails(t *testing.T) {
+// TestCertificateBundleParsesFullyOrFails: a bundle never silently becomes smaller.
+func TestCertificateBundleParsesFullyOrFails(t *testing.T) {
 	a, key := certificate(t, "a")
 	b, _ := certificate(t, "b")
 	der, _ := pem.Decode([]byte(a))
@@ -214,7 +214,7 @@ func TestFindLookalikeInCommands(t *testing.T) {
 	}
 }
 
-func TestQuotedDetectsEnclosingQuotes(t *testing.T) {
+func TestIsQuotedDetectsEnclosingQuotes(t *testing.T) {
 	for value, want := range map[string]bool{`"a"`: true, "'a b'": true, `""`: true, "": false, `"`: false, "a": false, `"a`: false, `"a","b"`: false, `"a'`: false} {
 		if Quoted(value) != want {
 			t.Errorf("%s: %t", value, !want)
@@ -245,10 +245,10 @@ func FuzzText(f *testing.F) {
 	})
 }
 
-// TestRecordsRejectsOversizedOrInvalidRecord: a record that is too long ends the reading early, and many short ones do not.
-func TestRecordsRejectsOversizedOrInvalidRecord(t *testing.T) {
+// TestRecordReaderRejectsLongOrInvalidRecords: a record that is too long ends the reading early, and many short ones do not.
+func TestRecordReaderRejectsLongOrInvalidRecords(t *testing.T) {
 	read := func(text string) (lines int, err error) {
-		records := NewRecords(strings.NewReader(text), 8<<10)
+		records := NewRecordReader(strings.NewReader(text), 8<<10)
 		in := bufio.NewReader(records)
 		for ; err == nil; lines++ {
 			records.Next()
@@ -268,8 +268,8 @@ func TestRecordsRejectsOversizedOrInvalidRecord(t *testing.T) {
 	}
 }
 
-// TestUntilReaderStopsOnCancel: a stream ends with its context, although nobody writes to its pipe.
-func TestUntilReaderStopsOnCancel(t *testing.T) {
+// TestCancellableReaderStopsOnCancel: a stream ends with its context, although nobody writes to its pipe.
+func TestCancellableReaderStopsOnCancel(t *testing.T) {
 	idle, writer := io.Pipe()
 	defer func() { _ = writer.Close() }()
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -77,7 +77,7 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 	}
 	defer removeUnpacked()
 
-	b.target.Warn(stderr, cli.NoEffect{
+	b.target.Warn(stderr, cli.NoEffectRule{
 		When:  database == file && !b.readsSeveralBackups,
 		Flags: "work-dir min-free",
 		Why:   "a local, uncompressed backup needs no temporary copy",

@@ -196,7 +196,7 @@ func (t *target) reportCensus(ctx context.Context, c *census.Census, stdout, std
 		return err
 	}
 	if gateway.URL == "" {
-		t.Warn(stderr, cli.NoEffect{
+		t.Warn(stderr, cli.NoEffectRule{
 			When:  t.output == "json",
 			Flags: "census",
 			Why:   "-w json prints only the backup record, and no Pushgateway is configured",

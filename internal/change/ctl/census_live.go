@@ -19,8 +19,8 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 		return cli.UsageError(fmt.Errorf("--live watches a running cluster and cannot be combined with the backup file %s", c.file))
 	}
 	c.target.Warn(stderr,
-		cli.NoEffect{When: true, Flags: "work-dir min-free", Why: "--live takes no snapshot"},
-		cli.NoEffect{When: true, Flags: "since push", Why: "--live counts writes, not stored data"})
+		cli.NoEffectRule{When: true, Flags: "work-dir min-free", Why: "--live takes no snapshot"},
+		cli.NoEffectRule{When: true, Flags: "since push", Why: "--live counts writes, not stored data"})
 
 	cluster, facts, err := c.target.open(ctx)
 	if err != nil {

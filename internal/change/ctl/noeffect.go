@@ -11,12 +11,12 @@ import (
 
 // noEffectRules returns the rules for flags that have no effect on the built-in command c, regardless of the
 // configuration. A flag that requests what the command does anyway, such as --learner, needs no warning.
-func (t *target) noEffectRules(c *command) []cli.NoEffect {
+func (t *target) noEffectRules(c *command) []cli.NoEffectRule {
 	formats := append([]string{"simple", "json"}, c.formats...)
 	withTimeout := commandNamesWhere(func(c command) bool { return c.hasTimeout })
 	withMembers := commandNamesWhere(func(c command) bool { return c.printsMembers })
 
-	return []cli.NoEffect{
+	return []cli.NoEffectRule{
 		{When: true, Flags: "debug keepalive-time keepalive-timeout max-recv-bytes max-request-bytes", Why: "only etcdctl commands use it"},
 		unusedConnectionFlags(c.offline),
 		{When: !c.hasTimeout, Flags: "command-timeout", Why: "among etcd-monitor's own commands, only " + strings.Join(withTimeout, " and ") + " use it"},
@@ -37,8 +37,8 @@ func (t *target) noEffectRules(c *command) []cli.NoEffect {
 }
 
 // unusedConnectionFlags returns the rule that the connection flags have no effect on a command that only reads a backup.
-func unusedConnectionFlags(when bool) cli.NoEffect {
-	return cli.NoEffect{
+func unusedConnectionFlags(when bool) cli.NoEffectRule {
+	return cli.NoEffectRule{
 		When:  when,
 		Flags: "login dial-timeout " + strings.Join(connectionFlags, " "),
 		Why:   "the command reads a backup and does not connect to etcd",
@@ -47,8 +47,8 @@ func unusedConnectionFlags(when bool) cli.NoEffect {
 
 // unusedConfigFlags returns the rule that the configuration flags have no effect if all the given backups
 // are local files.
-func unusedConfigFlags(files ...string) cli.NoEffect {
-	return cli.NoEffect{
+func unusedConfigFlags(files ...string) cli.NoEffectRule {
+	return cli.NoEffectRule{
 		When:  !slices.ContainsFunc(files, config.IsObjectAddress),
 		Flags: "config.file cluster local platform",
 		Why:   "a backup on disk is read without the configuration",
@@ -57,9 +57,9 @@ func unusedConfigFlags(files ...string) cli.NoEffect {
 
 // connectionNoEffectRules returns the rules for flags that have no effect on the connection to c. The flags must already
 // have been applied to c.
-func (t *target) connectionNoEffectRules(c config.Cluster) []cli.NoEffect {
+func (t *target) connectionNoEffectRules(c config.Cluster) []cli.NoEffectRule {
 	plain := len(c.Endpoints) > 0 && !slices.ContainsFunc(c.Endpoints, etcd.Secure)
-	return []cli.NoEffect{
+	return []cli.NoEffectRule{
 		{When: plain, Flags: "cacert cert key", Why: "all endpoints are http"},
 		{When: plain && t.skipVerify, Flags: "insecure-skip-tls-verify", Why: "all endpoints are http"},
 		{When: plain && !t.insecure, Flags: "insecure-transport", Why: "all endpoints are http"},

@@ -115,7 +115,7 @@ func TestEveryCtlFlagHasEffectOrWarns(t *testing.T) {
 		own := len(cmd.Model().Flags)
 		new(target).addFlags(cmd)
 		for i, f := range cmd.Model().Flags {
-			if f.Name == "write-out" || (cli.NoEffect{Flags: row.reads}).Covers(f.Name) { // see TestUnsupportedOutputFormatWarns
+			if f.Name == "write-out" || (cli.NoEffectRule{Flags: row.reads}).Covers(f.Name) { // see TestUnsupportedOutputFormatWarns
 				continue
 			}
 			if f.Name == "local" && connects { // It would look at this machine, so package hosttest tries it on one of its own.

@@ -35,7 +35,7 @@ func (t *target) warnIfQuotaUnused(f *ops.Facts) {
 	if t.quotaBytes == 0 || t.stderr == nil {
 		return
 	}
-	t.Warn(t.stderr, cli.NoEffect{
+	t.Warn(t.stderr, cli.NoEffectRule{
 		When:  f.Up && space.QuotaFlag(f.Quotas) == "",
 		Flags: "db-quota-bytes",
 		Why:   "the members report their quotas",

@@ -58,7 +58,7 @@ func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error 
 			return cli.Interrupted(ctx, err)
 		}
 	}
-	s.target.Warn(stderr, cli.NoEffect{
+	s.target.Warn(stderr, cli.NoEffectRule{
 		When:  !s.madeCopy,
 		Flags: "work-dir min-free",
 		Why:   "local, uncompressed backups need no temporary copy",

@@ -119,8 +119,8 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 }
 
 // noEffectRules returns the rules for flags that have no effect given the destination of c's backup.
-func (s *snapshotSave) noEffectRules(c config.Cluster) []cli.NoEffect {
-	return []cli.NoEffect{
+func (s *snapshotSave) noEffectRules(c config.Cluster) []cli.NoEffectRule {
+	return []cli.NoEffectRule{
 		{When: s.file == "-", Flags: "work-dir min-free no-proof", Why: "a backup on standard output is neither stored nor tested"},
 		{When: s.skipTest && !config.IsObjectAddress(cmp.Or(s.file, c.Backups.Place)), Flags: "work-dir", Why: "--no-proof skips the test restore"},
 	}

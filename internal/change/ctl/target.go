@@ -167,7 +167,7 @@ func (t *target) warnUnusedSettings(file *config.File, c config.Cluster) {
 	if t.stderr == nil {
 		return
 	}
-	t.Warn(t.stderr, cli.NoEffect{
+	t.Warn(t.stderr, cli.NoEffectRule{
 		When:  t.login == loginOperations && !c.Operations.Enabled,
 		Flags: "login",
 		Why:   "no operations credentials are configured for the cluster",

@@ -76,7 +76,7 @@ func (p *planner) defineStatusAt() string {
 func (p *planner) defineOwnState() string {
 	var lines []string
 	for _, m := range p.knownMembers() {
-		lines = append(lines, display.If(platform.BelongsTo(p.DataDir, uint64(m.ID)), p.memberStateCommand(m), "return")...)
+		lines = append(lines, display.If(platform.BelongsToCondition(p.DataDir, uint64(m.ID)), p.memberStateCommand(m), "return")...)
 	}
 	return display.Function("own_state", append(lines, "echo unknown")...)
 }

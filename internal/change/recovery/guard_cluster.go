@@ -51,7 +51,7 @@ func (p *planner) votersToQuery() (voters []cluster.ListedMember, needed int) {
 func (p *planner) idleCondition(site platform.Site, m cluster.ListedMember) string {
 	leaderless := `[ "$(` + p.memberStateCommand(m) + `)" = no-leader ]`
 	if site.Name != platform.Talos {
-		return leaderless + " || { " + platform.BelongsTo(p.DataDir, uint64(m.ID)) + " && is_stopped; }"
+		return leaderless + " || { " + platform.BelongsToCondition(p.DataDir, uint64(m.ID)) + " && is_stopped; }"
 	}
 
 	for _, peer := range m.PeerURLs {

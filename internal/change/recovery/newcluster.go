@@ -120,7 +120,7 @@ func (p *planner) doneMarker() platform.Mark { return platform.MarkOf(p.DataDir,
 
 // chosenDataCondition returns a shell condition that is true if the machine's data directory belongs to the chosen member.
 func (p *planner) chosenDataCondition() string {
-	return platform.BelongsTo(p.DataDir, uint64(p.chosen.id))
+	return platform.BelongsToCondition(p.DataDir, uint64(p.chosen.id))
 }
 
 // chosenIsOutsideDataDir reports whether the chosen source is a directory other than the data directory that etcd

@@ -123,7 +123,7 @@ func (p *planner) replayInPlace() {
 			"run this command again with --use="+display.ShellQuote(p.useFlagValue(p.chosen)))
 
 	endpoints, note := p.endpointsOf(cluster.FindMember(p.members(), p.chosen.id))
-	count := platform.ReadBack(p.Facts.Ctl(endpoints))
+	count := platform.VerifyDataStep(p.Facts.Ctl(endpoints))
 	count.Text += note
 	p.Steps = append(p.Steps, count)
 

@@ -58,7 +58,7 @@ func (p *planner) addSteps() {
 		if p.chosen.replay != nil {
 			p.SiteSteps = append(p.SiteSteps, p.replayStep(p.chosen).At(p.Site))
 		}
-		p.SiteSteps = append(p.SiteSteps, own, platform.ReadBack(p.ctlAfterRestore()).At(p.Site))
+		p.SiteSteps = append(p.SiteSteps, own, platform.VerifyDataStep(p.ctlAfterRestore()).At(p.Site))
 	}
 }
 
@@ -157,7 +157,7 @@ func (p *planner) rebuildFromSurvivor() {
 
 	p.updatePeerURLs(ctl, member, self)
 	p.rejoinOtherVoters(ctl, members)
-	p.Steps = append(p.Steps, platform.ReadBack(ctl))
+	p.Steps = append(p.Steps, platform.VerifyDataStep(ctl))
 }
 
 // endpointsOf returns the endpoints at which the printed commands reach the survivor, or nil to keep the

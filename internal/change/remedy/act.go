@@ -16,13 +16,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// run tracks a remedy that this process carries out, from the decision until it finishes.
-type run struct {
-	state    *clusterState
-	proposal Proposal
-	by       string
-	claimed  time.Time
-	job      string // the job ID, once started; guarded by Controller.mu
+// remedyRun tracks a remedy that this process carries out, from the decision until it finishes.
+type remedyRun struct {
+	state       *clusterState
+	proposal    Proposal
+	requestedBy string
+	claimedAt   time.Time
+	jobID       string // the job ID, once started; guarded by Controller.mu
 
 	// The job's goroutine owns the fields below.
 	confirmed     bool               // the decision was confirmed under the cluster's lock
@@ -81,15 +81,15 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 }
 
 // claim records a proposal as the cluster's running remedy. The caller must hold Controller.mu.
-func (c *clusterState) claim(p *Proposal, by string) *run {
-	c.running = &run{state: c, proposal: *p, by: by, claimed: time.Now()}
+func (c *clusterState) claim(p *Proposal, by string) *remedyRun {
+	c.running = &remedyRun{state: c, proposal: *p, requestedBy: by, claimedAt: time.Now()}
 	return c.running
 }
 
 // start plans the remedy, using the cluster's operations credentials, and starts its job.
-func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run) (ops.Job, error) {
+func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *remedyRun) (ops.Job, error) {
 	o := ops.Remedy{
-		Operation: r.proposal.operation, Policy: r.proposal.Policy.Name, By: r.by,
+		Operation: r.proposal.operation, Policy: r.proposal.Policy.Name, By: r.requestedBy,
 		Wanted: func(ctx context.Context, past []ops.Attempt) error {
 			view, err := ctrl.confirm(ctx, &r.proposal, Record{Record: ops.Record{Attempts: past}, Read: true})
 			r.confirmed, r.before = err == nil, measure(&view)
@@ -101,9 +101,9 @@ func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run)
 		},
 	}
 
-	job, err := ctrl.Jobs.Plan(ctx, login, r.by, o)
+	job, err := ctrl.Jobs.Plan(ctx, login, r.requestedBy, o)
 	if err == nil {
-		job, err = ctrl.Jobs.StartThen(login, job.ID, r.by, func(err error) { ctrl.finish(ctx, login, r, err) })
+		job, err = ctrl.Jobs.StartThen(login, job.ID, r.requestedBy, func(err error) { ctrl.finish(ctx, login, r, err) })
 	}
 	if err != nil {
 		ctrl.finish(ctx, login, r, err)
@@ -111,7 +111,7 @@ func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run)
 	}
 
 	ctrl.mu.Lock()
-	r.job = job.ID
+	r.jobID = job.ID
 	ctrl.mu.Unlock()
 	background.Wake(ctrl.changed) // Let Run cancel the job if a reload disallowed it while it was starting.
 	return job, nil
@@ -181,7 +181,7 @@ func checkResolved(view *fleet.View, p config.Policy) error {
 }
 
 // finish records and publishes the outcome of a remedy, and allows the next remedy to start.
-func (ctrl *Controller) finish(ctx context.Context, login config.Cluster, r *run, err error) {
+func (ctrl *Controller) finish(ctx context.Context, login config.Cluster, r *remedyRun, err error) {
 	if r.confirmed && r.after == nil {
 		if view, err := fleet.AwaitView(ctx, ctrl.View, login.Name); err == nil { // On error, r.after stays nil.
 			r.after = measure(&view)
@@ -206,11 +206,11 @@ func (ctrl *Controller) finish(ctx context.Context, login config.Cluster, r *run
 
 // recordResult updates the tracker and the counters when a remedy ends, and reports whether there is an outcome
 // to publish. The caller must hold Controller.mu.
-func (r *run) recordResult(err error, now time.Time, interval time.Duration) (report bool) {
+func (r *remedyRun) recordResult(err error, now time.Time, interval time.Duration) (report bool) {
 	c, policy := r.state, r.proposal.Policy.Name
 	c.running = nil
 	if err == nil {
-		c.counts[Result{policy, Helped}]++
+		c.counts[ResultKey{policy, Helped}]++
 		return true
 	}
 
@@ -222,7 +222,7 @@ func (r *run) recordResult(err error, now time.Time, interval time.Duration) (re
 
 	switch {
 	case r.confirmed: // The remedy started, so the cooldown delays a retry if the attempt was recorded.
-		if !c.record.hasAttemptSince(policy, r.claimed) {
+		if !c.record.hasAttemptSince(policy, r.claimedAt) {
 			c.tracker.Postpone(policy, failure, now.Add(retryPause))
 		}
 	case locked || unwanted || stopping:
@@ -237,11 +237,11 @@ func (r *run) recordResult(err error, now time.Time, interval time.Duration) (re
 		c.tracker.Postpone(policy, failure, now.Add(retryPause))
 	}
 
-	c.tracker.Fail(ops.Attempt{Policy: policy, Begun: r.claimed, Ended: now, Failure: failure, By: r.by})
+	c.tracker.Fail(ops.Attempt{Policy: policy, Begun: r.claimedAt, Ended: now, Failure: failure, By: r.requestedBy})
 	if !r.confirmed && r.proposal.Failure == failure {
 		return false // The same failure was already reported, and nothing was changed.
 	}
-	c.counts[Result{policy, Failed}]++
+	c.counts[ResultKey{policy, Failed}]++
 	return true
 }
 
@@ -253,7 +253,7 @@ func (ctrl *Controller) cancelDisallowed(s Settings) {
 	defer ctrl.mu.Unlock()
 
 	for name, c := range ctrl.clusters {
-		if c.running == nil || c.running.job == "" {
+		if c.running == nil || c.running.jobID == "" {
 			continue
 		}
 		allows := func(login config.Cluster) bool {
@@ -261,7 +261,7 @@ func (ctrl *Controller) cancelDisallowed(s Settings) {
 			return login.Name == name && acts
 		}
 		if !slices.ContainsFunc(logins, allows) {
-			ctrl.Jobs.Cancel(c.running.job)
+			ctrl.Jobs.Cancel(c.running.jobID)
 		}
 	}
 }

@@ -138,9 +138,9 @@ func fullOfHistory(t *testing.T, client *clientv3.Client) {
 	}
 }
 
-// TestActRepairsNoSpaceOnceWithTwoExporters checks, on every etcd release and under load, that a policy repairs a NOSPACE alarm unattended, and
+// TestTwoExportersRepairNoSpaceOnlyOnce checks, on every etcd release and under load, that a policy repairs a NOSPACE alarm unattended, and
 // that two exporters run the remedy only once between them.
-func TestActRepairsNoSpaceOnceWithTwoExporters(t *testing.T) {
+func TestTwoExportersRepairNoSpaceOnlyOnce(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {
@@ -196,9 +196,9 @@ func attemptsIn(t *testing.T, client *clientv3.Client) []ops.Attempt {
 	return list
 }
 
-// TestActDefragmentsAndMovesSlowLeader: on clusters of every release, under load, a fragmented database is defragmented,
+// TestRemediesDefragmentAndMoveSlowLeader: on clusters of every release, under load, a fragmented database is defragmented,
 // and the leadership moves off a slow disk.
-func TestActDefragmentsAndMovesSlowLeader(t *testing.T) {
+func TestRemediesDefragmentAndMoveSlowLeader(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {

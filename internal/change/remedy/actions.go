@@ -25,7 +25,7 @@ var detectors = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
 	"learner": func(view *fleet.View, f *ops.Facts) cluster.ID {
 		for i := range view.Verdict.Members {
 			m := &view.Verdict.Members[i]
-			if m.Learner && cluster.IsTrue(m.Up) && m.Lag.OK && allowed(ops.Promote{Member: m.ID.String()}, f) {
+			if m.Learner && cluster.IsTrue(m.Up) && m.Lag.OK && planIsAllowed(ops.Promote{Member: m.ID.String()}, f) {
 				return m.ID
 			}
 		}
@@ -33,7 +33,7 @@ var detectors = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
 	},
 }
 
-func allowed(o ops.Operation, f *ops.Facts) bool {
+func planIsAllowed(o ops.Operation, f *ops.Facts) bool {
 	p := o.Plan(*f)
 	return p.Allowed()
 }

@@ -22,7 +22,7 @@ func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	parts := []cluster.Opt[bool]{triggered(view, p.Trigger)}
 	list := make([]Figure, 0, len(p.When.All))
 	for _, c := range p.When.All {
-		highest := figures[c.Figure](view)
+		highest := figureReaders[c.Figure](view)
 		figure := Figure{Comparison: c, Value: highest.value, Member: highest.member}
 		list, parts = append(list, figure), append(parts, figure.holds(highest.complete))
 	}

@@ -36,8 +36,8 @@ type Options struct {
 type Controller struct {
 	Options
 
-	changed chan struct{}  // signalled to trigger an immediate decision
-	work    sync.WaitGroup // background Record reads, and remedies that are being started
+	changed    chan struct{}  // signalled to trigger an immediate decision
+	goroutines sync.WaitGroup // background Record reads, and remedies that are being started
 
 	mu       sync.Mutex // guards the fields below, and everything in a clusterState
 	settings Settings
@@ -49,16 +49,16 @@ type clusterState struct {
 	tracker Tracker
 	report  Report
 
-	record  Record
-	readAt  time.Time // when the last read of record started
-	reading bool
+	record        Record
+	recordReadAt  time.Time // when the last read of record started
+	readingRecord bool
 
-	running *run           // the remedy that this process is running, or nil
-	counts  map[Result]int // how many remedies this process has finished, by policy and result
+	running *remedyRun        // the remedy that this process is running, or nil
+	counts  map[ResultKey]int // how many remedies this process has finished, by policy and result
 }
 
-// Result is the key by which finished remedies are counted: a policy name and either Helped or Failed.
-type Result struct{ Policy, Result string }
+// ResultKey is the key by which finished remedies are counted: a policy name and either Helped or Failed.
+type ResultKey struct{ Policy, Result string }
 
 // New returns a Controller without policies.
 func New(o Options) *Controller {
@@ -85,7 +85,7 @@ func (ctrl *Controller) Report(cluster string) Report {
 
 // Each calls visit for every cluster, passing its report and the counts of the remedies that this process has
 // run on it. visit must not call the Controller's methods.
-func (ctrl *Controller) Each(visit func(*Report, map[Result]int)) {
+func (ctrl *Controller) Each(visit func(*Report, map[ResultKey]int)) {
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(ctrl.clusters)) {
@@ -96,7 +96,7 @@ func (ctrl *Controller) Each(visit func(*Report, map[Result]int)) {
 // Run evaluates the policies and starts due remedies until ctx is cancelled. It is idle while remediation is
 // disabled.
 func (ctrl *Controller) Run(ctx context.Context) {
-	defer ctrl.work.Wait()
+	defer ctrl.goroutines.Wait()
 	for {
 		ctrl.mu.Lock()
 		s := ctrl.settings
@@ -109,7 +109,7 @@ func (ctrl *Controller) Run(ctx context.Context) {
 		}
 		ctrl.cancelDisallowed(s)
 		ctrl.decide(views, s, time.Now())
-		ctrl.advance(ctx, s, time.Now())
+		ctrl.startDueWork(ctx, s, time.Now())
 
 		var next <-chan time.Time
 		if s.Enabled {
@@ -156,16 +156,16 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 		name := views[i].Verdict.Cluster
 		c := ctrl.clusters[name]
 		if c == nil {
-			c = &clusterState{counts: map[Result]int{}}
+			c = &clusterState{counts: map[ResultKey]int{}}
 		}
 		current[name] = c
 
 		if !hasLogin[name] { // Without credentials the cached record cannot be refreshed, so drop it.
-			c.record, c.readAt = Record{}, time.Time{}
+			c.record, c.recordReadAt = Record{}, time.Time{}
 		}
 
 		record, before := c.record, c.report
-		record.noLogin = !hasLogin[name]
+		record.noCredentials = !hasLogin[name]
 		record.Busy = c.running != nil || ctrl.Jobs != nil && ctrl.Jobs.Busy(name)
 		c.report = c.tracker.Next(&views[i], record, s, now)
 		events = append(events, newEvents(&before, &c.report, now)...)
@@ -184,8 +184,8 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 	}
 }
 
-// advance starts the remedies that are due and refreshes outdated records.
-func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) {
+// startDueWork starts the remedies that are due and refreshes outdated records.
+func (ctrl *Controller) startDueWork(ctx context.Context, s Settings, now time.Time) {
 	logins := ctrl.operableClusters()
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
@@ -198,11 +198,11 @@ func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) 
 
 		if p, due := c.report.Due(); due && c.running == nil {
 			r := c.claim(&p, "policy "+p.Policy.Name)
-			ctrl.work.Go(func() { _, _ = ctrl.start(ctx, login, r) }) // start reports its own errors.
+			ctrl.goroutines.Go(func() { _, _ = ctrl.start(ctx, login, r) }) // start reports its own errors.
 		}
-		if !c.reading && now.Sub(c.readAt) >= c.recordMaxAge(s.Interval) {
-			c.reading = true
-			ctrl.work.Go(func() { ctrl.readInBackground(ctx, login, c) })
+		if !c.readingRecord && now.Sub(c.recordReadAt) >= c.recordMaxAge(s.Interval) {
+			c.readingRecord = true
+			ctrl.goroutines.Go(func() { ctrl.readInBackground(ctx, login, c) })
 		}
 	}
 }
@@ -231,7 +231,7 @@ func (ctrl *Controller) readInBackground(ctx context.Context, login config.Clust
 	ctrl.readRecord(ctx, login, c)
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
-	c.reading = false
+	c.readingRecord = false
 }
 
 // readRecord fetches a cluster's record and returns it. It also updates the cached record, unless ctx was cancelled
@@ -242,12 +242,12 @@ func (ctrl *Controller) readRecord(ctx context.Context, login config.Cluster, c 
 
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
-	if began.Before(c.readAt) || errors.Is(ctx.Err(), context.Canceled) {
+	if began.Before(c.recordReadAt) || errors.Is(ctx.Err(), context.Canceled) {
 		return Record{Record: found, Read: err == nil, Err: err}
 	}
 
 	before := c.record
-	c.readAt, c.record.Err = began, err
+	c.recordReadAt, c.record.Err = began, err
 	if err == nil {
 		c.record = Record{Record: found, Read: true}
 	}

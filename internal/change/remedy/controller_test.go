@@ -87,8 +87,8 @@ func TestProposalEventRepeatsOnlyWhenUnblocked(t *testing.T) {
 	}
 }
 
-// TestSummaryGivesReasonWithoutFigures: every proposal has a reason, also those without a figure.
-func TestSummaryGivesReasonWithoutFigures(t *testing.T) {
+// TestProposalSummaryAlwaysGivesReason: every proposal has a reason, also those without a figure.
+func TestProposalSummaryAlwaysGivesReason(t *testing.T) {
 	for trigger, want := range map[string]string{
 		"nospace": "Policy nospace would repair nospace, because the NOSPACE alarm is active",
 		"learner": "Policy learner would promote member, because a learner has caught up",
@@ -99,8 +99,8 @@ func TestSummaryGivesReasonWithoutFigures(t *testing.T) {
 	}
 }
 
-// TestDisabledControllerReadsNoViews: as long as remediation is off, the clusters are not even looked at.
-func TestDisabledControllerReadsNoViews(t *testing.T) {
+// TestDisabledControllerObservesNoClusters: as long as remediation is off, the clusters are not even looked at.
+func TestDisabledControllerObservesNoClusters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		looked := 0
 		w := New(Options{Logger: slog.New(slog.DiscardHandler), Views: func() []fleet.View {
@@ -159,7 +159,7 @@ func TestControllerDecidesWhenBlockerExpires(t *testing.T) {
 		// With this mode and a reading under way, the Controller makes no requests.
 		w.settings = acting(t)
 		w.settings.Policies[0].Mode = config.Approve
-		c := &clusterState{record: recordOf(), reading: true}
+		c := &clusterState{record: recordOf(), readingRecord: true}
 		w.clusters["east"] = c
 		w.decide([]fleet.View{healthy(3, fragmented)}, w.settings, noon)
 		c.tracker.Postpone("x", "the lock is held", noon.Add(7*time.Second))
@@ -174,7 +174,7 @@ func TestControllerDecidesWhenBlockerExpires(t *testing.T) {
 }
 
 // A problem that cannot be measured under the lock is not reported to be over.
-func TestConfirmReportsUnknownConditions(t *testing.T) {
+func TestUnknownConditionsDeclineRemedy(t *testing.T) {
 	w := New(Options{View: func(context.Context, string) (fleet.View, error) { return healthy(3, down(3)), nil }})
 	w.Follow(acting(t))
 

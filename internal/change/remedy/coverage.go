@@ -32,8 +32,8 @@ type coverageTracker struct {
 	Coverage
 
 	// These fields describe the current stretch: a run of points at which the policy's conditions could be evaluated.
-	first, last time.Time
-	length      time.Duration
+	stretchStart, stretchEnd time.Time
+	stretchLength            time.Duration
 }
 
 // Coverage returns the coverage of each applicable policy over the history replayed so far.
@@ -49,13 +49,13 @@ func (r *Replay) Coverage() []Coverage {
 }
 
 func (r *Replay) coverageFor(policy config.Policy) *coverageTracker {
-	if r.covered == nil {
-		r.covered = map[string]*coverageTracker{}
+	if r.coverageByTrigger == nil {
+		r.coverageByTrigger = map[string]*coverageTracker{}
 	}
-	if r.covered[policy.Trigger] == nil { // Only one policy applies for each trigger.
-		r.covered[policy.Trigger] = &coverageTracker{Coverage: Coverage{Policy: policy}}
+	if r.coverageByTrigger[policy.Trigger] == nil { // Only one policy applies for each trigger.
+		r.coverageByTrigger[policy.Trigger] = &coverageTracker{Coverage: Coverage{Policy: policy}}
 	}
-	return r.covered[policy.Trigger]
+	return r.coverageByTrigger[policy.Trigger]
 }
 
 // updateCoverage adds one history point to the coverage of each policy. length is the time that the point represents.
@@ -74,13 +74,13 @@ func (r *Replay) updateCoverage(view *fleet.View, report *Report, length time.Du
 			continue
 		}
 
-		if at.Sub(c.last) > r.maxPointGap() {
+		if at.Sub(c.stretchEnd) > r.maxPointGap() {
 			c.endStretch()
-			c.first = at
+			c.stretchStart = at
 		}
-		c.last, c.length = at, c.length+length
+		c.stretchEnd, c.stretchLength = at, c.stretchLength+length
 
-		since := r.tracker.policies[policy.Name].first
+		since := r.tracker.policies[policy.Name].firstHeldAt
 		if proposal < 0 && cluster.IsTrue(holds) && at.Sub(since) >= policy.When.For {
 			c.Idle += length
 		}
@@ -91,13 +91,13 @@ func (r *Replay) updateCoverage(view *fleet.View, report *Report, length time.Du
 // to make a proposal.
 func (c *coverageTracker) endStretch() {
 	switch {
-	case c.length == 0:
-	case c.last.Sub(c.first) >= c.Policy.When.For:
-		c.Tested += c.length
+	case c.stretchLength == 0:
+	case c.stretchEnd.Sub(c.stretchStart) >= c.Policy.When.For:
+		c.Tested += c.stretchLength
 	default:
-		c.skip("the history is too short, or has too many gaps, for conditions that must hold for "+config.FormatDuration(c.Policy.When.For), c.length)
+		c.skip("the history is too short, or has too many gaps, for conditions that must hold for "+config.FormatDuration(c.Policy.When.For), c.stretchLength)
 	}
-	c.length = 0
+	c.stretchLength = 0
 }
 
 func (c *coverageTracker) skip(why string, length time.Duration) {

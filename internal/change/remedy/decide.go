@@ -85,7 +85,7 @@ func Decide(c Case) (Proposal, bool) {
 		Cluster: c.View.Verdict.Cluster, Policy: c.Policy, Since: c.Since, Figures: figures, Plan: plan,
 		Command: action.command(&c, member), Unchecked: uncheckedGuards(&c), operation: operation,
 	}
-	p.setBlockers(slices.Concat(guards(&c, &f, action, plan), limits(&c)), c.Now)
+	p.setBlockers(slices.Concat(safetyBlockers(&c, &f, action, plan), scheduleBlockers(&c)), c.Now)
 	return p, true
 }
 

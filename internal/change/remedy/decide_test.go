@@ -121,7 +121,7 @@ func bundled(t *testing.T, trigger string) config.Policy {
 	return config.Policy{}
 }
 
-func TestDecide(t *testing.T) {
+func TestDecideProposesOrBlocksRemedies(t *testing.T) {
 	const whole = "defragment m2, defragment m3, move_leader m1, defragment m1"
 	for _, c := range []struct {
 		name, trigger string
@@ -189,7 +189,7 @@ func TestTriggersActionsAndFiguresMatchConfig(t *testing.T) {
 	for name, same := range map[string]bool{
 		"triggers": equal(triggers, slices.Collect(maps.Keys(detectors))),
 		"actions":  equal(slices.Compact(doing), slices.Collect(maps.Keys(actions))),
-		"figures":  equal(slices.Clone(config.Figures), slices.Collect(maps.Keys(figures))),
+		"figures":  equal(slices.Clone(config.Figures), slices.Collect(maps.Keys(figureReaders))),
 	} {
 		if !same {
 			t.Errorf("%s differ from those in internal/config", name)

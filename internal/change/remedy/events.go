@@ -80,15 +80,15 @@ func (p *Proposal) Summary() string {
 }
 
 // outcome returns the event and the audit log entry for a finished remedy. failure is "" if the remedy succeeded.
-func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change) {
+func (r *remedyRun) outcome(failure string, now time.Time) (store.Event, store.Change) {
 	p := &r.proposal
 	e := store.Event{
 		Time: now.UTC(), Type: store.RemedySucceeded, Severity: store.Info, Cluster: p.Cluster,
 		Message: "Policy " + p.Policy.Name + " succeeded: " + strings.ReplaceAll(p.Policy.Action, "_", " "),
-		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.by, "before": r.before, "after": r.after},
+		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.requestedBy, "before": r.before, "after": r.after},
 	}
 	c := store.Change{
-		Time: e.Time, User: r.by, Way: "remediation", Action: p.Policy.Action, Cluster: p.Cluster, Outcome: store.Done,
+		Time: e.Time, User: r.requestedBy, Way: "remediation", Action: p.Policy.Action, Cluster: p.Cluster, Outcome: store.Done,
 		Reason: "before: " + formatFigures(r.before) + "; after: " + formatFigures(r.after),
 	}
 

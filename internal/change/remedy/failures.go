@@ -17,17 +17,17 @@ const minFailureReportTime = 5 * time.Minute
 type failureTracker struct {
 	unrecorded Outcome // a local failure that may be missing from the cluster's record
 
-	last        Outcome   // the last known failure
+	lastFailure Outcome   // the last known failure
 	reportUntil time.Time // the failure is always reported until this time
 	resolved    bool      // the problem was seen to be gone after reportUntil
 	unconfirmed bool      // the failure predates this process, which has not yet evaluated the conditions
 	recordRead  bool      // the record has been read at least once
 }
 
-// next returns the policy's last remedy if it failed and should still be reported. A new failure is reported
+// failureToReport returns the policy's last remedy if it failed and should still be reported. A new failure is reported
 // for at least minFailureReportTime, and then until the problem is gone. If the problem comes back later, the old
 // failure is reported again only if the policy was stopped by repeated failures.
-func (f *failureTracker) next(r *Report, policy string, holds cluster.Opt[bool], now time.Time) (Outcome, bool) {
+func (f *failureTracker) failureToReport(r *Report, policy string, holds cluster.Opt[bool], now time.Time) (Outcome, bool) {
 	last := f.lastResult(r, policy)
 	if last.Result == Failed && !f.isLastFailure(last) {
 		if f.recordRead || f.unrecorded.Result != "" || now.Sub(lastActivity(last.Attempt)).Abs() < minFailureReportTime {
@@ -37,7 +37,7 @@ func (f *failureTracker) next(r *Report, policy string, holds cluster.Opt[bool],
 		}
 	}
 	if last.Result == Failed {
-		f.last = last
+		f.lastFailure = last
 	}
 
 	f.recordRead = f.recordRead || r.Record.Read
@@ -57,7 +57,7 @@ func (f *failureTracker) next(r *Report, policy string, holds cluster.Opt[bool],
 // isLastFailure reports whether o is the same attempt as f.last. The start times need not be equal, because
 // the one stored in the cluster is slightly later than the one that this process noted.
 func (f *failureTracker) isLastFailure(o Outcome) bool {
-	return f.last.Result != "" && !o.Begun.Before(f.last.Begun) && !o.Begun.After(lastActivity(f.last.Attempt))
+	return f.lastFailure.Result != "" && !o.Begun.Before(f.lastFailure.Begun) && !o.Begun.After(lastActivity(f.lastFailure.Attempt))
 }
 
 // lastResult returns the policy's last finished remedy, or the zero value if there is none.

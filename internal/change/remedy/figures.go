@@ -52,8 +52,8 @@ type reading struct {
 	complete bool   // every relevant member reported a value
 }
 
-// figures maps each of config.Figures to the function that measures it.
-var figures = map[string]func(*fleet.View) reading{
+// figureReaders maps each of config.Figures to the function that measures it.
+var figureReaders = map[string]func(*fleet.View) reading{
 	"database": fractionOfQuota(func(st *cluster.Status) (int64, bool) { return st.DBSize.Get() }),
 	"in_use":   fractionOfQuota(func(st *cluster.Status) (int64, bool) { return st.DBInUse.Get() }),
 	"reclaimable": fractionOfQuota(func(st *cluster.Status) (int64, bool) {
@@ -100,7 +100,7 @@ func fractionOfQuota(size func(*cluster.Status) (bytes int64, ok bool)) func(*fl
 // values are reported before and after every remedy, regardless of which figures its policy compares.
 func measure(view *fleet.View) map[string]float64 {
 	values := map[string]float64{}
-	for name, read := range figures {
+	for name, read := range figureReaders {
 		if value, known := read(view).value.Get(); known {
 			values[name] = value
 		}

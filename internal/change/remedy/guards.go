@@ -25,10 +25,10 @@ type blocker struct {
 	until time.Time // zero if the blocker does not expire on its own
 }
 
-// guards returns the reasons why it is unsafe to change the cluster in its current state. No policy can relax
+// safetyBlockers returns the reasons why it is unsafe to change the cluster in its current state. No policy can relax
 // these checks. They include the refusals of package ops, which, for example, rejects every change without a
 // confirmed member list.
-func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
+func safetyBlockers(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	var list []blocker
 	block := func(why string) {
 		if why != "" {
@@ -51,7 +51,7 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	if why := defragInProgress(f); !slices.Contains(plan.Refusals, why) {
 		block(why)
 	}
-	if dataDiffer(c, f) {
+	if membersHaveDiverged(c, f) {
 		block("the members have different data")
 	}
 
@@ -67,8 +67,8 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	return list
 }
 
-// dataDiffer reports whether the hashes or the revisions of the members show different data.
-func dataDiffer(c *Case, f *ops.Facts) bool {
+// membersHaveDiverged reports whether the hashes or the revisions of the members show different data.
+func membersHaveDiverged(c *Case, f *ops.Facts) bool {
 	ofMember := func(finding cluster.RevisionFinding) bool { return finding.Member != 0 }
 	return c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) || slices.ContainsFunc(f.Findings, ofMember)
 }

@@ -15,9 +15,9 @@ const (
 	clockSkew = time.Minute
 )
 
-// limits returns the blockers that do not depend on the cluster's health: the policy's hours, the lock, and
+// scheduleBlockers returns the blockers that do not depend on the cluster's health: the policy's hours, the lock, and
 // the limits that follow from earlier remedies.
-func limits(c *Case) []blocker {
+func scheduleBlockers(c *Case) []blocker {
 	var list []blocker
 	if hours := c.Policy.Hours; !hours.Contains(c.Now) {
 		why := fmt.Sprintf("the current time, %s, is outside the policy's hours (%s)", c.Now.Format("15:04"), hours)
@@ -30,7 +30,7 @@ func limits(c *Case) []blocker {
 		return list
 	}
 	switch {
-	case c.Record.noLogin:
+	case c.Record.noCredentials:
 		return append(list, blocker{why: ops.ErrNoOperations.Error()})
 	case c.Record.Err != nil:
 		return append(list, blocker{why: "the remedy history and the lock cannot be read: " + c.Record.Err.Error()})

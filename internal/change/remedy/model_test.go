@@ -12,20 +12,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestModelAgreesWithDecisions: the decision does what the manual says (model_manual_test.go) in random sequences
+// TestRemedyDecisionsMatchReferenceModel: the decision does what the manual says (model_manual_test.go) in random sequences
 // of events (model_world_test.go). It acts if and only if the manual knows no blocker.
-func TestModelAgreesWithDecisions(t *testing.T) {
+func TestRemedyDecisionsMatchReferenceModel(t *testing.T) {
 	suite.Rules(t)
 	compareWithModel(t, 2000)
 }
 
-func TestSoakModel(t *testing.T) {
+func TestSoakDecisionsMatchReferenceModel(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	compareWithModel(t, 100_000)
 }
 
 // In this sequence, the clock is set back during a remedy, so that it ends before an earlier one has begun.
-func TestModelWithARemedyThatEndsInThePast(t *testing.T) {
+func TestModelMatchesIfClockGoesBackMidRemedy(t *testing.T) {
 	const seed = 1034341479
 	m := modelCheck{simWorld: newWorld(seed), t: t, seed: seed, occurred: map[string]int{}, wrong: map[string]int{}}
 	m.sequence()

@@ -18,7 +18,7 @@ type Record struct {
 	Err  error // error of the last read; if set, the data is from an earlier read
 	Busy bool  // this process is running an operation on the cluster
 
-	noLogin bool // the cluster has no operations credentials, so no remedy can run
+	noCredentials bool // the cluster has no operations credentials, so no remedy can run
 }
 
 // Possible results of a remedy.

@@ -33,19 +33,19 @@ type Replay struct {
 	Length time.Duration
 	Gaps   int
 
-	tracker     Tracker
-	covered     map[string]*coverageTracker // by trigger
-	last        time.Time                   // time of the latest point
-	nextEvent   int                         // index of the next event to apply
-	roleEvents  []store.Event               // the events that add, promote or remove a member
-	leader      string
-	leaderSince cluster.Opt[time.Time] // when the leader was elected
-	noSpace     map[string]bool        // whether a member has a NOSPACE alarm, by label
+	tracker           Tracker
+	coverageByTrigger map[string]*coverageTracker // by trigger
+	lastPointAt       time.Time                   // time of the latest point
+	nextEvent         int                         // index of the next event to apply
+	roleEvents        []store.Event               // the events that add, promote or remove a member
+	leader            string
+	leaderSince       cluster.Opt[time.Time] // when the leader was elected
+	noSpace           map[string]bool        // whether a member has a NOSPACE alarm, by label
 }
 
 // Next replays the next history point and returns the proposals that are new at that point.
 func (r *Replay) Next(p store.Point) []Proposal {
-	length := p.At.Sub(r.last)
+	length := p.At.Sub(r.lastPointAt)
 	switch {
 	case r.Points == 0:
 		length, r.roleEvents = r.Interval, slices.DeleteFunc(slices.Clone(r.Events), func(e store.Event) bool { return !changesRole(e.Type) })
@@ -55,7 +55,7 @@ func (r *Replay) Next(p store.Point) []Proposal {
 		length = r.Interval
 		r.Gaps++
 	}
-	r.Points, r.Length, r.last = r.Points+1, r.Length+length, p.At
+	r.Points, r.Length, r.lastPointAt = r.Points+1, r.Length+length, p.At
 
 	for ; r.nextEvent < len(r.Events) && r.precedesPoint(&r.Events[r.nextEvent], p.At); r.nextEvent++ {
 		r.applyEvent(&r.Events[r.nextEvent])
@@ -67,7 +67,7 @@ func (r *Replay) Next(p store.Point) []Proposal {
 }
 
 // maxPointGap returns the maximum time between two points for which a condition still counts as uninterrupted.
-func (r *Replay) maxPointGap() time.Duration { return max(maxGap, 2*r.Interval) }
+func (r *Replay) maxPointGap() time.Duration { return max(maxUnknownPeriod, 2*r.Interval) }
 
 // precedesPoint reports whether an event must be applied before the point with timestamp at. A point is stamped
 // with the start of its period, so the very first point appears older than the ClusterConnected event that

@@ -10,7 +10,7 @@ import (
 )
 
 // A member with other data holds back every remedy, and a revision that went back those that compact.
-func TestRevisionFindingsBlockRemedies(t *testing.T) {
+func TestDivergenceAndRollbackBlockRemedies(t *testing.T) {
 	for trigger, view := range map[string]fleet.View{
 		"nospace": healthy(3, full), "fragmentation": healthy(3, fragmented), "slow_leader": healthy(3, slow(1)), "learner": healthy(4, learner(3)),
 	} {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// maxGap is how long a policy's conditions may be unknown and still count as holding continuously. Short
+	// maxUnknownPeriod is how long a policy's conditions may be unknown and still count as holding continuously. Short
 	// gaps are normal, because a member that responds too late has no measurements in that round.
-	maxGap = time.Minute
+	maxUnknownPeriod = time.Minute
 )
 
 // Tracker tracks the problems of one cluster over time. It makes no requests and never reads the clock. The
@@ -24,10 +24,10 @@ type Tracker struct {
 
 // policyState is a Tracker's state for one policy.
 type policyState struct {
-	policy      config.Policy
-	first, last time.Time // when its conditions were first and last seen to hold; zero if they do not
-	proposed    bool      // a proposal has been made for the current problem
-	unblocked   bool      // an unblocked proposal has been made for the current problem
+	policy                  config.Policy
+	firstHeldAt, lastHeldAt time.Time // when its conditions were first and last seen to hold; zero if they do not
+	proposed                bool      // a proposal has been made for the current problem
+	proposedUnblocked       bool      // an unblocked proposal has been made for the current problem
 
 	retry    blocker // delays the retry after an attempt that could not start
 	failures failureTracker
@@ -76,13 +76,13 @@ func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Tim
 		current[policy.Name] = p
 
 		_, holds := evaluate(view, policy)
-		p.observe(policy, holds, now, max(maxGap, 2*s.Interval))
-		failure, failed := p.failures.next(&r, policy.Name, holds, now)
+		p.observe(policy, holds, now, max(maxUnknownPeriod, 2*s.Interval))
+		failure, failed := p.failures.failureToReport(&r, policy.Name, holds, now)
 		if failed {
 			r.Failures = append(r.Failures, failure)
 		}
 
-		proposal, ok := Decide(Case{View: *view, Policy: policy, Since: p.first, Now: now, Record: record, Settings: s, retry: p.retry})
+		proposal, ok := Decide(Case{View: *view, Policy: policy, Since: p.firstHeldAt, Now: now, Record: record, Settings: s, retry: p.retry})
 		if ok {
 			proposal.New, proposal.Failure = p.propose(len(proposal.Held) == 0), failure.Failure
 			r.Proposals = append(r.Proposals, proposal)
@@ -97,25 +97,25 @@ func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Tim
 // clock is set back.
 func (p *policyState) observe(policy config.Policy, holds cluster.Opt[bool], now time.Time, gap time.Duration) {
 	same := policy.Trigger == p.policy.Trigger && slices.Equal(policy.When.All, p.policy.When.All)
-	interrupted := now.Before(p.last) || now.Sub(p.last) > gap
+	interrupted := now.Before(p.lastHeldAt) || now.Sub(p.lastHeldAt) > gap
 	if !same || interrupted || cluster.IsFalse(holds) {
-		p.first, p.last, p.proposed, p.unblocked = time.Time{}, time.Time{}, false, false
+		p.firstHeldAt, p.lastHeldAt, p.proposed, p.proposedUnblocked = time.Time{}, time.Time{}, false, false
 	}
 	p.policy = policy
 
 	if cluster.IsTrue(holds) {
-		if p.first.IsZero() {
-			p.first = now
+		if p.firstHeldAt.IsZero() {
+			p.firstHeldAt = now
 		}
-		p.last = now
+		p.lastHeldAt = now
 	}
 }
 
 // propose records a proposal. It reports whether this is the first proposal for the problem, or the first one
 // that is not blocked.
 func (p *policyState) propose(unblocked bool) (isNew bool) {
-	isNew = !p.proposed || unblocked && !p.unblocked
-	p.proposed, p.unblocked = true, p.unblocked || unblocked
+	isNew = !p.proposed || unblocked && !p.proposedUnblocked
+	p.proposed, p.proposedUnblocked = true, p.proposedUnblocked || unblocked
 	return isNew
 }
 
@@ -137,7 +137,7 @@ func (t *Tracker) Postpone(policy, why string, until time.Time) {
 // hasActiveProblem reports whether the conditions currently hold for any policy that is allowed to act.
 func (t *Tracker) hasActiveProblem() bool {
 	for _, p := range t.policies {
-		if p.policy.Acts() && !p.first.IsZero() {
+		if p.policy.Acts() && !p.firstHeldAt.IsZero() {
 			return true
 		}
 	}

@@ -82,9 +82,9 @@ func silentDatabase(t *testing.T) *sql.History {
 	return h
 }
 
-// TestRemedyChecksAwaitFirstViewAfterReload checks that the checks before and after a remedy wait for the first observation of
+// TestRemedyWaitsForObservationAfterReload checks that the checks before and after a remedy wait for the first observation of
 // a cluster that a reload has replaced.
-func TestRemedyChecksAwaitFirstViewAfterReload(t *testing.T) {
+func TestRemedyWaitsForObservationAfterReload(t *testing.T) {
 	for _, c := range []struct {
 		turn           time.Duration
 		view           fleet.View

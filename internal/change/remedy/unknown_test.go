@@ -21,7 +21,7 @@ func TestGuardsBlockWhenDataIsMissing(t *testing.T) {
 	}
 }
 
-func TestUnknownFiguresDoNotCountAsResolved(t *testing.T) {
+func TestMissingMetricsDoNotCountAsResolved(t *testing.T) {
 	policy := bundled(t, "fragmentation")
 	if err := checkResolved(new(healthy(3)), policy); err != nil {
 		t.Errorf("a healthy cluster: %v", err)

@@ -81,12 +81,12 @@ func (p Prepared) CountUnavailableIn(other Prepared) (n int) {
 // compactionAdvice returns advice about the parts of the chosen deletions that compaction may have hidden.
 func (c *Choice) compactionAdvice(r Request) (advice []string) {
 	chosen := c.chosen()
-	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.pending > 0 }) {
+	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.pendingKeys > 0 }) {
 		advice = append(advice, "The history does not show when this deletion began. "+
 			"Keys in the backup that were deleted on purpose earlier will be restored too, and values from the backup lack later changes.")
 	}
 
-	gap, start := r.gap(), r.timelineStart()
+	gap, start := r.compactedGap(), r.timelineStart()
 	adjoinsGap := !slices.ContainsFunc(c.deletions, func(d deletion) bool { return gap.Last < d.First && d.First < c.Span.First })
 	switch {
 	case !gap.IsZero() && r.Origin.Foreign == "" && adjoinsGap:

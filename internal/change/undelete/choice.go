@@ -56,7 +56,7 @@ type Scope struct {
 	// Doubt explains why the user may have meant other deletions, which are listed in Options. It is empty if
 	// the selection is unambiguous.
 	Doubt   string
-	Options []Option
+	Options []Alternative
 	// Uncounted explains why the deletions may include more keys than are known. It is empty otherwise.
 	Uncounted string
 	// NeedsBackup is true if a compaction has removed, or may have removed, the requested data.
@@ -150,9 +150,9 @@ func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) 
 
 	p := Prepared{Scope: choice.Scope}
 	p.WithoutLease, p.Refusals, p.Advice = r.WithoutLease, choice.Refusals, append(choice.Advice, choice.compactionAdvice(r)...)
-	p.Keys = ops.KeyPlan{Source: r.describeSource(), Groups: choice.groups()}
+	p.Keys = ops.KeyPlan{Source: r.describeSource(), Groups: choice.planRows()}
 	if r.Backup != nil {
-		r.Origin.report(&p.Undelete, r.Force)
+		r.Origin.addRefusalOrAdvice(&p.Undelete, r.Force)
 	}
 
 	lists, err := p.addStages(ctx, r, choice.Stages)

@@ -351,7 +351,7 @@ func TestPrepareSelectsKubernetesObjects(t *testing.T) {
 	})
 }
 
-func TestOriginOf(t *testing.T) {
+func TestOriginOfDetectsForeignBackups(t *testing.T) {
 	for _, c := range []struct {
 		name, clusterID  string
 		revision         int64

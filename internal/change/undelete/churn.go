@@ -14,19 +14,19 @@ func withoutChurn(candidates, deletions []deletion, series Span) []deletion {
 		return candidates
 	}
 
-	harmful := latest.pending > 0 || latest.undoneAt > 0
+	harmful := latest.pendingKeys > 0 || latest.undoneAt > 0
 	return slices.DeleteFunc(slices.Clone(candidates), func(d deletion) bool {
 		switch {
 		case d.undated:
 			return false
-		case d.shortLived && !latest.shortLived && d.keys < 2*usual:
+		case d.shortLived && !latest.shortLived && d.keyCount < 2*usual:
 			return harmful || latest.deletedAll
 		case !harmful, latest.routineReason != "", latest.continuesLoop(d, series):
 			return false
 		case latest.deletedAll && latest.firstCreateRev < d.First:
 			return true // d was selective: it left keys that the latest deletion then wiped out.
 		}
-		return d.shortLived && !latest.shortLived && d.single()
+		return d.shortLived && !latest.shortLived && d.deletedOneItem()
 	})
 }
 
@@ -44,7 +44,7 @@ func usualChurnSize(deletions []deletion) (second int) {
 	var largest int
 	for _, d := range deletions {
 		if d.shortLived {
-			largest, second = max(largest, d.keys), max(second, min(largest, d.keys))
+			largest, second = max(largest, d.keyCount), max(second, min(largest, d.keyCount))
 		}
 	}
 	return second
@@ -60,7 +60,7 @@ func maxSimultaneousLoss(deletions []deletion) (largest int) {
 	}
 	var steps []step
 	for _, d := range deletions {
-		steps = append(steps, step{revision: min(d.firstCreateRev, d.First-1), keys: d.pending}, step{revision: d.First, keys: -d.pending})
+		steps = append(steps, step{revision: min(d.firstCreateRev, d.First-1), keys: d.pendingKeys}, step{revision: d.First, keys: -d.pendingKeys})
 	}
 	slices.SortFunc(steps, func(a, b step) int { return cmp.Or(cmp.Compare(a.revision, b.revision), a.keys-b.keys) })
 
@@ -75,29 +75,29 @@ func maxSimultaneousLoss(deletions []deletion) (largest int) {
 // withoutTrailingChurn drops the most recent deletions if they are only churn of keys that are not in the backup.
 // A user who specifies a backup is looking for keys that it contains.
 func withoutTrailingChurn(r Request, deletions []deletion) []deletion {
-	i := slices.IndexFunc(deletions, func(d deletion) bool { return d.inBackup && (d.pending > 0 || d.undoneAt > 0) })
+	i := slices.IndexFunc(deletions, func(d deletion) bool { return d.inBackup && (d.pendingKeys > 0 || d.undoneAt > 0) })
 	if i <= 0 || deletions[i].routineReason != "" {
 		return deletions
 	}
 
 	meant, later := deletions[i], deletions[:i]
-	size, usual := meant.pending, usualChurnSize(later)
+	size, usual := meant.pendingKeys, usualChurnSize(later)
 	if meant.undoneAt > later[0].Last {
-		size = meant.keys // The user is repeating an earlier undelete.
+		size = meant.keyCount // The user is repeating an earlier undelete.
 	}
 
 	var unusual []deletion
 	for _, d := range later {
-		alike := d.single() == meant.single()
+		alike := d.deletedOneItem() == meant.deletedOneItem()
 		if meant.undated {
 			alike = d.lastCreation <= meant.Last // An undated deletion has no known size. Any creation ends a loop.
 		}
 
-		sameLoop := alike && d.pending > 0 && d.firstCreateRev <= meant.Last
+		sameLoop := alike && d.pendingKeys > 0 && d.firstCreateRev <= meant.Last
 		if sameLoop || d.undoneAt > 0 || (d.inBackup && !meant.undated) {
 			return deletions
 		}
-		if !d.shortLived || d.keys > usual {
+		if !d.shortLived || d.keyCount > usual {
 			unusual = append(unusual, d)
 		}
 	}

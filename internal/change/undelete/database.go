@@ -34,9 +34,9 @@ type Database struct {
 
 	name   string // identifies the database in messages
 	reader *census.Reader
-	// lastWrites is the set of revisions that are known to be puts rather than deletions, among the last
+	// compactedPuts is the set of revisions that are known to be puts rather than deletions, among the last
 	// maxLoopLookback compacted revisions.
-	lastWrites map[int64]bool
+	compactedPuts map[int64]bool
 }
 
 // Open opens a database file, which must already be unpacked. name identifies the database in messages.
@@ -46,14 +46,14 @@ func Open(ctx context.Context, file, name string) (*Database, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 
-	d := &Database{name: name, reader: reader, lastWrites: map[int64]bool{}}
+	d := &Database{name: name, reader: reader, compactedPuts: map[int64]bool{}}
 	if d.Compacted, err = reader.Compacted(); err == nil {
 		d.Revision = max(d.Compacted, 1) // An empty database is at revision 1.
 		err = reader.Revisions(func(r census.Revision) error {
 			d.Revision = max(d.Revision, r.Revision)
 			for _, written := range []int64{r.CreateRevision, r.Revision} {
 				if !r.Deleted && written <= d.Compacted && written > d.Compacted-maxLoopLookback {
-					d.lastWrites[written] = true
+					d.compactedPuts[written] = true
 				}
 			}
 			return ctx.Err()
@@ -77,7 +77,7 @@ type Version struct {
 	Lease    int64 // 0 for none
 	Deleted  bool  // true for a tombstone
 
-	position int32 // the position within the transaction (sub-revision)
+	subRevision int32 // the position within the transaction (sub-revision)
 }
 
 // Key is a key with its versions, oldest first and at most one per revision. Versions is empty if the key is
@@ -173,7 +173,7 @@ func (d *Database) scan(ctx context.Context, selects func(key []byte) bool) (Key
 			index[keys[i].Name] = i
 		}
 		keys[i].Versions = append(keys[i].Versions, Version{
-			StoredValue: d.reader.Locate(r), Revision: r.Revision, Created: r.CreateRevision, Lease: r.Lease, Deleted: r.Deleted, position: int32(r.SubRevision),
+			StoredValue: d.reader.Locate(r), Revision: r.Revision, Created: r.CreateRevision, Lease: r.Lease, Deleted: r.Deleted, subRevision: int32(r.SubRevision),
 		})
 		return ctx.Err()
 	})
@@ -192,7 +192,7 @@ func (d *Database) scan(ctx context.Context, selects func(key []byte) bool) (Key
 // never see the earlier ones.
 func sortAndDedupe(versions []Version) []Version {
 	slices.SortFunc(versions, func(a, b Version) int {
-		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(b.position, a.position))
+		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(b.subRevision, a.subRevision))
 	})
 	return slices.CompactFunc(versions, func(a, b Version) bool { return a.Revision == b.Revision })
 }

@@ -15,11 +15,11 @@ type deletion struct {
 	Span // a single revision, or the whole compacted gap if the deletion is undated
 
 	firstKey string
-	keys     int
+	keyCount int
 	missing  []deletedKey
-	// pending counts the keys left to restore: those that are missing, were last deleted by this deletion, and
+	// pendingKeys counts the keys left to restore: those that are missing, were last deleted by this deletion, and
 	// are not known to be skipped.
-	pending int
+	pendingKeys int
 	// undoneAt is the last revision at which undelete restored one of the deletion's keys, or 0 if it restored none.
 	undoneAt int64
 	// lastCreation is the last revision before the deletion that is known to have created a selected key, or
@@ -45,8 +45,8 @@ type deletion struct {
 	ambiguity string
 }
 
-// single reports whether the request deleted only one key or object.
-func (d *deletion) single() bool { return d.keys == 1 || d.oneObject }
+// deletedOneItem reports whether the request deleted only one key or object.
+func (d *deletion) deletedOneItem() bool { return d.keyCount == 1 || d.oneObject }
 
 // deletedKey is one of the keys that a deletion removed.
 type deletedKey struct {
@@ -58,7 +58,7 @@ type deletedKey struct {
 type liveState struct {
 	keys         Keys
 	leases       map[int64]bool
-	runs         []Span // the revision ranges during which undelete held the lock
+	undeleteRuns []Span // the revision ranges during which undelete held the lock
 	withoutLease bool
 }
 
@@ -84,7 +84,7 @@ func readLiveState(ctx context.Context, r Request, live Keys) (liveState, error)
 				return liveState{}, fmt.Errorf("%s: %w", r.Live.name, err)
 			}
 			if ops.IsUndeleteLock(text) {
-				p.runs = append(p.runs, Span{First: v.Revision, Last: end})
+				p.undeleteRuns = append(p.undeleteRuns, Span{First: v.Revision, Last: end})
 			}
 			end = v.Revision
 		}
@@ -102,17 +102,17 @@ func (p liveState) canCreate(v Version) bool { return p.withoutLease || !p.lease
 // key is already known to be skipped.
 func (p liveState) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	now := p.keys.Find(key.name)
-	d.keys++
+	d.keyCount++
 	d.createRevs = append(d.createRevs, before.Created)
 	if !now.Exists() {
 		d.missing = append(d.missing, key)
 		if wanted && key.lastDeletion == d.First {
-			d.pending++
+			d.pendingKeys++
 		}
 	}
 
 	created := now.CreationAfter(d.First)
-	if slices.ContainsFunc(p.runs, func(run Span) bool { return run.First > d.First && run.contains(created) }) {
+	if slices.ContainsFunc(p.undeleteRuns, func(run Span) bool { return run.First > d.First && run.contains(created) }) {
 		d.undoneAt = max(d.undoneAt, created)
 	}
 }
@@ -139,13 +139,13 @@ func relateDeletions(r Request, deletions []deletion, creations []int64) {
 		}
 
 		lasted := d.undated || d.firstCreateRev <= previous || r.backupTakenBetween(d.firstCreateRev, d.First)
-		d.shortLived = !lasted && d.undoneAt == 0 && d.ownsCreations(creations[first:next])
+		d.shortLived = !lasted && d.undoneAt == 0 && d.coversCreations(creations[first:next])
 	}
 }
 
-// ownsCreations reports whether all of the given creation revisions belong to keys that d deleted.
-func (d *deletion) ownsCreations(creations []int64) bool {
-	return len(creations) <= d.keys && !slices.ContainsFunc(creations, func(revision int64) bool {
+// coversCreations reports whether all of the given creation revisions belong to keys that d deleted.
+func (d *deletion) coversCreations(creations []int64) bool {
+	return len(creations) <= d.keyCount && !slices.ContainsFunc(creations, func(revision int64) bool {
 		_, own := slices.BinarySearch(d.createRevs, revision)
 		return !own
 	})
@@ -196,10 +196,10 @@ func (c *Choice) checkRequested(r Request) {
 	for _, d := range chosen {
 		if whole := c.Span.union(d.Span); whole != c.Span {
 			c.Span = whole
-			if d.pending > 0 {
+			if d.pendingKeys > 0 {
 				c.Doubt = fmt.Sprintf("%s are compacted, so the deletion at %s cannot be separated from other deletions in that range",
 					d.describe(), r.Deletion.describe())
-				c.addOption(whole)
+				c.addAlternative(whole)
 			}
 		}
 	}
@@ -208,7 +208,7 @@ func (c *Choice) checkRequested(r Request) {
 // addScopeAdvice adds advice if the chosen deletion was already undone, or if keys from other deletions will
 // remain missing.
 func (c *Choice) addScopeAdvice(r Request) {
-	if chosen := c.chosen(); len(chosen) == 1 && chosen[0].undoneAt > 0 && chosen[0].pending == 0 {
+	if chosen := c.chosen(); len(chosen) == 1 && chosen[0].undoneAt > 0 && chosen[0].pendingKeys == 0 {
 		c.Advice = append(c.Advice, fmt.Sprintf("The deletion at %s was already undone at revision %d.",
 			chosen[0].describe(), chosen[0].undoneAt))
 	}
@@ -216,8 +216,8 @@ func (c *Choice) addScopeAdvice(r Request) {
 	var open int
 	var oldest int64
 	for _, d := range c.deletions {
-		if !d.overlaps(c.Span) && d.pending > 0 {
-			open, oldest = open+d.pending, max(d.First, r.timelineStart()+1)
+		if !d.overlaps(c.Span) && d.pendingKeys > 0 {
+			open, oldest = open+d.pendingKeys, max(d.First, r.timelineStart()+1)
 		}
 	}
 	if open == 0 {
@@ -231,12 +231,12 @@ func (c *Choice) addScopeAdvice(r Request) {
 	c.Advice = append(c.Advice, text)
 }
 
-// groups returns one row per deletion for the table in the plan.
-func (c *Choice) groups() []ops.KeyGroup {
+// planRows returns one row per deletion for the table in the plan.
+func (c *Choice) planRows() []ops.KeyGroup {
 	groups := []ops.KeyGroup{}
 	for _, d := range c.deletions {
 		g := ops.KeyGroup{
-			Revision: d.First, Keys: d.keys, Missing: len(d.missing),
+			Revision: d.First, Keys: d.keyCount, Missing: len(d.missing),
 			First: ops.FormatKey(d.firstKey), Chosen: d.overlaps(c.Span),
 		}
 		if d.undated {

@@ -174,7 +174,7 @@ func (b ByKey) deletionsOf(r Request, now liveState, keys, saved Keys) []deletio
 	var deletions []deletion
 	for _, d := range byRevision {
 		d.placeInTimeline(r, keys)
-		d.oneOfMany = b.Prefix && d.keys == 1 && !d.undated
+		d.oneOfMany = b.Prefix && d.keyCount == 1 && !d.undated
 		deletions = append(deletions, *d)
 	}
 	slices.SortFunc(deletions, func(a, b deletion) int { return cmp.Compare(b.First, a.First) })
@@ -194,7 +194,7 @@ func markDeletedAll(deletions []deletion, keys Keys) {
 
 	for i := range deletions {
 		d := &deletions[i]
-		d.deletedAll = d.keys > 1 && oldest >= d.First
+		d.deletedAll = d.keyCount > 1 && oldest >= d.First
 		oldest = min(oldest, d.firstCreateRev)
 	}
 }
@@ -202,7 +202,7 @@ func markDeletedAll(deletions []deletion, keys Keys) {
 // placeInTimeline marks d as compacted, undated or ambiguous, depending on where it lies relative to the
 // compacted revisions. keys holds the combined history of the selected keys.
 func (d *deletion) placeInTimeline(r Request, keys Keys) {
-	switch gap := r.gap(); {
+	switch gap := r.compactedGap(); {
 	case d.First <= r.timelineStart():
 		d.compacted = true
 	case d.First == gap.First:
@@ -210,7 +210,7 @@ func (d *deletion) placeInTimeline(r Request, keys Keys) {
 		if !r.Force && earlierRunSkippedKeys(keys, gap) {
 			d.ambiguity = partlyRestoredMessage
 		}
-	case d.First < gap.First && d.pending > 0:
+	case d.First < gap.First && d.pendingKeys > 0:
 		d.ambiguity = fmt.Sprintf("the latest known deletion, at %s, came before the backup, and the cluster has compacted %s",
 			d.describe(), gap.describe())
 	}

@@ -56,15 +56,15 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 		Selector: b.Selector, Plane: plane, Foreign: r.Origin.Foreign != "", Revision: r.Revision, Force: r.Force, Ctl: r.Ctl,
 	}
 	var live Keys
-	o := objectSource{request: r, named: b.Name != ""}
+	o := objectSource{request: r, selectedByName: b.Name != ""}
 	if request.Cluster, live, err = historyOf(ctx, r.Live, plane); err != nil {
 		return Choice{}, err
 	}
-	if o.now, err = readLiveState(ctx, r, live); err != nil {
+	if o.live, err = readLiveState(ctx, r, live); err != nil {
 		return Choice{}, err
 	}
 	if r.Backup != nil {
-		if request.Backup, o.saved, err = historyOf(ctx, r.Backup, plane); err != nil {
+		if request.Backup, o.backupKeys, err = historyOf(ctx, r.Backup, plane); err != nil {
 			return Choice{}, err
 		}
 	}
@@ -127,27 +127,27 @@ func (b ByObject) whyNotFound(r Request, found *cascade.Found) string {
 
 // objectSource combines the cascades that were found with the stored values of their objects.
 type objectSource struct {
-	request Request
-	found   *cascade.Found
-	now     liveState
-	saved   Keys
-	named   bool // The object was selected with --name.
+	request        Request
+	found          *cascade.Found
+	live           liveState
+	backupKeys     Keys
+	selectedByName bool // The object was selected with --name.
 }
 
 // version returns the version of a key that was written at a revision, and whether it is from the backup.
 func (o objectSource) version(key string, revision int64) (v Version, inBackup bool) {
 	if backup := o.request.Backup; backup != nil && revision <= backup.Revision {
-		return o.saved.Find(key).At(revision)
+		return o.backupKeys.Find(key).At(revision)
 	}
-	v, _ = o.now.keys.Find(key).At(revision)
+	v, _ = o.live.keys.Find(key).At(revision)
 	return v, false
 }
 
 // deletions returns a deletion for each cascade.
 func (o objectSource) deletions() (deletions []deletion) {
-	now := o.now
+	now := o.live
 	if o.request.Origin.Foreign != "" {
-		now.runs = nil // Ignore earlier undelete runs: a foreign backup has unrelated revisions.
+		now.undeleteRuns = nil // Ignore earlier undelete runs: a foreign backup has unrelated revisions.
 	}
 
 	for _, g := range o.found.Groups {
@@ -158,17 +158,17 @@ func (o objectSource) deletions() (deletions []deletion) {
 		for _, object := range g.Objects {
 			v, _ := o.version(object.Key, object.Revision)
 			key := deletedKey{name: object.Key, lastDeletion: o.found.LastDeletion[object.Key]}
-			now.add(&d, key, v, now.canCreate(v) && !o.found.Replaced(object))
-			_, saved := o.saved.Find(object.Key).At(g.Before)
+			now.add(&d, key, v, now.canCreate(v) && !o.found.LeftToController(object))
+			_, saved := o.backupKeys.Find(object.Key).At(g.Before)
 			d.inBackup = d.inBackup || saved
 		}
 
-		d.oneOfMany = d.oneObject && !o.named
+		d.oneOfMany = d.oneObject && !o.selectedByName
 		d.deletedAll = g.Total
-		if g.Pruned {
+		if g.MaybeByController {
 			d.routineReason = "may be the work of the object's controller"
 		}
-		if d.undated && d.pending > 0 && !o.request.Force && o.found.RestoredBeforeCompaction(g) {
+		if d.undated && d.pendingKeys > 0 && !o.request.Force && o.found.RestoredBeforeCompaction(g) {
 			d.ambiguity = partlyRestoredMessage
 		}
 		deletions = append(deletions, d)

@@ -68,7 +68,7 @@ func (c *Choice) kubernetesValues(ctx context.Context) (*cascade.History, error)
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return nil, err
 			}
-			if kubernetes.WroteRevision([]byte(e.Key), kubernetes.Parse(value)) {
+			if kubernetes.WroteValue([]byte(e.Key), kubernetes.Parse(value)) {
 				written.Add(e.Key, value, cascade.Version{Revision: e.Version.Revision})
 			}
 		}

@@ -50,9 +50,9 @@ var settings = []setting{
 	{name: "objects, backup and gap", start: "backup", afterFirst: "/etcd-monitor/tick compact", objects: true},
 }
 
-func TestChoicesAgainstModel(t *testing.T) { judgeStories(t, 2) }
+func TestChosenKeysMatchReferenceModel(t *testing.T) { judgeStories(t, 2) }
 
-func TestSoakChoices(t *testing.T) {
+func TestSoakChosenKeysMatchReferenceModel(t *testing.T) {
 	suite.Soak(t, "writes thousands of databases")
 	judgeStories(t, 3)
 }

@@ -82,8 +82,8 @@ func findDivergence(ctx context.Context, live, saved *Database) (text string, er
 	return text, nil
 }
 
-// report adds a refusal or advice to the operation if the backup is foreign or of unknown origin.
-func (o Origin) report(u *ops.Undelete, force bool) {
+// addRefusalOrAdvice adds a refusal or advice to the operation if the backup is foreign or of unknown origin.
+func (o Origin) addRefusalOrAdvice(u *ops.Undelete, force bool) {
 	switch {
 	case o.Foreign != "" && !force:
 		u.Refusals = append(u.Refusals, "the backup is from another cluster, or from this one before it was restored: "+o.Foreign+

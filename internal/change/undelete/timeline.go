@@ -27,9 +27,9 @@ func (r Request) timelineStart() int64 {
 	return r.Source().Compacted
 }
 
-// gap returns the revisions after the end of the backup that the cluster has compacted, or the zero Span if
+// compactedGap returns the revisions after the end of the backup that the cluster has compacted, or the zero Span if
 // there are none.
-func (r Request) gap() Span {
+func (r Request) compactedGap() Span {
 	s := Span{First: r.backupEnd() + 1, Last: max(r.Live.Compacted, 1)}
 	if r.Backup == nil || s.First > s.Last {
 		return Span{}
@@ -37,10 +37,10 @@ func (r Request) gap() Span {
 	return s
 }
 
-// hiddenBefore returns the most recent range of compacted revisions before revision that is missing from the
+// compactedRangeBefore returns the most recent range of compacted revisions before revision that is missing from the
 // timeline, or the zero Span if there is none.
-func (r Request) hiddenBefore(revision int64) Span {
-	if gap := r.gap(); !gap.IsZero() && gap.Last < revision && r.Origin.Foreign == "" {
+func (r Request) compactedRangeBefore(revision int64) Span {
+	if gap := r.compactedGap(); !gap.IsZero() && gap.Last < revision && r.Origin.Foreign == "" {
 		return gap
 	}
 	if start := r.timelineStart(); start > 0 {
@@ -75,7 +75,7 @@ func (r Request) timeline(saved, live Keys) Keys {
 	slices.Sort(names)
 
 	var joined Keys
-	end, gap := r.backupEnd(), r.gap()
+	end, gap := r.backupEnd(), r.compactedGap()
 	resumes := max(end, gap.Last)
 	for _, name := range slices.Compact(names) {
 		k, now := saved.Find(name), live.Find(name)

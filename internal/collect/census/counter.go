@@ -47,7 +47,7 @@ func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 	d.OldBytes += w.size
 
 	o := kubernetes.Parse(w.value)
-	if kubernetes.WroteRevision(w.key, o) {
+	if kubernetes.WroteValue(w.key, o) {
 		c.hasKubernetes = true
 		d.recordType(o, w.key)
 	}

@@ -77,7 +77,7 @@ func (d *Differ) recordWrite(w write, created int64) {
 	}
 
 	o := kubernetes.Parse(w.value)
-	if kubernetes.WroteRevision(w.key, o) {
+	if kubernetes.WroteValue(w.key, o) {
 		at := d.directoryIndex.directory(w.key)
 		d.directoryIndex.directories[at].recordType(o, w.key)
 		if o.Encrypted {

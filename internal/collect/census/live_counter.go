@@ -65,7 +65,7 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 	c.traffic[at].add(change)
 
 	writer := ""
-	if o := kubernetes.Parse(value); kubernetes.WroteRevision(key, o) {
+	if o := kubernetes.Parse(value); kubernetes.WroteValue(key, o) {
 		writer = kubernetes.Writer(value)
 		c.recordObject(at, key, o)
 	}

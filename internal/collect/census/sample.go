@@ -60,7 +60,7 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	key := string(name)
 	one := Estimate{Keys: 1, Bytes: int64(len(key) + len(value)), Writes: version}
 	at := s.count(key, one)
-	if o := kubernetes.Parse(value); kubernetes.WroteRevision(name, o) {
+	if o := kubernetes.Parse(value); kubernetes.WroteValue(name, o) {
 		s.counter.recordObject(at, name, o)
 	}
 	s.noteStem(at, key)

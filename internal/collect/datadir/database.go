@@ -140,7 +140,7 @@ func StoresKubernetes(file string) (bool, error) {
 	err := viewDatabase(file, func(tx *bbolt.Tx) error {
 		return forEachInBucket(tx, "key", func(_, change []byte) error {
 			key, value := wire.Find(change, keyField).Bytes, wire.Find(change, valueField).Bytes
-			if kubernetes.WroteRevision(key, kubernetes.Parse(value)) {
+			if kubernetes.WroteValue(key, kubernetes.Parse(value)) {
 				return errFound
 			}
 			return nil

@@ -119,7 +119,7 @@ func (in *inspection) editAndRestart(edit string, update []string) []display.Ste
 		return singleStep(edit+" Then update the member list, for which the other members need a quorum:", update...)
 	}
 
-	responds := platform.Await("etcd-monitor ctl --local member list")
+	responds := platform.RetryLoop("etcd-monitor ctl --local member list")
 	return singleStep(edit+" Then "+verb+" the member and, once it is responding, update the member list:", slices.Concat(start, []string{responds}, update)...)
 }
 

@@ -194,7 +194,7 @@ func (s *Situation) moveDataAside(label, add string) []string {
 	s.usedSite = true
 	checks := platform.RequireNoExternalWAL(m.Site)
 	if m.Process == nil { // Guard the script: a running etcd would mean the wrong host or a replaced member.
-		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir),
+		checks = append(checks, display.Require(platform.UnlockedCondition(m.Site.DataDir),
 			"etcd is running here. If this is the member to replace, stop it first."))
 	}
 

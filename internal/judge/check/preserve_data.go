@@ -78,7 +78,7 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 	}
 
 	s.usedSite = true
-	count := platform.ReadBack(strings.TrimSpace(s.ctl(""))).At(m.Site)
+	count := platform.VerifyDataStep(strings.TrimSpace(s.ctl(""))).At(m.Site)
 	return []display.Step{
 		display.Do("Repair the data of "+f.Member+" without losing any writes. "+replay.String(), replay.Commands(m.Site)...),
 		display.Do("When a majority of the members is running, count the keys. "+

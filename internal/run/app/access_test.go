@@ -13,9 +13,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// TestReloadChangesAccess tests that a reload changes permissions at once, and that an
+// TestReloadAppliesNewPermissions tests that a reload changes permissions at once, and that an
 // invalid configuration does not change them.
-func TestReloadChangesAccess(t *testing.T) {
+func TestReloadAppliesNewPermissions(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		var mu sync.Mutex

@@ -83,9 +83,9 @@ func TestMonitoringBlindSpotsAreReported(t *testing.T) {
 	}
 }
 
-// TestDisabledMemberMetricsAreNotABlindSpot: nothing is reported for a login that is used, or for metrics that the user
+// TestDisabledMemberMetricsCauseNoWarning: nothing is reported for a login that is used, or for metrics that the user
 // has declared unavailable.
-func TestDisabledMemberMetricsAreNotABlindSpot(t *testing.T) {
+func TestDisabledMemberMetricsCauseNoWarning(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		l := newSweepLab(t, sweepRow{setUp: func(l *sweepLab) string {

@@ -37,9 +37,9 @@ time_intervals:
   - {name: never, time_intervals: [{years: ["1999"]}]}
 `
 
-// TestAlertResolvedWhileMutedIsNotShownAsFiring ends two alerts while a real Alertmanager mutes them, one by a silence and one by
+// TestMutedAlertStopsFiringOnceResolved ends two alerts while a real Alertmanager mutes them, one by a silence and one by
 // a time interval. It never sends their ends. Nothing may claim afterwards that they fire.
-func TestAlertResolvedWhileMutedIsNotShownAsFiring(t *testing.T) {
+func TestMutedAlertStopsFiringOnceResolved(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	var apps []*App
@@ -128,7 +128,7 @@ func TestAlertResolvedWhileMutedIsNotShownAsFiring(t *testing.T) {
 }
 
 // EtcdFaultKnown repeats another alert, and outlasts it. Listed, it would double each fault.
-func TestAlertsAPIOmitsEtcdFaultKnown(t *testing.T) {
+func TestAlertsAPIOmitsDuplicateFaultAlert(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")

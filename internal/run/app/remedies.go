@@ -10,7 +10,7 @@ import (
 // policyMetrics returns the state of each remediation policy that is allowed to act, has a proposal, or has failed.
 func (a *App) policyMetrics() []collector.Remedy {
 	var list []collector.Remedy
-	a.remedies.Each(func(r *remedy.Report, counts map[remedy.Result]int) {
+	a.remedies.Each(func(r *remedy.Report, counts map[remedy.ResultKey]int) {
 		for _, policy := range r.Policies {
 			state := collector.Remedy{Cluster: r.Cluster, Policy: policy.Name, Idle: true}
 			state.Failed = slices.ContainsFunc(r.Failures, func(o remedy.Outcome) bool { return o.Policy == policy.Name })
@@ -23,7 +23,7 @@ func (a *App) policyMetrics() []collector.Remedy {
 			if policy.Acts() {
 				state.Results = map[string]int{}
 				for _, result := range []string{remedy.Helped, remedy.Failed} {
-					state.Results[result] = counts[remedy.Result{Policy: policy.Name, Result: result}]
+					state.Results[result] = counts[remedy.ResultKey{Policy: policy.Name, Result: result}]
 				}
 			}
 			if policy.Acts() || state.Failed || !state.Idle {
@@ -38,7 +38,7 @@ func (a *App) policyMetrics() []collector.Remedy {
 // unknown are omitted.
 func (a *App) lockMetrics() map[string]bool {
 	locks := map[string]bool{}
-	a.remedies.Each(func(r *remedy.Report, _ map[remedy.Result]int) {
+	a.remedies.Each(func(r *remedy.Report, _ map[remedy.ResultKey]int) {
 		if r.Record.Read && r.Record.Err == nil {
 			locks[r.Cluster] = len(r.LeftBehind) > 0
 		}

@@ -40,8 +40,8 @@ func TestRemediationPolicyProposesDefragmentation(t *testing.T) {
 	}
 }
 
-// TestRemedyWaitsForItsCondition tests that the proposal comes after a minute, and not before.
-func TestRemedyWaitsForItsCondition(t *testing.T) {
+// TestRemedyIsProposedOnlyAfterProblemLasts tests that the proposal comes after a minute, and not before.
+func TestRemedyIsProposedOnlyAfterProblemLasts(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/witness"
 )
 
-func TestStallsElectionsAndLagMatchIndependentClient(t *testing.T) {
+func TestStallElectionAndLagMetricsAreAccurate(t *testing.T) {
 	t.Parallel()
 	random := suite.Random(t)
 	simulated.Run(t, func(t *testing.T) {

@@ -60,7 +60,7 @@ func (l steadyLoad) wantSteadyRate(scrapeInterval time.Duration, warmUp int, bet
 
 func (l steadyLoad) fetches() float64 { return float64(l.member.Calls()["GET /metrics"]) }
 
-func TestSteadyLoadHasASteadyRate(t *testing.T) {
+func TestConstantLoadReportsConstantRate(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	for _, c := range []struct{ scrape, metrics, pageDelay time.Duration }{

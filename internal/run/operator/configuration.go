@@ -19,7 +19,7 @@ type target struct {
 
 	secret      *secret     // nil if no Secret is referenced or it was never read
 	readFailure readFailure // why the last read of the Secret failed
-	fault       error       // why the cluster is not monitored; nil if it is
+	invalidErr  error       // why the cluster is not monitored; nil if it is
 
 	// The remaining fields are set when the target is published.
 	warnings    []string  // configuration warnings about this cluster
@@ -27,8 +27,8 @@ type target struct {
 	publishedAt time.Time // when that version was published
 }
 
-// label returns the cluster's name in etcd-monitor, which is namespace/name.
-func (t *target) label() string { return t.Namespace + "/" + t.Name }
+// clusterName returns the cluster's name in etcd-monitor, which is namespace/name.
+func (t *target) clusterName() string { return t.Namespace + "/" + t.Name }
 
 // secretName returns the name of the Secret that an EtcdCluster references, or "" if there is none.
 func secretName(c *v1alpha1.EtcdCluster) string {
@@ -71,7 +71,7 @@ var errNoCredentials = errors.New("the Secret contains no credentials: add a ca.
 // entry returns the target's entry for the `clusters` list in the configuration. As a side effect, it stores
 // the target's credential files in the files map.
 func (t *target) entry(files map[string][]byte) (map[string]any, error) {
-	entry := map[string]any{"name": t.label(), "endpoints": endpoints(&t.EtcdCluster), "labels": map[string]string{"namespace": t.Namespace}}
+	entry := map[string]any{"name": t.clusterName(), "endpoints": endpoints(&t.EtcdCluster), "labels": map[string]string{"namespace": t.Namespace}}
 	if t.secret == nil {
 		return entry, nil
 	}
@@ -81,7 +81,7 @@ func (t *target) entry(files map[string][]byte) (map[string]any, error) {
 		if content == nil {
 			return
 		}
-		name := t.secret.path(t.label(), from)
+		name := t.secret.path(t.clusterName(), from)
 		files[name] = content
 		if entry[section] == nil {
 			entry[section] = map[string]string{}
@@ -117,13 +117,13 @@ func renderFiles(base []byte, targets []*target) (files map[string][]byte, own i
 	files = map[string][]byte{}
 	entries, secrets := []map[string]any{}, map[string]*secret{}
 	for _, t := range targets {
-		if t.fault != nil {
+		if t.invalidErr != nil {
 			continue
 		}
 		var entry map[string]any
-		entry, t.fault = t.entry(files)
-		if t.fault == nil {
-			entries, secrets[t.label()] = append(entries, entry), t.secret
+		entry, t.invalidErr = t.entry(files)
+		if t.invalidErr == nil {
+			entries, secrets[t.clusterName()] = append(entries, entry), t.secret
 		}
 	}
 	if files[secretsFile], err = json.Marshal(secrets); err != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// assignFaults finds the targets that caused the configuration problems and marks them as invalid. It returns
+// markInvalidTargets finds the targets that caused the configuration problems and marks them as invalid. It returns
 // false if no valid target was left to mark. own is the number of clusters from the base configuration, which
 // precede the targets in the cluster list.
-func (v *volume) assignFaults(problems config.Problems, base []byte, own int, targets []*target) bool {
+func (v *volume) markInvalidTargets(problems config.Problems, base []byte, own int, targets []*target) bool {
 	written := validTargets(targets)
 	found := false
 	for _, p := range problems {
 		if t, key := targetForKey(p.Key, own, written); t != nil {
-			t.fault, found = errors.Join(t.fault, errors.New(t.explain(key, p.Message))), true
+			t.invalidErr, found = errors.Join(t.invalidErr, errors.New(t.statusMessage(key, p.Message))), true
 		}
 	}
 	if found || len(written) == 0 {
@@ -34,7 +34,7 @@ func (v *volume) assignFaults(problems config.Problems, base []byte, own int, ta
 
 	// Every target is valid on its own, so the configuration must have more clusters than it allows. Drop the
 	// last one.
-	written[len(written)-1].fault = errors.New(stripVersionDir(problems.Error()))
+	written[len(written)-1].invalidErr = errors.New(stripVersionDir(problems.Error()))
 	return true
 }
 
@@ -54,7 +54,7 @@ func (v *volume) bisect(base []byte, targets []*target) bool {
 	if len(targets) == 1 {
 		t := targets[0]
 		for _, p := range problems {
-			t.fault = errors.Join(t.fault, errors.New(t.explain(cmp.Or(p.Key, "an endpoint or the username"), p.Message)))
+			t.invalidErr = errors.Join(t.invalidErr, errors.New(t.statusMessage(cmp.Or(p.Key, "an endpoint or the username"), p.Message)))
 		}
 		return true
 	}
@@ -69,14 +69,14 @@ func assignWarnings(warnings []config.Warning, own int, targets []*target) {
 	written := validTargets(targets)
 	for _, w := range warnings {
 		if t, key := targetForKey(w.Key, own, written); t != nil {
-			t.warnings = append(t.warnings, "Warning: "+t.explain(key, w.Message)+".")
+			t.warnings = append(t.warnings, "Warning: "+t.statusMessage(key, w.Message)+".")
 		}
 	}
 }
 
 // validTargets returns the targets without a fault, which are the ones written to the configuration.
 func validTargets(targets []*target) []*target {
-	return slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.fault != nil })
+	return slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.invalidErr != nil })
 }
 
 // clusterKeyPattern matches a configuration key such as clusters[3].tls, and captures the index and the rest of the key.
@@ -105,12 +105,12 @@ func stripVersionDir(message string) string { return versionDirPattern.ReplaceAl
 // otherClusterPattern matches a reference to another cluster by name in a configuration message.
 var otherClusterPattern = regexp.MustCompile(`the cluster "[^"]*"`)
 
-// explain rewrites a configuration message for the object's status. It replaces file paths with the keys of
+// statusMessage rewrites a configuration message for the object's status. It replaces file paths with the keys of
 // the Secret, and removes other clusters' names, which must not be disclosed to this tenant.
-func (t *target) explain(key, message string) string {
+func (t *target) statusMessage(key, message string) string {
 	message = otherClusterPattern.ReplaceAllString(message, "another cluster")
 	if named := stripVersionDir(message); named != message && t.secret != nil {
-		return fmt.Sprintf("the Secret %s: %s", t.secret.Name, strings.ReplaceAll(named, t.secret.path(t.label(), ""), ""))
+		return fmt.Sprintf("the Secret %s: %s", t.secret.Name, strings.ReplaceAll(named, t.secret.path(t.clusterName(), ""), ""))
 	}
 	return key + ": " + stripVersionDir(message)
 }

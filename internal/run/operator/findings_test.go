@@ -11,7 +11,7 @@ import (
 )
 
 // A condition lists every finding and the first step for the first fault, as the other user interfaces do.
-func TestConditionShowsFindings(t *testing.T) {
+func TestHealthyConditionListsFindings(t *testing.T) {
 	for _, e := range checktest.Examples {
 		findings := e.Cluster.Findings()
 		body, err := json.Marshal(map[string]any{"findings": findings})

@@ -51,7 +51,7 @@ func clusterAndType(i *unstructured.Unstructured) [2]string {
 // needs the error rate.
 func (r *reporter) needsErrorRate(t *target) bool {
 	ofRequests := func(i *unstructured.Unstructured) bool { return clusterAndType(i)[1] == v1alpha1.InspectRequest }
-	return enabledInspections(&t.EtcdCluster)[v1alpha1.InspectRequest] || slices.ContainsFunc(r.inspections.forCluster(t.label()), ofRequests)
+	return enabledInspections(&t.EtcdCluster)[v1alpha1.InspectRequest] || slices.ContainsFunc(r.inspections.forCluster(t.clusterName()), ofRequests)
 }
 
 // syncInspections deletes the generated inspections that the cluster's annotation does not enable any more, and
@@ -73,7 +73,7 @@ func (r *reporter) syncInspections(ctx context.Context, key string, t *target, a
 		}
 
 		status := inspectionStatus(&i, t, a)
-		errs = append(errs, r.save(ctx, inspectionResource, object, &status))
+		errs = append(errs, r.saveStatus(ctx, inspectionResource, object, &status))
 	}
 	return errors.Join(errs...)
 }

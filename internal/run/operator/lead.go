@@ -75,7 +75,7 @@ func (o *operator) runLeaderTerm(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-elected:
 			o.Logger.Info("acquired the leader lease, updating object statuses")
-			o.report(ctx)
+			o.runReporter(ctx)
 		}
 	})
 

@@ -24,10 +24,10 @@ const (
 	loadWorkers = 8
 	// secretTimeout is the timeout for reading one Secret.
 	secretTimeout = 10 * time.Second
-	// readsPerSecond limits the rate at which Secrets are polled. They are polled because permission to watch
+	// secretReadsPerSecond limits the rate at which Secrets are polled. They are polled because permission to watch
 	// them would expose every Secret in their namespaces. The value leaves most of the Kubernetes client's
 	// rate limit for reading the Secrets of changed objects.
-	readsPerSecond = 15
+	secretReadsPerSecond = 15
 )
 
 // load converts one EtcdCluster into a target. before is the copy of its Secret that a previous operator
@@ -39,7 +39,7 @@ func (o *operator) load(ctx context.Context, key string, before *secret) {
 	object := o.clusters.get(key)
 	if object == nil {
 		o.toLoad.Forget(key)
-		o.store(key, nil)
+		o.storeTarget(key, nil)
 		return
 	}
 
@@ -58,9 +58,9 @@ func (o *operator) load(ctx context.Context, key string, before *secret) {
 		lastFailure = last.readFailure
 	}
 
-	t := decode(object)
-	if t.fault != nil || secretName(&t.EtcdCluster) == "" {
-		o.store(key, t)
+	t := decodeTarget(object)
+	if t.invalidErr != nil || secretName(&t.EtcdCluster) == "" {
+		o.storeTarget(key, t)
 		return
 	}
 
@@ -68,7 +68,7 @@ func (o *operator) load(ctx context.Context, key string, before *secret) {
 	if ctx.Err() != nil {
 		return
 	}
-	o.store(key, t)
+	o.storeTarget(key, t)
 
 	if err != nil && !isPermanent(err) {
 		o.metrics.errors.WithLabelValues("read_secret").Inc()
@@ -76,7 +76,7 @@ func (o *operator) load(ctx context.Context, key string, before *secret) {
 		return
 	}
 	o.toLoad.Forget(key)
-	o.toLoad.AddAfter(key, jitteredPeriod(o.interval, count, readsPerSecond))
+	o.toLoad.AddAfter(key, jitteredPeriod(o.interval, count, secretReadsPerSecond))
 }
 
 // jitteredPeriod returns the polling period for each of count objects: least, or longer if that is needed to
@@ -87,21 +87,21 @@ func jitteredPeriod(least time.Duration, count, perSecond int) time.Duration {
 	return period - rand.N(period/5)
 }
 
-// decode returns the target for an object, without its Secret and its status.
-func decode(object *unstructured.Unstructured) *target {
+// decodeTarget returns the target for an object, without its Secret and its status.
+func decodeTarget(object *unstructured.Unstructured) *target {
 	t := &target{}
 	spec, _ := object.Object["spec"].(map[string]any)
-	t.fault = runtime.DefaultUnstructuredConverter.FromUnstructured(spec, &t.Spec)
+	t.invalidErr = runtime.DefaultUnstructuredConverter.FromUnstructured(spec, &t.Spec)
 	t.ObjectMeta = metav1.ObjectMeta{
 		Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(), Generation: object.GetGeneration(),
 		CreationTimestamp: object.GetCreationTimestamp(), Annotations: object.GetAnnotations(),
 	}
 
 	name := secretName(&t.EtcdCluster)
-	if problems := validation.IsDNS1123Subdomain(name); t.fault == nil && name != "" && len(problems) > 0 {
-		t.fault = fmt.Errorf("%q is not a valid Secret name: %s", name, problems[0])
+	if problems := validation.IsDNS1123Subdomain(name); t.invalidErr == nil && name != "" && len(problems) > 0 {
+		t.invalidErr = fmt.Errorf("%q is not a valid Secret name: %s", name, problems[0])
 		if strings.Contains(name, "/") {
-			t.fault = fmt.Errorf("invalid Secret name %q: omit the namespace; the Secret must be in the same namespace as the EtcdCluster", name)
+			t.invalidErr = fmt.Errorf("invalid Secret name %q: omit the namespace; the Secret must be in the same namespace as the EtcdCluster", name)
 		}
 	}
 	return t
@@ -130,7 +130,7 @@ func (o *operator) addSecret(ctx context.Context, t *target, before *secret, las
 	if before != nil && before.Name == name {
 		t.secret = before
 	} else {
-		t.fault = t.readFailure
+		t.invalidErr = t.readFailure
 	}
 	return err
 }
@@ -153,13 +153,13 @@ func (o *operator) readSecret(ctx context.Context, namespace, name string) (*sec
 	return newSecret(name, string(content.UID), content.Data), nil
 }
 
-// store replaces an object's target, or removes it if t is nil. If that changes anything, it wakes the
+// storeTarget replaces an object's target, or removes it if t is nil. If that changes anything, it wakes the
 // goroutine that publishes the configuration.
-func (o *operator) store(key string, t *target) {
+func (o *operator) storeTarget(key string, t *target) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if t != nil && !o.secretFits(t) {
-		t.secret, t.fault = nil, errSecretTooLarge
+		t.secret, t.invalidErr = nil, errSecretTooLarge
 	}
 	last := o.loaded[key]
 	if reflect.DeepEqual(last, t) {
@@ -175,6 +175,6 @@ func (o *operator) store(key string, t *target) {
 		o.Logger.Warn("cannot read the Secret, using a cached copy", "cluster", key, "err", t.readFailure)
 	}
 
-	o.outdated = true
+	o.needsPublish = true
 	background.Wake(o.loadedChanged)
 }

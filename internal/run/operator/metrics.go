@@ -60,7 +60,7 @@ func (m *metrics) Collect(samples chan<- prometheus.Metric) {
 	counts := map[string]float64{"configured": 0, "stale_secret": 0, "invalid": 0}
 	for _, t := range published {
 		switch {
-		case t.fault != nil:
+		case t.invalidErr != nil:
 			counts["invalid"]++
 		case t.readFailure.reason != "":
 			counts["stale_secret"]++

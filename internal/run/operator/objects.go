@@ -26,7 +26,7 @@ var (
 type objectCache struct {
 	informers []cache.SharedIndexInformer
 	denied    []*atomic.Bool // per informer: the last error was Forbidden or NotFound
-	began     time.Time
+	startedAt time.Time
 }
 
 // watchAll starts the informers for EtcdClusters and EtcdInspections.
@@ -55,7 +55,7 @@ func (o *operator) watchAll(ctx context.Context) (err error) {
 // watch starts one informer per namespace for a resource. The informers run until ctx is cancelled, and call
 // changed when an object is added or deleted, or its spec or annotations change. Status updates are ignored.
 func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResource, index cache.Indexers, changed func(*unstructured.Unstructured)) (*objectCache, error) {
-	copied := &objectCache{began: time.Now()}
+	copied := &objectCache{startedAt: time.Now()}
 	for _, namespace := range o.Namespaces {
 		informer := dynamicinformer.NewFilteredDynamicInformer(o.reader, resource, namespace, 0, maps.Clone(index), nil).Informer()
 		denied := new(atomic.Bool)
@@ -119,7 +119,7 @@ const startGrace = time.Minute
 // never been allowed to list counts as synced and empty.
 func (o *objectCache) synced() bool {
 	for i, informer := range o.informers {
-		if !informer.HasSynced() && (!o.denied[i].Load() || time.Since(o.began) < startGrace) {
+		if !informer.HasSynced() && (!o.denied[i].Load() || time.Since(o.startedAt) < startGrace) {
 			return false
 		}
 	}

@@ -50,13 +50,13 @@ type operator struct {
 	toLoad                queue
 	loadedChanged         chan struct{} // signalled when loaded changes
 
-	mu         sync.Mutex         // guards the fields below; targets in the maps are immutable
-	loaded     map[string]*target // by namespace/name
-	outdated   bool               // loaded has changed since it was last published
-	published  map[string]*target // as last published, including invalid targets; nil until then
-	versions   versions           // the recently published configurations
-	publishErr error              // why the last configuration was not written
-	reporter   *reporter          // nil unless this instance holds the lease
+	mu           sync.Mutex         // guards the fields below; targets in the maps are immutable
+	loaded       map[string]*target // by namespace/name
+	needsPublish bool               // loaded has changed since it was last published
+	published    map[string]*target // as last published, including invalid targets; nil until then
+	versions     configVersions     // the recently published configurations
+	publishErr   error              // why the last configuration was not written
+	reporter     *reporter          // nil unless this instance holds the lease
 }
 
 // defaultInterval is how often the base configuration file is read. Secrets are read and cluster statuses are

@@ -118,7 +118,7 @@ func (p *pod) run(options Options) {
 	ok(p.t, o.start(ctx))
 	o.running.Go(func() {
 		for ctx.Err() == nil {
-			o.report(ctx)
+			o.runReporter(ctx)
 		}
 	})
 	await(p.t, "200", func() string { code, _ := p.get("/-/ready"); return strconv.Itoa(code) })
@@ -306,14 +306,14 @@ func TestStatusNeverReflectsOldCredentials(t *testing.T) {
 }
 
 // Many objects that name a large Secret do not exhaust the memory.
-func TestStoreLimitsMemoryForLargeSecrets(t *testing.T) {
+func TestLargeSecretsCannotExceedMemoryLimit(t *testing.T) {
 	o := &operator{Options: Options{Logger: slog.New(slog.DiscardHandler)}, loaded: map[string]*target{}}
 	large := map[string][]byte{"ca.crt": make([]byte, 1<<20)}
 	for i := range 50 {
 		c := named(strconv.Itoa(i), large, "a:1")
-		o.store(c.label(), c)
+		o.storeTarget(c.clusterName(), c)
 	}
-	o.store("team/small", named("small", map[string][]byte{"ca.crt": {1}}, "a:1"))
+	o.storeTarget("team/small", named("small", map[string][]byte{"ca.crt": {1}}, "a:1"))
 
 	if kept := validTargets(slices.Collect(maps.Values(o.loaded))); len(kept) != 29 || o.loaded["team/49"].secret != nil {
 		t.Errorf("%d are kept", len(kept))

@@ -30,7 +30,7 @@ func (o *operator) keepPublishing(ctx context.Context) {
 		began, next := time.Now(), o.interval
 		base, err := textfile.ReadRegular(o.Config, config.MaxFile)
 		if err == nil {
-			outdated := o.takeOutdated()
+			outdated := o.takeNeedsPublish()
 			if outdated || written == nil || !bytes.Equal(base, written) {
 				err = o.publish(base)
 			}
@@ -64,11 +64,11 @@ func (o *operator) allLoaded() bool {
 	return all
 }
 
-func (o *operator) takeOutdated() bool {
+func (o *operator) takeNeedsPublish() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	outdated := o.outdated
-	o.outdated = false
+	outdated := o.needsPublish
+	o.needsPublish = false
 	return outdated
 }
 
@@ -94,7 +94,7 @@ func (o *operator) publish(base []byte) error {
 	}
 	o.mu.Unlock()
 
-	slices.SortFunc(targets, func(a, b *target) int { return strings.Compare(a.label(), b.label()) })
+	slices.SortFunc(targets, func(a, b *target) int { return strings.Compare(a.clusterName(), b.clusterName()) })
 	if err := o.volume.write(base, targets); err != nil {
 		return err
 	}
@@ -107,18 +107,18 @@ func (o *operator) publish(base []byte) error {
 	version := o.versions.add(config.HashOf(o.volume.files[configFile]))
 	published := map[string]*target{}
 	for _, t := range targets {
-		before := o.published[t.label()]
+		before := o.published[t.clusterName()]
 		t.version, t.publishedAt = version, time.Now()
 		if before != nil && sameEntry(before, t) {
 			t.version, t.publishedAt = before.version, before.publishedAt
 		}
-		published[t.label()] = t
+		published[t.clusterName()] = t
 
-		if t.fault != nil && (before == nil || before.fault == nil || before.fault.Error() != t.fault.Error()) {
-			o.Logger.Warn("cluster is not monitored", "cluster", t.label(), "err", t.fault)
+		if t.invalidErr != nil && (before == nil || before.invalidErr == nil || before.invalidErr.Error() != t.invalidErr.Error()) {
+			o.Logger.Warn("cluster is not monitored", "cluster", t.clusterName(), "err", t.invalidErr)
 		}
 		if !reflect.DeepEqual(before, t) {
-			o.queueStatusUpdate(t.label())
+			o.queueStatusUpdate(t.clusterName())
 		}
 	}
 	o.published = published
@@ -127,13 +127,13 @@ func (o *operator) publish(base []byte) error {
 
 // sameEntry reports whether two targets are both valid and have the same endpoints and Secret.
 func sameEntry(a, b *target) bool {
-	return a.fault == nil && b.fault == nil && reflect.DeepEqual(a.secret, b.secret) && slices.Equal(endpoints(&a.EtcdCluster), endpoints(&b.EtcdCluster))
+	return a.invalidErr == nil && b.invalidErr == nil && reflect.DeepEqual(a.secret, b.secret) && slices.Equal(endpoints(&a.EtcdCluster), endpoints(&b.EtcdCluster))
 }
 
-// versions numbers the published configurations, so that the hash reported by the exporter identifies the
+// configVersions numbers the published configurations, so that the hash reported by the exporter identifies the
 // version that it is running.
-type versions struct {
-	last   int
+type configVersions struct {
+	latest int
 	byHash map[string]int
 }
 
@@ -141,18 +141,18 @@ type versions struct {
 const keptVersions = 100
 
 // add registers a new configuration by its hash and returns its version number.
-func (v *versions) add(hash string) int {
+func (v *configVersions) add(hash string) int {
 	if v.byHash == nil {
 		v.byHash = map[string]int{}
 	}
-	v.last++
-	v.byHash[hash] = v.last
-	maps.DeleteFunc(v.byHash, func(_ string, number int) bool { return number <= v.last-keptVersions })
-	return v.last
+	v.latest++
+	v.byHash[hash] = v.latest
+	maps.DeleteFunc(v.byHash, func(_ string, number int) bool { return number <= v.latest-keptVersions })
+	return v.latest
 }
 
 // includes reports whether the configuration with the given hash includes the target's current settings. Older
 // exporters report no hash and are assumed to be up to date.
-func (v *versions) includes(hash string, t *target) bool {
+func (v *configVersions) includes(hash string, t *target) bool {
 	return hash == "" || v.byHash[hash] >= t.version
 }

@@ -39,28 +39,28 @@ type reporter struct {
 	*operator
 
 	// Changed objects have their own queue, so that they do not wait behind the periodic refreshes.
-	changed, periodic queue
+	changedQueue, periodicQueue queue
 
 	exporterMu  sync.Mutex // guards the fields below
-	hash        string     // hash of the exporter's configuration
+	configHash  string     // hash of the exporter's configuration
 	exporterErr error      // set after maxExporterFailures consecutive failures
 }
 
 // queueStatusUpdate queues a status update for a cluster and its inspections. The caller must hold o.mu.
 func (o *operator) queueStatusUpdate(key string) {
 	if o.reporter != nil {
-		o.reporter.changed.Add(key)
+		o.reporter.changedQueue.Add(key)
 	}
 }
 
-// report keeps the status of all objects up to date until ctx is cancelled or the exporter stops responding.
-func (o *operator) report(ctx context.Context) {
+// runReporter keeps the status of all objects up to date until ctx is cancelled or the exporter stops responding.
+func (o *operator) runReporter(ctx context.Context) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 
-	r := &reporter{operator: o, changed: o.newQueue(ctx), periodic: o.newQueue(ctx)}
+	r := &reporter{operator: o, changedQueue: o.newQueue(ctx), periodicQueue: o.newQueue(ctx)}
 	o.setReporter(r)
 	defer o.setReporter(nil)
 
@@ -82,10 +82,10 @@ func (o *operator) report(ctx context.Context) {
 		if err == nil && !started {
 			started = true
 			for _, key := range o.clusterKeys() {
-				r.periodic.Add(key)
+				r.periodicQueue.Add(key)
 			}
-			startWorkers(&workers, r.changed, reportWorkers, func(key string) { r.reconcile(ctx, key, r.changed) })
-			startWorkers(&workers, r.periodic, reportWorkers, func(key string) { r.reconcile(ctx, key, r.periodic) })
+			startWorkers(&workers, r.changedQueue, reportWorkers, func(key string) { r.reconcile(ctx, key, r.changedQueue) })
+			startWorkers(&workers, r.periodicQueue, reportWorkers, func(key string) { r.reconcile(ctx, key, r.periodicQueue) })
 		}
 
 		pause(ctx, o.interval/10, nil)
@@ -101,13 +101,13 @@ func (o *operator) setReporter(r *reporter) {
 func (r *reporter) setExporterState(hash string, exporterErr error) {
 	r.exporterMu.Lock()
 	defer r.exporterMu.Unlock()
-	r.hash, r.exporterErr = hash, exporterErr
+	r.configHash, r.exporterErr = hash, exporterErr
 }
 
 // reportUnknown marks the health of all clusters as unknown, in case no other instance takes over.
 func (r *reporter) reportUnknown(ctx context.Context) {
 	for _, key := range r.clusterKeys() {
-		r.reconcile(ctx, key, r.periodic)
+		r.reconcile(ctx, key, r.periodicQueue)
 	}
 }
 
@@ -133,7 +133,7 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		return
 	}
 
-	err := r.write(ctx, key)
+	err := r.writeStatuses(ctx, key)
 	switch {
 	case errors.Is(err, errStatusPending):
 		from.AddAfter(key, r.interval/10)
@@ -150,7 +150,7 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		// Keep refreshing inspections even if their cluster is gone. A worker on the other queue may still
 		// write a stale result from before the deletion, and only a later refresh would correct it.
 		if r.clusters.get(key) != nil || len(r.inspections.forCluster(key)) > 0 {
-			r.periodic.AddAfter(key, jitteredPeriod(r.interval, r.loadedCount(), reportsPerSecond))
+			r.periodicQueue.AddAfter(key, jitteredPeriod(r.interval, r.loadedCount(), reportsPerSecond))
 		}
 	}
 }
@@ -161,8 +161,8 @@ func (o *operator) loadedCount() int {
 	return len(o.loaded)
 }
 
-// write writes the status of a cluster and of its inspections.
-func (r *reporter) write(ctx context.Context, key string) error {
+// writeStatuses writes the status of a cluster and of its inspections.
+func (r *reporter) writeStatuses(ctx context.Context, key string) error {
 	object := r.clusters.get(key)
 	if object == nil && !r.clusters.synced() {
 		return errStatusPending
@@ -183,7 +183,7 @@ func (r *reporter) write(ctx context.Context, key string) error {
 	t.warnings = append(slices.Clone(t.warnings), r.createInspections(ctx, t)...)
 	status := t.status(a, err)
 
-	saveErr := r.save(ctx, clusterResource, object, &status)
+	saveErr := r.saveStatus(ctx, clusterResource, object, &status)
 	inspectErr := r.syncInspections(ctx, key, t, a)
 	return errors.Join(saveErr, inspectErr)
 }
@@ -192,7 +192,7 @@ func (r *reporter) write(ctx context.Context, key string) error {
 // based on the object's previous endpoints or credentials.
 func (r *reporter) fetchReport(ctx context.Context, object *unstructured.Unstructured) (*target, *clusterReport, error) {
 	r.exporterMu.Lock()
-	hash, exporterErr := r.hash, r.exporterErr
+	hash, exporterErr := r.configHash, r.exporterErr
 	r.exporterMu.Unlock()
 
 	r.mu.Lock()
@@ -203,20 +203,20 @@ func (r *reporter) fetchReport(ctx context.Context, object *unstructured.Unstruc
 
 	switch {
 	case !current && rejection != nil:
-		return decode(object), nil, fmt.Errorf("%w (the operator cannot write the configuration; see the operator's log)", errNotLoaded)
+		return decodeTarget(object), nil, fmt.Errorf("%w (the operator cannot write the configuration; see the operator's log)", errNotLoaded)
 	case !current:
 		return nil, nil, errStatusPending
 	}
 
 	t := new(*published)
-	if t.fault != nil || exporterErr != nil {
+	if t.invalidErr != nil || exporterErr != nil {
 		return t, nil, exporterErr
 	}
 
 	var a *clusterReport
 	err := errNotLoaded
 	if loaded {
-		a, err = r.exporter.cluster(ctx, t.label(), r.needsErrorRate(t))
+		a, err = r.exporter.cluster(ctx, t.clusterName(), r.needsErrorRate(t))
 	}
 
 	// The exporter needs a moment to restart or load a new configuration, and longer for its first
@@ -241,8 +241,8 @@ func (t *target) hasSameSecret(other *target) bool {
 	return other != nil && t.readFailure == other.readFailure && reflect.DeepEqual(t.secret, other.secret)
 }
 
-// save writes the status of an object if it has changed.
-func (r *reporter) save(ctx context.Context, resource schema.GroupVersionResource, object *unstructured.Unstructured, status any) error {
+// saveStatus writes the status of an object if it has changed.
+func (r *reporter) saveStatus(ctx context.Context, resource schema.GroupVersionResource, object *unstructured.Unstructured, status any) error {
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(status)
 	if err != nil || reflect.DeepEqual(object.Object["status"], any(content)) {
 		return err

@@ -49,7 +49,7 @@ func (o *operator) secretFits(t *target) bool {
 	}
 
 	for label, other := range o.loaded {
-		if label != t.label() && other.secret.size() > smallSecretSize {
+		if label != t.clusterName() && other.secret.size() > smallSecretSize {
 			total += other.secret.size()
 		}
 	}
@@ -63,30 +63,30 @@ func (o *operator) secretFits(t *target) bool {
 func enforceLimits(targets []*target, base, own int) {
 	// Limit the number of clusters first, so that many small new objects cannot push out an established one.
 	tooMany := fmt.Sprintf("too many clusters: an etcd-monitor instance supports at most %d clusters", config.MaxClusters)
-	evict(targets, config.MaxClusters-own, tooMany, func(*target) int { return 1 })
+	evictLargest(targets, config.MaxClusters-own, tooMany, func(*target) int { return 1 })
 
-	evict(targets, maxCredentialBytes, errSecretTooLarge.Error(), func(t *target) int { return t.secret.size() })
+	evictLargest(targets, maxCredentialBytes, errSecretTooLarge.Error(), func(t *target) int { return t.secret.size() })
 
-	evict(targets, config.MaxFile-base,
+	evictLargest(targets, config.MaxFile-base,
 		"the cluster's name or endpoints are too long: the configuration for all clusters is limited to 1 MiB", func(t *target) int {
 			// Quoting and escaping can expand one byte into several.
-			size := entryOverhead + 6*len(t.label()) + len(fmt.Sprintf("%q", strings.Join(endpoints(&t.EtcdCluster), "\n      - ")))
+			size := entryOverhead + 6*len(t.clusterName()) + len(fmt.Sprintf("%q", strings.Join(endpoints(&t.EtcdCluster), "\n      - ")))
 			if t.secret != nil {
 				size += len(fmt.Sprintf("%q", t.secret.Username))
 			}
 			return size
 		})
 
-	evict(targets, maxEndpoints, "the cluster has too many endpoints", func(t *target) int { return len(endpoints(&t.EtcdCluster)) })
+	evictLargest(targets, maxEndpoints, "the cluster has too many endpoints", func(t *target) int { return len(endpoints(&t.EtcdCluster)) })
 }
 
-// evict marks targets as invalid, largest first and then newest first, until the total size of the rest is
+// evictLargest marks targets as invalid, largest first and then newest first, until the total size of the rest is
 // within limit.
-func evict(targets []*target, limit int, why string, sizeOf func(*target) int) {
+func evictLargest(targets []*target, limit int, why string, sizeOf func(*target) int) {
 	sizes := map[*target]int{}
 	var candidates []*target
 	for _, t := range targets {
-		if t.fault == nil {
+		if t.invalidErr == nil {
 			sizes[t], candidates = sizeOf(t), append(candidates, t)
 		}
 	}
@@ -98,7 +98,7 @@ func evict(targets []*target, limit int, why string, sizeOf func(*target) int) {
 	for _, t := range candidates {
 		total += sizes[t]
 		if total > limit {
-			t.fault = errors.New(why)
+			t.invalidErr = errors.New(why)
 		}
 	}
 }

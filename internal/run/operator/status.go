@@ -61,9 +61,9 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 	}
 	t.setSecretCondition(&s.Conditions)
 	switch {
-	case t.fault != nil:
-		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "Invalid", t.fault.Error())
-		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NotMonitored", t.fault.Error())
+	case t.invalidErr != nil:
+		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "Invalid", t.invalidErr.Error())
+		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NotMonitored", t.invalidErr.Error())
 		return s
 	case errors.Is(err, errNotLoaded), errors.Is(err, errNotObserved):
 		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "NotLoaded", err.Error())
@@ -78,7 +78,7 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 		return s
 	}
 
-	sentences := slices.Concat([]string{"The cluster is monitored under the name " + t.label() + "."}, t.ignoredSettings(), t.warnings)
+	sentences := slices.Concat([]string{"The cluster is monitored under the name " + t.clusterName() + "."}, t.ignoredSettings(), t.warnings)
 	set(v1alpha1.ConditionMonitored, metav1.ConditionTrue, "Valid", strings.Join(sentences, " "))
 	s.Phase = cmp.Or(phases[a.State], v1alpha1.PhaseUnknown)
 	reason := s.Phase

@@ -29,7 +29,7 @@ const twoOfThree = `{"state": "degraded", "summary": "Member m3 does not answer.
 
 func TestClusterStatusReflectsExporterReport(t *testing.T) {
 	wrong := named("x", nil, "a:1")
-	wrong.fault = errors.New("endpoints: wrong")
+	wrong.invalidErr = errors.New("endpoints: wrong")
 	for _, tt := range []struct {
 		name                      string
 		target                    *target

@@ -68,7 +68,7 @@ func (v *volume) write(base []byte, targets []*target) error {
 		}
 
 		problems, ok := errors.AsType[config.Problems](err)
-		if !ok || !v.assignFaults(problems, base, own, targets) {
+		if !ok || !v.markInvalidTargets(problems, base, own, targets) {
 			return err
 		}
 	}
@@ -127,7 +127,7 @@ func (v *volume) publish(files map[string][]byte) error {
 	}
 
 	link := filepath.Join(v.dir, currentLink)
-	if err := replace(link, func(next string) error { return os.Symlink(filepath.Base(dir), next) }); err != nil {
+	if err := replaceAtomically(link, func(next string) error { return os.Symlink(filepath.Base(dir), next) }); err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 
@@ -159,9 +159,9 @@ func (v *volume) removeAllBut(version string) error {
 	return err
 }
 
-// replace atomically replaces a file or link with the one that create writes at a temporary path, but only if
+// replaceAtomically atomically replaces a file or link with the one that create writes at a temporary path, but only if
 // create succeeds. Anything that a killed process left at that path is removed first.
-func replace(name string, create func(next string) error) error {
+func replaceAtomically(name string, create func(next string) error) error {
 	next := name + ".next"
 	err := os.RemoveAll(next)
 	if err == nil {
@@ -177,7 +177,7 @@ func replace(name string, create func(next string) error) error {
 // The credential files stay, because the exporter is still using them.
 func (v *volume) writeInvalidConfig(file []byte) error {
 	v.files = nil
-	return replace(ConfigFile(v.dir), func(next string) error { return os.WriteFile(next, file, 0o600) })
+	return replaceAtomically(ConfigFile(v.dir), func(next string) error { return os.WriteFile(next, file, 0o600) })
 }
 
 // stage writes files to a new version directory and returns its path.

@@ -85,9 +85,9 @@ func names(clusters []config.Cluster) string {
 
 const ownCluster = "logging: {level: debug}\nclusters:\n  - {name: own, endpoints: [own:2379]}\n"
 
-// TestWriteAddsClustersAndCredentialsToBase: clusters are added to those of the configuration, with the parts of
+// TestVolumeAddsClustersToBaseConfig: clusters are added to those of the configuration, with the parts of
 // their Secret.
-func TestWriteAddsClustersAndCredentialsToBase(t *testing.T) {
+func TestVolumeAddsClustersToBaseConfig(t *testing.T) {
 	cert, key := pair(t)
 	for _, base := range []string{ownCluster, "clusters: []", "clusters:", "logging: {level: debug}", "{}"} {
 		v := prepared(t, base)
@@ -119,7 +119,7 @@ func TestInvalidObjectDoesNotAffectOthers(t *testing.T) {
 	cert, key := pair(t)
 	other, _ := pair(t)
 	unreadable := named("x", nil, "a:1")
-	unreadable.fault = errors.New("unreadable")
+	unreadable.invalidErr = errors.New("unreadable")
 	for _, tt := range []struct {
 		target *target
 		want   string
@@ -143,26 +143,26 @@ func TestInvalidObjectDoesNotAffectOthers(t *testing.T) {
 		if got := names(v.clusters(t)); got != "own team/a team/z" {
 			t.Errorf("%s: the exporter has %s", tt.want, got)
 		}
-		if tt.target.fault == nil || !strings.HasPrefix(tt.target.fault.Error(), tt.want) {
-			t.Errorf("%v, want %s", tt.target.fault, tt.want)
+		if tt.target.invalidErr == nil || !strings.HasPrefix(tt.target.invalidErr.Error(), tt.want) {
+			t.Errorf("%v, want %s", tt.target.invalidErr, tt.want)
 		}
 	}
 }
 
-// TestWriteRejectsTargetsWithoutMultiCluster: if the configuration allows no more clusters, the last objects have a fault.
-func TestWriteRejectsTargetsWithoutMultiCluster(t *testing.T) {
+// TestTargetsRequireMultiClusterConfig: if the configuration allows no more clusters, the last objects have a fault.
+func TestTargetsRequireMultiClusterConfig(t *testing.T) {
 	const base = ownCluster + "features: {multi_cluster: false}\n"
 	v := prepared(t, base)
 	targets := []*target{named("a", nil, "a:1"), named("b", nil, "b:1")}
 	ok(t, v.write([]byte(base), targets))
-	if got := names(v.clusters(t)); got != "own" || targets[0].fault == nil || !strings.Contains(targets[1].fault.Error(), "multi_cluster") {
-		t.Errorf("%s, %v, %v", got, targets[0].fault, targets[1].fault)
+	if got := names(v.clusters(t)); got != "own" || targets[0].invalidErr == nil || !strings.Contains(targets[1].invalidErr.Error(), "multi_cluster") {
+		t.Errorf("%s, %v, %v", got, targets[0].invalidErr, targets[1].invalidErr)
 	}
 }
 
-// TestInvalidBaseKeepsCredentialFiles: the exporter gets an invalid configuration, to report it, but keeps the
+// TestInvalidBaseConfigKeepsCredentialFiles: the exporter gets an invalid configuration, to report it, but keeps the
 // credentials that it is using.
-func TestInvalidBaseKeepsCredentialFiles(t *testing.T) {
+func TestInvalidBaseConfigKeepsCredentialFiles(t *testing.T) {
 	cert, key := pair(t)
 	billing := named("billing", map[string][]byte{"tls.crt": cert, "tls.key": key}, "a:2379")
 	for _, base := range []string{
@@ -238,8 +238,8 @@ func TestEnforceLimitsEvictsLargestTargets(t *testing.T) {
 	}
 
 	enforceLimits(targets, 100, 0)
-	if kept := validTargets(targets); len(kept) != 28 || kept[0].Name != "small" || !strings.Contains(targets[1].fault.Error(), "too long") {
-		t.Errorf("%d are kept, the first is %s; the long one: %v", len(kept), kept[0].Name, targets[1].fault)
+	if kept := validTargets(targets); len(kept) != 28 || kept[0].Name != "small" || !strings.Contains(targets[1].invalidErr.Error(), "too long") {
+		t.Errorf("%d are kept, the first is %s; the long one: %v", len(kept), kept[0].Name, targets[1].invalidErr)
 	}
 }
 
@@ -257,16 +257,16 @@ func TestClusterLimitEvictsNewestTargets(t *testing.T) {
 
 	v := prepared(t, ownCluster)
 	ok(t, v.write([]byte(ownCluster), targets))
-	if n := len(v.clusters(t)); n != config.MaxClusters || targets[0].fault == nil || targets[1].fault != nil {
-		t.Errorf("%d clusters; the newest: %v", n, targets[0].fault)
+	if n := len(v.clusters(t)); n != config.MaxClusters || targets[0].invalidErr == nil || targets[1].invalidErr != nil {
+		t.Errorf("%d clusters; the newest: %v", n, targets[0].invalidErr)
 	}
 }
 
 // A file whose writing has failed is never renamed, and neither is one that a killed process has left.
-func TestReplaceNeverInstallsPartialFiles(t *testing.T) {
+func TestAtomicReplaceLeavesNoPartialFile(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	ok(t, os.WriteFile(name, []byte("old"), 0o600))
-	err := replace(name, func(next string) error {
+	err := replaceAtomically(name, func(next string) error {
 		ok(t, os.WriteFile(next, []byte("ha"), 0o600))
 		return errors.New("no space")
 	})
@@ -275,7 +275,7 @@ func TestReplaceNeverInstallsPartialFiles(t *testing.T) {
 	}
 
 	ok(t, os.Symlink("gone", name+".next"))
-	ok(t, replace(name, func(next string) error { return os.Symlink("new", next) }))
+	ok(t, replaceAtomically(name, func(next string) error { return os.Symlink("new", next) }))
 	if to, err := os.Readlink(name); to != "new" {
 		t.Errorf("%q, %v", to, err)
 	}

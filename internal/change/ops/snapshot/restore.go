@@ -94,7 +94,7 @@ func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
 		unpack.Text = "Unpack the backup."
 		steps = append(steps, unpack)
 	}
-	return append(steps, own, platform.ReadBack(r.Ctl).At(site))
+	return append(steps, own, platform.VerifyDataStep(r.Ctl).At(site))
 }
 
 func (r Restore) guardCommands(site platform.Site) []string {
@@ -196,7 +196,7 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 			func(site platform.Site) []string {
 				return append([]string{r.doneMarker().Present()}, site.Start(pods...)...)
 			}),
-		platform.ReadBack(r.Ctl),
+		platform.VerifyDataStep(r.Ctl),
 	}
 }
 

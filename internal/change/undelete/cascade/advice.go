@@ -37,7 +37,7 @@ func (p *planner) advice(objects []Object, before int64) []string {
 
 	advice = append(advice, allocationAdvice(objects)...)
 	for _, o := range objects {
-		if risk := p.risk(o); risk != "" {
+		if risk := p.whyRisky(o); risk != "" {
 			advice = append(advice, fmt.Sprintf("With --force, %s is restored even though %s", o.Name, risk))
 		}
 	}
@@ -92,7 +92,7 @@ func allocationAdvice(objects []Object) []string {
 // possibleEncryptedDependents returns the encrypted objects that may have been dependents of the restored objects:
 // they existed in the same namespace before the deletion, are missing now, and were not selected.
 func (p *planner) possibleEncryptedDependents(objects []Object, before int64) []Object {
-	inGroup, inNamespace := keysOf(p.members), map[string]bool{}
+	inGroup, inNamespace := keysOf(p.chosen), map[string]bool{}
 	for _, o := range objects {
 		if o.Resource != kubernetes.Secrets && o.Resource != configMaps && o.Resource != namespaces {
 			inNamespace[o.Namespace] = true

@@ -43,7 +43,7 @@ type Found struct {
 	request   Request
 	selection selection
 	timeline  *History
-	all       []*deletion
+	deletions []*deletion
 }
 
 // Choice describes which objects to restore, in which order, and which to skip.
@@ -71,10 +71,10 @@ func Find(r Request) (*Found, error) {
 	}
 
 	f := &Found{request: r, selection: s, timeline: h, LastDeletion: map[string]int64{}}
-	f.all = h.deletions(r.Plane, h.Revision, false)
-	f.Groups = s.groups(h, f.all, func(d *deletion) bool { return d.ended >= h.Compacted })
-	f.State = f.state()
-	for _, d := range f.all {
+	f.deletions = h.deletions(r.Plane, h.Revision, false)
+	f.Groups = s.groups(h, f.deletions, func(d *deletion) bool { return d.ended >= h.Compacted })
+	f.State = f.stateAtRevision()
+	for _, d := range f.deletions {
 		f.LastDeletion[d.Key] = d.cause.began
 	}
 
@@ -90,7 +90,7 @@ func Find(r Request) (*Found, error) {
 	return f, nil
 }
 
-func (f *Found) state() *Group {
+func (f *Found) stateAtRevision() *Group {
 	r, revision := f.request, min(f.request.Revision, f.timeline.Revision)
 	inGap := f.timeline.gap.contains(revision) && (r.Foreign || revision < r.Cluster.Compacted)
 	if r.Backup != nil && (revision == 0 || inGap) {
@@ -105,8 +105,8 @@ func (f *Found) state() *Group {
 	return &groups[0]
 }
 
-// Replaced reports whether an object is not restored because its controller will create a new one.
-func (f *Found) Replaced(o Object) bool { return f.selection.replaced(o) }
+// LeftToController reports whether an object is not restored because its controller will create a new one.
+func (f *Found) LeftToController(o Object) bool { return f.selection.leftToController(o) }
 
 // Choose plans the restoration of the objects whose deletion began between the revisions first and last,
 // inclusive. It omits objects that were deleted again after last and are still missing.
@@ -166,7 +166,7 @@ func (f *Found) RestoredBeforeCompaction(g Group) bool {
 func (f *Found) refuseEncryptedCauses(members []Object, first int64) []string {
 	isMember := keysOf(members)
 	var refusals []string
-	for _, d := range f.all {
+	for _, d := range f.deletions {
 		if !d.isContainer() || d.EncryptionKey == "" || d.cause != d || !isMember[d.Key] {
 			continue
 		}

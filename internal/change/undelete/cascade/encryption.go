@@ -10,11 +10,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// keyUse records which encryption keys the cluster uses for one resource. Each resource can have its own
+// encryptionKeyUse records which encryption keys the cluster uses for one resource. Each resource can have its own
 // providers, so a key name seen on one resource proves nothing about another.
-type keyUse struct {
-	live   map[string]bool // encryption keys of existing objects; "" stands for unencrypted
-	newest Version         // the last value that was written, even if it has been deleted since
+type encryptionKeyUse struct {
+	liveKeys map[string]bool // encryption keys of existing objects; "" stands for unencrypted
+	newest   Version         // the last value that was written, even if it has been deleted since
 }
 
 // CheckEncryption refuses objects that the API server may be unable to decrypt, because a single such object
@@ -25,7 +25,7 @@ type keyUse struct {
 // this write came after the cluster's last compaction. An older write may predate a key rotation, and a
 // backup proves nothing about the current configuration.
 func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []Object, force bool) (advice, refusals []string) {
-	uses := keyUses(cluster, plane)
+	uses := encryptionKeyUses(cluster, plane)
 	byKey := map[string][]Object{}
 	for _, o := range objects {
 		id := o.Resource.String() + " " + o.EncryptionKey
@@ -42,10 +42,10 @@ func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []
 		subject := fmt.Sprintf("%s (%s)", how, listNames(byKey[id]))
 
 		switch {
-		case use.live[key] && strings.HasPrefix(key, "kms:v1:"):
+		case use.liveKeys[key] && strings.HasPrefix(key, "kms:v1:"):
 			advice = append(advice, "Some values are "+subject+". That provider is in use, but KMS v1 does not store which key of the KMS it used: that key must still exist")
-		case use.live[key], key == "" && len(use.live) == 0 && use.newest.EncryptionKey == "":
-		case len(use.live) == 0 && use.newest.Revision > cluster.Compacted && use.newest.EncryptionKey == key:
+		case use.liveKeys[key], key == "" && len(use.liveKeys) == 0 && use.newest.EncryptionKey == "":
+		case len(use.liveKeys) == 0 && use.newest.Revision > cluster.Compacted && use.newest.EncryptionKey == key:
 			advice = append(advice, fmt.Sprintf("Some values are %s. No existing object confirms that this setting is still in use, "+
 				"but it was used for the last write of %s, at revision %d. "+
 				"Do not proceed if the API server's encryption configuration has changed since", subject, resource, use.newest.Revision))
@@ -53,7 +53,7 @@ func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []
 			advice = append(advice, "Some "+describeUnusedKey(subject, resource, use)+". If that happens, delete their keys with etcdctl")
 		default:
 			remedy := ". Use --force if the encryption configuration of every API server still supports these values"
-			if len(use.live) == 0 {
+			if len(use.liveKeys) == 0 {
 				remedy += fmt.Sprintf(", or create any object of the resource %s to reveal the current key, and repeat this command", resource)
 			}
 			refusals = append(refusals, "some "+describeUnusedKey(subject, resource, use)+remedy)
@@ -62,9 +62,9 @@ func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []
 	return advice, refusals
 }
 
-func describeUnusedKey(subject string, resource kubernetes.Resource, use keyUse) string {
+func describeUnusedKey(subject string, resource kubernetes.Resource, use encryptionKeyUse) string {
 	var inUse []string
-	for _, key := range slices.Sorted(maps.Keys(use.live)) {
+	for _, key := range slices.Sorted(maps.Keys(use.liveKeys)) {
 		inUse = append(inUse, fmt.Sprintf("%q", cmp.Or(key, "identity")))
 	}
 	return fmt.Sprintf("values are %s, but no existing object is stored that way (in use: %s). "+
@@ -72,8 +72,8 @@ func describeUnusedKey(subject string, resource kubernetes.Resource, use keyUse)
 		subject, cmp.Or(strings.Join(inUse, ", "), "unknown"), resource)
 }
 
-func keyUses(cluster *History, plane kubernetes.ControlPlane) map[kubernetes.Resource]keyUse {
-	uses := map[kubernetes.Resource]keyUse{}
+func encryptionKeyUses(cluster *History, plane kubernetes.ControlPlane) map[kubernetes.Resource]encryptionKeyUse {
+	uses := map[kubernetes.Resource]encryptionKeyUse{}
 	for key, versions := range cluster.Keys {
 		name, isObject := plane.Name(key)
 		if !isObject {
@@ -81,11 +81,11 @@ func keyUses(cluster *History, plane kubernetes.ControlPlane) map[kubernetes.Res
 		}
 
 		use := uses[name.Resource]
-		if use.live == nil {
-			use.live = map[string]bool{}
+		if use.liveKeys == nil {
+			use.liveKeys = map[string]bool{}
 		}
 		if now, exists := cluster.At(key, never); exists {
-			use.live[now.EncryptionKey] = true
+			use.liveKeys[now.EncryptionKey] = true
 		}
 		for _, v := range versions {
 			if !v.Deleted && v.Revision > use.newest.Revision {

@@ -27,9 +27,9 @@ type Group struct {
 	Container bool
 	// Total is true if the cascade includes the selected namespace or the CRD of the selected resource.
 	Total bool
-	// Pruned is true if the cause has a controller that may have deleted it, as a CronJob deletes its old
+	// MaybeByController is true if the cause has a controller that may have deleted it, as a CronJob deletes its old
 	// Jobs. It is always false if a resource was selected or the group is undated.
-	Pruned bool
+	MaybeByController bool
 }
 
 // groups groups the deletions into cascades, latest first. It returns only the cascades that deleted at least
@@ -58,7 +58,7 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 
 		cause := members[i].cause
 		g.Cause, g.CauseKey, g.Container = cause.Name, cause.Key, cause.isContainer()
-		g.Pruned = s.Resource == "" && g.UndatedUntil == 0 && cause.controlled()
+		g.MaybeByController = s.Resource == "" && g.UndatedUntil == 0 && cause.controlled()
 		g.Total = slices.ContainsFunc(members, func(d *deletion) bool {
 			return s.isNamespace(d.Name) || d.Name == kubernetes.Name{Resource: crds, Name: s.resource.String()}
 		})

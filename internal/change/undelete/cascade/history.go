@@ -28,7 +28,7 @@ type History struct {
 	// Revision is the latest revision. Compacted is the oldest revision whose state is complete.
 	Revision, Compacted int64
 
-	gap gap // set only in the combined history that Request.timeline returns
+	gap compactedGap // set only in the combined history that Request.timeline returns
 }
 
 // Add records a revision of a key. A key's revisions must be added in ascending order.
@@ -167,18 +167,18 @@ func (o Object) controlled() bool {
 	return slices.ContainsFunc(o.Owners, func(owner kubernetes.Owner) bool { return owner.Controller })
 }
 
-// state is the set of objects that exist at one point in time.
-type state struct {
+// objectSet is the set of objects that exist at one point in time.
+type objectSet struct {
 	byName     map[kubernetes.Name]Object
 	byIdentity map[identity]Object
 }
 
-func newState() state {
-	return state{byName: map[kubernetes.Name]Object{}, byIdentity: map[identity]Object{}}
+func newObjectSet() objectSet {
+	return objectSet{byName: map[kubernetes.Name]Object{}, byIdentity: map[identity]Object{}}
 }
 
-func (h *History) stateAt(plane kubernetes.ControlPlane, revision int64) state {
-	s := newState()
+func (h *History) stateAt(plane kubernetes.ControlPlane, revision int64) objectSet {
+	s := newObjectSet()
 	for key := range h.Keys {
 		v, exists := h.At(key, revision)
 		if name, isObject := plane.Name(key); exists && isObject {
@@ -188,10 +188,10 @@ func (h *History) stateAt(plane kubernetes.ControlPlane, revision int64) state {
 	return s
 }
 
-func (s state) add(o Object) { s.byName[o.Name], s.byIdentity[o.identity()] = o, o }
+func (s objectSet) add(o Object) { s.byName[o.Name], s.byIdentity[o.identity()] = o, o }
 
 // ownersOf returns the owners of o that exist in this state.
-func (s state) ownersOf(o Object) []Object {
+func (s objectSet) ownersOf(o Object) []Object {
 	var found []Object
 	for _, id := range o.owners() {
 		if owner, ok := s.byIdentity[id]; ok {

@@ -13,9 +13,9 @@ import (
 type planner struct {
 	Request
 	selection selection
-	members   []Object
-	live      state // the objects that exist in the cluster
-	toRestore state // the objects that will be written
+	chosen    []Object
+	live      objectSet // the objects that exist in the cluster
+	toRestore objectSet // the objects that will be written
 
 	// allocated maps each address and node port to the Service that currently holds it.
 	allocated map[string]kubernetes.Name
@@ -25,8 +25,8 @@ type planner struct {
 
 func newPlanner(r Request, s selection, members []Object) *planner {
 	p := &planner{
-		Request: r, selection: s, members: members,
-		live: r.Cluster.stateAt(r.Plane, never), toRestore: newState(), leftOut: map[string][]Object{}, allocated: map[string]kubernetes.Name{},
+		Request: r, selection: s, chosen: members,
+		live: r.Cluster.stateAt(r.Plane, never), toRestore: newObjectSet(), leftOut: map[string][]Object{}, allocated: map[string]kubernetes.Name{},
 	}
 	for _, o := range p.live.byName {
 		for _, allocation := range o.Allocations {
@@ -40,10 +40,10 @@ func newPlanner(r Request, s selection, members []Object) *planner {
 func (p *planner) plan(c *Choice, before int64) {
 	var objects []Object
 	var replaced int
-	for _, o := range p.members {
+	for _, o := range p.chosen {
 		now, exists := p.live.byName[o.Name]
 		switch {
-		case p.selection.replaced(o):
+		case p.selection.leftToController(o):
 			replaced, c.LeftOut = replaced+1, append(c.LeftOut, o)
 		case exists && now.Terminating:
 			p.leaveOut(o, p.whyTerminating(o))
@@ -90,7 +90,7 @@ func (p *planner) withoutUnrestorable(objects []Object) []Object {
 	for count := -1; count != len(objects); {
 		count = len(objects)
 		objects = slices.DeleteFunc(objects, func(o Object) bool {
-			reason := p.obstacle(o)
+			reason := p.whyUnrestorable(o)
 			if reason != "" {
 				p.leaveOut(o, reason)
 				delete(p.toRestore.byName, o.Name)
@@ -102,8 +102,8 @@ func (p *planner) withoutUnrestorable(objects []Object) []Object {
 	return objects
 }
 
-// obstacle returns why an object cannot be restored, or "" if it can.
-func (p *planner) obstacle(o Object) string {
+// whyUnrestorable returns why an object cannot be restored, or "" if it can.
+func (p *planner) whyUnrestorable(o Object) string {
 	for _, name := range containers(o.Name) {
 		now, exists := p.live.byName[name]
 		_, returns := p.toRestore.byName[name]
@@ -114,15 +114,15 @@ func (p *planner) obstacle(o Object) string {
 			return fmt.Sprintf("%s does not exist: restore it with %s, or create it and repeat this command", name, flagsFor(name))
 		}
 	}
-	if risk := p.risk(o); risk != "" && !p.Force {
+	if risk := p.whyRisky(o); risk != "" && !p.Force {
 		return risk + ", or use --force"
 	}
 	return ""
 }
 
-// risk returns why restoring an object is risky, or "" if it is not. Unlike an obstacle, a risk can be
+// whyRisky returns why restoring an object is risky, or "" if it is not. Unlike an obstacle, a risk can be
 // overridden with --force.
-func (p *planner) risk(o Object) string {
+func (p *planner) whyRisky(o Object) string {
 	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.toRestore.ownersOf(o)) == 0 {
 		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, "+
 			"and the garbage collector would delete what it owned: restore the owner", o.Owners[0].Kind, o.Owners[0].Name)

@@ -95,7 +95,7 @@ func (s selection) selects(n kubernetes.Name) bool {
 	return n.Resource == s.resource && (s.Name == "" || n.Name == s.Name) && (s.Namespace == "" || n.Namespace == s.Namespace)
 }
 
-func (s selection) replaced(o Object) bool { return o.replaceable() && s.resource != pods }
+func (s selection) leftToController(o Object) bool { return o.replaceable() && s.resource != pods }
 
 func (s selection) isNamespace(n kubernetes.Name) bool {
 	return n == kubernetes.Name{Resource: namespaces, Name: s.Namespace}

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// gap is the range of revisions after the end of a backup that the cluster has compacted. It is zero if there
+// compactedGap is the range of revisions after the end of a backup that the cluster has compacted. It is zero if there
 // are none.
-type gap struct{ first, last int64 }
+type compactedGap struct{ first, last int64 }
 
-func (g gap) contains(revision int64) bool { return g.first <= revision && revision <= g.last }
+func (g compactedGap) contains(revision int64) bool { return g.first <= revision && revision <= g.last }
 
 // timeline joins the backup's history with the cluster's later history. An object that vanished in the
 // compacted gap between the two gets a tombstone at the first revision of the gap. If the backup is from
@@ -28,9 +28,9 @@ func (r Request) timeline() *History {
 	resumes := max(end, r.Cluster.Compacted)
 	switch {
 	case r.Foreign:
-		h.Revision, h.gap, resumes = end+1, gap{first: end + 1, last: end + 1}, never
+		h.Revision, h.gap, resumes = end+1, compactedGap{first: end + 1, last: end + 1}, never
 	case resumes > end:
-		h.gap = gap{first: end + 1, last: resumes}
+		h.gap = compactedGap{first: end + 1, last: resumes}
 	}
 
 	for key := range r.Backup.Keys {

@@ -53,7 +53,7 @@ func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error)
 		return 0, err
 	}
 
-	text := textfile.NewRecords(r, maxImportRowSize)
+	text := textfile.NewRecordReader(r, maxImportRowSize)
 	next, err := newRowReader(bufio.NewReaderSize(text, 1<<16))
 	if err != nil {
 		return 0, err
