@@ -118,7 +118,7 @@ func inSameCluster(a, b *Member) bool {
 	return !a.Foreign && !b.Foreign && a.OwnNetwork == b.OwnNetwork && a.Name() != b.Name() && (lists(a, b) || lists(b, a))
 }
 
-// Running is like [Host.WithClusterOf], but also moves the cluster's stopped members to Others.
+// Running is like [Host.With], but also moves the cluster's stopped members to Others.
 func (h *Host) Running(member *Member) *Host {
 	chosen := h.With(member)
 	for _, m := range slices.Clone(chosen.Members) {

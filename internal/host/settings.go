@@ -67,7 +67,7 @@ func (s Setting) String() string { return s.Written + " (" + s.Origin.String() +
 // SecretPlaceholder is the placeholder for a value that may be a secret.
 const SecretPlaceholder = "a secret value"
 
-// Quoted returns the quoted value for use in a message, or Hidden if it may be a secret.
+// Quoted returns the quoted value for use in a message, or SecretPlaceholder if it may be a secret.
 func (s Setting) Quoted() string {
 	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Name == "discovery-user" || s.Form == Operand {
 		return SecretPlaceholder

@@ -14,7 +14,7 @@ const maxDirectories = 1 << 18
 // older revisions.
 type keyIndex struct {
 	keys        []key
-	byName      map[string]uint32 // indexes into all
+	byName      map[string]uint32 // each key's index in keys
 	directories []directory
 	byPath      map[string]uint32
 }

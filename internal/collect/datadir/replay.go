@@ -39,7 +39,7 @@ func (d *Directory) PlanRepair() (*Directory, *host.Replay, error) {
 	return d.planReplay(w, d.Database)
 }
 
-// PlanRepairWithBackup is like [Directory.Repaired], with a backup in place of the database.
+// PlanRepairWithBackup is like [Directory.PlanRepair], with a backup in place of the database.
 func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *host.Replay, error) {
 	puts, err := backup.LastPuts(1, backup.Revision)
 	if err != nil || len(puts) == 0 || d.wal == nil {

@@ -68,7 +68,7 @@ type wal struct {
 	replayFloor uint64 // highest raft index whose entry cannot be replayed from this log
 
 	fileNames []string
-	fileIndex int   // index in names of the file that was read last
+	fileIndex int   // index in fileNames of the file that was read last
 	endOffset int64 // offset after the last intact record in that file
 
 	visit func(request []byte) // called for each entry; may be nil

@@ -10,7 +10,7 @@ import (
 type Write struct {
 	Index uint64
 	Keys  []string // the keys written; a range is represented by its start key
-	// Member is the ID of the member that the entry adds, promotes or removes, or 0. Votes is true if that
+	// Member is the ID of the member that the entry adds, promotes or removes, or 0. IsVoter is true if that
 	// member becomes a voter, and Removed if it is removed. Both are false if it is added as a learner.
 	Member           cluster.ID
 	IsVoter, Removed bool

@@ -274,7 +274,7 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 	return fallback, false
 }
 
-// pinnedFiles holds the files that were opened by pin, so that they stay open until the program exits.
+// pinnedFiles holds the files that were opened by pinFile, so that they stay open until the program exits.
 var pinnedFiles struct {
 	sync.Mutex
 	files []*os.File
