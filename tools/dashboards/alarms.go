@@ -20,12 +20,14 @@ func nativeAlarms() string {
 	raised := aggregate("group", by, "label_join("+defaultClusterToJob(counted)+`, "alarm", "", "alarm_type")`) + " unless " + exported + " == 0" +
 		"\nor " + exported + " == 1"
 
-	// While a NOSPACE or CORRUPT alarm is active, etcd rejects every put.
+	// A rising put count proves that no NOSPACE or CORRUPT alarm is active, because etcd rejects every put
+	// during those alarms.
 	writable := instances.selector(putCount) + " > " + instances.selector(putCount) + " offset 2m"
 	none := aggregate("group", perCluster, defaultClusterToJob(counts+" or "+writable)+" or "+exported)
 	unknown := aggregate("group", perCluster, defaultClusterToJob(lastIDs())) + " * NaN"
 
-	// Without the aggregation, VictoriaMetrics would fill each alarm that was filtered out with a 0.
+	// Aggregate the raised alarms first. Otherwise VictoriaMetrics would fill in a 0 for each alarm that was
+	// filtered out.
 	return "(" + firstOf(aggregate("group", by, raised), "0 * "+none, unknown) + ")\nand on (cluster) " + selectedClusters()
 }
 

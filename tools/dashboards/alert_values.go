@@ -23,8 +23,8 @@ const (
 // These are the upper bounds, in seconds, of the first bucket of etcd's disk and peer round-trip histograms.
 const firstDiskBucket, firstPeerBucket = 0.001, 0.0001
 
-// bucketFloor returns a query that rounds a quantile down to the lower bound of its bucket. The first bucket
-// ends at first, and each later bound is twice the previous one.
+// bucketFloor returns a query that rounds a quantile down to the lower bound of its histogram bucket. The
+// argument first is the upper bound of the first bucket, and each later bound is twice the previous one.
 func bucketFloor(quantile string, first float64) string {
 	return fmt.Sprintf("%g * 2 ^ (ceil(log2((%s) / %[1]g)) - 1)", first, quantile)
 }
@@ -35,8 +35,8 @@ func (s scope) peerRoundTrip(by, metric string) string {
 	return bucketFloor(s.quantile("0.25", by, metric), firstPeerBucket)
 }
 
-// nativeDiskP99 returns a query for two lower bounds of a disk latency p99: the lower edge of its bucket, and
-// the mean. The caller must take the higher of the two.
+// nativeDiskP99 returns a query for two lower bounds of a p99 disk latency: the lower edge of the bucket that
+// contains the p99, and the mean latency. The caller must take the higher of the two.
 func nativeDiskP99(histogram string) string {
 	rate := func(suffix string) string { return instances.perSecond(histogram + suffix) }
 	classic, native := "histogram_quantile(0.99, "+rate("_bucket")+")", "histogram_quantile(0.99, "+rate("")+")"
@@ -45,9 +45,9 @@ func nativeDiskP99(histogram string) string {
 	return bucketFloor(classic+" or "+native, firstDiskBucket) + "\nor " + withLabel("source", "mean", mean)
 }
 
-// exportedDiskP99 returns a query for the highest of three lower bounds of a disk latency p99: the lower edge
-// of its bucket, the mean, and the bound that the exporter calculates. The last two are ignored if they lie
-// above that bucket.
+// exportedDiskP99 returns a query for a conservative estimate of a p99 disk latency. It takes the highest of
+// three lower bounds: the lower edge of the bucket that contains the p99, the mean latency, and the bound
+// that the exporter calculates. The last two are ignored if they exceed the bucket's upper edge.
 func exportedDiskP99(prefix string) string {
 	histogram := prefix + "_duration_seconds"
 	rate := func(suffix string) string { return aggregate("sum", perMember, members.perSecond(histogram+suffix)) }

@@ -66,7 +66,7 @@ func objectivesMet() string {
 func runCounts() []*panel {
 	met := objectivesMet()
 	total := "count(" + pushedValue(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
-	orUnreported := "\nor\n-group(" + total + ")" // Objectives and the interval are optional.
+	orUnreported := "\nor\n-group(" + total + ")" // A benchmark may have no objectives or interval, so fall back to -1.
 
 	return []*panel{
 		stat("Benchmarks", "Combinations of cluster, workload type and job with a result.", instantQuery("benchmarks", total)).
@@ -99,7 +99,7 @@ func latencyBucketQueries() []target {
 	return all
 }
 
-// noRuns is the "No data" hint for panels that need a benchmark result.
+// noRuns is the "No data" hint for panels that need the result of a benchmark run.
 const noRuns = "requires a completed benchmark that was pushed to a Pushgateway"
 
 func runTable() *panel {

@@ -173,7 +173,8 @@ func maintenancePanels() []*panel {
 
 const aboutReclaimable = "Space that defragmentation would free in each member's database file."
 
-// censusPanels returns the panels that show the census of the latest backup. The data changes at most once a day.
+// censusPanels returns the panels that show the census (the breakdown of keys and their sizes) of the latest
+// backup. The data changes at most once a day.
 func censusPanels() []*panel {
 	c := clusters
 	const none = "requires a Pushgateway and etcd-monitor ctl snapshot save --census"

@@ -24,11 +24,12 @@ const findingsID = 1000
 
 const findingRankMetric = "etcd_monitor_cluster_finding_rank"
 
-// faultMatcher matches findings that are root causes or symptoms, as opposed to remarks.
+// faultMatcher matches findings that are root causes or symptoms, as opposed to informational ones (status "remark").
 const faultMatcher = `status!="remark"`
 
-// fromConnectedExporters returns a selector for metric that ignores an exporter if it cannot reach a cluster that
-// another exporter can. In that case, the problem lies with the exporter and not with the cluster.
+// fromConnectedExporters returns a selector for metric that ignores the series of an exporter that cannot
+// reach a cluster while another exporter can. In that case, the problem lies with the exporter and not with
+// the cluster.
 func fromConnectedExporters(metric string, matchers ...string) string {
 	return clusters.selector(metric, matchers...) + unlessExporterDisconnected()
 }
@@ -60,9 +61,9 @@ func findingRow(at int, reason, query string) string {
 	return withLabel("reason", reason, strconv.Itoa(at)+" * ("+query+")")
 }
 
-// noFindingsRows returns a query for the fallback row of each cluster that has no findings. A metric filter
-// that drops the findings looks the same as having none, so "none reported" is not green, and appears only if
-// other metrics also show a healthy cluster.
+// noFindingsRows returns a query for the table row that is shown for a cluster without findings. The findings
+// may merely have been dropped by a metric filter. The row therefore says "none reported" only if other
+// metrics also show a healthy cluster, and even then it is not green.
 func noFindingsRows() string {
 	well := clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + " == 1" +
 		"\nand " + aggregate("min", perCluster, fromConnectedExporters("etcd_monitor_member_confirmed")) + " == 1" +

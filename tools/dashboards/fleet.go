@@ -93,8 +93,8 @@ func exporterAlertsTable() *panel {
 const unreported = "unreported"
 
 // orNoneReported extends an alerts query with a "none reported" row, which appears if no alerts are firing
-// and recordedSeries shows that the rules are loaded. The row is not green, because without a watchdog alert,
-// alerts that were filtered out look the same as no alerts.
+// and recordedSeries shows that the rules are loaded. The row is not green, because the alerts may merely
+// have been dropped by a metric filter. Only an always-firing watchdog alert could rule that out.
 func orNoneReported(alerts, recordedSeries string) string {
 	return alerts + "\nor on ()\n" + withLabel("severity", unreported, "group("+recordedSeries+")")
 }

@@ -30,20 +30,20 @@ func (d *dashboard) addVariable(name, label, query string) {
 	})
 }
 
-// clustersOf returns a variable query for the clusters that have metric. It includes a matcher because
-// dashboards.Render inserts the matchers for kept labels next to it.
+// clustersOf returns a variable query for the clusters that have metric. The query needs its cluster matcher,
+// because that is where dashboards.Render inserts the matchers for prometheus.keep_labels.
 func clustersOf(metric string) string { return "label_values(" + metric + `{cluster!=""}, cluster)` }
 
-// addClusterOrJobVariable adds the cluster variable. Series without a cluster label use their job as the cluster
-// name, as do the alerts that link to the dashboard. The selector must be left open, so that a final matcher
-// and the closing brace can be appended.
+// addClusterOrJobVariable adds the cluster variable. Series without a cluster label use their job as the
+// cluster name, as do the alerts that link to the dashboard. The selector argument must omit its closing
+// brace, because another matcher is appended to it.
 func (d *dashboard) addClusterOrJobVariable(selector string) {
 	seen := func(matcher string) string { return "last_over_time(" + selector + matcher + "}[$__range])" }
 	d.addQueryResultVariable("cluster", "Cluster", aggregate("group", perCluster, seen(`cluster!=""`)+" or "+jobAsCluster(seen(`cluster=""`))))
 }
 
-// addQueryResultVariable adds a dashboard variable that offers the values of the label with the same name in the results
-// of query.
+// addQueryResultVariable adds a dashboard variable whose options come from the results of query. The name
+// argument names both the variable and the Prometheus label to read.
 func (d *dashboard) addQueryResultVariable(name, label, query string) {
 	d.addVariable(name, label, "query_result("+query+")")
 	v := &d.Templating.List[len(d.Templating.List)-1]

@@ -4,8 +4,8 @@ package main
 // names members by their instance label, and clusters by their cluster label or, failing that, their job.
 func native() *dashboard {
 	d := newDashboard("native", "etcd / Native", "Uses only etcd's own metrics, scraped from the members or through etcd-monitor's /proxy. It shows what each member reports about itself. For a view from the outside, see the other dashboards.")
-	// Programs that link etcd's server code, such as Loki, export etcd_server_has_leader as 0. Only a running
-	// member exports etcd_server_id.
+	// List the jobs by etcd_server_id, which only a running member exports. etcd_server_has_leader would also
+	// match programs that merely link etcd's server code, such as Loki.
 	d.addVariable("job", "Job", "label_values(etcd_server_id, job)")
 	d.addClusterOrJobVariable(`etcd_server_id{job=~"$job",`)
 	d.addQueryResultVariable("instance", "Instance", nativeInstances())
@@ -53,9 +53,10 @@ func nativeState() string {
 var nativeStateMappings = mapValues(-2, "unknown", grey, -1, "not scraped", "red", 0, "no leader", "orange", 1, "follower", "green", 2, "leader, unconfirmed", "orange",
 	3, "leader", "blue", 4, "learner, no leader", "orange", 5, "learner", "purple")
 
-// nativeElections returns a query for the number of leader changes in the last hour. A member also increments
-// its counter when it rediscovers the same leader. As in the rules, a count is therefore trusted only if at
-// least two members have reached it, and a current or former leader has too.
+// nativeElections returns a query for the number of leader changes in the last hour. A member's counter can
+// be too high, because it also rises when the member rediscovers the same leader. Like the rules, the query
+// therefore uses the lower of two counts: the second highest of all members, and the highest of those that
+// were leader during the hour.
 func nativeElections() string {
 	seen := instances.hourlyIncrease(perInstance, "etcd_server_leader_changes_seen_total")
 	byLeaders := seen + " and" + sameTarget + "max_over_time(" + jobOnly.selector("etcd_server_is_leader") + "[1h]) == 1"
@@ -113,7 +114,7 @@ func nativeRequests() []*panel {
 		// Other programs may have far more gRPC series than etcd, so this matcher keeps Prometheus from loading them.
 		ofEtcd = `grpc_service=~"(etcdserver|v3lock|v3election)pb[.].+"`
 		only   = ofEtcd + `,grpc_type="unary"`
-		// The alerts do not count requests for locks and elections.
+		// This matcher excludes the lock and election services, as the alerts do.
 		alerted = `grpc_service=~"etcdserverpb[.].+",grpc_type="unary"`
 		fault   = `grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
 		each    = "cluster, job, instance, grpc_service, grpc_method, grpc_code"
@@ -121,7 +122,8 @@ func nativeRequests() []*panel {
 	handled := func(by string, matchers ...string) string {
 		return sumOfMembers(by, instances.rate(each, "grpc_server_handled_total", matchers...))
 	}
-	// Both sides of the difference cover the same members and methods.
+	// Open streams are those started minus those finished. Both counters are summed over the same members and
+	// methods.
 	streams := func(method string) string {
 		of := func(metric string) string {
 			return aggregate("sum", perInstance, instances.gauge(each, metric, `grpc_method="`+method+`"`))

@@ -6,9 +6,9 @@ import (
 )
 
 // scope is a list of label matchers that applies a dashboard's variables to a query. Its methods build
-// queries on etcd-monitor's own metrics, and their by argument lists the labels to keep. Scrape labels such
-// as instance, job and pod are aggregated away, so two exporters that monitor one cluster produce a single
-// line. rate() is applied before the aggregation, because a counter reset would otherwise look like an
+// queries on etcd-monitor's own metrics, and their "by" argument lists the labels to group by. Scrape labels
+// such as instance, job and pod are aggregated away, so two exporters that monitor one cluster produce a
+// single line. rate() is applied before the aggregation, because a counter reset would otherwise look like an
 // increase.
 type scope string
 
@@ -132,9 +132,9 @@ func (s scope) requests(by string, matchers ...string) string {
 	return aggregate("sum", by, s.rate("cluster, member, service, method, code", "etcd_monitor_member_grpc_requests_total", matchers...))
 }
 
-// unaryRequests is like requests, but covers only the methods that the alerts count. It also accepts
-// exported_service, because without honor_labels Prometheus renames the service label if the target has one
-// too.
+// unaryRequests is like requests, but covers only the unary methods that the alerts count. It matches the
+// gRPC service in either the service or the exported_service label, because without honor_labels Prometheus
+// renames the label if the scrape target has a service label too.
 func (s scope) unaryRequests(by string, matchers ...string) string {
 	rate := func(label string) string {
 		return s.perSecond("etcd_monitor_member_grpc_requests_total", append([]string{label + `=~"etcdserverpb[.].+"`, unaryMethods}, matchers...)...)

@@ -3,9 +3,9 @@ package main
 const aboutClientLatency = "Latency of all clients' requests on the slowest member, as etcd measures it, including etcd-monitor's probes. " +
 	"Requires the digest collector. etcd measures reads since 3.6 and writes since 3.7, and both in any release with --metrics=extensive."
 
-// clientQuantile returns a query for a latency quantile of each request type on the slowest member. Each
-// source histogram has different buckets, so the query does not merge the sources, which overlap when a
-// member is upgraded.
+// clientQuantile returns a query for a latency quantile of each request type on the slowest member. The
+// latency can come from several of etcd's histograms, which overlap in time when a member is upgraded. The
+// query does not merge them, because their buckets differ.
 func clientQuantile(quantile string, matchers ...string) string {
 	ofMembers := members.quantile(quantile, "cluster, member, op, source", "etcd_monitor_member_request_duration_seconds", matchers...)
 	return aggregate("max", "cluster, op", positive(ofMembers))

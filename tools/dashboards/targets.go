@@ -13,12 +13,13 @@ const (
 	// withClusterLabel and withoutClusterLabel match the selected targets that do and do not have a cluster label.
 	withClusterLabel    scope = `job=~"$job",cluster=~"$cluster",instance=~"$instance"`
 	withoutClusterLabel scope = `job=~"$job",job=~"$cluster",cluster="",instance=~"$instance"`
-	// instances matches all selected targets, and also targets without a cluster label whose job is not
-	// selected as a cluster.
+	// instances matches the selected targets. It also matches too much: a target without a cluster label is
+	// included even if its job, which serves as its cluster name, is not selected in the cluster variable.
 	instances scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
-	// withClusterJoin and withoutClusterJoin are variants for joins with series from the instances scope, which are
-	// already filtered by the kept labels. Package dashboards recognises these variants by the order of their
-	// matchers, and does not add the matchers for kept labels again.
+	// withClusterJoin and withoutClusterJoin select the same targets as withClusterLabel and
+	// withoutClusterLabel, but are only for joins with series from the instances scope. Those series are
+	// already filtered by prometheus.keep_labels, so package dashboards does not add that filter here. It
+	// recognises these two scopes by the order of their matchers.
 	withClusterJoin    scope = `job=~"$job",instance=~"$instance",cluster=~"$cluster"`
 	withoutClusterJoin scope = `job=~"$job",job=~"$cluster",instance=~"$instance",cluster=""`
 	// jobOnly matches only the job, which keeps queries short. It is for series that are joined to an already

@@ -16,8 +16,8 @@ const (
 	sameHost             = " on (on_host, server_id) "
 )
 
-// withHost adds an on_host label, which is the instance without its port. It appears in almost every query,
-// so to save space it omits spaces and uses single quotes, which JSON does not escape.
+// withHost adds an on_host label, which is the instance without its port. The expression appears in almost
+// every query, so to keep the JSON small it omits spaces and uses single quotes, which need no escaping.
 func withHost(query string) string {
 	return "label_replace(" + query + `,'on_host','${1}','instance','(.*?)(:[0-9]+)?')`
 }
@@ -60,8 +60,8 @@ func twoLines(name, query, otherName, other string) target {
 	return memberLines("{{instance}} {{line}}", withLabel("line", name, query)+"\nor "+withLabel("line", otherName, other), "line")
 }
 
-// unscrapedMembers returns a query that is 1 for each member whose targets are all down. If possible, the result
-// keeps the instance that represented the member while it was up.
+// unscrapedMembers returns a query that is 1 for each member whose scrape targets are all down. If possible,
+// the result has the same instance label that the member was shown with while it was up.
 func unscrapedMembers() string {
 	down := func(recent, failing string) string {
 		return "(" + onePerGroup(memberIdentityLabels, recent) + " and" + sameTarget + jobOnly.selector("up") + " == 0" +
@@ -90,8 +90,9 @@ func processStartTimes(s scope) string {
 	return memberIDs(s) + " * ignoring (server_id) group_left " + jobOnly.selector("process_start_time_seconds")
 }
 
-// lastProcessStartTimes is like processStartTimes, but includes targets that are down. It adds the up metric to the
-// start time, so a target that is down never matches one that is up.
+// lastProcessStartTimes is like processStartTimes, but includes targets that are down. It adds the value of
+// up (0 or 1) to the start time, so that a target that is down is never taken for a duplicate of one that is
+// up.
 func lastProcessStartTimes(s scope) string {
 	started := aggregate("max", perInstance, jobOnly.lastSeen("process_start_time_seconds"))
 	return recentIDs(s) + " *" + sameTarget + "group_left () (" + started + " + " + jobOnly.gauge(perInstance, "up") + ")"

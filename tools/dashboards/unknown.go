@@ -39,8 +39,8 @@ func (p *panel) showMissing() {
 }
 
 // knownClusters returns a query that is 1 for each cluster, even after its exporter has disappeared. Such a
-// cluster stays for the hour in which EtcdClusterNoLongerObserved may fire, and for as long as the rules
-// record it as unobserved.
+// cluster remains in the result for one hour, during which EtcdClusterNoLongerObserved may fire, and for as
+// long as the recording rule etcd_monitor:unobserved lists it.
 func knownClusters() string {
 	return aggregate("group", perCluster, clusters.lastSeen("etcd_monitor_cluster_up")+" or "+clusters.selector("etcd_monitor:unobserved"))
 }
@@ -79,14 +79,14 @@ func countMatching(values, condition string) string {
 	return "count(" + values + " " + condition + ")\nor\n0 * count(" + values + ")"
 }
 
-// countInFleet is like countMatching, but returns 0 only if every known cluster has values.
+// countInFleet is like countMatching, but has no result instead of 0 if any known cluster is missing from values.
 func countInFleet(values, condition string) string {
 	return countMatching(values, condition) + "\nunless on () (" + knownClusters() + " unless on (cluster) " + values + ")"
 }
 
-// watchdog returns a query that is 1 if Prometheus has the alerts of the bundled rules. It relies on
-// EtcdMonitorWatchdog, which always fires, and which has a cluster label only if cluster is an external
-// label.
+// watchdog returns a query that is 1 if the ALERTS series of the bundled rules are available in Prometheus.
+// It looks for EtcdMonitorWatchdog, which always fires. That alert has a cluster label only if cluster is an
+// external label, so the query accepts both forms.
 func watchdog() string {
 	const name = `alertname="EtcdMonitorWatchdog"`
 	return "group(" + noCluster.selector("ALERTS", name) + " or " + clusters.selector("ALERTS", name) + ")"

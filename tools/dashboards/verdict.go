@@ -15,7 +15,8 @@ func compareToLimit(values, operator, limit string) string {
 	return fmt.Sprintf("(%s %s bool on (cluster) group_left () %s)", values, operator, limit)
 }
 
-// severity returns a query that is 2 if critical is 1, otherwise 1 if warning is positive, and otherwise 0.
+// severity combines two condition queries into a severity level: 2 if the critical query is 1, otherwise 1 if
+// the warning query is positive, and otherwise 0.
 func severity(warning, critical string) string {
 	return "2 * " + critical + " > 0\nor\nclamp_max(" + warning + ", 1)"
 }
@@ -40,10 +41,10 @@ func expirySeverity(left string) string {
 
 var expiryMappings = mapValues(0, "ok", "green", 1, "renew", "orange", 2, "RENEW NOW", "red")
 
-// faultTolerance returns a query for the number of voting members that can fail without losing the quorum. The
-// value 0.5 marks a working cluster that is too small to tolerate any failure, for which EtcdNoFaultTolerance
-// does not fire either. The value -1 means that the quorum is lost. Lower values are clamped, because they
-// are not the number of members that must recover.
+// faultTolerance returns a query for the number of voting members that can fail without losing the quorum. It
+// has two special values. 0.5 marks a working cluster that is too small to tolerate any failure, for which
+// EtcdNoFaultTolerance does not fire either. -1 means that the quorum is lost. Lower values are clamped to
+// -1, so that they are not mistaken for the number of members that must recover.
 func faultTolerance() string {
 	spare := clusters.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")
 	return firstOf("("+spare+" == 0) + 0.5 and "+clusters.gauge(perCluster, "etcd_monitor_cluster_voters")+" < 3", "clamp_min("+spare+", -1)")
@@ -66,5 +67,5 @@ func timeToQuota() string {
 
 var timeToQuotaMappings = mapValues(-1, "not growing", "blue", 0, "FULL", "red")
 
-// fillingHorizon is the longest time to quota that EtcdDatabaseFillingUp reports, in seconds.
+// fillingHorizon is how far ahead EtcdDatabaseFillingUp predicts that a database will reach its quota, in seconds.
 const fillingHorizon = 2 * 86400
