@@ -46,7 +46,7 @@ func inNamespace(namespace string, all []inhibition) (generated []inhibition) {
 	return generated
 }
 
-func TestReleasedOldInhibitRulesAreFlaggedAsCritical(t *testing.T) {
+func TestReleasesWithOldInhibitRulesAreFlagged(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2026-11-28", "2026-12-24", "1.0.0", "1.1.0"} {
 		f := healthyFacts(t)

@@ -110,7 +110,7 @@ func TestUnrelatedAdviceIsHiddenDuringFault(t *testing.T) {
 }
 
 // Scripts that were written for a release find each finding in the list in which it was.
-func TestReleasedJSONListsKeepTheirFindings(t *testing.T) {
+func TestReleasedJSONFieldsStillListSameFindings(t *testing.T) {
 	for id, list := range map[check.ID]func(Report) any{
 		check.MemberDown:           func(r Report) any { return r.Reasons },
 		check.SlowDisk:             func(r Report) any { return r.Causes },
