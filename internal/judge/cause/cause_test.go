@@ -332,7 +332,7 @@ func TestLoadCallsExcludeOurOwnRequests(t *testing.T) {
 	}
 }
 
-// Whatever LoadBetween reads must survive Counters.
+// KeepLoadMetrics must keep every metric that LoadBetween reads.
 func TestTrimmedDigestKeepsMetricsNeededForLoad(t *testing.T) {
 	at := time.Now()
 	digest := func(at time.Time, value float64) cluster.Digest {

@@ -79,7 +79,8 @@ var distantFromMonitor = pattern{
 // hasLocalProblem reports whether a member has a local problem that causes the same delays as a slow network.
 var hasLocalProblem = anyOf(suspect.stopped, underMaintenance, isDelayedByDisk, servesLargeReads, starvedProcess.matches, saturatedCPU.requires, queuesForCPU)
 
-// mayHaveLocalProblem is like impaired, but is also true if the measurements cannot rule out a disk or CPU problem.
+// mayHaveLocalProblem is like hasLocalProblem, but is also true if the measurements cannot rule out a disk or
+// CPU problem.
 var mayHaveLocalProblem = anyOf(hasLocalProblem, diskUnmeasured, suspect.isCPUStarved, suspect.paused)
 
 func diskUnmeasured(s suspect) bool { return !s.load.FsyncBusy.OK }
