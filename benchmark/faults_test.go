@@ -80,12 +80,12 @@ func TestRunDoesNotStartWithoutQuorum(t *testing.T) {
 	cfg.Cluster.Endpoints = cfg.Cluster.Endpoints[:1]
 	etcdtest.OK(t, c.Member(1).Kill())
 	etcdtest.OK(t, c.Member(2).Kill())
-	puts := c.Handled(t, "Put")
+	puts := c.HandledCalls(t, "Put")
 	r, err := Run(t.Context(), cfg)
 	if err == nil || r.Schema != "" || !strings.Contains(err.Error(), "quorum") {
 		t.Errorf("a run without a quorum: %v", err)
 	}
-	if n := c.Handled(t, "Put") - puts; n != 0 {
+	if n := c.HandledCalls(t, "Put") - puts; n != 0 {
 		t.Errorf("%v keys were written", n)
 	}
 }

@@ -46,7 +46,7 @@ func TestPromiseOldReportsRemainReadable(t *testing.T) {
 		return now
 	}) {
 		before, after := reread(file)
-		if err := promise.Kept(before, after); err != nil {
+		if err := promise.CheckJSONPreserved(before, after); err != nil {
 			t.Errorf("%s: a released version wrote this report, and %v", file, err)
 		}
 	}

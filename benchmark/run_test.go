@@ -89,10 +89,10 @@ func TestReportMatchesServerRequestCounts(t *testing.T) {
 			cfg := configFor(t, c)
 			cfg.Type = test.kind
 			var before, after float64
-			cfg.Ready = func() { before = c.Handled(t, test.method) }
+			cfg.Ready = func() { before = c.HandledCalls(t, test.method) }
 			cfg.Progress = func(p Progress) {
 				if p.Phase == "clean up" {
-					after = c.Handled(t, test.method)
+					after = c.HandledCalls(t, test.method)
 				}
 			}
 			began := time.Now()

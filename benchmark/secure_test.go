@@ -52,7 +52,7 @@ func TestConnectionsShareOneLoginPerEndpoint(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "password")
 	etcdtest.OK(t, os.WriteFile(file, []byte(password+"\n"), 0o600))
 	cfg.Cluster.Auth = config.Auth{Username: user, PasswordFile: file}
-	before := c.Handled(t, "Authenticate")
+	before := c.HandledCalls(t, "Authenticate")
 	for _, kind := range []string{Mixed, Watch} {
 		cfg.Type = kind
 		r, err := Run(t.Context(), cfg)
@@ -62,7 +62,7 @@ func TestConnectionsShareOneLoginPerEndpoint(t *testing.T) {
 	}
 	// Three members, with one login each for the observer and for the load,
 	// twice.
-	if n := c.Handled(t, "Authenticate") - before; n > 14 {
+	if n := c.HandledCalls(t, "Authenticate") - before; n > 14 {
 		t.Errorf("%v logins", n)
 	}
 	if n := keysLeft(t, c); n != 0 {

@@ -36,7 +36,9 @@ func TestReportListsLongSyncsDuringRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-				expose := func(syncs []time.Duration) { c.Expose((&fake.Activity{Fsyncs: syncs, Commits: syncs}).Metrics()) }
+				expose := func(syncs []time.Duration) {
+					c.SetMetricsText((&fake.Activity{Fsyncs: syncs, Commits: syncs}).Metrics())
+				}
 				expose(earlier)
 				cfg.Ready = func() { expose(slices.Concat(earlier, fast, test.syncs)) }
 

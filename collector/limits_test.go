@@ -15,7 +15,7 @@ import (
 
 // withLongNames returns a view in which every finding about a member is about that many members with long names.
 func withLongNames(c checktest.Cluster, members int) fleet.View {
-	v := c.Judged()
+	v := c.CheckedView()
 
 	var findings []check.Finding
 	for _, f := range v.Health.Findings {
@@ -23,7 +23,7 @@ func withLongNames(c checktest.Cluster, members int) fleet.View {
 			findings = append(findings, f)
 			continue
 		}
-		for _, name := range limits.Names("member", members) {
+		for _, name := range limits.LongNames("member", members) {
 			renamed := f
 			renamed.Member = name
 			renamed.Text = strings.ReplaceAll(f.Text, f.Member, name)
@@ -73,14 +73,14 @@ func checkLabelsFit(t *testing.T, values map[string][]string) {
 
 func TestFindingLabelsStayWithinLimits(t *testing.T) {
 	for _, e := range checktest.Examples {
-		for members := 1; members <= limits.Members; members++ {
+		for members := 1; members <= limits.WorstCaseMembers; members++ {
 			checkLabelsFit(t, labelsOf(t, nil, withLongNames(e.Cluster, members)))
 		}
 	}
 }
 
 func TestLongAddressLabelsFitAndStayDistinct(t *testing.T) {
-	domain := strings.Join(limits.Names("domain", 3), ".")
+	domain := strings.Join(limits.LongNames("domain", 3), ".")
 	down := func(a *cluster.Answer, l *cluster.ListedMember) {
 		checktest.Killed(a, l)
 		a.Endpoint = fmt.Sprintf("https://%s:237%d", domain, l.ID)
@@ -89,7 +89,7 @@ func TestLongAddressLabelsFitAndStayDistinct(t *testing.T) {
 		Kind: "peer", Subject: "CN=" + domain, File: "/etc/" + domain, MissingName: domain, Names: domain, NotAfter: checktest.Now,
 	}
 
-	values := labelsOf(t, nil, checktest.Of(checktest.Leaderless, down, down).WithCertificates(certificate).Judged())
+	values := labelsOf(t, nil, checktest.Of(checktest.Leaderless, down, down).WithCertificates(certificate).CheckedView())
 
 	checkLabelsFit(t, values)
 	if got := slices.Compact(values[memberUnreachable.name+" endpoint"]); len(got) != 2 {
@@ -99,9 +99,9 @@ func TestLongAddressLabelsFitAndStayDistinct(t *testing.T) {
 
 func TestDisablingProseCollectorKeepsOtherLabels(t *testing.T) {
 	for _, e := range checktest.Examples {
-		without := labelsOf(t, map[string]bool{proseCollectorName: false}, e.Cluster.Judged())
+		without := labelsOf(t, map[string]bool{proseCollectorName: false}, e.Cluster.CheckedView())
 
-		for key, want := range labelsOf(t, nil, e.Cluster.Judged()) {
+		for key, want := range labelsOf(t, nil, e.Cluster.CheckedView()) {
 			switch {
 			case strings.HasPrefix(key, "etcd_monitor_scrape_collector_"):
 				continue

@@ -40,7 +40,7 @@ func TestQueriesStayWithinSizeLimit(t *testing.T) {
 		d, _ := rendered(t, name, largestSite)
 		fleet, one := grafanatest.Values{}, grafanatest.Values{}
 		for _, v := range d.Templating.List {
-			fleet[v.Name] = limits.Names(v.Name, limits.Clusters*limits.Members)
+			fleet[v.Name] = limits.LongNames(v.Name, limits.WorstCaseClusters*limits.WorstCaseMembers)
 			one[v.Name] = fleet[v.Name][:1]
 		}
 

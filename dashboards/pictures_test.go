@@ -58,7 +58,7 @@ func TestDrawDashboardPictures(t *testing.T) {
 	}
 
 	document := filepath.Join(t.TempDir(), "pages.html")
-	must(t, os.WriteFile(document, grafanatest.Node(t, "pictures", pages), 0o600))
+	must(t, os.WriteFile(document, grafanatest.RunNodeTool(t, "pictures", pages), 0o600))
 
 	for name, height := range heights {
 		file := filepath.Join(out, "dashboard-"+name+".png")

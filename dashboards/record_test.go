@@ -117,7 +117,7 @@ func (s *studio) diagnose(config string, clusters ...string) map[string]string {
 func (s *studio) cluster(name string, members int) object {
 	o := etcdtest.Options{
 		Members: members, Names: []string{"etcd.a", "etcd+b", "etcd c"}[:members], QuotaBytes: 16 << 20, Fsync: true, LogLevel: "error",
-		Heartbeat: 500 * time.Millisecond, Election: 5 * time.Second, // A busy machine must not cause elections.
+		HeartbeatInterval: 500 * time.Millisecond, ElectionTimeout: 5 * time.Second, // A busy machine must not cause elections.
 		TLS: etcdtest.TLS{Client: name == noSpace, ServerNotAfter: time.Now().AddDate(0, 0, 20)},
 	}
 	if slices.Contains(inUse, name) {

@@ -112,7 +112,7 @@ func servePrometheus(t *testing.T, data string, config object, flags ...string) 
 	daemon(t, buildtest.Tool(t, "prometheus"), append(flags, "--config.file="+jsonFile(t, config), "--log.level=error",
 		"--storage.tsdb.path="+data, "--storage.tsdb.retention.time=100y", "--web.listen-address="+address)...)
 
-	prom := grafanatest.Prometheus{URL: "http://" + address, Scrape: step}
+	prom := grafanatest.Prometheus{URL: "http://" + address, ScrapeInterval: step}
 	etcdtest.Eventually(t, 2*time.Minute, "Prometheus to start", func() bool {
 		_, err := prom.Instant(t.Context(), "up", time.Now())
 		return err == nil

@@ -108,7 +108,7 @@ func TestScheduledBenchmarkRunsAgainstRealEtcd(t *testing.T) {
 		!strings.Contains(got.body, "etcd_monitor_benchmark_expected_interval_seconds") {
 		t.Errorf("%s %s", got.method, got.path)
 	}
-	if n := c.Handled(t, "Put"); n < 100 {
+	if n := c.HandledCalls(t, "Put"); n < 100 {
 		t.Errorf("%v keys were written", n)
 	}
 }

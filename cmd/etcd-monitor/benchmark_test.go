@@ -138,9 +138,9 @@ func TestInterruptedBenchmarkPrintsPartialResults(t *testing.T) {
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	for cause, code := range map[string]int{"interrupt signal received": cli.ExitInterrupted, "terminated signal received": cli.ExitTerminated} {
 		ctx, cancel := context.WithCancelCause(t.Context())
-		before := c.Handled(t, "Put") // of the previous run
+		before := c.HandledCalls(t, "Put") // of the previous run
 		go func() {
-			etcdtest.Eventually(t, time.Minute, "the load to begin", func() bool { return c.Handled(t, "Put") > before })
+			etcdtest.Eventually(t, time.Minute, "the load to begin", func() bool { return c.HandledCalls(t, "Put") > before })
 			cancel(errors.New(cause))
 		}()
 		got, out, errs := commandLine(ctx, "benchmark write --engine=h2 --rate=200 --duration=1m --format=json --endpoints="+c.Member(0).Endpoint())

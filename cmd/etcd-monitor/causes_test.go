@@ -91,7 +91,7 @@ func checkNoFalseCause(t *testing.T, load incident.Load, binary string, members 
 	for _, found := range report.Causes {
 		t.Logf("%s %s %q", found.Symptom, found.Text, found.Figures)
 		shown += strings.Join(found.Figures, "\n")
-		if !load.Allows(found.Kind) {
+		if !load.AllowsDiagnosis(found.Kind) {
 			t.Errorf("diagnose names %s", causeOn(found.Kind, found.Member))
 		}
 	}
@@ -100,7 +100,7 @@ func checkNoFalseCause(t *testing.T, load incident.Load, binary string, members 
 	}
 
 	for _, found := range explained(t, keepLogs(t, c, logged, []string{load.Name})).Findings {
-		if kind := cause.Kind(found.Kind); slices.Contains(incident.Kinds, kind) && !load.Allows(kind) {
+		if kind := cause.Kind(found.Kind); slices.Contains(incident.Kinds, kind) && !load.AllowsDiagnosis(kind) {
 			t.Errorf("explain names %s", causeOn(kind, found.Member))
 		}
 	}
@@ -147,7 +147,7 @@ func findsCauses(t *testing.T, binary string, causes ...staged) {
 	logged := logSizes(t, c)
 	for _, s := range causes {
 		member := (leader + s.role) % len(c.Members())
-		stops = append(stops, incident.Stage(t, c, s.kind, member))
+		stops = append(stops, incident.Inject(t, c, s.kind, member))
 		name := c.Member(member).Name()
 		if s.kind == cause.Network || s.kind == cause.Writes {
 			name = ""

@@ -53,13 +53,13 @@ func exportOnSimulatedNetwork(t *testing.T, members *fake.Cluster, prefix string
 func TestDiagnoseShowsStallsThatOnlyTheExporterSaw(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		members, activity := fake.New(t, 1), new(fake.Activity)
-		activity.Sync(2000, 3*time.Millisecond, 6*time.Millisecond)
-		members.Expose(activity.Metrics())
+		activity.AddSyncs(2000, 3*time.Millisecond, 6*time.Millisecond)
+		members.SetMetricsText(activity.Metrics())
 		asInAlerts := exportOnSimulatedNetwork(t, members, "")
 		for range 3 {
-			activity.Sync(1, 3*time.Second, 6*time.Millisecond)
-			activity.Sync(2000, 3*time.Millisecond, 6*time.Millisecond)
-			members.Expose(activity.Metrics())
+			activity.AddSyncs(1, 3*time.Second, 6*time.Millisecond)
+			activity.AddSyncs(2000, 3*time.Millisecond, 6*time.Millisecond)
+			members.SetMetricsText(activity.Metrics())
 			time.Sleep(time.Minute)
 		}
 

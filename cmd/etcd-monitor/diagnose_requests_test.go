@@ -19,10 +19,10 @@ etcd_server_request_duration_seconds_count{success="true",type="Put"} %[1]d
 `
 	simulated.Run(t, func(t *testing.T) {
 		members, idle := fake.New(t, 1), new(fake.Activity).Metrics()
-		members.Expose(idle)
+		members.SetMetricsText(idle)
 		for writes := 1; writes <= 2; writes++ {
 			time.AfterFunc(time.Duration(writes)*1800*time.Millisecond, func() {
-				members.Expose(idle + fmt.Sprintf(histogram, writes, 1.8*float64(writes)))
+				members.SetMetricsText(idle + fmt.Sprintf(histogram, writes, 1.8*float64(writes)))
 			})
 		}
 

@@ -149,7 +149,7 @@ func exposeDisk(ctx context.Context, c *fake.Cluster, fsync, commit time.Duratio
 			fmt.Fprintf(&text, "%s_sum %g\n", name, float64(count)*took.Seconds())
 		}
 
-		c.Expose(text.String())
+		c.SetMetricsText(text.String())
 		background.Sleep(ctx, 100*time.Millisecond)
 	}
 }

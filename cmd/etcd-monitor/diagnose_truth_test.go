@@ -110,7 +110,7 @@ func TestDiagnoseReportsWrongPasswordFirst(t *testing.T) {
 		s.script.Fault = func(kind string) *fake.Fault {
 			return map[string]*fake.Fault{"Auth/Authenticate": &fake.WrongPassword}[kind]
 		}
-		s.truth.Also = []check.ID{check.LoginRejected}
+		s.truth.AllowedFindings = []check.ID{check.LoginRejected}
 		s.inject()
 
 		if r := s.diagnose(); r.Findings[0].ID != check.LoginRejected {

@@ -199,7 +199,7 @@ func TestPromiseJSONFieldsStayCompatible(t *testing.T) {
 			command.checkType(t, text)
 			printed.AddJSON(name, command.ours)
 		}
-		etcdtest.OK(t, printed.AddPrinted(name, text))
+		etcdtest.OK(t, printed.AddJSONDocument(name, text))
 		maps.Copy(fields, printed)
 	}
 	fields.AddJSON("explain", logs.Report{})
@@ -238,7 +238,7 @@ func (c jsonCommand) checkType(t *testing.T, text []byte) {
 	again, err := json.Marshal(value)
 	etcdtest.OK(t, err)
 
-	if err := promise.Kept(again, text); err != nil {
+	if err := promise.CheckJSONPreserved(again, text); err != nil {
 		t.Errorf("ctl %s does not print a %T: %v", c.name, c.ours, err)
 	}
 }

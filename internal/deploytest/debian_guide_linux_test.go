@@ -164,7 +164,7 @@ func (s debianServer) awaitTestAlerts(channel, cluster string) {
 // addAllChannels adds our routes to Debian's own file, with secrets that render all writes.
 func (s debianServer) addAllChannels() {
 	secret := func(name string) string {
-		return strings.TrimSpace(string(read(s.t, filepath.Join(s.sinks.Secrets, name))))
+		return strings.TrimSpace(string(read(s.t, filepath.Join(s.sinks.SecretsDir, name))))
 	}
 	_, port, _ := strings.Cut(s.sinks.MailAddress, ":")
 	s.add(debianMonitor, fmt.Sprintf(`alerts:

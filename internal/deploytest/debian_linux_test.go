@@ -61,7 +61,7 @@ type debianServer struct {
 
 func startDebian(t *testing.T) debianServer {
 	t.Helper()
-	packages, err := buildtest.Script(t.Context(), "debian.sh")
+	packages, err := buildtest.RunScript(t.Context(), "debian.sh")
 	if err != nil {
 		t.Skipf("*** NOT TESTED: %v ***", err)
 	}
@@ -94,7 +94,7 @@ func startDebian(t *testing.T) debianServer {
 		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:25")
 		etcdtest.OK(t, err)
 		s.sinks = alerttest.NewSinks(t)
-		s.sinks.Relay(l, config)
+		s.sinks.StartRelay(l, config)
 	})
 
 	s.sh(debianSetup)

@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	longName = limits.Names("name", 1)[0]
+	longName = limits.LongNames("name", 1)[0]
 	longURL  = "https://" + longName + ".example.com"
 )
 
@@ -59,7 +59,7 @@ func TestManifestsStayWithinSizeLimits(t *testing.T) {
 
 func TestRenderedRulesStayWithinSizeLimits(t *testing.T) {
 	quotas := rules.Quotas{}
-	for _, name := range limits.Names("cluster", limits.Clusters) {
+	for _, name := range limits.LongNames("cluster", limits.WorstCaseClusters) {
 		quotas[name] = 8 << 30
 	}
 
@@ -109,7 +109,7 @@ func TestRuleManifestIsNotSplitUnnecessarily(t *testing.T) {
 func largestValues(t *testing.T, count int) []string {
 	t.Helper()
 	var endpoints []string
-	for _, member := range limits.Names("member", limits.Members) {
+	for _, member := range limits.LongNames("member", limits.WorstCaseMembers) {
 		endpoints = append(endpoints, "https://"+member+".example.com:2379")
 	}
 	labels := object{}
@@ -117,7 +117,7 @@ func largestValues(t *testing.T, count int) []string {
 		labels[label] = longName
 	}
 	var clusters []object
-	for _, name := range limits.Names("cluster", count) {
+	for _, name := range limits.LongNames("cluster", count) {
 		clusters = append(clusters, object{"name": name, "endpoints": endpoints, "labels": labels})
 	}
 
@@ -141,7 +141,7 @@ func largestValues(t *testing.T, count int) []string {
 func TestChartObjectsStayWithinSizeLimits(t *testing.T) {
 	suite.Kubernetes(t)
 	for name, flags := range map[string][]string{
-		"a fleet":         largestValues(t, limits.Clusters),
+		"a fleet":         largestValues(t, limits.WorstCaseClusters),
 		"its own cluster": append(largestValues(t, 1), ownOnly, "--set=dashboards.enabled=false"),
 		"the operator":    {withOperator[0], "--set-file=alertmanager.config=../rules/alertmanager.yml"},
 	} {
@@ -153,7 +153,7 @@ func TestChartObjectsStayWithinSizeLimits(t *testing.T) {
 func TestChartScopedRulesFitWithSeveralNamespaces(t *testing.T) {
 	suite.Kubernetes(t)
 	withNames := func(count int) []object {
-		names := "--set=operator.namespaces={" + strings.Join(limits.Names("team", count), ",") + "}"
+		names := "--set=operator.namespaces={" + strings.Join(limits.LongNames("team", count), ",") + "}"
 		return render(t, "a", chart, withOperator[0], names, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.nativeRules=true")
 	}
 

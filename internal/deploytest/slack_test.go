@@ -96,7 +96,7 @@ func TestChartFormatsSlackMessages(t *testing.T) {
 	}
 
 	var many amtemplate.Alerts
-	for _, member := range limits.Names("member", limits.Clusters*limits.Members) {
+	for _, member := range limits.LongNames("member", limits.WorstCaseClusters*limits.WorstCaseMembers) {
 		many = append(many, alert("firing", member), alert("resolved", member))
 	}
 	limits.Slack.Check(t, "the message about a whole fleet", message(many))

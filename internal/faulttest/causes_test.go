@@ -71,7 +71,7 @@ func TestCauseReachesAlertDescriptionInEdgeCases(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	const hostile = `{{ $value }} %s "\ <!channel>`
-	well, rejected := checktest.Well, checktest.Fails(cluster.ReasonTLSUnknownCA)
+	well, rejected := checktest.Healthy, checktest.FailsWith(cluster.ReasonTLSUnknownCA)
 	down := checktest.Of(well, well, func(a *cluster.Answer, l *cluster.ListedMember) {
 		checktest.Killed(a, l)
 		l.Name = hostile
@@ -119,7 +119,7 @@ func scrapeExample(t *testing.T, series map[string][]run, instance, name string,
 		"hash": true, "probes": false, "digest": c.Disks != nil, "leader": false,
 	}})
 	etcdtest.OK(t, err)
-	source, response := func(context.Context) []checktest.View { return []checktest.View{c.Judged()} }, httptest.NewRecorder()
+	source, response := func(context.Context) []checktest.View { return []checktest.View{c.CheckedView()} }, httptest.NewRecorder()
 	request := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", http.NoBody)
 	e.Handler(collector.HandlerOptions{Source: source}).ServeHTTP(response, request)
 

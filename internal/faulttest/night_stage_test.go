@@ -116,7 +116,7 @@ type setup struct {
 func (s setup) voters() int { return cmp.Or(s.shipped.Voters, 3) }
 func (s setup) quorum() int { return s.voters()/2 + 1 }
 
-func (s setup) scrapeInterval() time.Duration { return cmp.Or(s.shipped.Scrape, scrapeEvery) }
+func (s setup) scrapeInterval() time.Duration { return cmp.Or(s.shipped.ScrapeInterval, scrapeEvery) }
 
 func (s setup) collects(name string) bool { return s.shipped.Name == "" || s.shipped.Collects(name) }
 

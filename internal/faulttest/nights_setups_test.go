@@ -47,8 +47,8 @@ func TestRecurringSlowSyncsKeepPageFiring(t *testing.T) {
 	for name, s := range map[string]setup{
 		"exporter":      {exporters: 1, exporterRules: true},
 		"native":        {exporters: 1, nativeRules: true},
-		"sparse probes": {exporters: 1, exporterRules: true, shipped: setups.Setup{Voters: 1, Scrape: time.Minute, Settings: setups.Settings{ProbeRate: 0.1}}},
-		"rare scrapes":  {exporters: 1, nativeRules: true, shipped: setups.Setup{Scrape: time.Minute}},
+		"sparse probes": {exporters: 1, exporterRules: true, shipped: setups.Setup{Voters: 1, ScrapeInterval: time.Minute, Settings: setups.Settings{ProbeRate: 0.1}}},
+		"rare scrapes":  {exporters: 1, nativeRules: true, shipped: setups.Setup{ScrapeInterval: time.Minute}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

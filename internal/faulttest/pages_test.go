@@ -42,7 +42,7 @@ type pageScene struct {
 func pageScenes(kind string) []pageScene {
 	one, all := []string{"m1"}, []string{"m1", "m2", "m3"}
 	alone, killed, full := checktest.Leaderless, checktest.Killed, checktest.WithDBSize(0.96*checktest.GiB)
-	slowDisk := checktest.Three().WithSlownessCause(0, cause.Disk, "m1", "")
+	slowDisk := checktest.ThreeHealthy().WithSlownessCause(0, cause.Disk, "m1", "")
 
 	switch kind {
 	case "quorum_lost":
@@ -60,7 +60,7 @@ func pageScenes(kind string) []pageScene {
 	}
 
 	values := map[string]float64{"certificate_expiring": 200_000.5, "database_filling_up": 754.3}
-	scene := pageScene{cluster: checktest.Three(), members: one, value: cmp.Or(values[kind], 2)}
+	scene := pageScene{cluster: checktest.ThreeHealthy(), members: one, value: cmp.Or(values[kind], 2)}
 	if kind == "cluster_unreachable" || kind == "clients_locked_out" {
 		scene.value, scene.held = 0, 1
 	}
@@ -73,7 +73,7 @@ func pageScenes(kind string) []pageScene {
 }
 
 func alarmScene(alarm string, members []string) pageScene {
-	member := checktest.Reports(func(s *cluster.Status) {
+	member := checktest.WithStatus(func(s *cluster.Status) {
 		s.DBSize = cluster.Known[int64](checktest.GiB)
 		for i := range members {
 			s.Alarms = append(s.Alarms, cluster.Alarm{Member: cluster.ID(i + 1), Type: alarm})
@@ -160,7 +160,7 @@ func TestNotificationsFitChannelSizeLimits(t *testing.T) {
 	t.Parallel()
 	kept := []string{"region", "team", "environment"}
 	render := renderer(t, kept...)
-	name := limits.Names("cluster", 1)[0]
+	name := limits.LongNames("cluster", 1)[0]
 
 	const details = `{{ template "etcd.text.alerts" .Alerts }}`
 	channels := map[limits.Limit]string{
@@ -170,10 +170,10 @@ func TestNotificationsFitChannelSizeLimits(t *testing.T) {
 	}
 
 	for _, r := range rulesForPeople(t) {
-		alerts := r.fire(t, r.subjects(name, cluster.NoSpace, limits.Names("member", limits.Members)...), 1234.5, nil)
+		alerts := r.fire(t, r.subjects(name, cluster.NoSpace, limits.LongNames("member", limits.WorstCaseMembers)...), 1234.5, nil)
 		for i, a := range alerts {
 			for _, label := range kept {
-				a.Labels[label] = limits.Names(label, 1)[0]
+				a.Labels[label] = limits.LongNames(label, 1)[0]
 			}
 			longest := fmt.Sprintf("Cause (code%d): %s", i, strings.Repeat("x", limits.Label.Max))[:limits.Label.Max]
 			a.Annotations["description"] = longest + " " + a.Annotations["description"]

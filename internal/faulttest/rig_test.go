@@ -146,7 +146,7 @@ func (r *rig) underLoad(size int) (stop func() int) {
 	if r.recording {
 		return func() int { return 0 }
 	}
-	return r.Load(r, 4, size)
+	return r.StartWriters(r, 4, size)
 }
 
 // leader returns the index of the leader.

@@ -18,7 +18,7 @@ func topologies() []*scenario {
 			before: func(r *rig, o *etcdtest.Options) {
 				o.Members = 5
 				for range o.Members {
-					o.MemberFlags = append(o.MemberFlags, []string{"--advertise-client-urls=" + fake.TCP(r, swallow)})
+					o.MemberFlags = append(o.MemberFlags, []string{"--advertise-client-urls=" + fake.StartTCPServer(r, swallow)})
 				}
 			},
 			exporters: func(r *rig) [][]string {
@@ -32,7 +32,7 @@ func topologies() []*scenario {
 		},
 		{
 			name: "two address families", fault: "members have IPv4 and IPv6 addresses, and one member's IPv4 address does not work from outside",
-			before:    func(r *rig, o *etcdtest.Options) { *o = etcdtest.DualStack(r, fake.TCP(r, swallow)) },
+			before:    func(r *rig, o *etcdtest.Options) { *o = etcdtest.DualStack(r, fake.StartTCPServer(r, swallow)) },
 			exporters: func(r *rig) [][]string { return [][]string{{"--endpoints=" + r.Endpoints()[0]}} },
 			inject:    done, heal: done,
 		},
@@ -80,7 +80,7 @@ func topologies() []*scenario {
 		{
 			name: "distant members", fault: "250 ms of latency between members, in each direction, with an election timeout of 5 s",
 			repair:  func(r *rig) { r.Heal() },
-			cluster: etcdtest.Options{Proxied: true, Heartbeat: 500 * time.Millisecond, Election: 5 * time.Second},
+			cluster: etcdtest.Options{Proxied: true, HeartbeatInterval: 500 * time.Millisecond, ElectionTimeout: 5 * time.Second},
 			inject:  func(r *rig) { etcdtest.OK(r, r.Delay(250*time.Millisecond)) },
 			// Requests are slow, but nothing else is wrong.
 			must: []string{"EtcdProbeLatencyHigh/warning"},

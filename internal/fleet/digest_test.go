@@ -51,7 +51,7 @@ process_resident_memory_bytes 1
 				s.Schedule.Digest = true
 				etcdtest.OK(t, f.Apply(s))
 				peer := f.Views(t.Context())[0].Verdict.Members[1].ID
-				members.Expose(tc.crowd + fmt.Sprintf(roundTrips, peer) + rest)
+				members.SetMetricsText(tc.crowd + fmt.Sprintf(roundTrips, peer) + rest)
 
 				f.Start()
 				time.Sleep(3 * time.Second)

@@ -147,7 +147,7 @@ func TestStopWaitsForOpenMetricsReaders(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 1)
 		exposition := strings.Repeat("# HELP x y\n", 100_000)
-		c.Expose(exposition)
+		c.SetMetricsText(exposition)
 		f := New(Options{})
 		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": c})))
 		f.Views(t.Context())

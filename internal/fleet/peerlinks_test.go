@@ -34,7 +34,7 @@ func TestPeerLinksApplyOnlyToUnreachableMembers(t *testing.T) {
 					const series = "etcd_network_active_peers{Remote=\"%x\"} %s\n"
 					metrics += fmt.Sprintf(series+series, c.Server(1).ID, test.active, c.Server(2).ID, test.active)
 				}
-				c.Expose(metrics)
+				c.SetMetricsText(metrics)
 				for i := range test.unreachable {
 					etcdtest.OK(t, c.Server(2-i).SetConnMode(fake.Hang))
 				}

@@ -106,7 +106,7 @@ func (c *changingCluster) script(host int) fake.Script {
 				r.Members[0].ClientURLs = append(r.Members[0].ClientURLs, f.alsoAt)
 			}
 		},
-		Bytes: func(method string, answer []byte) []byte {
+		RewriteBytes: func(method string, answer []byte) []byte {
 			if method != "Maintenance/HashKV" {
 				return answer
 			}
@@ -127,7 +127,7 @@ func (c *changingCluster) set(change func(*changingFacts)) {
 }
 
 func (c *changingCluster) setQuota(bytes int) {
-	c.clients.Expose(fmt.Sprintf("etcd_debugging_mvcc_keys_total 1\netcd_server_quota_backend_bytes %d\n", bytes))
+	c.clients.SetMetricsText(fmt.Sprintf("etcd_debugging_mvcc_keys_total 1\netcd_server_quota_backend_bytes %d\n", bytes))
 }
 
 func (c *changingCluster) wire(w fake.ConnMode, hosts ...int) {

@@ -22,7 +22,7 @@ etcd_server_request_duration_seconds_count{success="%[1]v",type="Put"} %[3]d
 `
 	simulated.Run(t, func(t *testing.T) {
 		s := newScheduleRig(t, 1, true)
-		s.members.Expose(s.activity.Metrics() + fmt.Sprintf(series, true, 90, 90) + fmt.Sprintf(series, false, 0, 30))
+		s.members.SetMetricsText(s.activity.Metrics() + fmt.Sprintf(series, true, 90, 90) + fmt.Sprintf(series, false, 0, 30))
 		after := func(pause time.Duration) (cluster.RequestLatency, []check.Finding) {
 			time.Sleep(pause)
 			s.wantReasons()

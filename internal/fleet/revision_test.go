@@ -159,7 +159,7 @@ func TestRevisionCheckFindsDivergenceUnderLoad(t *testing.T) {
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	etcdtest.OK(t, c.Put(t.Context(), 200, 1))
 	etcdtest.OK(t, c.Member(1).DropRevisions(t.Context(), 50))
-	defer c.Load(t, 8, 10)()
+	defer c.StartWriters(t, 8, 10)()
 
 	m := newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{})
 	m.until("the finding", func(v *View) bool {
@@ -193,7 +193,7 @@ func TestRevisionCheckMakesNoExtraRequests(t *testing.T) {
 func TestSoakRevisionCheckAddsNoReadsUnderLoad(t *testing.T) {
 	suite.Soak(t, "needs the whole machine")
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
-	stop := c.Load(t, 16, 10)
+	stop := c.StartWriters(t, 16, 10)
 	m := newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{})
 	first, last := m.readsAll(3), View{}
 	for range 300 {
@@ -285,7 +285,7 @@ func revisionWalk(t *testing.T, steps int) {
 		Proxied: true, Fsync: true, LogLevel: "error", ExtraFlags: []string{"--bcrypt-cost=4"},
 		Auth: etcdtest.Auth{RootPassword: "root", Users: []etcdtest.User{{Name: "monitor", Password: "secret"}}},
 	})
-	stopLoad := c.Load(t, 4, 10)
+	stopLoad := c.StartWriters(t, 4, 10)
 	fleets := []revisionRig{
 		newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{Username: "root", Password: "root"}),
 		newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{Username: "monitor", Password: "secret"}),

@@ -45,7 +45,7 @@ func newScheduleRig(t *testing.T, members int, digest bool) *scheduleRig {
 	}
 	etcdtest.OK(t, s.Apply(own))
 	s.activity = fake.Activity{Keys: 1000, Revision: 1}
-	s.members.Expose(s.activity.Metrics())
+	s.members.SetMetricsText(s.activity.Metrics())
 	s.Start()
 
 	s.work(32 * time.Second)
@@ -54,8 +54,8 @@ func newScheduleRig(t *testing.T, members int, digest bool) *scheduleRig {
 
 // work shows the activity so far with many quick syncs, and lets time pass.
 func (s *scheduleRig) work(length time.Duration) {
-	s.activity.Sync(500, 3*time.Millisecond, 6*time.Millisecond) // in the middle of their buckets, as estimates assume
-	s.members.Expose(s.activity.Metrics())
+	s.activity.AddSyncs(500, 3*time.Millisecond, 6*time.Millisecond) // in the middle of their buckets, as estimates assume
+	s.members.SetMetricsText(s.activity.Metrics())
 	time.Sleep(length)
 }
 
@@ -137,12 +137,12 @@ func TestStallLengthDeterminesEventAndHealth(t *testing.T) {
 			members: 3, noMetrics: true, fault: func(s *scheduleRig) { s.hold(long, true) }, cause: cluster.StallUnknown, degraded: true,
 			event: "fake-2 map[cause:unknown election:false seconds:5]",
 		},
-		"syncs that are just too short": {members: 1, fault: func(s *scheduleRig) { s.activity.Sync(1, 1024*ms, 2048*ms) }},
+		"syncs that are just too short": {members: 1, fault: func(s *scheduleRig) { s.activity.AddSyncs(1, 1024*ms, 2048*ms) }},
 		"a disk, with consequences": {
 			members: 1, cause: cluster.StallDisk, degraded: true,
 			fault: func(s *scheduleRig) {
 				s.hold(long, false)
-				s.activity.Sync(1, long, long)
+				s.activity.AddSyncs(1, long, long)
 				s.activity.LeasesExpired = 2
 				s.members.Elect(0)
 			},

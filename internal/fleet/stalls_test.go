@@ -182,7 +182,7 @@ func (r *stallRig) neverDown(member *etcdtest.Member) (late bool) {
 func TestSoakSlowMemberIsNotDown(t *testing.T) {
 	suite.Soak(t, "takes long")
 	r := newStallRig(t, 3, true)
-	defer r.c.Load(t, 8, 1024)()
+	defer r.c.StartWriters(t, 8, 1024)()
 	etcdtest.OK(t, r.leader.SlowDisk(1300*time.Millisecond))
 
 	// Only a round in which Status was late could have called the member down.

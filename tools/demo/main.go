@@ -27,10 +27,10 @@ func main() {
 
 // options holds the paths of the programs and their listen addresses.
 type options struct {
-	root                                              string // root directory of the repository
-	exporter, prometheus, alertmanager, pushgateway   string // paths of the executables
-	exporterAddr, prometheusAddr, alertAddr, pushAddr string
-	fast                                              bool
+	root                                                            string // root directory of the repository
+	exporter, prometheus, alertmanager, pushgateway                 string // paths of the executables
+	exporterAddr, prometheusAddr, alertmanagerAddr, pushgatewayAddr string
+	shortenAlerts                                                   bool
 }
 
 func parse(args []string, stderr io.Writer) (options, error) {
@@ -44,15 +44,15 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	set.StringVar(&o.pushgateway, "pushgateway", "", "path to pushgateway")
 	set.StringVar(&o.exporterAddr, "listen-address", "127.0.0.1:8080", "listen address of the exporter")
 	set.StringVar(&o.prometheusAddr, "prometheus-address", "127.0.0.1:9090", "listen address of Prometheus")
-	set.StringVar(&o.alertAddr, "alertmanager-address", "127.0.0.1:9093", "listen address of Alertmanager")
-	set.StringVar(&o.pushAddr, "pushgateway-address", "127.0.0.1:9091", "listen address of Pushgateway")
-	set.BoolVar(&o.fast, "fast", true, "divide alert waiting times by 12, with a minimum of 10s")
+	set.StringVar(&o.alertmanagerAddr, "alertmanager-address", "127.0.0.1:9093", "listen address of Alertmanager")
+	set.StringVar(&o.pushgatewayAddr, "pushgateway-address", "127.0.0.1:9091", "listen address of Pushgateway")
+	set.BoolVar(&o.shortenAlerts, "fast", true, "divide alert waiting times by 12, with a minimum of 10s")
 	if err := set.Parse(args); err != nil {
 		return o, err
 	}
 	for name, addr := range map[string]string{
 		"listen-address": o.exporterAddr, "prometheus-address": o.prometheusAddr,
-		"alertmanager-address": o.alertAddr, "pushgateway-address": o.pushAddr,
+		"alertmanager-address": o.alertmanagerAddr, "pushgateway-address": o.pushgatewayAddr,
 	} {
 		if _, _, err := local.SplitAddr(addr); err != nil {
 			return o, fmt.Errorf("--%s: %w", name, err)

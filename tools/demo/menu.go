@@ -66,7 +66,7 @@ func (s *system) printGuide() {
 
 Alerts appear below in the exporter's log once Alertmanager has sent them.
 
-`, local.URL(s.opts.exporterAddr), local.URL(s.opts.prometheusAddr), local.URL(s.opts.alertAddr), local.URL(s.opts.pushAddr))
+`, local.URL(s.opts.exporterAddr), local.URL(s.opts.prometheusAddr), local.URL(s.opts.alertmanagerAddr), local.URL(s.opts.pushgatewayAddr))
 	s.printMembers(context.Background())
 	fmt.Fprintln(s.stdout, `
   tour               a ten-minute guided tour: a fault, an alert, a safe

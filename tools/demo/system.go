@@ -42,7 +42,7 @@ func (s *system) start(ctx context.Context) error {
 	defer cancel()
 	for name, addr := range map[string]*string{
 		"the exporter": &s.opts.exporterAddr, "Prometheus": &s.opts.prometheusAddr,
-		"Alertmanager": &s.opts.alertAddr, "Pushgateway": &s.opts.pushAddr,
+		"Alertmanager": &s.opts.alertmanagerAddr, "Pushgateway": &s.opts.pushgatewayAddr,
 	} {
 		var err error
 		if *addr, err = local.Addr(name, *addr, local.Free, s.stdout); err != nil {
@@ -59,8 +59,8 @@ func (s *system) start(ctx context.Context) error {
 		{"the exporter", s.opts.exporter, s.opts.exporterAddr, []string{
 			"serve", "--config.file=" + s.path("etcd-monitor.yaml"), "--cluster.name=demo", "--endpoints=" + s.endpoints(),
 		}},
-		{"Pushgateway", s.opts.pushgateway, s.opts.pushAddr, []string{"--log.level=error"}},
-		{"Alertmanager", s.opts.alertmanager, s.opts.alertAddr, []string{
+		{"Pushgateway", s.opts.pushgateway, s.opts.pushgatewayAddr, []string{"--log.level=error"}},
+		{"Alertmanager", s.opts.alertmanager, s.opts.alertmanagerAddr, []string{
 			"--config.file=" + s.path("alertmanager.yml"), "--storage.path=" + s.path("alertmanager"),
 			"--cluster.listen-address=", "--log.level=error",
 		}},
@@ -86,7 +86,7 @@ func (s *system) pushInitialBenchmark(ctx context.Context) error {
 	fmt.Fprintln(s.stdout, "running a benchmark of 2000 mixed operations ...")
 	process, err := local.Start("the benchmark", s.opts.exporter, []string{
 		"benchmark", "mixed", "--cluster.name=demo", "--endpoints=" + s.endpoints(), "--ops=2000", "--connections=2", "--clients=4",
-		"--pushgateway.url=" + local.URL(s.opts.pushAddr),
+		"--pushgateway.url=" + local.URL(s.opts.pushgatewayAddr),
 	}, s.stdout)
 	if err != nil {
 		return err
@@ -115,12 +115,12 @@ func (s *system) configure() error {
 		}
 		text := strings.NewReplacer(
 			"http://127.0.0.1:8080", local.URL(s.opts.exporterAddr),
-			"etcd-monitor:8080", s.opts.exporterAddr, "etcd-monitor:9093", s.opts.alertAddr, "pushgateway:9091", s.opts.pushAddr,
+			"etcd-monitor:8080", s.opts.exporterAddr, "etcd-monitor:9093", s.opts.alertmanagerAddr, "pushgateway:9091", s.opts.pushgatewayAddr,
 			"/etc/prometheus/rules/", "./",
 			"interval: 15s", "interval: 5s", "scrape_timeout: 10s", "scrape_timeout: 5s", "refresh_interval: 30s", "refresh_interval: 5s",
 			"group_interval: 1m", "group_interval: 10s", "group_wait: 10s", "group_wait: 1s",
 		).Replace(string(original))
-		if s.opts.fast && strings.HasSuffix(file, ".rules.yml") {
+		if s.opts.shortenAlerts && strings.HasSuffix(file, ".rules.yml") {
 			text = shortenAlertDurations(text)
 		}
 		if err := os.WriteFile(s.path(filepath.Base(file)), []byte(text), 0o600); err != nil {

@@ -37,7 +37,7 @@ func TestMemberPortFallsBackIfPortIsBusy(t *testing.T) {
 	}
 }
 
-func TestAddrFallsBackToFreePort(t *testing.T) {
+func TestChooseAddrFallsBackToFreePort(t *testing.T) {
 	for _, test := range []struct {
 		want, got string // got is a pattern
 		said      string
@@ -59,7 +59,7 @@ func TestAddrFallsBackToFreePort(t *testing.T) {
 	}
 }
 
-func TestFreeDetectsPortInUse(t *testing.T) {
+func TestCheckAddrFreeDetectsPortInUse(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	etcdtest.OK(t, err)
 	port := ln.Addr().(*net.TCPAddr).Port
@@ -87,7 +87,7 @@ func TestURLUsesLocalhostForWildcardHosts(t *testing.T) {
 	}
 }
 
-func TestEnvironRemovesClusterVariables(t *testing.T) {
+func TestClusterEnvVariablesAreRemoved(t *testing.T) {
 	got := Environ([]string{"HOME=/h", "ETCDCTL_ENDPOINTS=a", "ETCD_MONITOR_ENDPOINTS=b", "ETCD=c"})
 	if !slices.Equal(got, []string{"HOME=/h", "ETCD=c"}) {
 		t.Errorf("environment is %q", got)

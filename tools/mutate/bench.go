@@ -47,7 +47,7 @@ func newHarness(o options, s *source) (*harness, error) {
 		return nil, fmt.Errorf("%s: no file in %s loads it", s.path, dir)
 	}
 	for _, r := range s.rules {
-		if b.only.MatchString(r.name) {
+		if b.ruleFilter.MatchString(r.name) {
 			b.plans[r] = b.plan(r)
 		}
 	}
@@ -82,7 +82,7 @@ func (b *harness) load(file string) error {
 	if err := yaml.Unmarshal(raw, &content); err != nil {
 		return err
 	}
-	if !slices.Contains(content.RuleFiles, "../"+b.source.base()) {
+	if !slices.Contains(content.RuleFiles, "../"+b.source.fileName()) {
 		return nil
 	}
 	t := &testFile{name: filepath.Base(file)}

@@ -16,13 +16,13 @@ import (
 //	# why the meaning is the same
 //	file.rules.yml Rule: line before => line after
 type equivalents struct {
-	path string
-	seen map[string]bool // for each entry, whether its mutant has survived
+	path     string
+	survived map[string]bool // for each entry, whether its mutant has survived
 }
 
 // readEquivalents reads the entries for the rule file named base. If path does not exist, the list is empty.
 func readEquivalents(path, base string) (*equivalents, error) {
-	e := &equivalents{path: path, seen: map[string]bool{}}
+	e := &equivalents{path: path, survived: map[string]bool{}}
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return e, nil
@@ -46,7 +46,7 @@ func readEquivalents(path, base string) (*equivalents, error) {
 			return nil, fmt.Errorf("%s:%d: want a comment with the reason, then: FILE RULE: BEFORE => AFTER", path, i+1)
 		}
 		if file == base {
-			e.seen[key] = false
+			e.survived[key] = false
 		}
 	}
 	return e, nil
@@ -54,14 +54,14 @@ func readEquivalents(path, base string) (*equivalents, error) {
 
 // markSurvived records that no test killed m, and reports whether m is listed as equivalent.
 func (e *equivalents) markSurvived(m *mutant) bool {
-	_, ok := e.seen[m.key()]
+	_, ok := e.survived[m.key()]
 	if ok {
-		e.seen[m.key()] = true
+		e.survived[m.key()] = true
 	}
 	return ok
 }
 
 // stale returns the entries that matched no surviving mutant.
 func (e *equivalents) stale() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.seen)), func(key string) bool { return e.seen[key] })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.survived)), func(key string) bool { return e.survived[key] })
 }

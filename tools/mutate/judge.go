@@ -36,7 +36,7 @@ func testAllMutants(ctx context.Context, o options, stdout, stderr io.Writer) (b
 		if err != nil {
 			return false, err
 		}
-		listed, err := readEquivalents(filepath.Join(filepath.Dir(path), "tests", "equivalent.txt"), s.base())
+		listed, err := readEquivalents(filepath.Join(filepath.Dir(path), "tests", "equivalent.txt"), s.fileName())
 		if err != nil {
 			return false, err
 		}
@@ -52,7 +52,7 @@ func testAllMutants(ctx context.Context, o options, stdout, stderr io.Writer) (b
 		for v, n := range t.score {
 			total[v] += n
 		}
-		if o.only.String() != "" {
+		if o.ruleFilter.String() != "" {
 			continue // -only leaves mutants untested, so their entries may still be valid
 		}
 		for _, key := range listed.stale() {
@@ -72,9 +72,9 @@ type mutationRun struct {
 	equivalents    *equivalents
 	stdout, stderr io.Writer
 
-	mu     sync.Mutex // guards the fields below
-	score  score
-	tested int
+	mu          sync.Mutex // guards the fields below
+	score       score
+	testedCount int
 }
 
 // run tests the mutants with several workers, each in a separate directory. It returns the first error that
@@ -82,7 +82,7 @@ type mutationRun struct {
 func (t *mutationRun) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	all := slices.DeleteFunc(mutants(t.harness.source), func(m *mutant) bool { return !t.harness.only.MatchString(m.rule.name) })
+	all := slices.DeleteFunc(mutants(t.harness.source), func(m *mutant) bool { return !t.harness.ruleFilter.MatchString(m.rule.name) })
 	queue := make(chan *mutant, len(all))
 	for _, m := range all {
 		queue <- m
@@ -124,8 +124,8 @@ func (t *mutationRun) work(ctx context.Context, queue <-chan *mutant, total int)
 func (t *mutationRun) record(m *mutant, v verdict, total int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.tested++; t.tested%50 == 0 {
-		fmt.Fprintf(t.stderr, "mutate: %s: %d of %d\n", t.harness.source.base(), t.tested, total)
+	if t.testedCount++; t.testedCount%50 == 0 {
+		fmt.Fprintf(t.stderr, "mutate: %s: %d of %d\n", t.harness.source.fileName(), t.testedCount, total)
 	}
 	if v == survived && t.equivalents.markSurvived(m) {
 		v = equivalent

@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-type kind int
+type tokenKind int
 
 const (
-	comment kind = iota
+	comment tokenKind = iota
 	ident
 	duration
 	number
-	text   // a quoted string
-	symbol // an operator or a bracket
+	stringLiteral // a quoted string
+	symbol        // an operator or a bracket
 )
 
 // tokenPattern has one capture group per token kind, in the order of the constants above. It allows colons in
@@ -24,7 +24,7 @@ var tokenPattern = regexp.MustCompile(`(#.*)|([a-zA-Z_:][\w:]*)|(\d[\d.]*[smhdwy
 
 // token is a PromQL token. Whitespace is not kept, because mutations need only offsets.
 type token struct {
-	kind kind
+	kind tokenKind
 	text string
 	span // position in the rule file
 	bracket
@@ -49,7 +49,7 @@ func lex(src string, expr span) []token {
 	for _, m := range tokenPattern.FindAllStringSubmatchIndex(expr.of(src), -1) {
 		group := slices.IndexFunc(m[2:], func(at int) bool { return at >= 0 }) / 2
 		at := span{expr.from + m[0], expr.from + m[1]}
-		t := token{kind: kind(group), text: at.of(src), span: at}
+		t := token{kind: tokenKind(group), text: at.of(src), span: at}
 		if t.kind == comment {
 			continue
 		}

@@ -29,7 +29,7 @@ type options struct {
 	promtool         string
 	minKilledPercent float64 // minimum percentage of mutants killed
 	workers          int
-	only             *regexp.Regexp // mutate only rules whose names match
+	ruleFilter       *regexp.Regexp // mutate only rules whose names match
 	quick            bool           // skip tests that query alerts without naming them
 	files            []string
 }
@@ -81,7 +81,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		return o, err
 	}
 	var err error
-	if o.only, err = regexp.Compile(*only); err != nil {
+	if o.ruleFilter, err = regexp.Compile(*only); err != nil {
 		return o, fmt.Errorf("-only: %w", err)
 	}
 	if o.files = flags.Args(); len(o.files) == 0 {

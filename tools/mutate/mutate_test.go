@@ -36,7 +36,7 @@ func TestRunReportsSurvivingMutants(t *testing.T) {
 }
 
 // Rules that record the same name with different labels have separate tests.
-func TestReferencesRuleChecksNameAndLabels(t *testing.T) {
+func TestRuleReferenceMustMatchNameAndLabels(t *testing.T) {
 	r := &rule{name: "a:limit", labels: map[string]string{"name": "size"}}
 	for text, want := range map[string]bool{
 		`b > a:limit`:                                 true,

@@ -33,9 +33,9 @@ var alertsSelector = regexp.MustCompile(`ALERTS\{[^}]*\}`)
 // These constants classify tests by how they refer to the mutated rule. Earlier kinds are faster and more
 // likely to kill a mutant.
 const (
-	byRule      = iota // the test names the rule
-	byDependent        // the test names a rule that depends on it
-	byAlert            // the test queries alerts without naming them
+	namesRule       = iota // the test names the rule
+	namesDependent         // the test names a rule that depends on it
+	queriesAnyAlert        // the test queries alerts without naming them
 	numTiers
 )
 
@@ -56,7 +56,7 @@ func (b *harness) plan(r *rule) *plan {
 	for _, t := range b.tests {
 		var names [numTiers][]string
 		for _, g := range t.groups {
-			if tier := g.tier(r, users); tier < numTiers {
+			if tier := g.relevance(r, users); tier < numTiers {
 				names[tier] = append(names[tier], regexp.QuoteMeta(g.name))
 			}
 		}
@@ -67,20 +67,20 @@ func (b *harness) plan(r *rule) *plan {
 		}
 	}
 	if b.quick {
-		steps[byAlert] = nil
+		steps[queriesAnyAlert] = nil
 	}
 	p.steps = slices.Concat(steps[:]...)
 	return p
 }
 
-func (g testGroup) tier(r *rule, users []*rule) int {
+func (g testGroup) relevance(r *rule, users []*rule) int {
 	switch {
 	case referencesRule(g.text, r):
-		return byRule
+		return namesRule
 	case slices.ContainsFunc(users, func(u *rule) bool { return referencesRule(g.text, u) }):
-		return byDependent
+		return namesDependent
 	case slices.ContainsFunc(alertsSelector.FindAllString(g.text, -1), func(s string) bool { return !strings.Contains(s, "alertname=\"") }):
-		return byAlert
+		return queriesAnyAlert
 	}
 	return numTiers
 }

@@ -74,7 +74,7 @@ func (s *source) keepOnly(text string, needed map[*rule]bool) string {
 	return strings.Join(lines, "\n")
 }
 
-func (s *source) base() string { return filepath.Base(s.path) }
+func (s *source) fileName() string { return filepath.Base(s.path) }
 
 // line returns the 1-based line number of a byte offset.
 func (s *source) line(at int) int { return 1 + strings.Count(s.text[:at], "\n") }

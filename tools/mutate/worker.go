@@ -24,7 +24,7 @@ type worker struct {
 	dir string
 }
 
-func (w *worker) ruleFilePath() string { return filepath.Join(w.dir, w.source.base()) }
+func (w *worker) ruleFilePath() string { return filepath.Join(w.dir, w.source.fileName()) }
 
 // testMutant runs the tests against a mutant, stopping at the first failure, and returns the verdict.
 func (w *worker) testMutant(ctx context.Context, m *mutant) (verdict, error) {

@@ -66,7 +66,7 @@ func (g goTest) run(ctx context.Context, packages []*testPackage) error {
 		cmd.Env = append(cmd.Environ(), fmt.Sprintf("GORACE=%s log_path='%s'", os.Getenv("GORACE"), races))
 	}
 
-	err = forEachCommand(ctx, commands, g.processes, g.runAndReport)
+	err = forEachCommand(ctx, commands, g.maxProcesses, g.runAndReport)
 	g.report.printUnfinished() // A test that panicked, timed out or was killed sends no final event.
 	return errors.Join(err, g.report.readRaces(races))
 }
@@ -98,7 +98,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 		for names := range slices.Chunk(tests, perProcess) {
 			cmd := g.testCommand(ctx, p, binary, names)
 			position[cmd] = float64(slices.Index(tests, names[0])) / float64(len(tests))
-			if g.first.MatchString(names[0]) {
+			if g.runFirstPattern.MatchString(names[0]) {
 				position[cmd] = -1
 			}
 			runs = append(runs, cmd)
@@ -130,7 +130,7 @@ func (g goTest) selectTests(p *testPackage) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if inPart && g.only.MatchString(name) {
+		if inPart && g.runPattern.MatchString(name) {
 			names = append(names, name)
 		}
 	}

@@ -35,15 +35,15 @@ func main() {
 }
 
 type options struct {
-	tier, part              string
-	partition               partition // nil unless -part is set
-	update                  bool
-	only, first             regexp.Regexp
-	processes               int
-	processPerTest, verbose bool
-	timeout                 time.Duration
-	skipsFile, resultsFile  string // file paths
-	packages, testFlags     []string
+	tier, part                  string
+	partition                   partition // nil unless -part is set
+	update                      bool
+	runPattern, runFirstPattern regexp.Regexp
+	maxProcesses                int
+	processPerTest, verbose     bool
+	timeout                     time.Duration
+	skipsFile, resultsFile      string // file paths
+	packages, testFlags         []string
 }
 
 // selectsTests reports whether tests are selected by name. Otherwise, go test runs whole packages.
@@ -62,9 +62,9 @@ func parse(args []string) (*options, error) {
 	flags.StringVar(&o.part, "part", "", "run only the tests of this part")
 	parts := flags.String("parts", ".ci/parts.txt", "the `file` that assigns tests to parts")
 	flags.BoolVar(&o.update, "update", false, "in place of -tier, run the tests that write generated files, with their flag -update")
-	flags.TextVar(&o.only, "run", regexp.MustCompile(""), "with -tier, -part or -update, only the tests whose names match this `expression`")
-	flags.TextVar(&o.first, "first", regexp.MustCompile("^$"), "with -apart, begin with the tests whose names match this `expression`")
-	flags.IntVar(&o.processes, "p", 1, "with -tier, -part or -update, how many processes run at a time")
+	flags.TextVar(&o.runPattern, "run", regexp.MustCompile(""), "with -tier, -part or -update, only the tests whose names match this `expression`")
+	flags.TextVar(&o.runFirstPattern, "first", regexp.MustCompile("^$"), "with -apart, begin with the tests whose names match this `expression`")
+	flags.IntVar(&o.maxProcesses, "p", 1, "with -tier, -part or -update, how many processes run at a time")
 	flags.BoolVar(&o.processPerTest, "apart", false, "with -tier, one process for each test instead of each package")
 	flags.DurationVar(&o.timeout, "timeout", 20*time.Minute, "the timeout of one process")
 	flags.StringVar(&o.skipsFile, "skips", "", "fail for a skip that this `file` does not list")
@@ -78,8 +78,8 @@ func parse(args []string) (*options, error) {
 	switch {
 	case o.tier != "" && !slices.Contains(suite.Tiers, o.tier):
 		return nil, fmt.Errorf("-tier %s: want one of %s", o.tier, strings.Join(suite.Tiers, ", "))
-	case o.processes < 1:
-		return nil, fmt.Errorf("-p %d: want at least 1", o.processes)
+	case o.maxProcesses < 1:
+		return nil, fmt.Errorf("-p %d: want at least 1", o.maxProcesses)
 	case o.update && (o.tier != "" || o.part != ""):
 		return nil, errors.New("-update selects among all tests: omit -tier and -part")
 	}

@@ -59,7 +59,7 @@ func needsRaceDetector(t *testing.T) {
 
 const planted = "./testdata/planted"
 
-func TestRunFailsOnlyForFaultsInItsTier(t *testing.T) {
+func TestRunFailsOnlyForTestsInSelectedTier(t *testing.T) {
 	suite.Rules(t)
 
 	for _, c := range []struct{ tier, fault, verdict string }{
@@ -93,7 +93,7 @@ func TestRunFailsOnlyForFaultsInItsTier(t *testing.T) {
 	}
 }
 
-func TestRunFailsOnBadPackageBuildOrTier(t *testing.T) {
+func TestRunFailsOnBuildErrorOrBadArguments(t *testing.T) {
 	suite.Rules(t)
 
 	l := newLab(t)
@@ -102,7 +102,7 @@ func TestRunFailsOnBadPackageBuildOrTier(t *testing.T) {
 	l.expect("want one of rules, integration", "-tier=rule", planted)
 }
 
-func TestUpdateRunsOnlyTheTestsThatWriteFiles(t *testing.T) {
+func TestUpdateFlagRunsOnlyGoldenFileTests(t *testing.T) {
 	suite.Rules(t)
 
 	l := newLab(t)

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestPartRunsOnlyItsOwnTests(t *testing.T) {
+func TestPartFlagRunsOnlyAssignedTests(t *testing.T) {
 	suite.Rules(t)
 
 	const (
@@ -38,7 +38,7 @@ func TestPartRunsOnlyItsOwnTests(t *testing.T) {
 	}
 }
 
-func TestPartOfRaceRunDetectsTestsThatNeverRun(t *testing.T) {
+func TestSplitRaceRunReportsTestsThatNeverRun(t *testing.T) {
 	suite.Rules(t)
 
 	for _, c := range []struct{ part, fault, verdict string }{
@@ -68,7 +68,7 @@ func TestReadPartitionReportsInvalidLines(t *testing.T) {
 	}
 }
 
-func TestSelectorIncludesPackagesAndTrees(t *testing.T) {
+func TestSelectorMatchesPackagesAndSubtrees(t *testing.T) {
 	for directory, want := range map[string]bool{
 		"*": true, "internal/run/app": true, "internal/run/app/...": true, "internal/...": true,
 		"internal/run": false, "internal/run/a/...": false, "run/...": false,

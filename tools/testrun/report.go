@@ -65,17 +65,17 @@ type result struct {
 	duration  time.Duration
 	output    strings.Builder // output that has not been printed yet
 
-	reason string // the output of a skipped test
-	inTier bool   // the test has declared the tier that is being run
+	skipReason string // the output of a skipped test
+	inTier     bool   // the test has declared the tier that is being run
 }
 
 // report collects the results of a run, and prints the output of tests that fail.
 type report struct {
-	mu      sync.Mutex // guards all fields while events are being added
-	out     io.Writer
-	verbose bool
-	results map[test]*result
-	races   int
+	mu        sync.Mutex // guards all fields while events are being added
+	out       io.Writer
+	verbose   bool
+	results   map[test]*result
+	raceCount int
 }
 
 func newReport(out io.Writer, verbose bool) *report {
@@ -142,7 +142,7 @@ func (r *report) recordOutcome(t test, e event) {
 		res.outcome = outcome(e.Action)
 	}
 	if res.outcome == skipped {
-		res.reason = text
+		res.skipReason = text
 		if otherTierPattern.MatchString(text) {
 			res.outcome = inOtherTier
 		}
@@ -186,7 +186,7 @@ func (r *report) readRaces(logPath string) error {
 			return err
 		}
 		fmt.Fprintf(r.out, "%s", text)
-		r.races += strings.Count(string(text), "WARNING: DATA RACE")
+		r.raceCount += strings.Count(string(text), "WARNING: DATA RACE")
 	}
 	return nil
 }
@@ -232,8 +232,8 @@ func (r *report) save(file string) error {
 
 // failures returns an error for each test that has failed or not finished, and one for the data races.
 func (r *report) failures() (errs []error) {
-	if r.races > 0 {
-		errs = append(errs, fmt.Errorf("data races: %d, see above", r.races))
+	if r.raceCount > 0 {
+		errs = append(errs, fmt.Errorf("data races: %d, see above", r.raceCount))
 	}
 	for _, t := range r.withOutcome(unfinished) {
 		if t == t.topLevel() {

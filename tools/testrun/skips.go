@@ -44,14 +44,14 @@ var otherTierPattern = regexp.MustCompile(suite.OtherTier + `(\w+)`)
 // it belongs to another tier but would not run in that tier either.
 func checkSkips(r *report, packages []*testPackage, allowed []allowedSkip) (errs []error) {
 	for _, t := range r.withOutcome(skipped) {
-		reason := r.resultOf(t).reason
+		reason := r.resultOf(t).skipReason
 		if t.name != "" && !slices.ContainsFunc(allowed, func(a allowedSkip) bool { return a.covers(t, reason) }) {
 			errs = append(errs, fmt.Errorf("%s was skipped, and is not listed with this reason:\n%s", t, reason))
 		}
 	}
 
 	for _, t := range r.withOutcome(inOtherTier) {
-		tier := otherTierPattern.FindStringSubmatch(r.resultOf(t).reason)[1]
+		tier := otherTierPattern.FindStringSubmatch(r.resultOf(t).skipReason)[1]
 		runsIt := func(p *testPackage) bool {
 			return p.ImportPath == t.pkg && slices.Contains(p.tiers[tier], t.topLevel().name)
 		}

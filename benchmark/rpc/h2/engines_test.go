@@ -93,17 +93,17 @@ func TestEnginesAgreeOnResponses(t *testing.T) {
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	var answers [2][]*rpc.Call
 	for i, e := range engines() {
-		before := [2]float64{cl.Handled(t, "Put"), cl.Handled(t, "Range")}
+		before := [2]float64{cl.HandledCalls(t, "Put"), cl.HandledCalls(t, "Range")}
 		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: cl.Endpoints()[0], Timeout: time.Minute, InFlight: 10})
 		etcdtest.OK(t, err)
 		for _, call := range script(t, "prefix/") {
 			answers[i] = append(answers[i], do(t, c, call)...)
 		}
 		etcdtest.OK(t, c.Close())
-		if puts := cl.Handled(t, "Put") - before[0]; puts != 5 { // two fail before etcd counts them
+		if puts := cl.HandledCalls(t, "Put") - before[0]; puts != 5 { // two fail before etcd counts them
 			t.Errorf("%s: etcd counts %v puts", e.Name(), puts)
 		}
-		if ranges := cl.Handled(t, "Range") - before[1]; ranges != 5 {
+		if ranges := cl.HandledCalls(t, "Range") - before[1]; ranges != 5 {
 			t.Errorf("%s: etcd counts %v ranges", e.Name(), ranges)
 		}
 	}

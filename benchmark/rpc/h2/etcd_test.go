@@ -134,7 +134,7 @@ func TestDialFailsIfTLSDoesNotNegotiateHTTP2(t *testing.T) {
 	s.StartTLS()
 	defer s.Close()
 	trusting := s.Client().Transport.(*http.Transport).TLSClientConfig
-	silent := fake.TCP(t, func(c net.Conn) {
+	silent := fake.StartTCPServer(t, func(c net.Conn) {
 		_ = tls.Server(c, &tls.Config{Certificates: s.TLS.Certificates}).HandshakeContext(t.Context())
 	})
 	for url, want := range map[string]string{

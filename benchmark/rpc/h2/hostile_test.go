@@ -194,7 +194,7 @@ func TestDialFailsWithoutHTTP2Handshake(t *testing.T) {
 // dialFails checks the error of a Dial that may take a minute.
 func dialFails(t *testing.T, serve func(net.Conn), text string) {
 	t.Helper()
-	target := targetAt(t, fake.TCP(t, serve))
+	target := targetAt(t, fake.StartTCPServer(t, serve))
 	t.Cleanup(func() { awaitGoroutineExit(t) })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -32,7 +32,7 @@ func scripted(t testing.TB, script func(*peer), s ...http2.Setting) string {
 	t.Helper()
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait) // they end when the client disconnects
-	return fake.TCP(t, func(conn net.Conn) {
+	return fake.StartTCPServer(t, func(conn net.Conn) {
 		running.Add(1)
 		defer running.Done()
 		p := &peer{Framer: http2.NewFramer(conn, conn), t: t, conn: conn}

@@ -21,7 +21,7 @@ func connect(t *testing.T) (ours, theirs net.Conn) {
 	t.Helper()
 	accepted := make(chan net.Conn)
 	done := make(chan struct{})
-	url := fake.TCP(t, func(c net.Conn) {
+	url := fake.StartTCPServer(t, func(c net.Conn) {
 		accepted <- c
 		<-done
 	})

@@ -87,7 +87,7 @@ func TestLiveCensusCountsClusterWrites(t *testing.T) {
 // TestLiveCensusFailsOnLeaderLoss covers a watch whose duration ends before the follower reports the loss of its leader.
 func TestLiveCensusFailsOnLeaderLoss(t *testing.T) {
 	suite.Integration(t)
-	c := etcdtest.New(t, etcdtest.Options{Members: 2, Election: 500 * time.Millisecond, Heartbeat: 50 * time.Millisecond})
+	c := etcdtest.New(t, etcdtest.Options{Members: 2, ElectionTimeout: 500 * time.Millisecond, HeartbeatInterval: 50 * time.Millisecond})
 	leader, err := c.WaitLeader(t.Context())
 	etcdtest.OK(t, err)
 

@@ -29,7 +29,7 @@ func TestBuiltinCommandsIncludeEtcdctlOutput(t *testing.T) {
 	}
 	kept := func(theirs, ours string) {
 		t.Helper()
-		if err := promise.Kept([]byte(theirs), []byte(ours)); err != nil {
+		if err := promise.CheckJSONPreserved([]byte(theirs), []byte(ours)); err != nil {
 			t.Errorf("%v\netcdctl: %s\nours: %s", err, theirs, ours)
 		}
 	}

@@ -22,7 +22,7 @@ func TestSnapshotDiffComparesRealBackups(t *testing.T) {
 	east, west := etcdtest.New(t, etcdtest.Options{Members: 1}), etcdtest.New(t, etcdtest.Options{Members: 1})
 	server := httptest.NewServer(s3test.NewMemory(nil))
 	defer server.Close()
-	s3test.Environment(t, server.URL)
+	s3test.SetAWSEnv(t, server.URL)
 	t.Chdir(t.TempDir())
 	write(t, "east.yml", "etcd: {name: east, endpoints: ['"+east.Endpoints()[0]+"']}\nbackup: {s3: {endpoint: '"+server.URL+"'}}")
 	write(t, "west.yml", "etcd: {name: west, endpoints: ['"+west.Endpoints()[0]+"']}")

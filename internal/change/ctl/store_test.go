@@ -43,7 +43,7 @@ func newStoreLab(t *testing.T) storeLab {
 	store := s3test.NewMemory(nil)
 	server := httptest.NewServer(store)
 	defer server.Close()
-	s3test.Environment(t, server.URL)
+	s3test.SetAWSEnv(t, server.URL)
 	t.Chdir(t.TempDir())
 
 	l := storeLab{endpoint: c.Member(0).ClientURL()}
@@ -197,7 +197,7 @@ func TestBackupMessagesMatchObjectStoreBehaviour(t *testing.T) {
 		case mayNotList.Load() && r.Method == http.MethodGet && !exists:
 			s3test.Fail(w, http.StatusForbidden, "AccessDenied", "denied")
 		case s3test.Key(r) == "endless.db" && r.Header.Get("Range") != "bytes=0-0":
-			w.Header().Set("Last-Modified", s3test.Modified.Format(http.TimeFormat))
+			w.Header().Set("Last-Modified", s3test.ObjectModTime.Format(http.TimeFormat))
 			for err := error(nil); err == nil; {
 				_, err = w.Write(make([]byte, 4096))
 			}

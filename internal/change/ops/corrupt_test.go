@@ -154,7 +154,7 @@ func TestHashingAndLockingWorkDuringCorruptAlarm(t *testing.T) {
 		}
 	}
 
-	stop := c.Load(t, 2, 10)
+	stop := c.StartWriters(t, 2, 10)
 	copies("under load", 1)
 	stop()
 

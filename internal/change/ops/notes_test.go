@@ -76,7 +76,7 @@ func TestLockAndRemedyHistoryDoNotRaiseNoSpace(t *testing.T) {
 			overfill(t, e, client)
 			writeAllNotes(t, e, client)
 			alarms(0, "the notes")
-			if !etcdtest.Older(release, "3.6") {
+			if !etcdtest.IsOlderRelease(release, "3.6") {
 				return // These report their quota with their status, so it cannot be wrong.
 			}
 

@@ -46,7 +46,7 @@ func TestPromiseOldRemedyHistoryIsReadable(t *testing.T) {
 
 		again, err := json.Marshal(attempts)
 		etcdtest.OK(t, err)
-		if err := promise.Kept(stored, again); err != nil {
+		if err := promise.CheckJSONPreserved(stored, again); err != nil {
 			t.Errorf("%s: a released version stored this record, and %v", file, err)
 		}
 	}

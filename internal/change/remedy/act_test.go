@@ -147,7 +147,7 @@ func TestTwoExportersRepairNoSpaceOnlyOnce(t *testing.T) {
 			t.Parallel()
 			c := clusterOf(t, release, 48<<20)
 			client := c.Client(t)
-			stop := c.Load(t, 2, 100)
+			stop := c.StartWriters(t, 2, 100)
 			fullOfHistory(t, client)
 			one, two := newExporter(t, c), newExporter(t, c)
 			etcdtest.Eventually(t, 3*time.Minute, "the cluster accepts writes", func() bool {

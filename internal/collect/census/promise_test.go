@@ -34,7 +34,7 @@ func TestPromise(t *testing.T) {
 
 		again, err := json.Marshal(c)
 		etcdtest.OK(t, err)
-		if err := promise.Kept(saved, again); err != nil {
+		if err := promise.CheckJSONPreserved(saved, again); err != nil {
 			t.Errorf("%s: a released version saved this census, and %v", file, err)
 		}
 	}

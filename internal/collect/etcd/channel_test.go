@@ -67,7 +67,7 @@ func TestOnlyReadsAreRetried(t *testing.T) {
 		} {
 			const opening = 70 // bytes that a client sends before its first call
 			var connections atomic.Int32
-			c := connTo(t, fake.TCP(t, func(conn net.Conn) {
+			c := connTo(t, fake.StartTCPServer(t, func(conn net.Conn) {
 				connections.Add(1)
 				_, _ = conn.Write(fake.Preface)
 				_, _ = io.ReadFull(conn, make([]byte, opening+20)) // and hangs up during the call
@@ -87,7 +87,7 @@ func TestOnlyReadsAreRetried(t *testing.T) {
 // defragmentation.
 func TestCallWithoutDeadlineFailsIfHostVanishes(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
-		c := connTo(t, fake.TCP(t, func(conn net.Conn) {
+		c := connTo(t, fake.StartTCPServer(t, func(conn net.Conn) {
 			_, _ = conn.Write(fake.Preface)
 			_, _ = io.Copy(io.Discard, conn)
 		}))
@@ -158,7 +158,7 @@ func TestTransactionErrorsKeepTheirCode(t *testing.T) {
 			{codes.PermissionDenied, "etcdserver: permission denied"},
 			{codes.Unknown, "raft proposal dropped"},
 		} {
-			c := connTo(t, fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+			c := connTo(t, fake.StartHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("Content-Type", contentType)
 				w.Header().Set("Grpc-Status", strconv.Itoa(int(test.code)))
 				w.Header().Set("Grpc-Message", test.text)

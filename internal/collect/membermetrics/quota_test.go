@@ -58,7 +58,7 @@ func TestQuotaIsReadFromMetricsOnOldReleases(t *testing.T) {
 func TestDigestAndQuotaShareOneRequest(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var requests atomic.Int32
-		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+		base := fake.StartHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 			requests.Add(1)
 			_, _ = io.WriteString(w, example+quotaMetric+" 1e+09\n")
 		})

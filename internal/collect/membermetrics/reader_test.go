@@ -59,8 +59,8 @@ func TestDigestsAreReadFromRealMembers(t *testing.T) {
 // serve metrics: if one works, the others are no failure.
 func TestOneWorkingMetricsURLPerHostIsEnough(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
-		works := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, example) })
-		missing := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) })
+		works := fake.StartHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, example) })
+		missing := fake.StartHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) })
 		for _, tt := range []struct {
 			urls   []string
 			member cluster.ID
@@ -85,7 +85,7 @@ func TestOneWorkingMetricsURLPerHostIsEnough(t *testing.T) {
 func TestDigestFollowsReplacedMember(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var serves atomic.Value
-		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+		base := fake.StartHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, strings.ReplaceAll(example, "8e9e05c52164694d", serves.Load().(string)))
 		})
 		f := fake.New(t, 2)
@@ -116,7 +116,7 @@ func TestDigestFollowsReplacedMember(t *testing.T) {
 func TestMemberWithTwoMetricsURLsHasOneDigest(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var reads atomic.Int64
-		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+		base := fake.StartHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = fmt.Fprintf(w, "%setcd_server_slow_apply_total %d\n", example, reads.Add(1))
 		})
 		f := fake.New(t, 1)
@@ -138,7 +138,7 @@ func TestMemberWithTwoMetricsURLsHasOneDigest(t *testing.T) {
 func TestMetricsURLIsMatchedToMemberOnDemand(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
-		f.Expose(example + quotaMetric + " 1e+09\n")
+		f.SetMetricsText(example + quotaMetric + " 1e+09\n")
 		for _, s := range f.Servers() {
 			s.SetScript(fake.Script{Status: func(r *pb.StatusResponse) { r.Version = "3.5.30" }})
 		}

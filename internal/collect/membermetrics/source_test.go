@@ -21,7 +21,7 @@ import (
 // takes limited time.
 func TestRefreshReportsFailureReasons(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
-		serve := func(h http.HandlerFunc) Target { return Target{URL: fake.Handler(t, h), Member: 7} }
+		serve := func(h http.HandlerFunc) Target { return Target{URL: fake.StartHTTP2Server(t, h), Member: 7} }
 		good := serve(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "process_open_fds 7\n") })
 		guarded := good
 		guarded.Control = func(context.Context, string, string, syscall.RawConn) error {
@@ -78,7 +78,7 @@ func TestRefreshReportsFailureReasons(t *testing.T) {
 func TestCloseCancelsRunningRequests(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		began, ended := make(chan struct{}, 3), make(chan struct{}, 3)
-		base := fake.Handler(t, func(w http.ResponseWriter, r *http.Request) {
+		base := fake.StartHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.WriteString(w, example)
 			_ = http.NewResponseController(w).Flush()
 			began <- struct{}{}

@@ -70,7 +70,7 @@ func deadEndpoint(t *testing.T) string {
 func TestBadEndpointsDoNotAffectGoodOnes(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
-		web := fake.TCP(t, func(c net.Conn) {
+		web := fake.StartTCPServer(t, func(c net.Conn) {
 			_, _ = io.WriteString(c, "HTTP/1.1 404 Not Found\r\n\r\n")
 			_, _ = io.Copy(io.Discard, c)
 		})

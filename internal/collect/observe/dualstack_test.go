@@ -63,7 +63,7 @@ func TestDualStackMembersAreCountedOnce(t *testing.T) {
 func TestMembersBehindOneDNSNameAreNeverDown(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	ports := []int{etcdtest.DualPort(t), etcdtest.DualPort(t), etcdtest.DualPort(t)}
+	ports := []int{etcdtest.FreeDualStackPort(t), etcdtest.FreeDualStackPort(t), etcdtest.FreeDualStackPort(t)}
 	name := ":" + strconv.Itoa(ports[0])
 	e := etcdtest.New(t, etcdtest.Options{ClientPorts: ports, MemberFlags: [][]string{
 		nil, {"--listen-client-urls=http://127.0.0.1:" + strconv.Itoa(ports[1]) + ",http://[::1]" + name},

@@ -233,7 +233,7 @@ func TestUndecodableMemberListIsFetchedElsewhere(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 3)
 		for _, s := range f.Servers()[:2] {
-			s.SetScript(fake.Script{Bytes: func(method string, answer []byte) []byte {
+			s.SetScript(fake.Script{RewriteBytes: func(method string, answer []byte) []byte {
 				if method != "Cluster/MemberList" {
 					return answer
 				}

@@ -54,9 +54,9 @@ type nonEtcdServer struct {
 func (s nonEtcdServer) start(t *testing.T) (url string) {
 	t.Helper()
 	if s.tcp != nil {
-		return fake.TCP(t, s.tcp)
+		return fake.StartTCPServer(t, s.tcp)
 	}
-	return fake.Handler(t, s.web)
+	return fake.StartHTTP2Server(t, s.web)
 }
 
 // nonEtcdServers returns servers that are not etcd members, and the reason expected for
@@ -129,7 +129,7 @@ func TestGarbageResponseIsReportedAsInvalid(t *testing.T) {
 	} {
 		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
-			f.Server(0).SetScript(fake.Script{Bytes: func(string, []byte) []byte { return []byte(answer) }})
+			f.Server(0).SetScript(fake.Script{RewriteBytes: func(string, []byte) []byte { return []byte(answer) }})
 			v := judge(t, newObserver(t, f.Endpoints()))
 			wantOthersUnaffected(t, f, v)
 			if got := reasons(v)[f.Server(0).URL]; got != cluster.ReasonInvalid {
@@ -153,7 +153,7 @@ func TestStalledServerDelaysRoundByOneTimeout(t *testing.T) {
 		}
 	}
 	for name, serve := range map[string]func(*testing.T, *fake.Server) string{
-		"a message of a byte a second": func(t *testing.T, _ *fake.Server) string { return fake.Handler(t, drip) },
+		"a message of a byte a second": func(t *testing.T, _ *fake.Server) string { return fake.StartHTTP2Server(t, drip) },
 		"a connection of a byte a second": func(t *testing.T, s *fake.Server) string {
 			etcdtest.OK(t, s.SetConnMode(fake.Trickle))
 			return s.URL
@@ -204,7 +204,7 @@ func TestReconnectsToBrokenServerAreLimited(t *testing.T) {
 			const rounds = 10
 			connections.Store(0)
 			f := fake.New(t, 3)
-			c := newObserverWith(t, f, fake.TCP(t, count(serve)))
+			c := newObserverWith(t, f, fake.StartTCPServer(t, count(serve)))
 			for range rounds {
 				wantOthersUnaffected(t, f, judge(t, c))
 			}

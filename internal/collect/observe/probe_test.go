@@ -115,7 +115,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	c := newObserver(t, e.Endpoints())
 	wantHealthy(t, c, 3)
 	state := stateOf(t, e)
-	handled, before := e.Handled(t, "Range"), c.Dialer().Calls()
+	handled, before := e.HandledCalls(t, "Range"), c.Dialer().Calls()
 	began := time.Now()
 	// The probes halt between two turns. Stopping them would cancel reads that were counted.
 	var enough, halted atomic.Bool
@@ -157,7 +157,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	if !maps.Equal(sent, before) {
 		t.Errorf("probes called %v, before it was %v", sent, before)
 	}
-	if n := int(e.Handled(t, "Range") - handled); n != serializable+linearizable {
+	if n := int(e.HandledCalls(t, "Range") - handled); n != serializable+linearizable {
 		t.Errorf("etcd handled %d reads for %d and %d samples", n, serializable, linearizable)
 	}
 	for _, m := range e.Members() {
@@ -187,7 +187,7 @@ func stateOf(t *testing.T, e *etcdtest.Cluster) state {
 	etcdtest.OK(t, err)
 	leases, err := root.Leases(t.Context())
 	etcdtest.OK(t, err)
-	return state{e.Committed(t), got.Header.Revision, len(leases.Leases)}
+	return state{e.CommittedProposals(t), got.Header.Revision, len(leases.Leases)}
 }
 
 // writeProbe: the budget of writes is for the whole cluster. A single key is

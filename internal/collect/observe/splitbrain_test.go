@@ -100,7 +100,7 @@ func TestDuplicateEndpointsCountAsOneMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
-	stop := e.Load(t, 4, 100)
+	stop := e.StartWriters(t, 4, 100)
 	defer stop()
 	c := newObserver(t, []string{e.Endpoints()[0], "http://localhost:" + port(e.Endpoints()[0])})
 	for range 50 {

@@ -27,7 +27,7 @@ type balancer struct {
 func newBalancer(t *testing.T, urls ...string) *balancer {
 	t.Helper()
 	b := &balancer{}
-	b.url = fake.TCP(t, func(in net.Conn) {
+	b.url = fake.StartTCPServer(t, func(in net.Conn) {
 		b.mu.Lock()
 		b.turn++
 		to := urls[b.turn%len(urls)]

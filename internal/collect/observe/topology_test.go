@@ -293,7 +293,7 @@ func TestRollingRestartUnderLoadKeepsQuorum(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
-	stop := e.Load(t, 4, 256)
+	stop := e.StartWriters(t, 4, 256)
 	defer stop()
 	c := newObserver(t, e.Endpoints())
 	healthy3().check(t, "healthy", judge(t, c))
@@ -316,7 +316,7 @@ func TestRollingRestartUnderLoadKeepsQuorum(t *testing.T) {
 func TestHighLatencyClusterIsHealthy(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{Proxied: true, Heartbeat: 500 * time.Millisecond, Election: 5 * time.Second})
+	e := etcdtest.New(t, etcdtest.Options{Proxied: true, HeartbeatInterval: 500 * time.Millisecond, ElectionTimeout: 5 * time.Second})
 	etcdtest.OK(t, e.Delay(250*time.Millisecond))
 	c := newObserver(t, e.Endpoints())
 	var scrapes sync.WaitGroup

@@ -128,8 +128,8 @@ func TestExamplesProduceTheirFindings(t *testing.T) {
 }
 
 func TestHealthyClusterHasNoFindings(t *testing.T) {
-	for _, c := range []checktest.Cluster{checktest.Three(), checktest.Of(checktest.Well), checktest.Three().PeerPorts("", "", "")} {
-		if h := c.Judged().Health; len(h.Findings) > 0 || h.Summary() != "There is a quorum, and every member is responding." {
+	for _, c := range []checktest.Cluster{checktest.ThreeHealthy(), checktest.Of(checktest.Healthy), checktest.ThreeHealthy().WithPeerPorts("", "", "")} {
+		if h := c.CheckedView().Health; len(h.Findings) > 0 || h.Summary() != "There is a quorum, and every member is responding." {
 			t.Errorf("%s\n%s", h.Summary(), outline(h.Findings))
 		}
 	}

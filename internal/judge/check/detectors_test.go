@@ -39,15 +39,15 @@ type values = map[string]float64
 
 func TestDatabaseSizeAndCompactionFindings(t *testing.T) {
 	history := func(revision int64, metrics values) Cluster {
-		return Of(Reports(func(s *cluster.Status) { s.Revision = cluster.Known(revision) })).Metrics(1, metrics)
+		return Of(WithStatus(func(s *cluster.Status) { s.Revision = cluster.Known(revision) })).Metrics(1, metrics)
 	}
 	noQuota := func(v *View) { v.Quotas = map[cluster.ID]cluster.Quota{1: {Bytes: cluster.QuotaOfFlag(-1).V}} }
 
 	expect(t, check.Space, []found{
 		{"large, without a quota", Of(WithDBSize(9 * GiB)).With(noQuota), "warning database_too_large m1"},
-		{"at its quota", Of(WithDBSize(0.97 * GiB)).With(Grows(1, 1<<20)), "critical database_near_quota m1"},
-		{"filled for the first time", Of(WithDBSize(0.1 * GiB)).With(Grows(1, GiB/7200.0)), "info database_growing m1"},
-		{"grows slowly", Of(WithDBSize(0.5 * GiB)).With(Grows(1, 1)), ""},
+		{"at its quota", Of(WithDBSize(0.97 * GiB)).With(DBGrows(1, 1<<20)), "critical database_near_quota m1"},
+		{"filled for the first time", Of(WithDBSize(0.1 * GiB)).With(DBGrows(1, GiB/7200.0)), "info database_growing m1"},
+		{"grows slowly", Of(WithDBSize(0.5 * GiB)).With(DBGrows(1, 1)), ""},
 		{"Kubernetes has just started", NotCompactedFor(10 * time.Minute), ""},
 		{"a short history", history(500, values{cluster.DigestCompactRevision: 0}), ""},
 		{"a compacted history", history(50000, values{cluster.DigestCompactRevision: 7}), ""},
@@ -74,18 +74,18 @@ func syncs(fast int, lengths ...float64) cluster.DigestIncrease {
 
 func TestStallAndLatencyFindings(t *testing.T) {
 	few := func(s cluster.Syncs) Cluster {
-		return Three().With(func(v *View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{1: s} })
+		return ThreeHealthy().With(func(v *View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{1: s} })
 	}
 	fsyncs := func(i cluster.DigestIncrease) Cluster { return few(cluster.Syncs{Fsyncs: i}) }
 	idle := SlowSyncs(cluster.DigestWALFsync).With(func(v *View) { v.Disks = nil })
 	const short, long = 1200 * time.Millisecond, 6 * time.Second
 
 	expect(t, check.Speed, []found{
-		{"long after a stall", Three().With(Stalled(cluster.StallDisk, long, 301)), ""},
-		{"after a long pause", Three().With(Stalled(cluster.StallOther, long, 1)), "warning member_stalled m2"},
-		{"after short stalls", Three().With(Stalled(cluster.StallDisk, short, 9, 1)), ""},
-		{"after a short pause", Three().With(Stalled(cluster.StallOther, 2500*time.Millisecond, 1)), ""},
-		{"three stalls in two hours", Three().With(Stalled(cluster.StallDisk, long, 3700, 2000, 1000)), ""},
+		{"long after a stall", ThreeHealthy().With(Stalled(cluster.StallDisk, long, 301)), ""},
+		{"after a long pause", ThreeHealthy().With(Stalled(cluster.StallOther, long, 1)), "warning member_stalled m2"},
+		{"after short stalls", ThreeHealthy().With(Stalled(cluster.StallDisk, short, 9, 1)), ""},
+		{"after a short pause", ThreeHealthy().With(Stalled(cluster.StallOther, 2500*time.Millisecond, 1)), ""},
+		{"three stalls in two hours", ThreeHealthy().With(Stalled(cluster.StallDisk, long, 3700, 2000, 1000)), ""},
 
 		{"few slow fsyncs", fsyncs(syncs(1, 0.2, 0.2, 0.2)), "warning wal_fsync_slow m1"},
 		{"few very slow fsyncs", fsyncs(syncs(0, 0.7, 0.7, 0.7)), "critical wal_fsync_slow m1"},
@@ -95,10 +95,10 @@ func TestStallAndLatencyFindings(t *testing.T) {
 		{"an idle disk that was slow", idle, "info disk_was_slow m2"},
 		{"the same with a higher limit", idle.WithThreshold(config.ThresholdWALFsyncWarning, 0.4), ""},
 
-		{"slow reads everywhere", Three().With(ReadsTake(12, 0.37, "m1", "m2")), "warning reads_slow m1"},
-		{"three very slow reads", Three().With(ReadsTake(3, 1.5, "m1")), "warning reads_slow m1"},
-		{"two slow reads", Three().With(ReadsTake(2, 1.5, "m1")), ""},
-		{"reads near the limit", Three().With(ReadsTake(50, 0.15, "m1")), ""},
+		{"slow reads everywhere", ThreeHealthy().With(ReadsTake(12, 0.37, "m1", "m2")), "warning reads_slow m1"},
+		{"three very slow reads", ThreeHealthy().With(ReadsTake(3, 1.5, "m1")), "warning reads_slow m1"},
+		{"two slow reads", ThreeHealthy().With(ReadsTake(2, 1.5, "m1")), ""},
+		{"reads near the limit", ThreeHealthy().With(ReadsTake(50, 0.15, "m1")), ""},
 	})
 }
 
@@ -122,7 +122,7 @@ func TestClientAndPeerURLFindings(t *testing.T) {
 
 func TestIdleMemberAndStreamLimitFindings(t *testing.T) {
 	streams := func(version string, n float64) Cluster {
-		return Of(Runs(version)).Metrics(1, values{cluster.DigestWatchStreams: n})
+		return Of(WithVersion(version)).Metrics(1, values{cluster.DigestWatchStreams: n})
 	}
 
 	expect(t, check.Clients, []found{
@@ -136,7 +136,7 @@ func TestIdleMemberAndStreamLimitFindings(t *testing.T) {
 
 // Another program may share the cluster with Kubernetes.
 func TestKubernetesVersionCheckUsesOldestClient(t *testing.T) {
-	all := ForKubernetes(Of(Runs("3.5.23")), "3.5", "3.6").Findings()
+	all := ForKubernetes(Of(WithVersion("3.5.23")), "3.5", "3.6").Findings()
 	if slices.ContainsFunc(all, func(f check.Finding) bool { return f.ID == check.TooOldForKubernetes }) {
 		t.Error(outline(all))
 	}
@@ -147,7 +147,7 @@ func TestCertificateExpiryAndMismatchFindings(t *testing.T) {
 	ours := certificate{Kind: "ca", File: "ca.crt", Subject: "CN=ca", KeyID: "01"}
 	foreign := certificate{Kind: "server", Issuer: "CN=ca", Foreign: true}
 	guessed := func(why cluster.Reason) Cluster {
-		o := Observed(Fails(why))
+		o := Observed(FailsWith(why))
 		o.Remembered = nil
 		return From(o).WithCertificates(certificate{Kind: "peer", MissingName: "alias", Names: "m1"})
 	}
@@ -155,14 +155,14 @@ func TestCertificateExpiryAndMismatchFindings(t *testing.T) {
 	expect(t, check.Certificates, []found{
 		{"for 300 days", CertExpiresIn(300 * 24 * time.Hour), ""},
 		{"for 30 hours", CertExpiresIn(30 * time.Hour), "critical certificate_expiring"},
-		{"for clients only", Three().WithCertificates(certificate{Kind: "peer", NotForServers: true}), "warning certificate_wrong_usage"},
-		{"for servers only, and it works", Three().WithCertificates(forServers(1), forServers(2)), "info certificate_wrong_usage, info certificate_wrong_usage"},
+		{"for clients only", ThreeHealthy().WithCertificates(certificate{Kind: "peer", NotForServers: true}), "warning certificate_wrong_usage"},
+		{"for servers only, and it works", ThreeHealthy().WithCertificates(forServers(1), forServers(2)), "info certificate_wrong_usage, info certificate_wrong_usage"},
 		{"for servers only, and all are cut off", Of(Leaderless, Leaderless, Leaderless).WithCertificates(forServers(1)), "warning certificate_wrong_usage"},
-		{"not from our CA, and all works", Three().WithCertificates(ours, foreign), ""},
-		{"not from our CA, and it fails", Of(Fails(cluster.ReasonTLSUnknownCA)).WithCertificates(ours, foreign), "warning certificate_other_ca"},
-		{"a CA for peers", Three().WithCertificates(ours, PeerCertificate("a", "02"), PeerCertificate("b", "02")), ""},
-		{"not yet valid", Three().WithCertificates(certificate{Kind: "peer", Issuer: "CN=ca", IssuerKeyID: "01", Trusted: true}, PeerCertificate("b", "01")), ""},
-		{"automatic", Three().WithCertificates(certificate{Kind: "peer", SelfSigned: true, MissingName: "a", NotForClients: true}), ""},
+		{"not from our CA, and all works", ThreeHealthy().WithCertificates(ours, foreign), ""},
+		{"not from our CA, and it fails", Of(FailsWith(cluster.ReasonTLSUnknownCA)).WithCertificates(ours, foreign), "warning certificate_other_ca"},
+		{"a CA for peers", ThreeHealthy().WithCertificates(ours, PeerCertificate("a", "02"), PeerCertificate("b", "02")), ""},
+		{"not yet valid", ThreeHealthy().WithCertificates(certificate{Kind: "peer", Issuer: "CN=ca", IssuerKeyID: "01", Trusted: true}, PeerCertificate("b", "01")), ""},
+		{"automatic", ThreeHealthy().WithCertificates(certificate{Kind: "peer", SelfSigned: true, MissingName: "a", NotForClients: true}), ""},
 
 		// Without a member list, the addresses of peers are guessed from our endpoints, which may be names for clients only.
 		{"members that do not answer", guessed(timeout), "warning certificate_wrong_name"},
@@ -174,7 +174,7 @@ func TestCertificateExpiryAndMismatchFindings(t *testing.T) {
 // Granting the root role must not be suggested if the comparison failed for another reason.
 func TestHashDeniedOnlyForAuthErrors(t *testing.T) {
 	failed := func(why cluster.Reason) Cluster {
-		return Three().With(func(v *View) { v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: why}} })
+		return ThreeHealthy().With(func(v *View) { v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: why}} })
 	}
 
 	expect(t, check.Access, []found{

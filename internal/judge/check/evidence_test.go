@@ -15,7 +15,7 @@ import (
 
 func TestCautionMentionsSlowOrRestartedMembers(t *testing.T) {
 	reads := func(count int, seconds float64) Cluster {
-		return Three().WithThreshold(config.ThresholdMaxLatency, 0.1).With(ReadsTake(count, seconds, "m1", "m2", "m3"))
+		return ThreeHealthy().WithThreshold(config.ThresholdMaxLatency, 0.1).With(ReadsTake(count, seconds, "m1", "m2", "m3"))
 	}
 	fast := func() Cluster { return reads(10, 0.09) }
 	longSyncs := func(n uint64) Cluster {
@@ -47,7 +47,7 @@ func TestCautionMentionsSlowOrRestartedMembers(t *testing.T) {
 		"one restart":       {cluster: started(6, 20, 610)},
 		"a new cluster":     {cluster: started(5, 20, 20, 20)},
 	} {
-		view := c.cluster.Judged()
+		view := c.cluster.CheckedView()
 		got := check.CautionFor(view.Health, view.Evidence(Now))
 		if (got != "") != c.caution || view.Health.State != cluster.Healthy {
 			t.Errorf("%s: %s, with the caution %q", name, view.Health.State, got)
@@ -91,7 +91,7 @@ func TestFindingsNameRelevantHostSetting(t *testing.T) {
 func TestLocalRefusalDoesNotMarkRemoteMemberDown(t *testing.T) {
 	const client = "http://127.0.0.1:2479"
 	for peerURL, down := range map[string]bool{"http://127.0.0.1:2480": true, "http://m3:2380": false} {
-		o := Observed(Well, Well, func(a *cluster.Answer, l *cluster.ListedMember) {
+		o := Observed(Healthy, Healthy, func(a *cluster.Answer, l *cluster.ListedMember) {
 			*a = cluster.Answer{Endpoint: client, Wanted: l.ID}
 			Killed(a, l)
 			WithListedURLs(client, peerURL)(a, l)

@@ -16,7 +16,7 @@ import (
 )
 
 func explanationsOf(c Cluster) []check.Explanation {
-	view := c.Judged()
+	view := c.CheckedView()
 	return view.Explanations()
 }
 
@@ -29,21 +29,21 @@ func forServers(member int) cluster.Certificate {
 
 func TestExplainMatchesCausesToAlerts(t *testing.T) {
 	misnamed := cluster.Certificate{Kind: "server", Endpoint: "http://m2:2379", Subject: "CN=x", MissingName: "m2", Names: "x"}
-	rejected, hangs := Fails(cluster.ReasonTLSNameMismatch), Fails(cluster.ReasonTimeout)
-	twoFaults := Of(Well, rejected, hangs, Well, Well).WithCertificates(misnamed)
+	rejected, hangs := FailsWith(cluster.ReasonTLSNameMismatch), FailsWith(cluster.ReasonTimeout)
+	twoFaults := Of(Healthy, rejected, hangs, Healthy, Healthy).WithCertificates(misnamed)
 	latent := Of(Leaderless, Killed, hangs).WithCertificates(cluster.Certificate{Kind: "peer", NotForClients: true})
 	forBoth := forServers(1)
 	forBoth.NotForClients = false
 	slow := func(kind cause.Kind, member string) Cluster {
-		return Three().WithSlownessCause(0, kind, member, "It takes 123 ms.")
+		return ThreeHealthy().WithSlownessCause(0, kind, member, "It takes 123 ms.")
 	}
 	farAway := slow(cause.Network, "m1")
 	farAway.Cause.Findings[0].FromMonitor = true
-	fragmented := Reports(func(s *cluster.Status) {
+	fragmented := WithStatus(func(s *cluster.Status) {
 		s.DBSize = cluster.Known[int64](GiB)
 		s.DBInUse = cluster.Known[int64](GiB / 4)
 	})
-	alarms := Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt}, cluster.Alarm{Member: 1, Type: cluster.NoSpace}))
+	alarms := Of(WithAlarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt}, cluster.Alarm{Member: 1, Type: cluster.NoSpace}))
 
 	for _, c := range []struct {
 		cluster     Cluster
@@ -56,14 +56,14 @@ func TestExplainMatchesCausesToAlerts(t *testing.T) {
 		{cluster: Of(hangs, rejected, hangs).WithCertificates(misnamed), alert: "member_down m3", want: "Found (member_down on m3)"},
 		{cluster: Of(Killed, Killed, Killed).WithCertificates(misnamed), alert: "cluster_unreachable", want: "Found (unreachable)"},
 		{cluster: Of(Leaderless, Killed, Killed).WithSlownessCause(0, cause.Disk, "m1", ""), alert: "quorum_lost", want: "Cause (member_down on m2 and m3)"},
-		{cluster: Of(Well, WithDBSize(0.9*GiB), Killed), alert: "database_near_quota m2", want: "(database_near_quota on m2): The file is mostly keys"},
+		{cluster: Of(Healthy, WithDBSize(0.9*GiB), Killed), alert: "database_near_quota m2", want: "(database_near_quota on m2): The file is mostly keys"},
 		{cluster: Of(fragmented), alert: "database_near_quota m1", want: "Found (database_near_quota on m1): The file is mostly free"},
 		{cluster: Of(rejected, rejected, rejected).WithCertificates(misnamed), alert: "quorum_unknown", want: "Cause (certificate_wrong_name"},
 		{cluster: latent, alert: "member_down m3", want: "Found (member_down on m3)"},
-		{cluster: Of(Well, Well, hangs).WithCertificates(forServers(1), forServers(2), forServers(3)), alert: "member_down m3", want: "Found (member_down on m3)"},
-		{cluster: Three().WithCertificates(forServers(1), forServers(2), forServers(3)), alert: check.CatchAllKind + "  certificate_wrong_usage"},
+		{cluster: Of(Healthy, Healthy, hangs).WithCertificates(forServers(1), forServers(2), forServers(3)), alert: "member_down m3", want: "Found (member_down on m3)"},
+		{cluster: ThreeHealthy().WithCertificates(forServers(1), forServers(2), forServers(3)), alert: check.CatchAllKind + "  certificate_wrong_usage"},
 		{
-			cluster: Of(Well, Well, hangs).WithCertificates(forBoth, forServers(3)),
+			cluster: Of(Healthy, Healthy, hangs).WithCertificates(forBoth, forServers(3)),
 			alert:   "member_down m3", want: "Probable cause (certificate_wrong_usage on m3)",
 		},
 		{cluster: latent, alert: "quorum_lost", want: "member_down on m2 and m3"},
@@ -78,7 +78,7 @@ func TestExplainMatchesCausesToAlerts(t *testing.T) {
 		{cluster: slow(cause.Disk, "m1"), alert: "latency_slo_burn", want: "Probable cause (slow_disk on m1)"},
 		{cluster: slow(cause.Disk, "m1"), alert: "wal_fsync_slow m3"},
 		{cluster: slow(cause.Unknown, ""), alert: "latency_slo_burn"},
-		{cluster: Three().WithSlownessCause(time.Hour, cause.Disk, "m1", ""), alert: "latency_slo_burn"},
+		{cluster: ThreeHealthy().WithSlownessCause(time.Hour, cause.Disk, "m1", ""), alert: "latency_slo_burn"},
 		{cluster: farAway, alert: "latency_high m1", want: "from etcd-monitor's host"},
 		{cluster: farAway, alert: "latency_high m2"},
 		{cluster: farAway, alert: "peer_round_trip_slow m1"},
@@ -98,12 +98,12 @@ func TestExplainMatchesCausesToAlerts(t *testing.T) {
 // A text that followed a measurement would be a new series in every scrape.
 func TestExplanationsHaveNoMeasurements(t *testing.T) {
 	for name, at := range map[string]func(n float64) Cluster{
-		"size":        func(n float64) Cluster { return Of(Well, WithDBSize((0.8+n/50)*GiB), Well) },
-		"reads":       func(n float64) Cluster { return Three().With(ReadsTake(5, n, "m2")) },
+		"size":        func(n float64) Cluster { return Of(Healthy, WithDBSize((0.8+n/50)*GiB), Healthy) },
+		"reads":       func(n float64) Cluster { return ThreeHealthy().With(ReadsTake(5, n, "m2")) },
 		"certificate": func(n float64) Cluster { return CertExpiresIn(-time.Duration(n) * time.Hour) },
-		"backup":      func(n float64) Cluster { return BackedUp(BackupOf(time.Duration(n) * 72 * time.Hour)) },
+		"backup":      func(n float64) Cluster { return BackedUp(BackupWithAge(time.Duration(n) * 72 * time.Hour)) },
 		"learner": func(n float64) Cluster {
-			return Of(Well, func(a *cluster.Answer, l *cluster.ListedMember) {
+			return Of(Healthy, func(a *cluster.Answer, l *cluster.ListedMember) {
 				Learner(a, l)
 				a.Status.DBSize, a.Status.DBInUse = cluster.Known(int64((0.8+n/50)*GiB)), cluster.Known[int64](1<<20)
 			})
@@ -118,7 +118,7 @@ func TestExplanationsHaveNoMeasurements(t *testing.T) {
 func TestAlertExplanationsFitInLabelValue(t *testing.T) {
 	long := strings.Repeat("长\n\xff", 1000)
 	renamed := func(a *cluster.Answer, l *cluster.ListedMember) {
-		Fails(cluster.ReasonTimeout)(a, l)
+		FailsWith(cluster.ReasonTimeout)(a, l)
 		l.Name += long
 	}
 	c := Of(append(slices.Repeat([]Member{renamed}, 20), Leaderless, Unstarted)...)

@@ -46,7 +46,7 @@ var addressCases = hostCases{
 		},
 		{
 			name:  "with another scheme",
-			given: all(flags("--listen-peer-urls=http://192.0.2.1:2380"), running, answers(Leaderless, Well, Well)),
+			given: all(flags("--listen-peer-urls=http://192.0.2.1:2380"), running, answers(Leaderless, Healthy, Healthy)),
 			finds: critical, says: "cannot talk to its peers",
 		},
 		{
@@ -84,10 +84,10 @@ var addressCases = hostCases{
 		{name: "its name is known only at the start", given: all(neverStarted, flags("--name=$HOST"))},
 	},
 	check.InitialClusterIgnored: {
-		{name: "alone in the member list", given: all(running, answers(Well)), finds: warning, says: "without m2 and m3"},
+		{name: "alone in the member list", given: all(running, answers(Healthy)), finds: warning, says: "without m2 and m3"},
 		{name: "alone in its data", given: stored(func(d *host.Stored) { d.Members = d.Members[:1] }), finds: warning},
-		{name: "one member was removed", given: all(running, answers(Well, Well))},
-		{name: "meant to be alone", given: all(flags("--initial-cluster=m1="+peerURL), running, answers(Well))},
+		{name: "one member was removed", given: all(running, answers(Healthy, Healthy))},
+		{name: "meant to be alone", given: all(flags("--initial-cluster=m1="+peerURL), running, answers(Healthy))},
 	},
 	check.PeerURLChanged: {
 		{
@@ -96,7 +96,7 @@ var addressCases = hostCases{
 		},
 		{
 			name:  "not that in the member list",
-			given: all(running, answers(WithListedURLs(clientURL, "https://old:2380"), Well, Well)), finds: warning,
+			given: all(running, answers(WithListedURLs(clientURL, "https://old:2380"), Healthy, Healthy)), finds: warning,
 			says: "has https://old:2380",
 		},
 		{
@@ -113,7 +113,7 @@ var addressCases = hostCases{
 			finds: critical, says: "cannot talk to its peers: the member list has " + peerURL,
 		},
 		{
-			name: "another port, and it serves", given: all(movedTo("https://192.0.2.1:2390"), waiting, answers(Well, Well, Well)),
+			name: "another port, and it serves", given: all(movedTo("https://192.0.2.1:2390"), waiting, answers(Healthy, Healthy, Healthy)),
 			finds: warning, says: "may lose its peers",
 		},
 		{

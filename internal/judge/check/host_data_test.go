@@ -77,12 +77,12 @@ var dataCases = hostCases{
 	},
 	check.MemberRemoved: {
 		{name: "by its data", given: stored(func(d *host.Stored) { d.Removed = true }), finds: critical, says: "was removed"},
-		{name: "by the member list", given: answers(Stray, Well, Well), finds: critical},
+		{name: "by the member list", given: answers(StrayEndpoint, Healthy, Healthy), finds: critical},
 		{
 			name:  "the list is of another cluster",
-			given: all(answers(Stray, Well, Well), stored(func(d *host.Stored) { d.ClusterID = 0xc2 })),
+			given: all(answers(StrayEndpoint, Healthy, Healthy), stored(func(d *host.Stored) { d.ClusterID = 0xc2 })),
 		},
-		{name: "the list may be from before it was added", given: answers(Stray, Leaderless, Killed)},
+		{name: "the list may be from before it was added", given: answers(StrayEndpoint, Leaderless, Killed)},
 		{name: "only down", given: othersGoOn},
 	},
 	check.CorruptDatabase: {

@@ -77,7 +77,7 @@ var fileCases = hostCases{
 		},
 		{
 			name:  "expired, and peers fail",
-			given: all(running, certificate("peer-cert-file", ourCA, expired), answers(Leaderless, Well, Well)),
+			given: all(running, certificate("peer-cert-file", ourCA, expired), answers(Leaderless, Healthy, Healthy)),
 			finds: critical, says: "cannot talk to its peers",
 		},
 		{

@@ -41,7 +41,7 @@ func TestLogDeterminesRootCauseAndFirstStep(t *testing.T) {
 		sigterm = logLine(20, "info", "received signal; shutting down", `,"signal":"terminated"`)
 
 		waits      = all(running, silent(timeout))
-		alone      = all(running, answers(Leaderless, Fails(timeout), Fails(timeout)), peerPorts("", timeout, timeout))
+		alone      = all(running, answers(Leaderless, FailsWith(timeout), FailsWith(timeout)), peerPorts("", timeout, timeout))
 		leaderless = all(running, answers(Leaderless, Leaderless, Leaderless))
 		closed     = cluster.ReasonRefused
 		staticPod  = func(s *scene) { s.Site = platform.Site{Name: platform.Kubeadm, Manifest: "/manifests/etcd.yaml"} }
@@ -105,12 +105,12 @@ func TestLiveResponseOverridesLogFindings(t *testing.T) {
 }
 
 func peerPorts(failures ...cluster.Reason) hostChange {
-	return func(s *scene) { s.cluster = s.cluster.PeerPorts(failures...) }
+	return func(s *scene) { s.cluster = s.cluster.WithPeerPorts(failures...) }
 }
 
 // withLog returns all findings, with their steps, if m1 has written that log.
 func (s *scene) withLog(log string) []check.Finding {
-	own, err := OwnLog(log, s.here, s.Process != nil)
+	own, err := AnalyseLocalLog(log, s.here, s.Process != nil)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -138,7 +138,7 @@ func newScene(t *testing.T, change hostChange) *scene {
 }
 
 func (s *scene) judged() (check.Health, *check.Evidence) {
-	view := s.cluster.Judged()
+	view := s.cluster.CheckedView()
 	e := view.Evidence(Now)
 	return view.Health.OnHost(s.here, e, s.logged, s.Voters()), e
 }
@@ -230,7 +230,7 @@ func neverStarted(s *scene) { s.Data = host.Data{Path: s.Data.Path, Disk: s.Data
 func running(s *scene) {
 	s.Process, s.stopped = &host.Process{PID: ownPID, Settings: s.Settings}, ""
 	s.Data.Stored = cluster.Opt[host.Stored]{}
-	all(listener("192.0.2.1:2379", ownPID), listener("192.0.2.1:2380", ownPID), answers(Well, Well, Well))(s)
+	all(listener("192.0.2.1:2379", ownPID), listener("192.0.2.1:2380", ownPID), answers(Healthy, Healthy, Healthy))(s)
 }
 
 func listener(address string, pid int) hostChange {
@@ -251,7 +251,7 @@ func answers(m1 Member, others ...Member) hostChange {
 // silent lets the only endpoint fail, so that there is no member list.
 func silent(why cluster.Reason) hostChange {
 	return func(s *scene) {
-		o := Observed(Fails(why))
+		o := Observed(FailsWith(why))
 		o.Remembered, o.Answers[0].Last = nil, cluster.Identity{}
 		s.cluster = From(o)
 	}

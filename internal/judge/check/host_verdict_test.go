@@ -30,7 +30,7 @@ var verdictCases = hostCases{
 	},
 	check.NoEtcdHere: {
 		{name: "SQLite", given: all(noMember, sqlite), finds: cluster.SeverityUnknown, says: "SQLite"},
-		{name: "an etcd answers all the same", given: all(noMember, sqlite, answers(Well))},
+		{name: "an etcd answers all the same", given: all(noMember, sqlite, answers(Healthy))},
 		{name: "a member is installed too", given: sqlite},
 		{name: "an empty host", given: noMember},
 	},
@@ -39,7 +39,7 @@ var verdictCases = hostCases{
 			name: "a manifest", given: all(noMember, deniedManifest), finds: cluster.SeverityUnknown,
 			says: "/manifests/etcd.yaml: use sudo",
 		},
-		{name: "the cluster answers all the same", given: all(noMember, deniedManifest, answers(Well))},
+		{name: "the cluster answers all the same", given: all(noMember, deniedManifest, answers(Healthy))},
 		{name: "a key", given: all(running, deniedKey, rejectsUs), finds: cluster.SeverityUnknown, says: "/pki/client.key"},
 		{
 			name: "its configuration", given: all(configFile(""), running, file("config-file", unchecked), rejectsUs),
@@ -68,7 +68,7 @@ var verdictCases = hostCases{
 		},
 		{name: "it has no peers", given: all(flags("--initial-cluster=m1="+peerURL), running, silent(timeout))},
 		{name: "its port is closed", given: all(running, silent(cluster.ReasonRefused))},
-		{name: "others answer", given: all(running, answers(Fails(timeout), Well, Well))},
+		{name: "others answer", given: all(running, answers(FailsWith(timeout), Healthy, Healthy))},
 		{name: "a process of another user", given: all(running, silent(timeout), func(s *scene) { s.Foreign = true })},
 	},
 	check.OtherMemberHere: {
@@ -96,14 +96,14 @@ func container(member string) hostChange {
 }
 
 func othersGoOn(s *scene) {
-	ledBy2 := Reports(func(status *cluster.Status) { status.Leader = 2 })
+	ledBy2 := WithStatus(func(status *cluster.Status) { status.Leader = 2 })
 	answers(Killed, ledBy2, ledBy2)(s)
 	s.stopped = warning
 }
 
 // answersUnseen is a member that works, and whose process we cannot see.
 func answersUnseen(s *scene) {
-	answers(Well, Well, Well)(s)
+	answers(Healthy, Healthy, Healthy)(s)
 	s.stopped = ""
 }
 

@@ -15,13 +15,13 @@ import (
 // TestDiagnoseDoesNotSuggestItself tries every entry, from every source, on a host that has all members.
 func TestDiagnoseDoesNotSuggestItself(t *testing.T) {
 	here := &host.Host{Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}
-	clusters := []Cluster{Of(Killed), Of(Well, Well, Killed), Of(Leaderless, Killed, Killed)}
+	clusters := []Cluster{Of(Killed), Of(Healthy, Healthy, Killed), Of(Leaderless, Killed, Killed)}
 	for _, e := range Examples {
 		clusters = append(clusters, e.Cluster)
 	}
 
 	for _, c := range clusters {
-		view := c.Judged()
+		view := c.CheckedView()
 		s := check.Situation{Evidence: *view.Evidence(Now), Host: here, InDiagnose: true}
 		s.Configured, s.Verdict.List = []string{"localhost:2379"}, slices.Clone(s.Verdict.List)
 		for i := range s.Verdict.List {
@@ -70,7 +70,7 @@ func TestCautionReportsProblemsAffectingClients(t *testing.T) {
 		"its next start fails":    {given: all(running, flags("--novel=1")), want: "will fail at its next start"},
 		"a harmless change":       {given: all(running, flags("--log-level=warn"))},
 		"its next peer port":      {given: all(running, movedTo("https://192.0.2.1:2390")), want: "may lose its peers"},
-		"it has no peers to lose": {given: all(running, answers(Well), flags("--initial-cluster=m1="+peerURL), movedTo("https://192.0.2.1:2390"))},
+		"it has no peers to lose": {given: all(running, answers(Healthy), flags("--initial-cluster=m1="+peerURL), movedTo("https://192.0.2.1:2390"))},
 		"it rejects clients":      {given: all(running, logs(rejected)), want: "It rejects."},
 		"it did":                  {given: all(running, logs(ended))},
 	} {

@@ -16,7 +16,7 @@ var leftoverCases = hostCases{
 	check.ForceNewClusterSet: {
 		{name: "one of three", given: all(forced(host.KeptInFile), running), finds: critical, says: "(etcd.env:1)"},
 		{name: "set after its start", given: all(running, forced(host.KeptInFile)), finds: critical, says: "daemon-reload"},
-		{name: "alone", given: all(forced(host.KeptInFile), running, answers(Well)), finds: warning, says: "is the only member"},
+		{name: "alone", given: all(forced(host.KeptInFile), running, answers(Healthy)), finds: warning, says: "is the only member"},
 		{name: "stopped", given: forced(host.KeptByManager), finds: critical, says: "unset-environment ETCD_FORCE_NEW_CLUSTER"},
 		{name: "started by hand", given: all(forced(host.KeeperUnknown), running), finds: cluster.SeverityUnknown},
 		{

@@ -31,17 +31,17 @@ func TestPlanChoosesReplacementOrQuorumRepair(t *testing.T) {
 		logs        check.Logs
 		want, never string
 	}{
-		"one of three":               {Of(Well, Well, Killed), logsOf(check.CorruptWAL, m3), "member replace m3 m3 --peer-urls=http", "repair quorum"},
+		"one of three":               {Of(Healthy, Healthy, Killed), logsOf(check.CorruptWAL, m3), "member replace m3 m3 --peer-urls=http", "repair quorum"},
 		"two of three":               {noQuorum, logsOf(check.CorruptWAL, m2, m3), "No quorum is left", "Start the missing"},
 		"the other is only stopped":  {noQuorum, logsOf(check.CorruptWAL, m2), "Start the missing members (m3)", "If the other members have a quorum"},
 		"a log of another cluster":   {noQuorum, logsOf(check.CorruptWAL, m2, foreign), "Start the missing members (m3)", "No quorum is left"},
 		"a log of a removed member":  {noQuorum, logsOf(check.CorruptWAL, m2, removed), "Start the missing members (m3)", "No quorum is left"},
 		"a log without an ID":        {noQuorum, logsOf(check.CorruptWAL, m2, check.LoggedMember{}), "start the others", "No quorum is left"},
 		"one by ID and by name":      {noQuorum, logsOf(check.CorruptWAL, m2, check.LoggedMember{Name: "m2"}), "start the others", "No quorum is left"},
-		"the only member runs again": {Of(Well), logsOf(check.CorruptWAL, check.LoggedMember{}), "", "move its data aside"},
-		"a disk closes no port":      {Of(Well, Well, Killed), logsOf(check.SlowDisk, m3), "sudo etcd-monitor diagnose", "< slow_disk"},
+		"the only member runs again": {Of(Healthy), logsOf(check.CorruptWAL, check.LoggedMember{}), "", "move its data aside"},
+		"a disk closes no port":      {Of(Healthy, Healthy, Killed), logsOf(check.SlowDisk, m3), "sudo etcd-monitor diagnose", "< slow_disk"},
 	} {
-		view := c.cluster.Judged()
+		view := c.cluster.CheckedView()
 		e := view.Evidence(Now)
 		inLogs, _ := c.logs.Beside(e)
 		findings := check.Advise(view.Health.With(inLogs...).Findings, check.Situation{Evidence: *e, Logs: c.logs})

@@ -16,7 +16,7 @@ func resident(m Member, bytes float64) Cluster {
 }
 
 func TestMemoryIsReportedOnlyAboveExpectedUse(t *testing.T) {
-	noSize := Reports(func(s *cluster.Status) { s.DBSize = cluster.Opt[int64]{} })
+	noSize := WithStatus(func(s *cluster.Status) { s.DBSize = cluster.Opt[int64]{} })
 	expect(t, check.Memory, []found{
 		{"at the limit", resident(WithDBSize(100*mib), 628*mib), ""},
 		{"above it", resident(WithDBSize(100*mib), 629*mib), "info memory_beyond_database m1"},
@@ -31,7 +31,7 @@ func TestMemoryStepNamesVersionSpecificFlag(t *testing.T) {
 		"3.4.45": "--snapshot-count=", "3.5.35": "--snapshot-count=", "3.6.0": "--snapshot-catchup-entries", "3.7.3": "--snapshot-catchup-entries",
 	} {
 		var first string
-		for _, f := range resident(Runs(version), 8*GiB).Findings() {
+		for _, f := range resident(WithVersion(version), 8*GiB).Findings() {
 			if f.ID == check.MemoryBeyondDatabase {
 				first = f.Steps[0].Text
 			}

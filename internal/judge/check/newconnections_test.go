@@ -20,20 +20,20 @@ func TestLockoutIsReportedWhenNewConnectionsFail(t *testing.T) {
 		cluster Cluster
 		cause   string // a part of the text of the page; empty if there must be none
 	}{
-		{name: "all refuse", cluster: Three().WithNewConnections(fails, fails, fails), cause: "connection refused"},
-		{name: "one accepts", cluster: Three().WithNewConnections(fails, fails, "")},
-		{name: "one is not checked", cluster: Three().WithNewConnections(fails, fails)},
-		{name: "one was never reached", cluster: Of(Well, Well, WithoutEndpoint).WithNewConnections(fails, fails)},
-		{name: "one is down", cluster: Of(Well, Well, Killed).WithNewConnections(fails, fails), cause: "connections_failing on m1 and m2"},
-		{name: "one never started", cluster: Of(Well, Well, Unstarted).WithNewConnections(fails, fails), cause: "connection refused"},
-		{name: "one was restarted", cluster: Of(Well, Well, Fails(wrongName)).WithNewConnections(wrongName, wrongName), cause: "another host name"},
+		{name: "all refuse", cluster: ThreeHealthy().WithNewConnections(fails, fails, fails), cause: "connection refused"},
+		{name: "one accepts", cluster: ThreeHealthy().WithNewConnections(fails, fails, "")},
+		{name: "one is not checked", cluster: ThreeHealthy().WithNewConnections(fails, fails)},
+		{name: "one was never reached", cluster: Of(Healthy, Healthy, WithoutEndpoint).WithNewConnections(fails, fails)},
+		{name: "one is down", cluster: Of(Healthy, Healthy, Killed).WithNewConnections(fails, fails), cause: "connections_failing on m1 and m2"},
+		{name: "one never started", cluster: Of(Healthy, Healthy, Unstarted).WithNewConnections(fails, fails), cause: "connection refused"},
+		{name: "one was restarted", cluster: Of(Healthy, Healthy, FailsWith(wrongName)).WithNewConnections(wrongName, wrongName), cause: "another host name"},
 		{name: "all are down", cluster: Of(Killed, Killed, Killed)},
-		{name: "only a learner accepts", cluster: Of(Well, Learner).WithNewConnections(fails, ""), cause: "connection refused"},
+		{name: "only a learner accepts", cluster: Of(Healthy, Learner).WithNewConnections(fails, ""), cause: "connection refused"},
 		{name: "only a learner refuses", cluster: Of(Learner, Killed).WithNewConnections(fails)},
-		{name: "its certificate is the cause", cluster: Of(Well).WithNewConnections(wrongName).WithCertificates(server), cause: "It is valid for other."},
-		{name: "that for peers is not", cluster: Of(Well).WithNewConnections(wrongName).WithCertificates(peer), cause: "Cause (connections_failing"},
+		{name: "its certificate is the cause", cluster: Of(Healthy).WithNewConnections(wrongName).WithCertificates(server), cause: "It is valid for other."},
+		{name: "that for peers is not", cluster: Of(Healthy).WithNewConnections(wrongName).WithCertificates(peer), cause: "Cause (connections_failing"},
 	} {
-		view := test.cluster.Judged()
+		view := test.cluster.CheckedView()
 		all := view.Explanations()
 
 		var got string

@@ -9,9 +9,9 @@ import (
 )
 
 func TestSlowRequestFractionDeterminesSeverity(t *testing.T) {
-	slow := func(op string, slow, all uint64) Cluster { return Three().With(SlowRequests(op, slow, all)) }
+	slow := func(op string, slow, all uint64) Cluster { return ThreeHealthy().With(SlowRequests(op, slow, all)) }
 	expect(t, check.Requests, []found{
-		{name: "not measured", cluster: Three()},
+		{name: "not measured", cluster: ThreeHealthy()},
 		{name: "no writes", cluster: slow(cluster.RequestWrite, 0, 0)},
 		{name: "fast writes", cluster: slow(cluster.RequestWrite, 0, 100)},
 		{name: "two among thousands", cluster: slow(cluster.RequestWrite, 2, 5000), want: "info writes_slow m2"},

@@ -14,26 +14,26 @@ import (
 func TestLatencyFindingsUseDefaultThresholds(t *testing.T) {
 	p99 := func(fsync, commit float64) Cluster {
 		disk := cluster.Disk{WALFsync: cluster.Known(fsync), BackendCommit: cluster.Known(commit)}
-		return Three().With(func(v *View) { v.Disks = map[cluster.ID]cluster.Disk{2: disk} })
+		return ThreeHealthy().With(func(v *View) { v.Disks = map[cluster.ID]cluster.Disk{2: disk} })
 	}
 	mean := func(seconds float64) Cluster {
 		disk := cluster.Disk{WALFsync: cluster.Known(0.127), WALFsyncMean: seconds}
-		return Three().With(func(v *View) { v.Disks = map[cluster.ID]cluster.Disk{2: disk} })
+		return ThreeHealthy().With(func(v *View) { v.Disks = map[cluster.ID]cluster.Disk{2: disk} })
 	}
 	few := func(slow, of int) Cluster {
 		fsyncs := syncs(of-slow, slices.Repeat([]float64{0.2}, slow)...)
-		return Three().With(func(v *View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{2: {Fsyncs: fsyncs}} })
+		return ThreeHealthy().With(func(v *View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{2: {Fsyncs: fsyncs}} })
 	}
 	sinceStart := func(seconds float64) Cluster {
 		buckets := []cluster.DigestBucket{{Upper: seconds, Count: 990}, {Upper: 1, Count: 1000}}
-		return Three().Metrics(2, nil, cluster.DigestHistogram{Name: cluster.DigestWALFsync, Count: 1000, Buckets: buckets})
+		return ThreeHealthy().Metrics(2, nil, cluster.DigestHistogram{Name: cluster.DigestWALFsync, Count: 1000, Buckets: buckets})
 	}
-	reads := func(n int, seconds float64) Cluster { return Three().With(ReadsTake(n, seconds, "m2")) }
+	reads := func(n int, seconds float64) Cluster { return ThreeHealthy().With(ReadsTake(n, seconds, "m2")) }
 	stretched := func(n int, recent, old float64) Cluster {
 		return reads(n, recent).With(OlderReadsTook(old))
 	}
 	stalls := func(why cluster.StallCause, milliseconds int, secondsAgo ...int) Cluster {
-		return Three().With(Stalled(why, time.Duration(milliseconds)*time.Millisecond, secondsAgo...))
+		return ThreeHealthy().With(Stalled(why, time.Duration(milliseconds)*time.Millisecond, secondsAgo...))
 	}
 
 	expect(t, check.Speed, []found{

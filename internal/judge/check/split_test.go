@@ -29,17 +29,17 @@ func TestSplitBrainWithUnlistedPeerRequiresProof(t *testing.T) {
 	}{
 		"each is alone":       {change: func(*peer) {}, split: true, says: "3 leaders"},
 		"they share a leader": {change: followM2, split: true, says: "m2 leads the half with m2 (https://192.0.2.2:2379) and m3"},
-		"we are two":          {others: []Member{Well}, change: func(*peer) {}, split: true, says: "m1 leads the half with m1 and m2"},
+		"we are two":          {others: []Member{Healthy}, change: func(*peer) {}, split: true, says: "m1 leads the half with m1 and m2"},
 		"another cluster":     {change: func(p *peer) { p.Status.ClusterID++ }, says: "another cluster ID"},
 		"another name":        {change: func(p *peer) { p.List.Members[0].Name = "x" }, says: "its name is x"},
 		"no member list":      {change: func(p *peer) { p.List.Members = nil }, says: "did not tell us its name"},
 		"no quorum":           {change: func(p *peer) { p.Read.Outcome = cluster.ReadFailed }, says: "no read has confirmed"},
-		"a login is required": {others: []Member{Well}, change: fail(cluster.ReasonAuth), says: "no password is sent"},
-		"the handshake fails": {others: []Member{Well}, change: fail(cluster.ReasonTLSUnknownCA), says: "the TLS handshake failed"},
+		"a login is required": {others: []Member{Healthy}, change: fail(cluster.ReasonAuth), says: "no password is sent"},
+		"the handshake fails": {others: []Member{Healthy}, change: fail(cluster.ReasonTLSUnknownCA), says: "the TLS handshake failed"},
 		"nothing responds":    {change: fail(cluster.ReasonRefused), says: "without m2 and m3"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t, all(running, answers(Well, c.others...)))
+			s := newScene(t, all(running, answers(Healthy, c.others...)))
 			before, e := s.judged()
 			peers := host.UnlistedPeers(s.here, e.Verdict.List)
 			for i := range peers {
@@ -67,7 +67,7 @@ func TestSplitBrainWithUnlistedPeerRequiresProof(t *testing.T) {
 }
 
 func TestOtherClustersMemberYieldsNoUnlistedPeers(t *testing.T) {
-	s := newScene(t, all(running, answers(Well)))
+	s := newScene(t, all(running, answers(Healthy)))
 	s.Foreign = true
 
 	_, e := s.judged()

@@ -41,70 +41,70 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 			"",
 		},
 		"two are silent": {
-			Of(Leaderless, Fails(cluster.ReasonTimeout), Fails(cluster.ReasonTimeout)), []string{"Bring back the missing members (m2 and m3)"}, "Start the missing",
+			Of(Leaderless, FailsWith(cluster.ReasonTimeout), FailsWith(cluster.ReasonTimeout)), []string{"Bring back the missing members (m2 and m3)"}, "Start the missing",
 		},
-		"the port of a new one is open": {Of(Well, Well, Unstarted).PeerPorts("", "", ""), []string{"(MTU)", "member remove"}, "never started"},
+		"the port of a new one is open": {Of(Healthy, Healthy, Unstarted).WithPeerPorts("", "", ""), []string{"(MTU)", "member remove"}, "never started"},
 		"one has never started":         {Of(Leaderless, Unstarted), []string{"Start 2 with the settings", "ctl repair quorum"}, "existing data"},
 		"only a learner and a leaderless member answer": {
 			Of(Leaderless, WithoutEndpoint, WithoutEndpoint, Learner), []string{"etcdctl member list -w table", "m1 reports that it has no leader", "m4 is a learner"}, "",
 		},
 
 		"nothing listens":           {Of(Killed, Killed), []string{"sudo etcd-monitor diagnose", "Pass --platform"}, "openssl"},
-		"expired":                   {Of(Fails(cluster.ReasonTLSExpired)), []string{"openssl s_client -connect m1:2379"}, "sudo"},
-		"expired and down":          {Of(Fails(cluster.ReasonTLSExpired), Killed), []string{"openssl s_client", "sudo etcd-monitor diagnose"}, ""},
-		"our certificate":           {Of(Fails(cluster.ReasonTLSClientCertRejected)), []string{"extendedKeyUsage -in own.crt"}, "sudo"},
-		"an unknown CA":             {Of(Well, Well, Fails(cluster.ReasonTLSUnknownCA)), []string{"Set --cacert"}, ""},
-		"another name":              {Of(Fails(cluster.ReasonTLSNameMismatch)), []string{"--tls-server-name", "openssl s_client"}, "Issue"},
-		"a name that is not known":  {Of(Fails(cluster.ReasonDNS)), []string{"Correct it in --endpoints"}, ""},
-		"another scheme":            {Of(Fails(cluster.ReasonTLS)), []string{"Try https://m1:2379 in --endpoints"}, ""},
-		"no login":                  {Of(Fails(cluster.ReasonAuth)), []string{"Set --username", "user add"}, ""},
-		"another protocol":          {Of(Fails(cluster.ReasonInvalid)), []string{"Check the endpoint's port"}, "sudo"},
-		"another protocol and down": {Of(Fails(cluster.ReasonInvalid), Killed), []string{"Check the endpoint's port", "sudo etcd-monitor diagnose"}, ""},
-		"no permission":             {Of(Fails(cluster.ReasonDenied)), []string{"ETCDCTL_USER=root etcdctl user grant-role etcd-monitor root"}, ""},
+		"expired":                   {Of(FailsWith(cluster.ReasonTLSExpired)), []string{"openssl s_client -connect m1:2379"}, "sudo"},
+		"expired and down":          {Of(FailsWith(cluster.ReasonTLSExpired), Killed), []string{"openssl s_client", "sudo etcd-monitor diagnose"}, ""},
+		"our certificate":           {Of(FailsWith(cluster.ReasonTLSClientCertRejected)), []string{"extendedKeyUsage -in own.crt"}, "sudo"},
+		"an unknown CA":             {Of(Healthy, Healthy, FailsWith(cluster.ReasonTLSUnknownCA)), []string{"Set --cacert"}, ""},
+		"another name":              {Of(FailsWith(cluster.ReasonTLSNameMismatch)), []string{"--tls-server-name", "openssl s_client"}, "Issue"},
+		"a name that is not known":  {Of(FailsWith(cluster.ReasonDNS)), []string{"Correct it in --endpoints"}, ""},
+		"another scheme":            {Of(FailsWith(cluster.ReasonTLS)), []string{"Try https://m1:2379 in --endpoints"}, ""},
+		"no login":                  {Of(FailsWith(cluster.ReasonAuth)), []string{"Set --username", "user add"}, ""},
+		"another protocol":          {Of(FailsWith(cluster.ReasonInvalid)), []string{"Check the endpoint's port"}, "sudo"},
+		"another protocol and down": {Of(FailsWith(cluster.ReasonInvalid), Killed), []string{"Check the endpoint's port", "sudo etcd-monitor diagnose"}, ""},
+		"no permission":             {Of(FailsWith(cluster.ReasonDenied)), []string{"ETCDCTL_USER=root etcdctl user grant-role etcd-monitor root"}, ""},
 
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {
-			Of(Fails(cluster.ReasonTLSNameMismatch)).WithCertificates(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
+			Of(FailsWith(cluster.ReasonTLSNameMismatch)).WithCertificates(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
 			[]string{"--tls-server-name", "Only if other clients are failing too: issue a new certificate"},
 			"NAT",
 		},
 		"a certificate of another CA": {
-			Of(Fails(cluster.ReasonTLSUnknownCA)).WithCertificates(cluster.Certificate{Kind: "server", Foreign: true}),
+			Of(FailsWith(cluster.ReasonTLSUnknownCA)).WithCertificates(cluster.Certificate{Kind: "server", Foreign: true}),
 			[]string{"Set --cacert", "new certificates"},
 			"",
 		},
 		"a name that we do not expect of it": {
-			Of(Well, Well, Killed).WithCertificates(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new certificate",
+			Of(Healthy, Healthy, Killed).WithCertificates(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new certificate",
 		},
 		"a peer's certificate for another name": {
-			Three().WithCertificates(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new certificate"}, "--tls-server-name",
+			ThreeHealthy().WithCertificates(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new certificate"}, "--tls-server-name",
 		},
 		"one certificate for clients and peers": {
-			Of(Fails(cluster.ReasonTLSNameMismatch), Well, Well).WithCertificates(
+			Of(FailsWith(cluster.ReasonTLSNameMismatch), Healthy, Healthy).WithCertificates(
 				cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"},
 				cluster.Certificate{Kind: "peer", Endpoint: "http://m1:2380", MissingName: "m1"}),
 			[]string{"--tls-server-name", "a new certificate"},
 			"Only if",
 		},
 		"a CA expires": {
-			Three().WithCertificates(cluster.Certificate{Kind: "ca", File: "ca.crt", NotAfter: Now.Add(time.Hour)}),
+			ThreeHealthy().WithCertificates(cluster.Certificate{Kind: "ca", File: "ca.crt", NotAfter: Now.Add(time.Hour)}),
 			[]string{"trust both the old and the new CA", "Only then renew"},
 			"next handshake",
 		},
 
-		"a peer URL that may be meant":  {Of(Well, Well, WithListedURLs("http://m3:2379", "http://other:2380")), []string{"If it has moved", "member update"}, ""},
+		"a peer URL that may be meant":  {Of(Healthy, Healthy, WithListedURLs("http://m3:2379", "http://other:2380")), []string{"If it has moved", "member update"}, ""},
 		"slow syncs":                    {SlowSyncs(cluster.DigestWALFsync), []string{"iostat", "vmstat"}, ""},
 		"slow syncs of a slow disk":     {SlowSyncs(cluster.DigestWALFsync).WithSlownessCause(0, cause.Disk, "m2", ""), []string{"iostat"}, "vmstat"},
 		"an idle member of Kubernetes":  {WithWatchers(400, 380, 2).With(usedByKubernetes), []string{"server on the idle member"}, "restart"},
 		"Kubernetes fills the database": {Of(WithDBSize(0.9 * GiB)).With(usedByKubernetes), []string{"defrag", "with kubectl"}, "current keys"},
 
-		"a learner has caught up":         {Of(Well, behind(cluster.MaxCaughtUpLag)), []string{"ctl member promote 2"}, "behind"},
-		"a learner is behind":             {Of(Well, behind(cluster.MaxCaughtUpLag+1)), []string{"5001 entries behind"}, "promote"},
-		"a learner with an unknown lag":   {Of(Well, lagUnknown), []string{"not known how far"}, ""},
-		"a learner of a cluster in fault": {Of(Alarms(full), Learner), []string{"ctl repair nospace", "Do not promote it"}, "member promote"},
+		"a learner has caught up":         {Of(Healthy, behind(cluster.MaxCaughtUpLag)), []string{"ctl member promote 2"}, "behind"},
+		"a learner is behind":             {Of(Healthy, behind(cluster.MaxCaughtUpLag+1)), []string{"5001 entries behind"}, "promote"},
+		"a learner with an unknown lag":   {Of(Healthy, lagUnknown), []string{"not known how far"}, ""},
+		"a learner of a cluster in fault": {Of(WithAlarms(full), Learner), []string{"ctl repair nospace", "Do not promote it"}, "member promote"},
 
-		"NOSPACE, and CORRUPT without a member": {Of(Alarms(full, cluster.Alarm{Type: cluster.Corrupt})), []string{"Do not disarm"}, "nospace"},
-		"NOSPACE, and CORRUPT of a removed one": {Of(Alarms(full, cluster.Alarm{Member: 9, Type: cluster.Corrupt})), []string{"Do not disarm"}, "nospace"},
+		"NOSPACE, and CORRUPT without a member": {Of(WithAlarms(full, cluster.Alarm{Type: cluster.Corrupt})), []string{"Do not disarm"}, "nospace"},
+		"NOSPACE, and CORRUPT of a removed one": {Of(WithAlarms(full, cluster.Alarm{Member: 9, Type: cluster.Corrupt})), []string{"Do not disarm"}, "nospace"},
 
 		// A defragmentation alone frees nothing on members that have missed the compaction of another.
 		"a missed compaction": {
@@ -114,7 +114,7 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 		},
 		"other revisions": {uneven.With(otherRevision), []string{"ctl compaction --keep-revisions=0"}, ""},
 	} {
-		view := c.cluster.Judged()
+		view := c.cluster.CheckedView()
 		plan := fmt.Sprint(check.Plan(view.Findings(config.Cluster{TLS: config.TLS{CertFile: "own.crt"}}, "", Now)))
 
 		rest := plan
@@ -164,7 +164,7 @@ func TestABackupPrecedesCompactionsAndDeletions(t *testing.T) {
 		"ctl":        Of(WithDBSize(0.9 * GiB)),
 		"Kubernetes": Of(WithDBSize(0.9 * GiB)).With(func(v *View) { v.Kubernetes = cluster.Known(true) }),
 	} {
-		view, checked := c.Judged(), 0
+		view, checked := c.CheckedView(), 0
 		for _, step := range check.Plan(view.Findings(config.Cluster{}, "", Now)) {
 			commands := strings.Join(step.Commands, "\n")
 			backup, _, compacts := strings.Cut(commands, " compact")

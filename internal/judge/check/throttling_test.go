@@ -41,14 +41,14 @@ func TestAlertExplanationMentionsCPUThrottling(t *testing.T) {
 		alert, want string // its kind and member, and the start of its text; "" for no text
 		second      bool   // the throttling is named after another cause
 	}{
-		{cluster: Three().Throttled(), alert: "latency_slo_burn", want: possible},
-		{cluster: Three().Throttled(), alert: "latency_high m2", want: possible},
-		{cluster: Three().Throttled(), alert: "grpc_error_budget_burn"},
-		{cluster: Three().Throttled(), alert: "proposals_pending m1"},
-		{cluster: Three().Throttled("m2"), alert: "latency_high m2"},
-		{cluster: Three().Throttled("m2"), alert: "latency_slo_burn", want: possible},
-		{cluster: Three().Throttled("m2", "m3"), alert: "latency_slo_burn"},
-		{cluster: Three().Throttled().WithSlownessCause(0, cause.Disk, "m1", ""), alert: "latency_high m3", want: "Probable cause (slow_disk", second: true},
+		{cluster: ThreeHealthy().Throttled(), alert: "latency_slo_burn", want: possible},
+		{cluster: ThreeHealthy().Throttled(), alert: "latency_high m2", want: possible},
+		{cluster: ThreeHealthy().Throttled(), alert: "grpc_error_budget_burn"},
+		{cluster: ThreeHealthy().Throttled(), alert: "proposals_pending m1"},
+		{cluster: ThreeHealthy().Throttled("m2"), alert: "latency_high m2"},
+		{cluster: ThreeHealthy().Throttled("m2"), alert: "latency_slo_burn", want: possible},
+		{cluster: ThreeHealthy().Throttled("m2", "m3"), alert: "latency_slo_burn"},
+		{cluster: ThreeHealthy().Throttled().WithSlownessCause(0, cause.Disk, "m1", ""), alert: "latency_high m3", want: "Probable cause (slow_disk", second: true},
 		{cluster: Of(Leaderless, Killed, Killed).Throttled(), alert: "latency_slo_burn", want: "Cause (member_down", second: true},
 	} {
 		var got check.Explanation
@@ -67,7 +67,7 @@ func TestAlertExplanationMentionsCPUThrottling(t *testing.T) {
 
 func TestThrottlingDoesNotAffectHealthOrOtherCauses(t *testing.T) {
 	for _, e := range Examples {
-		before, after := e.Cluster.Judged().Health, e.Cluster.Throttled().Judged().Health
+		before, after := e.Cluster.CheckedView().Health, e.Cluster.Throttled().CheckedView().Health
 		if before.State != after.State || before.Summary() != after.Summary() || before.Caution() != after.Caution() {
 			t.Errorf("%s: the cluster became %s: %s", e.ID, after.State, after.Summary())
 		}

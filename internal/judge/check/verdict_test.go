@@ -48,52 +48,52 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 		cluster Cluster
 		want    string
 	}{
-		"one is killed": {Of(Well, Well, Killed), "member_down m3, no_fault_tolerance < member_down"},
+		"one is killed": {Of(Healthy, Healthy, Killed), "member_down m3, no_fault_tolerance < member_down"},
 		"two are killed": {
 			Of(Leaderless, Killed, Killed).WithSlownessCause(0, cause.Unknown, "", unknown),
 			"member_down m2, member_down m3, quorum_lost < member_down",
 		},
 		"all are killed": {Of(Killed, Killed), "unreachable, member_down m1 < unreachable, member_down m2 < unreachable"},
 		"a firewall keeps a new member out": {
-			Of(Leaderless, Unstarted).PeerPorts("", noRoute).WithSlownessCause(0, cause.Unknown, "", unknown),
+			Of(Leaderless, Unstarted).WithPeerPorts("", noRoute).WithSlownessCause(0, cause.Unknown, "", unknown),
 			"peer_port_closed 2, member_unstarted 2 < peer_port_closed, quorum_lost < member_unstarted, (even_voters)",
 		},
 		"a firewall keeps us from all peer ports": {
-			Of(Well, Well, Leaderless).PeerPorts(timeout, timeout, timeout), "partition_suspected m3, no_fault_tolerance < partition_suspected",
+			Of(Healthy, Healthy, Leaderless).WithPeerPorts(timeout, timeout, timeout), "partition_suspected m3, no_fault_tolerance < partition_suspected",
 		},
 		"only the peer port of the member that is cut off": {
-			Of(Well, Well, Leaderless).PeerPorts("", "", timeout),
+			Of(Healthy, Healthy, Leaderless).WithPeerPorts("", "", timeout),
 			"peer_port_closed m3, partition_suspected m3 < peer_port_closed, no_fault_tolerance < partition_suspected",
 		},
-		"a container publishes only its client port": {Of(Well).PeerPorts(refused), ""},
+		"a container publishes only its client port": {Of(Healthy).WithPeerPorts(refused), ""},
 		"a member has moved, and works": {
-			Of(Well, Well, WithListedURLs("http://m3:2379", "http://old:2380")).PeerPorts("", "", noRoute), "(peer_url_odd m3), (peer_port_closed m3 < peer_url_odd)",
+			Of(Healthy, Healthy, WithListedURLs("http://m3:2379", "http://old:2380")).WithPeerPorts("", "", noRoute), "(peer_url_odd m3), (peer_port_closed m3 < peer_url_odd)",
 		},
 		"its certificate cuts a member off": {
-			Of(Well, Well, Leaderless).WithCertificates(copied),
+			Of(Healthy, Healthy, Leaderless).WithCertificates(copied),
 			"certificate_wrong_name, partition_suspected m3 < certificate_wrong_name, no_fault_tolerance < partition_suspected",
 		},
 		"our own certificate cuts no member off": {
-			Of(Well, Well, Leaderless).WithCertificates(cluster.Certificate{Kind: "client", NotAfter: Now}),
+			Of(Healthy, Healthy, Leaderless).WithCertificates(cluster.Certificate{Kind: "client", NotAfter: Now}),
 			"certificate_expired, partition_suspected m3, no_fault_tolerance < partition_suspected",
 		},
 		"nor does one for clients": {
-			Of(Well, Well, Leaderless).WithCertificates(expiredForClients, cluster.Certificate{Kind: "peer", Endpoint: "http://m3:2380"}),
+			Of(Healthy, Healthy, Leaderless).WithCertificates(expiredForClients, cluster.Certificate{Kind: "peer", Endpoint: "http://m3:2380"}),
 			"certificate_expired, partition_suspected m3, no_fault_tolerance < partition_suspected",
 		},
 		"unless its peers may get it too": {
-			Of(Well, Well, Leaderless).WithCertificates(expiredForClients),
+			Of(Healthy, Healthy, Leaderless).WithCertificates(expiredForClients),
 			"certificate_expired, partition_suspected m3 < certificate_expired, no_fault_tolerance < partition_suspected",
 		},
 		"a certificate does not kill a process": {
-			Of(Well, Well, Killed).WithCertificates(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
+			Of(Healthy, Healthy, Killed).WithCertificates(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
 		},
 		"nor does it turn off a host": {
-			Of(Well, Well, Fails(timeout)).PeerPorts("", "", timeout).WithCertificates(copied),
+			Of(Healthy, Healthy, FailsWith(timeout)).WithPeerPorts("", "", timeout).WithCertificates(copied),
 			"member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
 		},
 		"a learner has no vote to miss": {
-			Of(Leaderless, Killed, Killed, unstartedLearner).PeerPorts("", refused, refused, refused),
+			Of(Leaderless, Killed, Killed, unstartedLearner).WithPeerPorts("", refused, refused, refused),
 			"member_down m2, member_down m3, quorum_lost < member_down, peer_port_closed 4, member_unstarted 4 < peer_port_closed",
 		},
 		"the disk of the last member does not end the quorum": {
@@ -101,30 +101,30 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 			"member_down m2, member_down m3, quorum_lost < member_down, slow_disk m1, reads_slow m1 < slow_disk",
 		},
 		"a disk does not kill a process": {
-			Of(Well, Well, Killed).WithSlownessCause(0, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m3",
+			Of(Healthy, Healthy, Killed).WithSlownessCause(0, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m3",
 		},
 		"a disk hangs": {
-			Of(Well, Well, Fails(timeout)).WithSlownessCause(0, cause.Disk, "m3", ""), "slow_disk m3, member_down m3 < slow_disk, no_fault_tolerance < member_down",
+			Of(Healthy, Healthy, FailsWith(timeout)).WithSlownessCause(0, cause.Disk, "m3", ""), "slow_disk m3, member_down m3 < slow_disk, no_fault_tolerance < member_down",
 		},
 		"the disk of another member is slow": {
-			Of(Well, Well, Fails(timeout)).WithSlownessCause(0, cause.Disk, "m2", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m2",
+			Of(Healthy, Healthy, FailsWith(timeout)).WithSlownessCause(0, cause.Disk, "m2", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m2",
 		},
 		"slow syncs are a fact": {
 			SlowSyncs(cluster.DigestWALFsync).With(ReadsTake(5, 1, "m2")).WithSlownessCause(0, cause.Unknown, "", unknown),
 			"wal_fsync_slow m2, reads_slow m2 < wal_fsync_slow",
 		},
-		"slow reads are only a symptom": {Three().With(ReadsTake(5, 1, "m2")).WithSlownessCause(0, cause.Unknown, "", unknown), "reads_slow m2, cause_unknown"},
+		"slow reads are only a symptom": {ThreeHealthy().With(ReadsTake(5, 1, "m2")).WithSlownessCause(0, cause.Unknown, "", unknown), "reads_slow m2, cause_unknown"},
 		"percentiles outlast their cause": {
 			SlowSyncs(cluster.DigestWALFsync).WithSlownessCause(4*time.Minute, cause.Writes, "", ""), "write_flood, wal_fsync_slow m2 < write_flood",
 		},
 		"an old cause explains no outage": {
-			Of(Well, Well, Fails(timeout)).WithSlownessCause(4*time.Minute, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, (slow_disk m3)",
+			Of(Healthy, Healthy, FailsWith(timeout)).WithSlownessCause(4*time.Minute, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, (slow_disk m3)",
 		},
 		"the worse of two faults": {
-			Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}), Runs("3.7.4"), Killed),
+			Of(WithAlarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}), WithVersion("3.7.4"), Killed),
 			"alarm_active m1, member_down m3, no_fault_tolerance < member_down, (known_defect), (known_defect), (version_skew)",
 		},
-		"no login": {Of(Fails(cluster.ReasonAuth)), "login_rejected, member_unknown m1 < login_rejected, quorum_unknown < member_unknown"},
+		"no login": {Of(FailsWith(cluster.ReasonAuth)), "login_rejected, member_unknown m1 < login_rejected, quorum_unknown < member_unknown"},
 	} {
 		if got := outline(c.cluster.Findings()); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
@@ -135,14 +135,14 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 func TestSummaryBeginsWithTheCause(t *testing.T) {
 	want := "Member m2 is not responding. Nothing is listening at its address. The same applies to m3. " +
 		"The quorum is lost: no voting member can serve a linearizable read, as seen from here."
-	if got := Of(Leaderless, Killed, Killed).Judged().Health.Summary(); got != want {
+	if got := Of(Leaderless, Killed, Killed).CheckedView().Health.Summary(); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
 
 func TestOnlyEqualFindingsAreFolded(t *testing.T) {
-	alarms := Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}, cluster.Alarm{Member: 2, Type: cluster.Corrupt}, cluster.Alarm{Member: 3, Type: cluster.NoSpace})
-	folded := check.FoldByMember(Of(alarms, Well, Well).Findings())
+	alarms := WithAlarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}, cluster.Alarm{Member: 2, Type: cluster.Corrupt}, cluster.Alarm{Member: 3, Type: cluster.NoSpace})
+	folded := check.FoldByMember(Of(alarms, Healthy, Healthy).Findings())
 	if len(folded) != 2 || !strings.HasSuffix(folded[0].Text, "The same applies to m3.") || !strings.Contains(folded[1].Text, "CORRUPT") {
 		t.Errorf("%+v", folded)
 	}
@@ -154,23 +154,23 @@ func TestFoldingKeepsTheStepsOfEachMember(t *testing.T) {
 		a.Status.RaftIndex, a.Status.Applied = cluster.Opt[uint64]{}, cluster.Opt[uint64]{}
 	}
 
-	folded := check.FoldByMember(Of(Well, Learner, behind).Findings())
+	folded := check.FoldByMember(Of(Healthy, Learner, behind).Findings())
 	if len(folded) != 1 || len(folded[0].Steps) != 2 || !strings.Contains(folded[0].Steps[1].Text, "m3") {
 		t.Errorf("%+v", folded)
 	}
 }
 
 func TestSentenceIncludesAgeOfEndedFinding(t *testing.T) {
-	f := Three().WithSlownessCause(4*time.Minute, cause.Disk, "m2", "The disk is slow.").Findings()[0]
+	f := ThreeHealthy().WithSlownessCause(4*time.Minute, cause.Disk, "m2", "The disk is slow.").Findings()[0]
 	if got := f.Sentence(Now); got != "Last seen 4 minutes ago: The disk is slow." {
 		t.Error(got)
 	}
 }
 
 func TestKnownDefectIsNamedWithItsSymptom(t *testing.T) {
-	corrupt := Alarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt})
+	corrupt := WithAlarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt})
 	for version, want := range map[string]bool{"3.5.5": true, "3.7.3": false} {
-		f := Of(corrupt, Runs(version)).Findings()[0]
+		f := Of(corrupt, WithVersion(version)).Findings()[0]
 		if got := strings.Contains(fmt.Sprint(f.Figures), "different revisions. Fixed in 3.5.6"); f.ID != check.AlarmActive || got != want {
 			t.Errorf("%s: %+v", version, f)
 		}
@@ -179,21 +179,21 @@ func TestKnownDefectIsNamedWithItsSymptom(t *testing.T) {
 
 func TestClusterAndMemberHealthStates(t *testing.T) {
 	for want, c := range map[string]Cluster{
-		"healthy map[m1:healthy m2:healthy]":                          Of(Well, Learner),
-		"degraded map[m1:healthy m2:healthy m3:unhealthy]":            Of(Well, Well, Leaderless),
-		"degraded map[m1:healthy m2:degraded m3:healthy]":             Of(Well, WithDBSize(0.85*GiB), Well),
-		"degraded map[4:degraded m1:healthy m2:healthy m3:healthy]":   Of(Well, Well, Well, Unstarted),
+		"healthy map[m1:healthy m2:healthy]":                          Of(Healthy, Learner),
+		"degraded map[m1:healthy m2:healthy m3:unhealthy]":            Of(Healthy, Healthy, Leaderless),
+		"degraded map[m1:healthy m2:degraded m3:healthy]":             Of(Healthy, WithDBSize(0.85*GiB), Healthy),
+		"degraded map[4:degraded m1:healthy m2:healthy m3:healthy]":   Of(Healthy, Healthy, Healthy, Unstarted),
 		"unknown map[m1:unknown m2:unhealthy m3:unhealthy]":           Of(ReadTimesOut(time.Second), Killed, Killed),
-		"unknown map[m1:healthy m2:unknown m3:unknown]":               Of(Well, WithoutEndpoint, WithoutEndpoint),
+		"unknown map[m1:healthy m2:unknown m3:unknown]":               Of(Healthy, WithoutEndpoint, WithoutEndpoint),
 		"unhealthy map[m1:degraded m2:unhealthy m3:unhealthy]":        Of(Leaderless, Killed, Killed),
-		"unhealthy map[m1:healthy m2:unhealthy m3:healthy]":           Of(Well, WithDBSize(0.97*GiB), Well),
-		"unhealthy map[m1:unknown]":                                   Of(Alarms(cluster.Alarm{Type: cluster.Corrupt})),
-		"healthy map[m1:healthy m2:healthy m3:healthy]":               Three().WithSlownessCause(0, cause.Disk, "m2", ""),
-		"healthy map[m1:healthy m2:healthy m3:healthy m4:healthy]":    Of(Well, Well, Well, Runs("3.4.44")),
-		"degraded map[m1:healthy m2:healthy m3:degraded]":             Of(Well, Well, ReadTimesOut(5*time.Second)),
-		"degraded map[m1:healthy m2:healthy m3:healthy m4:unhealthy]": Of(Well, Well, Well, Killed),
+		"unhealthy map[m1:healthy m2:unhealthy m3:healthy]":           Of(Healthy, WithDBSize(0.97*GiB), Healthy),
+		"unhealthy map[m1:unknown]":                                   Of(WithAlarms(cluster.Alarm{Type: cluster.Corrupt})),
+		"healthy map[m1:healthy m2:healthy m3:healthy]":               ThreeHealthy().WithSlownessCause(0, cause.Disk, "m2", ""),
+		"healthy map[m1:healthy m2:healthy m3:healthy m4:healthy]":    Of(Healthy, Healthy, Healthy, WithVersion("3.4.44")),
+		"degraded map[m1:healthy m2:healthy m3:degraded]":             Of(Healthy, Healthy, ReadTimesOut(5*time.Second)),
+		"degraded map[m1:healthy m2:healthy m3:healthy m4:unhealthy]": Of(Healthy, Healthy, Healthy, Killed),
 	} {
-		if h := c.Judged().Health; fmt.Sprint(h.State, " ", h.Members) != want {
+		if h := c.CheckedView().Health; fmt.Sprint(h.State, " ", h.Members) != want {
 			t.Errorf("%s %v, want %s", h.State, h.Members, want)
 		}
 	}
@@ -204,8 +204,8 @@ func TestClusterAndMemberHealthStates(t *testing.T) {
 func TestVerdictInvariantsHoldForRandomClusters(t *testing.T) {
 	random := suite.Random(t)
 	states := []Member{
-		Well, Well, Well, Killed, Fails(timeout), Fails(cluster.ReasonAuth), Fails(cluster.ReasonTLS), Leaderless, ReadTimesOut(time.Second),
-		ReadTimesOut(5 * time.Second), Unstarted, WithoutEndpoint, Stray, Learner, WithDBSize(GiB), Runs("3.5.2"), Alarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}),
+		Healthy, Healthy, Healthy, Killed, FailsWith(timeout), FailsWith(cluster.ReasonAuth), FailsWith(cluster.ReasonTLS), Leaderless, ReadTimesOut(time.Second),
+		ReadTimesOut(5 * time.Second), Unstarted, WithoutEndpoint, StrayEndpoint, Learner, WithDBSize(GiB), WithVersion("3.5.2"), WithAlarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}),
 	}
 	ports, kinds := []cluster.Reason{"", refused, timeout}, []cause.Kind{cause.Disk, cause.Network, cause.Writes, cause.Unknown}
 
@@ -214,9 +214,9 @@ func TestVerdictInvariantsHoldForRandomClusters(t *testing.T) {
 		for i := range members {
 			members[i] = states[random.IntN(len(states))]
 		}
-		c := Of(members...).PeerPorts(ports[random.IntN(3)], ports[random.IntN(3)]).WithSlownessCause(0, kinds[random.IntN(len(kinds))], "m1", "")
+		c := Of(members...).WithPeerPorts(ports[random.IntN(3)], ports[random.IntN(3)]).WithSlownessCause(0, kinds[random.IntN(len(kinds))], "m1", "")
 
-		view := c.Judged()
+		view := c.CheckedView()
 		expectOrder(t, view.Health)
 		expectNoFalseHealth(t, view.Health, &view.Verdict)
 		if steps := check.Plan(c.Findings()); view.Health.State != cluster.Healthy && len(steps) == 0 {

@@ -26,7 +26,7 @@ func TestPromise(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := promise.Kept(before, written(t, r)); err != nil {
+		if err := promise.CheckJSONPreserved(before, written(t, r)); err != nil {
 			t.Errorf("%s: a released version wrote this record, and %v", file, err)
 		}
 	}

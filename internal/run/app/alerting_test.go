@@ -92,7 +92,7 @@ func startAlerting(t *testing.T, p pace, clusters map[string]*etcdtest.Cluster) 
 	dir := t.TempDir()
 	var files []string
 	for _, name := range []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"} {
-		files = append(files, alerttest.Rules(t, filepath.Join(shipped, name), dir, p.factor))
+		files = append(files, alerttest.CopyRulesScaled(t, filepath.Join(shipped, name), dir, p.factor))
 	}
 	interval := fmt.Sprintf("%dms", p.scrape.Milliseconds())
 	// members.yml: etcd's own metrics through the exporter, for the native rules.
@@ -123,7 +123,7 @@ func (a *alerting) startExporter() {
 		}, Remedies: remedy.Settings{
 			Remediation: config.Remediation{Enabled: true, DryRun: true, Policies: config.Bundled()}, Interval: 10 * time.Second,
 		}}},
-		Alerts: Alerts{TokenFile: filepath.Join(a.sinks.Secrets, "webhook_token"), Log: true},
+		Alerts: Alerts{TokenFile: filepath.Join(a.sinks.SecretsDir, "webhook_token"), Log: true},
 		Web:    httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
 		Logger: slog.New(slog.NewTextHandler(a.log, nil)),
 	}

@@ -47,7 +47,7 @@ func TestSoakFaultsAreDetectedOnEveryRelease(t *testing.T) {
 
 	for _, release := range releases {
 		for _, f := range catalogue {
-			if !etcdtest.Older(release, f.since) {
+			if !etcdtest.IsOlderRelease(release, f.since) {
 				t.Run(release+"/"+f.name, func(t *testing.T) { f.run(newTrial(t, binary, release, f)) })
 			}
 		}

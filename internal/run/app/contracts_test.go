@@ -165,7 +165,7 @@ func (r *contractRun) exposeMembers() {
 		}
 		fmt.Fprintf(&b, "%[1]s_sum{%[2]s} %[3]g\n%[1]s_count{%[2]s} %[4]d\n", name, peer, 0.005*float64(n), 3*n)
 	}
-	r.members.Expose(b.String())
+	r.members.SetMetricsText(b.String())
 }
 
 func (r *contractRun) restartMembers() {

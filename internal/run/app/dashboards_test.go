@@ -169,7 +169,7 @@ func (i *interview) askAll() {
 
 func (i *interview) open() *grafanatest.View {
 	i.t.Helper()
-	prom := grafanatest.Prometheus{URL: i.stage.prometheus.url, Scrape: i.stage.scrape}
+	prom := grafanatest.Prometheus{URL: i.stage.prometheus.url, ScrapeInterval: i.stage.scrape}
 	v, err := i.Open(i.t.Context(), prom, i.chosen, i.began, time.Now(), i.stage.scrape)
 	if err != nil {
 		i.t.Fatal(err)
@@ -211,7 +211,7 @@ func ask(ctx context.Context, v *grafanatest.View, q grafanatest.Target) (bool, 
 	}
 	names, numbers := map[string]bool{}, false
 	for _, s := range series {
-		name := grafanatest.Name(q.LegendFormat, s)
+		name := grafanatest.LegendName(q.LegendFormat, s)
 		if q.Format == "table" {
 			name = s.String()
 		}

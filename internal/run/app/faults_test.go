@@ -83,7 +83,7 @@ var (
 // renamedIn36 returns the flags of a release, for a feature that was experimental before 3.6.
 func renamedIn36(before, since string) func(string) []string {
 	return func(release string) []string {
-		if etcdtest.Older(release, "3.6") {
+		if etcdtest.IsOlderRelease(release, "3.6") {
 			return strings.Fields(before)
 		}
 		return strings.Fields(since)
@@ -120,7 +120,7 @@ func noFault(r *trial) {
 
 // damage changes the values that the oracle has written, on one member.
 func (r *trial) damage(m *etcdtest.Member) error {
-	return m.ChangeValues(r.t.Context(), oracle.Value, strings.Repeat(m.Name(), len(oracle.Value))[:len(oracle.Value)])
+	return m.CorruptValues(r.t.Context(), oracle.ValuePrefix, strings.Repeat(m.Name(), len(oracle.ValuePrefix))[:len(oracle.ValuePrefix)])
 }
 
 // awaitAlarm waits until etcd has found the corruption. Before that, only hashes show it.

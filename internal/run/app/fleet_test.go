@@ -43,7 +43,7 @@ func fakeFleet(t testing.TB, clusters int) []*fake.Cluster {
 		text = bytes.ReplaceAll(text, fmt.Appendf(nil, `To="%x"`, e.Member(i).ID()), fmt.Appendf(nil, `To="%x"`, s.ID))
 	}
 	for _, c := range fleet {
-		c.Expose(string(text))
+		c.SetMetricsText(string(text))
 	}
 	return fleet
 }

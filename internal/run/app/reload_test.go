@@ -22,7 +22,7 @@ import (
 func TestReloadDoesNotDisturbUnchangedClusters(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		e := fake.New(t, 3)
-		e.Expose(new(fake.Activity).Metrics())
+		e.SetMetricsText(new(fake.Activity).Metrics())
 		kept := clusterAt("kept", e.Endpoints())
 		other := clusterAt("other", e.Endpoints()[1:])
 		broken := clusterAt("broken", []string{"https://127.0.0.1:1"})

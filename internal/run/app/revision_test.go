@@ -68,7 +68,7 @@ func TestDiagnoseDetectsMemberWithLostRevisions(t *testing.T) {
 
 	for _, when := range []string{"idle", "busy"} {
 		if when == "busy" {
-			defer e.Load(t, 4, 10)()
+			defer e.StartWriters(t, 4, 10)()
 		}
 		cmd := suite.Command(t, binary, "diagnose", "--endpoints="+e.Endpoints()[0])
 		out, err := cmd.CombinedOutput()

@@ -39,7 +39,7 @@ func TestDefaultThresholdsDetectSlowReadsAndDisks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
 				members, activity := fake.New(t, 3), fake.Activity{}
-				members.Expose(activity.Metrics())
+				members.SetMetricsText(activity.Metrics())
 				for _, m := range members.Servers() {
 					m.SetScript(fake.Script{Range: func(r *pb.RangeRequest, _ *pb.RangeResponse) {
 						if !r.GetSerializable() {
@@ -50,9 +50,9 @@ func TestDefaultThresholdsDetectSlowReadsAndDisks(t *testing.T) {
 				s := startWithDefaults(t, members.Endpoints())
 
 				for range cmp.Or(c.length, time.Minute) / (10 * time.Second) {
-					activity.Sync(30, c.fsync, c.commit)
-					activity.Sync(c.fastSyncs, 3*ms, 3*ms)
-					members.Expose(activity.Metrics())
+					activity.AddSyncs(30, c.fsync, c.commit)
+					activity.AddSyncs(c.fastSyncs, 3*ms, 3*ms)
+					members.SetMetricsText(activity.Metrics())
 					time.Sleep(10 * time.Second)
 					if c.want == "" {
 						s.wantNothingFound()

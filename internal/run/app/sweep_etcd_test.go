@@ -224,7 +224,7 @@ func sweepConnectionRows() []sweepRow {
 		kind: "(metrics port)", sites: []string{"internal/collect/membermetrics/source.go DialContext"},
 		setUp: func(l *sweepLab) string {
 			other := fake.New(l.t, 1) // its member has the ID of our first one
-			other.Expose(sweepMetrics("0"))
+			other.SetMetricsText(sweepMetrics("0"))
 			l.port = other.Server(0)
 			metricsAt(l, l.port.URL)
 			return ""

@@ -138,7 +138,7 @@ func sweepProviderRows() []sweepRow {
 		kind: "/keys", sites: []string{"internal/httpserver/issuer.go oidc.NewRemoteKeySet"},
 		setUp: sweepProvider, act: bearer, told: accepted,
 		// The library takes any JSON for a set without keys, and then the token is rejected.
-		faults: webFaults(func(f fake.WebFault) bool { return f.JSON }, loggedAs(outage, "^503")),
+		faults: webFaults(func(f fake.WebFault) bool { return f.ValidJSON }, loggedAs(outage, "^503")),
 	}, {
 		kind: "/token", sites: []string{"internal/httpserver/login.go Exchange"},
 		setUp: sweepProvider, act: sweepLogin, told: accepted, faults: webFaults(nil, loggedAs(outage+"|request failed", "^[45]03")),

@@ -172,7 +172,7 @@ func newSweepLab(t *testing.T, row sweepRow, f sweepFault) *sweepLab {
 		l.web.CloseClientConnections()
 		l.web.Close()
 	})
-	l.etcd.Expose(sweepMetrics("0"))
+	l.etcd.SetMetricsText(sweepMetrics("0"))
 	l.etcdKeys = "endpoints: [" + strings.Join(l.etcd.Endpoints(), ", ") + "]"
 
 	text := ""

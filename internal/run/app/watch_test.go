@@ -20,14 +20,14 @@ func TestMonitoringCausesNoRaftProposals(t *testing.T) {
 	s := startWithDefaults(t, e.Endpoints())
 	s.scrape("10")
 
-	committed, before := e.Committed(t), handled(e, t)
+	committed, before := e.CommittedProposals(t), handled(e, t)
 	etcdtest.Eventually(t, 2*time.Minute, "20 rounds and 20 probes", func() bool {
 		s.scrape("10")
 		now := handled(e, t)
 		status, read := now.status-before.status, now.read-before.read
 		return status >= 3*20 && read >= status+20
 	})
-	if grown := e.Committed(t) - committed; grown > 1 { // A new cluster may still commit its version.
+	if grown := e.CommittedProposals(t) - committed; grown > 1 { // A new cluster may still commit its version.
 		t.Errorf("%v proposals were committed in an idle cluster", grown)
 	}
 }
@@ -37,7 +37,7 @@ func TestMonitoringSendsOnlyExpectedRequests(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
-		c.Expose(new(fake.Activity).Metrics())
+		c.SetMetricsText(new(fake.Activity).Metrics())
 		s := startWithDefaults(t, c.Endpoints())
 		time.Sleep(2345 * time.Millisecond) // At the start and at the end of the minute, no request is under way.
 
@@ -82,7 +82,7 @@ func watchHealthy(t *testing.T, length time.Duration) {
 	s := start(t, e.Endpoints(), func(o *Options) { o.Watch.Probe.Enabled = true })
 	s.scrape("4") // connections are established
 	// Counting takes time, which must not add to the pause between two scrapes.
-	committed := e.Committed(t)
+	committed := e.CommittedProposals(t)
 	s.scrape("4")
 	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
@@ -101,7 +101,7 @@ func watchHealthy(t *testing.T, length time.Duration) {
 	}
 	watched := time.Since(began)
 	after := handled(e, t)
-	if grown := e.Committed(t) - committed; grown > watched.Minutes() {
+	if grown := e.CommittedProposals(t) - committed; grown > watched.Minutes() {
 		t.Errorf("%v proposals were committed in %v of an idle cluster", grown, watched)
 	}
 	// The first count is taken at about the time of a scrape, so it may include one round more
@@ -118,12 +118,12 @@ func watchHealthy(t *testing.T, length time.Duration) {
 		t.Errorf("%v reads: the probes did not run", read)
 	}
 	t.Logf("%v: %d scrapes, %v Status, %v reads, %v MemberList, %v proposals committed", watched.Round(time.Second),
-		scrapes, status, read, after.list-before.list, e.Committed(t)-committed)
+		scrapes, status, read, after.list-before.list, e.CommittedProposals(t)-committed)
 }
 
 // calls returns how many requests etcd has counted.
 type calls struct{ status, read, list float64 }
 
 func handled(e *etcdtest.Cluster, t *testing.T) calls {
-	return calls{e.Handled(t, "Status"), e.Handled(t, "Range"), e.Handled(t, "MemberList")}
+	return calls{e.HandledCalls(t, "Status"), e.HandledCalls(t, "Range"), e.HandledCalls(t, "MemberList")}
 }

@@ -19,7 +19,7 @@ func TestStallElectionAndLagMetricsAreAccurate(t *testing.T) {
 	random := suite.Random(t)
 	simulated.Run(t, func(t *testing.T) {
 		members := fake.New(t, 3)
-		members.Expose(new(fake.Activity).Metrics())
+		members.SetMetricsText(new(fake.Activity).Metrics())
 		slow, steady := members.Server(2), members.Server(0)
 		s := startWithDefaults(t, members.Endpoints())
 		ofSlow := startWitness(t, random, slow.URL, 300*time.Millisecond, witness.Serializable, witness.Status)
@@ -81,7 +81,7 @@ func (c *requestCounters) handle(kind string) (fault *fake.Fault) {
 		c.served++
 	}
 
-	c.members.Expose(fmt.Sprintf(`# TYPE etcd_server_id gauge
+	c.members.SetMetricsText(fmt.Sprintf(`# TYPE etcd_server_id gauge
 etcd_server_id{server_id="0"} 1
 process_start_time_seconds %d
 # TYPE etcd_disk_wal_fsync_duration_seconds histogram

@@ -24,7 +24,7 @@ type steadyLoad struct {
 func startSteadyLoad(t *testing.T, random *rand.Rand, metricsInterval, pageDelay time.Duration) steadyLoad {
 	members, began := fake.New(t, 1), time.Now()
 	members.Server(0).SetScript(fake.Script{BeforeMetrics: func(ctx context.Context) {
-		members.Expose(fmt.Sprintln("process_cpu_seconds_total", time.Since(began).Seconds()))
+		members.SetMetricsText(fmt.Sprintln("process_cpu_seconds_total", time.Since(began).Seconds()))
 		background.Sleep(ctx, pageDelay)
 	}})
 

@@ -85,7 +85,7 @@ func TestWriteLatencyMatchesAClientAcrossUpgradeAndRestart(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := startMeasuredWrites(t, etcdtest.Options{
-		Binary: etcdtest.Binary(t, "3.6"), ExtraFlags: []string{"--metrics=extensive"}, Proxied: true, Election: 3 * time.Second,
+		Binary: etcdtest.Binary(t, "3.6"), ExtraFlags: []string{"--metrics=extensive"}, Proxied: true, ElectionTimeout: 3 * time.Second,
 	})
 	member := m.etcd.Member(0)
 	restart := func() {

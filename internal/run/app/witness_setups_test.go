@@ -35,7 +35,7 @@ type installation struct {
 // is not worth repeating on every node.
 func install(t *testing.T, setup setups.Setup, script fake.Script) *installation {
 	in := &installation{Setup: setup, t: t, members: fake.New(t, setup.Voters)}
-	in.members.Expose(new(fake.Activity).Metrics())
+	in.members.SetMetricsText(new(fake.Activity).Metrics())
 	for _, m := range in.members.Servers() {
 		m.SetScript(script)
 	}
@@ -67,7 +67,7 @@ func (in *installation) startOtherExporters() {
 // scrapeFor scrapes the exporters of a working cluster at the interval of the set-up.
 func (in *installation) scrapeFor(length time.Duration) {
 	end := time.Now().Add(length)
-	for next := time.Now().Add(in.Scrape); next.Before(end); next = next.Add(in.Scrape) {
+	for next := time.Now().Add(in.ScrapeInterval); next.Before(end); next = next.Add(in.ScrapeInterval) {
 		time.Sleep(time.Until(next))
 		in.want("in a regular scrape", map[string]any{"cluster_has_quorum": 1})
 	}

@@ -24,7 +24,7 @@ func TestAllOutputsShowTheSameFinding(t *testing.T) {
 	t.Parallel()
 	for _, e := range checktest.Examples {
 		t.Run(string(e.ID), func(t *testing.T) {
-			all, view := e.Cluster.Findings(), e.Cluster.Judged()
+			all, view := e.Cluster.Findings(), e.Cluster.CheckedView()
 			want := all[slices.IndexFunc(all, func(f check.Finding) bool { return f.ID == e.ID })]
 			id, step := string(e.ID), want.Steps[0].Text
 
@@ -111,7 +111,7 @@ func TestThePageShowsBothLeadersOfASplitBrain(t *testing.T) {
 	t.Parallel()
 	i := slices.IndexFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == check.SplitBrain })
 
-	_, page, _ := get(serve(t, &stub{views: []fleet.View{checktest.Examples[i].Cluster.Judged()}}), "/clusters/main")
+	_, page, _ := get(serve(t, &stub{views: []fleet.View{checktest.Examples[i].Cluster.CheckedView()}}), "/clusters/main")
 	expectAll(t, "the page", page, "<b>m1 and m2</b>", "m2 leads the half with m2 and m3")
 	if leaders := strings.Count(page, "<td>leader</td>"); leaders != 2 {
 		t.Errorf("the table of members has %d leaders, want 2", leaders)

@@ -30,7 +30,7 @@ func TestDashboardsLeadWithSameFindingAsDiagnose(t *testing.T) {
 	var views []fleet.View
 	want := map[string]string{}
 	for i, e := range checktest.Examples {
-		view := e.Cluster.Judged()
+		view := e.Cluster.CheckedView()
 		view.Verdict.Cluster = string(e.ID) + strconv.Itoa(i)
 		views = append(views, view)
 

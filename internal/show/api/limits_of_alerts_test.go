@@ -29,8 +29,8 @@ type sharedLimit struct {
 
 func sharedLimits() []sharedLimit {
 	const day = 24 * 3600
-	half, fsyncs := Of(Well, WithDBSize(GiB/2), Well), SlowSyncs(cluster.DigestWALFsync)
-	week, oneOfFive := CertExpiresIn(7*24*time.Hour), Of(Well, Well, Well, Well, Killed)
+	half, fsyncs := Of(Healthy, WithDBSize(GiB/2), Healthy), SlowSyncs(cluster.DigestWALFsync)
+	week, oneOfFive := CertExpiresIn(7*24*time.Hour), Of(Healthy, Healthy, Healthy, Healthy, Killed)
 
 	return []sharedLimit{
 		{check.TooFewMembers, cluster.Warning, oneOfFive, config.ThresholdMinAvailableNodes, 5, 4},
@@ -43,7 +43,7 @@ func sharedLimits() []sharedLimit {
 		{check.BackendCommitSlow, cluster.Warning, SlowSyncs(cluster.DigestBackendCommit), config.ThresholdBackendCommit, SlowP99 - 0.001, SlowP99 + 0.001},
 		{check.CertificateExpiring, cluster.Warning, week, config.ThresholdCertificateWarning, 7*day + 1, 7 * day},
 		{check.CertificateExpiring, cluster.Critical, week, config.ThresholdCertificateCritical, 7*day + 1, 7 * day},
-		{check.SnapshotTooOld, cluster.Warning, BackedUp(BackupOf(10 * time.Minute)), config.ThresholdSnapshotMaxAge, 599, 600},
+		{check.SnapshotTooOld, cluster.Warning, BackedUp(BackupWithAge(10 * time.Minute)), config.ThresholdSnapshotMaxAge, 599, 600},
 	}
 }
 
@@ -69,7 +69,7 @@ func TestFindingAndAlertTriggerAtSameThreshold(t *testing.T) {
 		for value, want := range map[float64]bool{l.reached: true, l.missed: false} {
 			c := l.cluster.WithThreshold(l.threshold, value)
 			c.Verdict.Cluster = fmt.Sprintf("%s-%d-%t", l.id, i, want)
-			view := c.Judged()
+			view := c.CheckedView()
 			found := slices.ContainsFunc(view.Health.Findings, func(f check.Finding) bool { return f.ID == l.id && f.Severity == l.severity })
 			if found != want {
 				t.Errorf("%s with %s at %v: found is %t", l.id, l.threshold, value, found)

@@ -26,7 +26,7 @@ var (
 // openings returns the headline of the status page, and the text that each output shows before its steps.
 func openings(t *testing.T, c Cluster) (headline string, texts map[string]string) {
 	t.Helper()
-	view := c.Judged()
+	view := c.CheckedView()
 	_, page, _ := get(serve(t, &stub{views: []fleet.View{view}}), "/clusters/main")
 
 	var printed strings.Builder
@@ -90,26 +90,26 @@ var restatedFaults = []struct {
 	once     []string // regular expressions
 }{
 	{
-		"a partition", Of(Well, Well, Leaderless).With(cutOff("m3")),
+		"a partition", Of(Healthy, Healthy, Leaderless).With(cutOff("m3")),
 		"The cluster has a quorum, but cannot afford",
 		[]string{"cut off", "no leader", "another member|one more member"},
 	},
 	{
-		"two of five cut off", Of(Well, Well, Well, Leaderless, Leaderless).With(cutOff("m4", "m5")),
+		"two of five cut off", Of(Healthy, Healthy, Healthy, Leaderless, Leaderless).With(cutOff("m4", "m5")),
 		"The cluster has a quorum, but cannot afford",
 		[]string{"cut off", "applies to m5"},
 	},
 	{"a lost quorum", Of(Leaderless, Killed, Killed), "The quorum is lost", []string{"quorum is lost", "not responding", "member is back"}},
 	{"all down", Of(Killed, Killed, Killed), "No endpoint", []string{"responding", "m3:2379"}},
-	{"an endpoint without a member", Of(Well, Well, Stray), "The cluster has a quorum, but cannot afford", []string{"only 2 voting"}},
-	{"locked out", Of(Well).WithNewConnections(cluster.ReasonTimeout), "No voting member", []string{"(?i)new connections", "m1:2379"}},
+	{"an endpoint without a member", Of(Healthy, Healthy, StrayEndpoint), "The cluster has a quorum, but cannot afford", []string{"only 2 voting"}},
+	{"locked out", Of(Healthy).WithNewConnections(cluster.ReasonTimeout), "No voting member", []string{"(?i)new connections", "m1:2379"}},
 	{
-		"a full database", Of(Alarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}), WithDBSize(GiB), WithDBSize(0.99*GiB)),
+		"a full database", Of(WithAlarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}), WithDBSize(GiB), WithDBSize(0.99*GiB)),
 		"Member m2 reached its space quota",
 		[]string{"space quota|The database of", "100%", "99%"},
 	},
 	{
-		"a corrupt database that is also nearly full", Of(Alarms(cluster.Alarm{Member: 2, Type: cluster.Corrupt}), WithDBSize(0.99*GiB), Well),
+		"a corrupt database that is also nearly full", Of(WithAlarms(cluster.Alarm{Member: 2, Type: cluster.Corrupt}), WithDBSize(0.99*GiB), Healthy),
 		"etcd reports the data",
 		[]string{"CORRUPT", "The database of member m2"},
 	},
@@ -129,17 +129,17 @@ var restatedFaults = []struct {
 		[]string{"Last seen", "256 ms"},
 	},
 	{
-		"a past stall", Three().With(Stalled(cluster.StallDisk, 6*time.Second, 2)).With(causeOfStall),
+		"a past stall", ThreeHealthy().With(Stalled(cluster.StallDisk, 6*time.Second, 2)).With(causeOfStall),
 		"Member m2 recently stalled",
 		[]string{"stalled for about"},
 	},
 	{
-		"stalls of a slow disk", Three().With(Stalled(cluster.StallDisk, 6*time.Second, 9, 5, 2)).WithSlownessCause(0, cause.Disk, "m2", "The disk of m2 is slow."),
+		"stalls of a slow disk", ThreeHealthy().With(Stalled(cluster.StallDisk, 6*time.Second, 9, 5, 2)).WithSlownessCause(0, cause.Disk, "m2", "The disk of m2 is slow."),
 		"Member m2 stalled 3 times",
 		[]string{"stalled 3 times", "The disk of m2 is slow"},
 	},
 	{
-		"an unknown cause", Three().With(ReadsTake(50, 0.4, "m2")).With(causeUnknown),
+		"an unknown cause", ThreeHealthy().With(ReadsTake(50, 0.4, "m2")).With(causeUnknown),
 		"Linearizable reads",
 		[]string{"reads through member m2", "The cause is unknown"},
 	},

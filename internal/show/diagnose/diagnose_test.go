@@ -18,9 +18,9 @@ import (
 // Names of members are untrusted: they must not inject shell code into suggested
 // commands, or control characters into a terminal.
 func TestReportEscapesUntrustedText(t *testing.T) {
-	view := checktest.Of(checktest.WithDBSize(checktest.GiB), checktest.Runs("3.7.3\x1b[2J")).With(func(v *fleet.View) {
+	view := checktest.Of(checktest.WithDBSize(checktest.GiB), checktest.WithVersion("3.7.3\x1b[2J")).With(func(v *fleet.View) {
 		v.Endpoints = map[cluster.ID]string{1: "http://a';reboot;'\x1b]0;"}
-	}).Judged()
+	}).CheckedView()
 	view.Health.Findings[0].Text = "full \u202elluf"
 	r := New(Input{View: view, Config: config.Cluster{Endpoints: []string{"http://a:1"}}, Now: time.Unix(2, 0)})
 	for _, format := range Formats {
@@ -42,14 +42,14 @@ func TestReportEscapesUntrustedText(t *testing.T) {
 
 // The errors of several members are joined by line breaks, which a report must not show as invalid characters.
 func TestHashFailuresAreJoinedOnOneLine(t *testing.T) {
-	r := New(Input{View: checktest.Three().Judged(), Compared: true, HashFailure: "endpoint a: denied\nendpoint b: denied"})
+	r := New(Input{View: checktest.ThreeHealthy().CheckedView(), Compared: true, HashFailure: "endpoint a: denied\nendpoint b: denied"})
 	if want := "endpoint a: denied; endpoint b: denied"; r.Data.Failure != want {
 		t.Errorf("%q, want %q", r.Data.Failure, want)
 	}
 }
 
 func reportOf(c checktest.Cluster) Report {
-	return New(Input{View: c.Judged(), Config: config.Cluster{Endpoints: c.Configured}, Now: checktest.Now})
+	return New(Input{View: c.CheckedView(), Config: config.Cluster{Endpoints: c.Configured}, Now: checktest.Now})
 }
 
 func textOf(t *testing.T, r Report) string {
@@ -95,7 +95,7 @@ func TestOutageHidesMinorDefectsAndUpgrades(t *testing.T) {
 }
 
 func TestUnrelatedAdviceIsHiddenDuringFault(t *testing.T) {
-	old := checktest.Runs("3.6.8")
+	old := checktest.WithVersion("3.6.8")
 	for _, seconds := range []float64{0.001, 3} {
 		r := reportOf(checktest.Of(old, old, old, old).With(checktest.ReadsTake(30, seconds, "m1")))
 		even := filterFindings(r.Findings, func(f check.Finding) bool { return f.ID == check.EvenVoters })[0]
@@ -125,7 +125,7 @@ func TestReleasedJSONFieldsStillListSameFindings(t *testing.T) {
 		}
 	}
 
-	r := reportOf(checktest.Of(checktest.Fails(cluster.ReasonAuth)))
+	r := reportOf(checktest.Of(checktest.FailsWith(cluster.ReasonAuth)))
 	if len(r.Access) != 1 || r.Access[0].Commands[0] != "ETCDCTL_USER=root etcdctl user add etcd-monitor" {
 		t.Errorf("%+v", r.Access)
 	}
@@ -133,7 +133,7 @@ func TestReleasedJSONFieldsStillListSameFindings(t *testing.T) {
 
 func TestMemoryOfDownMemberIsUnknown(t *testing.T) {
 	memory := map[string]float64{cluster.DigestResidentMemory: 5 << 20}
-	r := reportOf(checktest.Of(checktest.Well, checktest.Killed).Metrics(1, memory).Metrics(2, memory))
+	r := reportOf(checktest.Of(checktest.Healthy, checktest.Killed).Metrics(1, memory).Metrics(2, memory))
 	if table := MemberTable(r); table[1][8] != "5.0 MiB" || table[2][8] != unknown {
 		t.Errorf("%q", table)
 	}
@@ -141,7 +141,7 @@ func TestMemoryOfDownMemberIsUnknown(t *testing.T) {
 
 func TestSplitBrainShowsEachHalfWithItsLeader(t *testing.T) {
 	follows := func(leader cluster.ID) checktest.Member {
-		return checktest.Reports(func(s *cluster.Status) { s.Leader = leader })
+		return checktest.WithStatus(func(s *cluster.Status) { s.Leader = leader })
 	}
 
 	for name, c := range map[string]struct {

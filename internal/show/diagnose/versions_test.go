@@ -13,7 +13,7 @@ import (
 func running(versions ...string) checktest.Cluster {
 	var members []checktest.Member
 	for _, version := range versions {
-		members = append(members, checktest.Runs(version))
+		members = append(members, checktest.WithVersion(version))
 	}
 	return checktest.Of(members...)
 }

@@ -23,9 +23,9 @@ func (s *Sinks) decodeJSON(w http.ResponseWriter, r *http.Request, v any) (text 
 	return string(body), true
 }
 
-// slack records a Slack webhook message and responds with "ok", the only plain-text response that
+// serveSlack records a Slack webhook message and responds with "ok", the only plain-text response that
 // Alertmanager accepts.
-func (s *Sinks) slack(w http.ResponseWriter, r *http.Request) {
+func (s *Sinks) serveSlack(w http.ResponseWriter, r *http.Request) {
 	var m struct {
 		Attachments []struct {
 			Title, Color string
@@ -51,8 +51,8 @@ func (s *Sinks) slack(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "ok")
 }
 
-// pagerDuty implements version 2 of the PagerDuty Events API.
-func (s *Sinks) pagerDuty(w http.ResponseWriter, r *http.Request) {
+// servePagerDuty implements version 2 of the PagerDuty Events API.
+func (s *Sinks) servePagerDuty(w http.ResponseWriter, r *http.Request) {
 	var m struct {
 		RoutingKey  string `json:"routing_key"`
 		DedupKey    string `json:"dedup_key"`
@@ -76,9 +76,9 @@ func (s *Sinks) pagerDuty(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusAccepted)
 }
 
-// webhook checks the bearer token and records one Notification for each alert in the request.
-func (s *Sinks) webhook(w http.ResponseWriter, r *http.Request) {
-	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+Token)) != 1 {
+// serveWebhook checks the bearer token and records one Notification for each alert in the request.
+func (s *Sinks) serveWebhook(w http.ResponseWriter, r *http.Request) {
+	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+WebhookToken)) != 1 {
 		s.errorf("webhook: wrong token")
 		http.Error(w, "wrong token", http.StatusUnauthorized)
 		return
@@ -86,7 +86,9 @@ func (s *Sinks) webhook(w http.ResponseWriter, r *http.Request) {
 	s.recordAlerts(w, r, "webhook")
 }
 
-func (s *Sinks) watchdog(w http.ResponseWriter, r *http.Request) { s.recordAlerts(w, r, "watchdog") }
+func (s *Sinks) serveWatchdog(w http.ResponseWriter, r *http.Request) {
+	s.recordAlerts(w, r, "watchdog")
+}
 
 func (s *Sinks) recordAlerts(w http.ResponseWriter, r *http.Request, channel string) {
 	var m struct {

@@ -24,7 +24,7 @@ func (s *Sinks) WriteConfig(t testing.TB, shipped string, factor int, webhook st
 	out := readFile(t, filepath.Join(shipped, "alertmanager.yml"))
 	for _, r := range [][2]string{
 		{"smtp_smarthost: smtp.example.com:587", "smtp_require_tls: false\n  pagerduty_url: " + s.URL + "/pagerduty\n  smtp_smarthost: " + s.MailAddress},
-		{"/etc/alertmanager/secrets", s.Secrets},
+		{"/etc/alertmanager/secrets", s.SecretsDir},
 		{"http://etcd-monitor.example.com:8080/api/v1/alerts/webhook", cmp.Or(webhook, s.URL+"/webhook")},
 	} {
 		if !strings.Contains(out, r[0]) {
@@ -61,9 +61,9 @@ func divideDurations(t testing.TB, text string, durations *regexp.Regexp, factor
 	})
 }
 
-// Rules copies a rule file to dir and returns the path of the copy. Every duration is divided by factor, both
+// CopyRulesScaled copies a rule file to dir and returns the path of the copy. Every duration is divided by factor, both
 // in `for` clauses and in range selectors.
-func Rules(t testing.TB, file, dir string, factor int) string {
+func CopyRulesScaled(t testing.TB, file, dir string, factor int) string {
 	t.Helper()
 	text := divideDurations(t, readFile(t, file), ruleDurations, factor)
 	return writeFile(t, dir, filepath.Base(file), divideDurations(t, text, rangeDurations, factor))

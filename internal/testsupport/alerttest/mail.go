@@ -19,7 +19,7 @@ import (
 
 // serveMail runs an SMTP server that requires a login. stop shuts it down.
 func (s *Sinks) serveMail(l net.Listener) (stop func()) {
-	srv := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &session{sinks: s}, nil }))
+	srv := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &smtpSession{sinks: s}, nil }))
 	srv.Domain = "localhost"
 	srv.AllowInsecureAuth = true
 	var serving sync.WaitGroup
@@ -31,15 +31,15 @@ func (s *Sinks) serveMail(l net.Listener) (stop func()) {
 	}
 }
 
-// session is one SMTP connection.
-type session struct {
+// smtpSession is one SMTP connection.
+type smtpSession struct {
 	sinks         *Sinks
 	authenticated bool
 }
 
-func (*session) AuthMechanisms() []string { return []string{sasl.Plain} }
+func (*smtpSession) AuthMechanisms() []string { return []string{sasl.Plain} }
 
-func (s *session) Auth(string) (sasl.Server, error) {
+func (s *smtpSession) Auth(string) (sasl.Server, error) {
 	return sasl.NewPlainServer(func(_, username, password string) error {
 		if username != smtpUser || password != smtpPassword {
 			s.sinks.errorf("mail: login %q with the wrong password", username)
@@ -50,7 +50,7 @@ func (s *session) Auth(string) (sasl.Server, error) {
 	}), nil
 }
 
-func (s *session) Mail(string, *smtp.MailOptions) error {
+func (s *smtpSession) Mail(string, *smtp.MailOptions) error {
 	if !s.authenticated {
 		s.sinks.errorf("mail: without a login")
 		return smtp.ErrAuthRequired
@@ -58,11 +58,11 @@ func (s *session) Mail(string, *smtp.MailOptions) error {
 	return nil
 }
 
-func (*session) Rcpt(string, *smtp.RcptOptions) error { return nil }
-func (*session) Reset()                               {}
-func (*session) Logout() error                        { return nil }
+func (*smtpSession) Rcpt(string, *smtp.RcptOptions) error { return nil }
+func (*smtpSession) Reset()                               {}
+func (*smtpSession) Logout() error                        { return nil }
 
-func (s *session) Data(r io.Reader) error {
+func (s *smtpSession) Data(r io.Reader) error {
 	n, err := readMail(r)
 	if errors.Is(err, io.ErrUnexpectedEOF) { // on a busy machine, Alertmanager gives up and tries again
 		return err

@@ -10,11 +10,11 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// Relay starts an extra SMTP server for testing configurations other than the bundled one. It offers
+// StartRelay starts an extra SMTP server for testing configurations other than the bundled one. It offers
 // STARTTLS, requires no login, and records the subject of every email under the channel "relay".
-func (s *Sinks) Relay(l net.Listener, config *tls.Config) {
+func (s *Sinks) StartRelay(l net.Listener, config *tls.Config) {
 	srv := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) {
-		return relaySession{Session: &session{sinks: s, authenticated: true}, sinks: s}, nil
+		return relaySession{Session: &smtpSession{sinks: s, authenticated: true}, sinks: s}, nil
 	}))
 	srv.Domain, srv.TLSConfig = "localhost", config
 

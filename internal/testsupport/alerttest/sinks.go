@@ -16,8 +16,8 @@ import (
 const (
 	smtpUser, smtpPassword = "etcd-monitor@example.com", "the mail server's password"
 	routingKey             = "0123456789abcdef0123456789abcdef"
-	// Token is the token that the webhook requires.
-	Token = "the webhook's token"
+	// WebhookToken is the token that the webhook requires.
+	WebhookToken = "the webhook's token"
 )
 
 // Notification is one notification received on one channel.
@@ -39,23 +39,23 @@ type Notification struct {
 type Sinks struct {
 	MailAddress string // host:port of the SMTP server
 	URL         string // base URL of the HTTP server
-	Secrets     string // directory that contains the credential files
+	SecretsDir  string // directory that contains the credential files
 
-	t     testing.TB
-	mu    sync.Mutex // guards the fields below
-	notes []Notification
-	ended bool
+	t              testing.TB
+	mu             sync.Mutex // guards the fields below
+	notifications  []Notification
+	cleanupStarted bool
 }
 
 // NewSinks starts the servers. They stop when the test ends.
 func NewSinks(t testing.TB) *Sinks {
 	t.Helper()
-	s := &Sinks{t: t, Secrets: t.TempDir()}
+	s := &Sinks{t: t, SecretsDir: t.TempDir()}
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST /slack", s.slack)
-	mux.HandleFunc("POST /pagerduty", s.pagerDuty)
-	mux.HandleFunc("POST /webhook", s.webhook)
-	mux.HandleFunc("POST /watchdog", s.watchdog)
+	mux.HandleFunc("POST /slack", s.serveSlack)
+	mux.HandleFunc("POST /pagerduty", s.servePagerDuty)
+	mux.HandleFunc("POST /webhook", s.serveWebhook)
+	mux.HandleFunc("POST /watchdog", s.serveWatchdog)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		s.errorf("unexpected request %s %s", r.Method, r.URL)
 		http.NotFound(w, r)
@@ -70,7 +70,7 @@ func NewSinks(t testing.TB) *Sinks {
 	stop := s.serveMail(l)
 	t.Cleanup(func() {
 		s.mu.Lock()
-		s.ended = true
+		s.cleanupStarted = true
 		s.mu.Unlock()
 		srv.CloseClientConnections()
 		srv.Close()
@@ -78,9 +78,9 @@ func NewSinks(t testing.TB) *Sinks {
 	})
 	for name, text := range map[string]string{
 		"smtp_password": smtpPassword, "slack_url": s.URL + "/slack", "pagerduty_key": routingKey,
-		"webhook_token": Token, "watchdog_url": s.URL + "/watchdog",
+		"webhook_token": WebhookToken, "watchdog_url": s.URL + "/watchdog",
 	} {
-		writeFile(t, s.Secrets, name, text+"\n")
+		writeFile(t, s.SecretsDir, name, text+"\n")
 	}
 	return s
 }
@@ -89,7 +89,7 @@ func NewSinks(t testing.TB) *Sinks {
 func (s *Sinks) Notifications() []Notification {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]Notification(nil), s.notes...)
+	return append([]Notification(nil), s.notifications...)
 }
 
 // Find returns the messages for which cond holds.
@@ -131,7 +131,7 @@ func (s *Sinks) add(n Notification) {
 	n.At = time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.notes = append(s.notes, n)
+	s.notifications = append(s.notifications, n)
 }
 
 // errorf fails the test, unless cleanup has begun. Errors during cleanup are expected, because Alertmanager
@@ -139,7 +139,7 @@ func (s *Sinks) add(n Notification) {
 func (s *Sinks) errorf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ended && s.t.Context().Err() == nil {
+	if !s.cleanupStarted && s.t.Context().Err() == nil {
 		s.t.Errorf(format, args...)
 	}
 }

@@ -34,7 +34,7 @@ func Compile(ctx context.Context, pkg, file string) error {
 		return nil
 	}
 
-	_, err := Script(ctx, "compile.sh", "-o", file, pkg)
+	_, err := RunScript(ctx, "compile.sh", "-o", file, pkg)
 	return err
 }
 
@@ -61,23 +61,23 @@ func Tool(t testing.TB, name string) string {
 	t.Helper()
 	suite.Starts(t, name)
 
-	if path, ok := tools.Load(name); ok {
+	if path, ok := toolPaths.Load(name); ok {
 		return path.(string)
 	}
-	path, err := Script(t.Context(), "build.sh", name)
+	path, err := RunScript(t.Context(), "build.sh", name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tools.Store(name, path)
+	toolPaths.Store(name, path)
 	return path
 }
 
-var tools sync.Map // caches tool paths by name; the rule tests request promtool many times
+var toolPaths sync.Map // caches tool paths by name; the rule tests request promtool many times
 
-// Script runs a script in tools/ and returns its standard output, trimmed of surrounding white space. On
+// RunScript runs a script in tools/ and returns its standard output, trimmed of surrounding white space. On
 // failure, the error includes the script's standard error.
-func Script(ctx context.Context, name string, args ...string) (string, error) {
-	module, err := goMod()
+func RunScript(ctx context.Context, name string, args ...string) (string, error) {
+	module, err := goModPath()
 	if err != nil {
 		return "", fmt.Errorf("go env GOMOD: %w", err)
 	}
@@ -95,6 +95,6 @@ func Script(ctx context.Context, name string, args ...string) (string, error) {
 
 var scriptMu sync.Mutex // serialises scripts, so that parallel tests do not repeat a build
 
-var goMod = sync.OnceValues(func() ([]byte, error) {
+var goModPath = sync.OnceValues(func() ([]byte, error) {
 	return exec.CommandContext(context.Background(), "go", "env", "GOMOD").Output()
 })

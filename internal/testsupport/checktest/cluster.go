@@ -25,11 +25,11 @@ const clusterID = 0xc1
 // under test. Members are named m1, m2 and so on, with IDs 1, 2 and so on, and m1 is the leader.
 type Member func(*cluster.Answer, *cluster.ListedMember)
 
-// Well is a healthy member.
-func Well(*cluster.Answer, *cluster.ListedMember) {}
+// Healthy is a healthy member.
+func Healthy(*cluster.Answer, *cluster.ListedMember) {}
 
-// Fails returns a member whose endpoint fails for the given reason.
-func Fails(why cluster.Reason) Member {
+// FailsWith returns a member whose endpoint fails for the given reason.
+func FailsWith(why cluster.Reason) Member {
 	return func(a *cluster.Answer, _ *cluster.ListedMember) {
 		f := cluster.Failure{Reason: why, After: 5 * time.Second}
 		a.Status, a.StatusFailure, a.Read = nil, &f, cluster.Read{Outcome: cluster.ReadFailed, Failure: f}
@@ -37,7 +37,7 @@ func Fails(why cluster.Reason) Member {
 }
 
 // Killed is a member whose process has exited, so connections to it are refused.
-var Killed = Fails(cluster.ReasonRefused)
+var Killed = FailsWith(cluster.ReasonRefused)
 
 // ReadTimesOut returns a member whose linearizable read timed out after d.
 func ReadTimesOut(d time.Duration) Member {
@@ -60,8 +60,8 @@ func Unstarted(a *cluster.Answer, l *cluster.ListedMember) {
 // WithoutEndpoint is a member that is in the member list but is not reachable through any endpoint.
 func WithoutEndpoint(a *cluster.Answer, _ *cluster.ListedMember) { *a = cluster.Answer{} }
 
-// Stray is an endpoint that belongs to no member and refuses connections.
-func Stray(a *cluster.Answer, l *cluster.ListedMember) {
+// StrayEndpoint is an endpoint that belongs to no member and refuses connections.
+func StrayEndpoint(a *cluster.Answer, l *cluster.ListedMember) {
 	Killed(a, l)
 	a.Last, l.ID = cluster.Identity{}, 0
 }
@@ -71,24 +71,26 @@ func Learner(a *cluster.Answer, l *cluster.ListedMember) {
 	a.Status.IsLearner, l.IsLearner, a.Read = true, true, cluster.Read{Outcome: cluster.ReadNotApplicable}
 }
 
-// Reports returns a member whose Status response is modified by change.
-func Reports(change func(*cluster.Status)) Member {
+// WithStatus returns a member whose Status response is modified by change.
+func WithStatus(change func(*cluster.Status)) Member {
 	return func(a *cluster.Answer, _ *cluster.ListedMember) { change(a.Status) }
 }
 
-// Runs returns a member that reports the given etcd version.
-func Runs(version string) Member { return Reports(func(s *cluster.Status) { s.Version = version }) }
+// WithVersion returns a member that reports the given etcd version.
+func WithVersion(version string) Member {
+	return WithStatus(func(s *cluster.Status) { s.Version = version })
+}
 
 // WithDBSize returns a member with the given database size in bytes. Its quota is 1 GiB.
 func WithDBSize(bytes float64) Member {
-	return Reports(func(s *cluster.Status) {
+	return WithStatus(func(s *cluster.Status) {
 		s.DBSize, s.DBInUse = cluster.Known(int64(bytes)), cluster.Known(int64(bytes))
 	})
 }
 
-// Alarms returns a member that reports the given alarms.
-func Alarms(alarms ...cluster.Alarm) Member {
-	return Reports(func(s *cluster.Status) { s.Alarms = alarms })
+// WithAlarms returns a member that reports the given alarms.
+func WithAlarms(alarms ...cluster.Alarm) Member {
+	return WithStatus(func(s *cluster.Status) { s.Alarms = alarms })
 }
 
 // WithListedURLs returns a member with the given client and peer URLs in the member list.
@@ -149,8 +151,8 @@ type Cluster struct {
 // Of returns a cluster with the given members.
 func Of(members ...Member) Cluster { return From(Observed(members...)) }
 
-// Three returns a cluster of three healthy members.
-func Three() Cluster { return Of(Well, Well, Well) }
+// ThreeHealthy returns a cluster of three healthy members.
+func ThreeHealthy() Cluster { return Of(Healthy, Healthy, Healthy) }
 
 // From builds a cluster from an observation, using the default thresholds.
 func From(o cluster.Observation) Cluster {
@@ -212,9 +214,9 @@ func (c Cluster) WithCertificates(certificates ...cluster.Certificate) Cluster {
 	return c
 }
 
-// PeerPorts sets the result of connecting to the peer ports of m1, m2 and so on. Each argument is a failure
+// WithPeerPorts sets the result of connecting to the peer ports of m1, m2 and so on. Each argument is a failure
 // reason, or "" for success.
-func (c Cluster) PeerPorts(reasons ...cluster.Reason) Cluster {
+func (c Cluster) WithPeerPorts(reasons ...cluster.Reason) Cluster {
 	c.View.PeerPorts = nil
 	for i, why := range reasons {
 		port := cluster.PeerPort{Member: cluster.ID(i + 1), URL: fmt.Sprintf("http://m%d:2380", i+1)}
@@ -248,9 +250,9 @@ func (c Cluster) WithSlownessCause(ago time.Duration, kind cause.Kind, member, t
 	return c
 }
 
-// Judged runs the health checks on the cluster, as package fleet does, and returns its view with the Health
+// CheckedView runs the health checks on the cluster, as package fleet does, and returns its view with the Health
 // field set.
-func (c Cluster) Judged() fleet.View {
+func (c Cluster) CheckedView() fleet.View {
 	c.Health = check.Assess(c.Evidence(Now))
 	if c.Cause != nil {
 		c.Health = c.Health.With(check.CauseFindings(c.Cause, Now)...)
@@ -267,12 +269,12 @@ func (c Cluster) Judged() fleet.View {
 
 // Findings returns the cluster's findings, including their remediation steps.
 func (c Cluster) Findings() []check.Finding {
-	v := c.Judged()
+	v := c.CheckedView()
 	return v.Findings(config.Cluster{}, "etcd-monitor ctl", Now)
 }
 
 func slowLogin(a *cluster.Answer, l *cluster.ListedMember) {
-	Fails(cluster.ReasonAuth)(a, l)
+	FailsWith(cluster.ReasonAuth)(a, l)
 	a.StatusFailure.Login, a.Read.Failure.Login = cluster.LoginUnanswered, cluster.LoginUnanswered
 }
 

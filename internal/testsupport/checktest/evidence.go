@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-type values = map[string]float64
+type metricValues = map[string]float64
 
-func ledBy2(a *cluster.Answer, _ *cluster.ListedMember) {
+func reportsM2AsLeader(a *cluster.Answer, _ *cluster.ListedMember) {
 	a.Status.Leader, a.Status.Term, a.Read.Term = 2, 3, 3
 }
 
@@ -19,8 +19,8 @@ func ofAnotherCluster(a *cluster.Answer, _ *cluster.ListedMember) {
 	a.Last.Cluster, a.Status.ClusterID, a.Read.From.Cluster, a.Status.Leader = 0xc2, 0xc2, 0xc2, a.Status.MemberID
 }
 
-func kine(a *cluster.Answer, l *cluster.ListedMember) {
-	Stray(a, l)
+func kineEndpoint(a *cluster.Answer, l *cluster.ListedMember) {
+	StrayEndpoint(a, l)
 	a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonInvalid, Text: cluster.NoIdentity}
 }
 
@@ -30,8 +30,8 @@ func atRevision(revision int64) Member {
 	}
 }
 
-func withoutList() Cluster {
-	o := Observed(Well)
+func withoutMemberList() Cluster {
+	o := Observed(Healthy)
 	o.Lists, o.Remembered = nil, nil
 	return From(o)
 }
@@ -53,7 +53,7 @@ func lowerRevision(member cluster.ID) func(*fleet.View) {
 // unconfirmedRevision returns a cluster whose revision appears to have dropped from 500 to 50, with no second
 // response to confirm the drop.
 func unconfirmedRevision() Cluster {
-	o := Observed(Well, Well, Well)
+	o := Observed(Healthy, Healthy, Healthy)
 	c, before := From(o), cluster.RevisionMark{Cluster: clusterID, Revision: 500}
 
 	round := before.Check(o, &c.Verdict)
@@ -62,8 +62,8 @@ func unconfirmedRevision() Cluster {
 	return c
 }
 
-// Grows returns an argument for [Cluster.With] that makes a member's database grow at the given rate.
-func Grows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
+// DBGrows returns an argument for [Cluster.With] that makes a member's database grow at the given rate.
+func DBGrows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
 	return func(v *fleet.View) {
 		v.Growth = map[cluster.ID]cluster.Growth{member: {Size: bytesPerSecond, InUse: bytesPerSecond, Over: 2 * time.Minute}}
 	}
@@ -73,7 +73,7 @@ func Grows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
 // the time since that start.
 func NotCompactedFor(ago time.Duration) Cluster {
 	start := float64(Now.Add(-ago).Unix())
-	return Three().Metrics(1, values{cluster.DigestStartTime: start, cluster.DigestLastCompaction: start}).With(func(v *fleet.View) {
+	return ThreeHealthy().Metrics(1, metricValues{cluster.DigestStartTime: start, cluster.DigestLastCompaction: start}).With(func(v *fleet.View) {
 		v.Kubernetes = cluster.Known(true)
 		v.Usage = map[cluster.ID]fleet.Usage{1: {Methods: []cluster.Rate{{Name: "KV/Txn", PerSecond: 5}}}}
 	})
@@ -91,7 +91,7 @@ func slowHistogram(name string) cluster.DigestHistogram {
 // SlowSyncs returns a cluster in which m2 has slow WAL fsyncs or slow backend commits, depending on the
 // histogram name.
 func SlowSyncs(histogram string) Cluster {
-	return Three().Metrics(2, nil, slowHistogram(histogram)).With(func(v *fleet.View) {
+	return ThreeHealthy().Metrics(2, nil, slowHistogram(histogram)).With(func(v *fleet.View) {
 		d := v.Digests[0].Digest
 		v.Disks = map[cluster.ID]cluster.Disk{2: {
 			WALFsync: d.SinceStart(0.99, cluster.DigestWALFsync), BackendCommit: d.SinceStart(0.99, cluster.DigestBackendCommit),
@@ -136,7 +136,7 @@ func OlderReadsTook(seconds float64) func(*fleet.View) {
 
 // CertExpiresIn returns a cluster whose server certificate expires after the given duration.
 func CertExpiresIn(in time.Duration) Cluster {
-	return Three().WithCertificates(cluster.Certificate{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: Now.Add(in)})
+	return ThreeHealthy().WithCertificates(cluster.Certificate{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: Now.Add(in)})
 }
 
 // PeerCertificate returns a peer certificate for host, issued by the CA with the given key ID.
@@ -165,23 +165,25 @@ func slowWatchers(v *fleet.View) {
 
 // WithWatchers returns a three-member cluster with the given number of watchers on each member.
 func WithWatchers(m1, m2, m3 float64) Cluster {
-	c := Three()
+	c := ThreeHealthy()
 	for i, watchers := range []float64{m1, m2, m3} {
-		c = c.Requests(cluster.ID(i+1)).Metrics(cluster.ID(i+1), values{cluster.DigestWatchers: watchers})
+		c = c.Requests(cluster.ID(i+1)).Metrics(cluster.ID(i+1), metricValues{cluster.DigestWatchers: watchers})
 	}
 	return c
 }
 
 // BackedUp returns a healthy three-member cluster with the given backups.
-func BackedUp(b fleet.Backups) Cluster { return Three().With(func(v *fleet.View) { v.Backups = &b }) }
+func BackedUp(b fleet.Backups) Cluster {
+	return ThreeHealthy().With(func(v *fleet.View) { v.Backups = &b })
+}
 
-// BackupOf returns a backup state with a single backup of the given age.
-func BackupOf(age time.Duration) fleet.Backups {
+// BackupWithAge returns a backup state with a single backup of the given age.
+func BackupWithAge(age time.Duration) fleet.Backups {
 	return fleet.Backups{OK: true, State: backup.State{Count: 1, Last: Now.Add(-age)}}
 }
 
 func endangeredBackup() fleet.Backups {
-	b := BackupOf(time.Hour)
+	b := BackupWithAge(time.Hour)
 	b.Hazards = []backup.Hazard{{Text: "k3s counts our records as snapshots.", Backups: []string{"/backups/etcd-snapshot-1"}}}
 	return b
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
-// OwnLog analyses m1's log as diagnose would on that member's host, and returns the evidence.
-func OwnLog(log string, here *host.Host, running bool) (check.Logs, error) {
+// AnalyseLocalLog analyses m1's log as diagnose would on that member's host, and returns the evidence.
+func AnalyseLocalLog(log string, here *host.Host, running bool) (check.Logs, error) {
 	analysis := logs.New(Now)
 	if running {
 		analysis.Process = &logs.Process{Name: "m1", Watched: Now.Add(-5 * time.Second), OnHost: here.Has}

@@ -89,7 +89,7 @@ var backupDrills = []Drill{{
 		for _, c := range []struct{ damage, message string }{
 			{"head -c 12000 good.db", "the file was truncated"},
 			{"cat /var/lib/etcd/member/snap/db", "a copy of a member's database file"},
-			{"sed s/" + Value + "/WRONG-CONTENT/g good.db", "the snapshot's hash does not match"},
+			{"sed s/" + TestKeyValue + "/WRONG-CONTENT/g good.db", "the snapshot's hash does not match"},
 		} {
 			m1.Run(c.damage + " > " + newest)
 			m1.Inspect(unproven+"diagnosis", c.message)
@@ -129,7 +129,7 @@ func watchBackups(s *Site, metric string, wanted func(float64) bool) {
 	}
 
 	sample := regexp.MustCompile(`(?m)^etcd_monitor_` + metric + `\{.*\} (\S+)$`)
-	s.Serve("--config.file=monitor.yml").Await(metric+" is as wanted", "/metrics", func(page string) bool {
+	s.StartExporter("--config.file=monitor.yml").Await(metric+" is as wanted", "/metrics", func(page string) bool {
 		match := sample.FindStringSubmatch(page)
 		if match == nil {
 			return false
@@ -146,5 +146,5 @@ func recently(unix float64) bool { return time.Since(time.Unix(int64(unix), 0)) 
 func backedUp(s *Site) {
 	s.T.Helper()
 	watchBackups(s, "snapshot_last_proven_timestamp_seconds", recently)
-	s.Machine(1).Run(`etcdutl snapshot restore --data-dir=restored "$(ls -t /var/lib/etcd-backup/*.db | sed -n 1p)"`, "grep -q "+Value+" restored/member/snap/db")
+	s.Machine(1).Run(`etcdutl snapshot restore --data-dir=restored "$(ls -t /var/lib/etcd-backup/*.db | sed -n 1p)"`, "grep -q "+TestKeyValue+" restored/member/snap/db")
 }

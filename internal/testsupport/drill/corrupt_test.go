@@ -65,7 +65,7 @@ var alarmedDrills = []Drill{{
 		refusal := m1.RunExpectingFailure(blamed)
 		s.RequireOutput(refusal, "m1 cannot be removed: it has the right data")
 		replaceSpoiled(m3, bare+wayOn(s, refusal, "member replace m3"))
-		s.ran[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
+		s.commandsRun[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
 		agreed(s, 3)
 	},
 }, {
@@ -115,7 +115,7 @@ var alarmedDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m4 := s.Machine(1), s.Machine(4)
 		s.Eventually("the learner has the keys", func(ctx context.Context) error {
-			_, err := s.Cluster.Client(s.T, m4.ClientURL()).Get(ctx, Prefix, clientv3.WithSerializable(), clientv3.WithRev(2))
+			_, err := s.Cluster.Client(s.T, m4.ClientURL()).Get(ctx, TestKeyPrefix, clientv3.WithSerializable(), clientv3.WithRev(2))
 			return err
 		})
 		m4.Run("systemctl stop etcd", "sed -i s/RIGHT-/WRONG-/g /var/lib/etcd/member/snap/db", "systemctl start etcd")
@@ -164,7 +164,7 @@ var undecidedDrills = []Drill{{
 		m1, m3 := s.Machine(1), s.Machine(3)
 		spoil(m3, "WRONG")
 		m3.MakeLeader()
-		stop := s.Cluster.Load(s.T, 1, 10)
+		stop := s.Cluster.StartWriters(s.T, 1, 10)
 		s.RequireOutput(m1.RunExpectingFailure("etcd-monitor ctl member add m4 --peer-urls=http://127.0.0.1:1"), "m3 has different data", "That member is the leader")
 		stop()
 
@@ -186,7 +186,7 @@ var undecidedDrills = []Drill{{
 		s.RequireOutput(m1.RunExpectingFailure(s.Blocks(replaceCorrupt)[1][0]), "no majority")
 
 		blocks := s.Blocks(noMajority)
-		s.Set("KEY", Prefix+"1")
+		s.Set("KEY", TestKeyPrefix+"1")
 		for m, value := range map[*Machine]string{m1: "RIGHT", m2: "OTHER", m3: "WRONG"} {
 			s.Set("ONE", m.ClientURL())
 			s.Set("NAME", m.Name())
@@ -240,8 +240,8 @@ var revisionDrills = []Drill{{
 		etcdtest.OK(s.T, m3.DropRevisions(s.T.Context(), 3))
 
 		s.Set("ONE", m3.ClientURL())
-		s.Set("KEY", Prefix+"1")
-		m3.Inspect(findDiffering, "render runbook EtcdMemberDataDiffers", `"RaftAppliedIndex"`, `"Revision"`, Value)
+		s.Set("KEY", TestKeyPrefix+"1")
+		m3.Inspect(findDiffering, "render runbook EtcdMemberDataDiffers", `"RaftAppliedIndex"`, `"Revision"`, TestKeyValue)
 		s.RequireOutput(m3.Try(PrintedCommands(m3.Diagnose("EtcdMemberDataDiffers"))...), "member replace m3 m3")
 		s.RequireOutput(m3.RunExpectingFailure(s.Commands(repairDiffering)[0]), "member replace m3 m3")
 
@@ -259,7 +259,7 @@ var revisionDrills = []Drill{{
 		m1.MakeLeader()
 
 		ahead := s.Cluster.Client(s.T, m1.ClientURL())
-		got, err := ahead.Get(ctx, Prefix)
+		got, err := ahead.Get(ctx, TestKeyPrefix)
 		etcdtest.OK(s.T, err)
 		_, err = ahead.Compact(ctx, got.Header.Revision)
 		etcdtest.OK(s.T, err)
@@ -267,7 +267,7 @@ var revisionDrills = []Drill{{
 		output := m1.Run("etcd-monitor ctl compaction --keep-revisions=0 --ignore-watchers --yes")
 		s.RequireOutput(output, "m3 has different data from", fmt.Sprintf("remove the revisions before %d", got.Header.Revision-3))
 		replaceSpoiled(m3, wayOn(s, m1.RunExpectingFailure(wayOn(s, output, "repair corrupt")), "member replace m3"))
-		s.ran[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
+		s.commandsRun[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
 		s.RequireOutput(m3.Follow(repairDiffering), "have the same data")
 		s.AwaitRecovery(3)
 	},
@@ -339,7 +339,7 @@ var guardDrills = []Drill{{
 // spoil changes the values on a member, as a bad disk would. They then begin with these five letters.
 func spoil(m *Machine, letters string) {
 	m.site.T.Helper()
-	etcdtest.OK(m.site.T, m.ChangeValues(m.site.T.Context(), Value, letters+Value[len(letters):]))
+	etcdtest.OK(m.site.T, m.CorruptValues(m.site.T.Context(), TestKeyValue, letters+TestKeyValue[len(letters):]))
 }
 
 // letEtcdNotice enables etcd's periodic check, and waits until that member leads and the alarm
@@ -418,10 +418,10 @@ func goBack(s *Site, backup string) (seen int64) {
 	s.T.Helper()
 	ctx := s.T.Context()
 	etcdtest.OK(s.T, s.Cluster.Put(ctx, 20, 10))
-	got, err := s.Cluster.Client(s.T).Get(ctx, Prefix)
+	got, err := s.Cluster.Client(s.T).Get(ctx, TestKeyPrefix)
 	etcdtest.OK(s.T, err)
 
-	exporter := s.Serve()
+	exporter := s.StartExporter()
 	exporter.Await("the exporter has seen the cluster", "/metrics", func(page string) bool { return strings.Contains(page, "has_quorum{cluster=\"default\"} 1") })
 	etcdtest.OK(s.T, s.Cluster.Rewind(ctx, backup, 0))
 	exporter.Await("the exporter has noticed", "/api/v1/events", func(page string) bool { return strings.Contains(page, "revision_went_back") })
@@ -434,7 +434,7 @@ func watchIsCancelled(s *Site, seen int64) {
 	ctx, cancel := context.WithTimeout(s.T.Context(), waitTimeout)
 	defer cancel()
 
-	response := <-s.Cluster.Client(s.T).Watch(ctx, Prefix, clientv3.WithPrefix(), clientv3.WithRev(seen+1))
+	response := <-s.Cluster.Client(s.T).Watch(ctx, TestKeyPrefix, clientv3.WithPrefix(), clientv3.WithRev(seen+1))
 	if !errors.Is(response.Err(), rpctypes.ErrCompacted) {
 		s.T.Errorf("a watch from revision %d is not cancelled as compacted: %v", seen+1, response.Err())
 	}

@@ -93,7 +93,7 @@ func TestEveryRunbookHasItsDrill(t *testing.T) {
 	}
 }
 
-func TestEveryTaskHasItsDrill(t *testing.T) {
+func TestEveryDocumentedTaskIsRunByADrill(t *testing.T) {
 	page, err := os.ReadFile(tasksFile)
 	etcdtest.OK(t, err)
 

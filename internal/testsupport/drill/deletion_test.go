@@ -79,7 +79,7 @@ func openCatalog(s *Site) *Exporter {
 	s.Set("PREFIX", "/catalog/")
 	s.Machine(1).Run("ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 etcdctl snapshot save backup.db")
 
-	exporter := s.Serve()
+	exporter := s.StartExporter()
 	exporter.Await("the keys are counted", "/metrics", noFall)
 	return exporter
 }

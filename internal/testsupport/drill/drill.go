@@ -24,20 +24,20 @@ type Drill struct {
 	// passed to Diagnose.
 	AllowedFindings []check.ID
 	// OnlyReleases limits the drill to these etcd releases, for faults that cannot be injected on the others.
-	Only []string
+	OnlyReleases []string
 	// Quick includes the drill in make test-integration.
 	Quick bool
 	Run   func(*Site)
 
-	// edit modifies a runbook before use, so that a test can check that a mistake fails the drill.
-	edit func(page string) string
+	// editRunbook modifies a runbook before use, so that a test can check that a mistake fails the drill.
+	editRunbook func(page string) string
 }
 
 // Perform runs the drill on a new cluster with the given etcd release.
 func (d Drill) Perform(t testing.TB, release string) {
 	t.Helper()
-	if len(d.Only) > 0 && !slices.Contains(d.Only, release) {
-		t.Skipf("this fault can only be caused on %v", d.Only)
+	if len(d.OnlyReleases) > 0 && !slices.Contains(d.OnlyReleases, release) {
+		t.Skipf("this fault can only be caused on %v", d.OnlyReleases)
 	}
 
 	s := newSite(t, d, release)
@@ -45,7 +45,7 @@ func (d Drill) Perform(t testing.TB, release string) {
 
 	for _, name := range d.Follows {
 		for _, command := range s.Commands(name) {
-			if !s.ran[command] {
+			if !s.commandsRun[command] {
 				t.Errorf("the drill follows %s, but has not run: %s", name, command)
 			}
 		}

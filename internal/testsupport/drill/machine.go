@@ -72,9 +72,9 @@ func (m *Machine) MakeLeader() {
 var examplePattern = regexp.MustCompile(`(https://)?10\.0\.0\.(\d)(?:([: ])(2379|2380))?|` +
 	`(^|[\s='"])(/(?:etc|var|srv|mnt|usr/local)/[\w./-]*|` + platform.Parked + `\b[\w./-]*)`)
 
-// adapt replaces the placeholders, example addresses and paths in text with the site's real values. Paths are
+// replaceExamples replaces the placeholders, example addresses and paths in text with the site's real values. Paths are
 // redirected so that commands do not touch the test host's own files.
-func (m *Machine) adapt(text string) string {
+func (m *Machine) replaceExamples(text string) string {
 	for placeholder, value := range m.site.placeholders {
 		text = regexp.MustCompile(`\b`+regexp.QuoteMeta(placeholder)+`\b`).ReplaceAllLiteralString(text, value)
 	}
@@ -116,7 +116,7 @@ func (m *Machine) realPath(path string) string {
 		return path
 	case strings.HasPrefix(path, dataDir):
 		return m.DataDir() + strings.TrimPrefix(path, dataDir)
-	case strings.HasPrefix(path, manifests), path == platform.Parked, filepath.Dir(path) == platform.Parked:
+	case strings.HasPrefix(path, manifestDir), path == platform.Parked, filepath.Dir(path) == platform.Parked:
 		return filepath.Join(m.site.Dir, "host-"+m.Name(), path)
 	case strings.HasPrefix(path, platform.Parked): // Leave other paths under /root alone: the test's binaries may be cached there.
 		return path

@@ -109,7 +109,7 @@ var memberDrills = []Drill{{
 		m3 := s.Machine(3)
 		s.Machine(1).MakeLeader()
 		m3.Crash()
-		m3.Run("sed -i s/" + Value + "/WRONG-CONTENT/ /var/lib/etcd/member/wal/*.wal")
+		m3.Run("sed -i s/" + TestKeyValue + "/WRONG-CONTENT/ /var/lib/etcd/member/wal/*.wal")
 		m3.RunExpectingFailure("systemctl start etcd")
 		m3.Inspect("EtcdMemberRestarting#diagnosis", "The member fails to start", "crc mismatch")
 
@@ -178,7 +178,7 @@ var memberDrills = []Drill{{
 		m1 := s.Machine(1)
 		m1.Run(`etcdctl put /etcd-monitor/operation '{"id":"1","operation":"defragment","by":"ann","host":"gone","since":"2026-01-02T12:00:00Z"}'`)
 		config := s.WriteFile("monitor.yml", "etcd: {name: east, endpoints: [\"https://10.0.0.1:2379\"], operations: {enabled: true}}\nremediation: {enabled: true}\n")
-		s.Serve("--config.file="+config).Await("the lock is reported", "/metrics", regexp.MustCompile(`lock_left_behind\{.* 1\n`).MatchString)
+		s.StartExporter("--config.file="+config).Await("the lock is reported", "/metrics", regexp.MustCompile(`lock_left_behind\{.* 1\n`).MatchString)
 		s.Set("NAME", "east")
 		m1.Inspect("EtcdLockLeftBehind#diagnosis", "defragment (ann on gone")
 

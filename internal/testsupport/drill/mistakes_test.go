@@ -24,7 +24,7 @@ func (f *failing) Fatalf(format string, args ...any) {
 }
 
 // A drill is only worth something if a mistake in its runbook fails it.
-func TestMistakeFailsTheDrill(t *testing.T) {
+func TestWrongRunbookCommandFailsTheDrill(t *testing.T) {
 	suite.Integration(t)
 	for name, c := range map[string]struct{ drill, right, wrong, failure string }{
 		"a wrong flag in a command that may fail": {
@@ -43,7 +43,7 @@ func TestMistakeFailsTheDrill(t *testing.T) {
 			}
 			t.Parallel()
 			d := all[slices.IndexFunc(all, func(d Drill) bool { return d.Name == c.drill })]
-			d.edit = func(page string) string { return strings.Replace(page, c.right, c.wrong, 1) }
+			d.editRunbook = func(page string) string { return strings.Replace(page, c.right, c.wrong, 1) }
 
 			f, ended := &failing{TB: t}, make(chan struct{})
 			go func() {

@@ -25,10 +25,10 @@ type Exporter struct {
 	cmd   *exec.Cmd // nil while it is stopped
 }
 
-// Serve starts the site's exporter with the given flags. Without flags, the exporter monitors the site's
+// StartExporter starts the site's exporter with the given flags. Without flags, the exporter monitors the site's
 // cluster, which must not require a certificate or a login. The first command that mentions $MONITOR calls
 // Serve automatically.
-func (s *Site) Serve(flags ...string) *Exporter {
+func (s *Site) StartExporter(flags ...string) *Exporter {
 	s.T.Helper()
 	if len(flags) == 0 {
 		flags = []string{"--endpoints=" + strings.Join(s.Cluster.Endpoints(), ","), "--metrics-interval=1s"}
@@ -50,7 +50,7 @@ func (e *Exporter) start() error {
 		e.cmd = nil
 		return err
 	}
-	return until(e.site.T.Context(), func(ctx context.Context) error {
+	return retryUntilSuccess(e.site.T.Context(), func(ctx context.Context) error {
 		_, err := get(ctx, e.URL+"/-/ready")
 		return err
 	})
@@ -77,8 +77,8 @@ func (e *Exporter) Await(what, path string, wanted func(page string) bool) {
 	})
 }
 
-// exporterUnit emulates systemctl commands for the etcd-monitor unit.
-func (s *Site) exporterUnit(args string) error {
+// controlExporterUnit emulates systemctl commands for the etcd-monitor unit.
+func (s *Site) controlExporterUnit(args string) error {
 	switch e := s.exporter; {
 	case e != nil && args == "status etcd-monitor" && e.cmd == nil:
 		return errInactive
@@ -91,20 +91,20 @@ func (s *Site) exporterUnit(args string) error {
 	return fmt.Errorf("no stand-in for: systemctl %s", args)
 }
 
-// serveMonitoring starts the exporter or Prometheus if the command refers to it and it has not been started yet.
-func (s *Site) serveMonitoring(command string) {
+// startMonitoringFor starts the exporter or Prometheus if the command refers to it and it has not been started yet.
+func (s *Site) startMonitoringFor(command string) {
 	s.T.Helper()
 	if strings.Contains(command, "$MONITOR") && s.exporter == nil {
-		s.Serve()
+		s.StartExporter()
 	}
 	if strings.Contains(command, "$PROM") && s.prometheus == "" {
-		s.Scrape()
+		s.StartPrometheus()
 	}
 }
 
-// Scrape starts the site's Prometheus, which the runbooks call $PROM. It scrapes the members every
+// StartPrometheus starts the site's Prometheus, which the runbooks call $PROM. It scrapes the members every
 // second.
-func (s *Site) Scrape() {
+func (s *Site) StartPrometheus() {
 	s.T.Helper()
 	var targets []string
 	for _, m := range s.Machines() {

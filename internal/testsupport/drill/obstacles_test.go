@@ -83,7 +83,7 @@ var obstacleDrills = []Drill{{
 	Quick:   true,
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
-		m1.Run("etcdctl snapshot save b.db", "etcdctl del --prefix "+Prefix)
+		m1.Run("etcdctl snapshot save b.db", "etcdctl del --prefix "+TestKeyPrefix)
 		moveToDisk(m1, "160000000") // The write-ahead log takes 128 MB.
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
 
@@ -103,7 +103,7 @@ var obstacleDrills = []Drill{{
 		// If the old data stays on the disk, the restore fits only into the spare log file that etcd releases.
 		m1.Run("systemctl stop etcd", "mkdir -m 700 /var/lib/etcd/inner", "mv /var/lib/etcd/member /var/lib/etcd/inner")
 		m1.Configure("--data-dir=" + m1.DataDir() + "/inner")
-		m1.Run("systemctl start etcd", "etcdctl del --prefix "+Prefix)
+		m1.Run("systemctl start etcd", "etcdctl del --prefix "+TestKeyPrefix)
 		steps := Steps(m1.Run("etcd-monitor ctl snapshot restore b.db --data-dir=/var/lib/etcd/inner"))
 		m1.Run(steps[0].Commands[0], steps[1].Commands[0], "mv /var/lib/etcd/inner.old.* .", "systemctl start etcd")
 		s.AwaitRecovery(1)

@@ -16,11 +16,11 @@ import (
 
 // These constants describe the test keys that every site starts with. A drill must not lose or change any of them.
 const (
-	// Prefix is the common prefix of the test keys.
-	Prefix = "/shop/"
-	// Value is the value of every test key.
-	Value    = "RIGHT-CONTENT"
-	keyCount = 100
+	// TestKeyPrefix is the common prefix of the test keys.
+	TestKeyPrefix = "/shop/"
+	// TestKeyValue is the value of every test key.
+	TestKeyValue = "RIGHT-CONTENT"
+	keyCount     = 100
 )
 
 // writeTestKeys writes the site's test keys, one of them with a lease, and waits until they have reached all voting members.
@@ -31,9 +31,9 @@ func (s *Site) writeTestKeys() {
 	lease, err := client.Grant(ctx, 3600)
 	etcdtest.OK(s.T, err)
 
-	puts := []clientv3.Op{clientv3.OpPut(Prefix+"lock", Value, clientv3.WithLease(lease.ID))}
+	puts := []clientv3.Op{clientv3.OpPut(TestKeyPrefix+"lock", TestKeyValue, clientv3.WithLease(lease.ID))}
 	for i := 1; i < keyCount; i++ {
-		puts = append(puts, clientv3.OpPut(Prefix+strconv.Itoa(i), Value))
+		puts = append(puts, clientv3.OpPut(TestKeyPrefix+strconv.Itoa(i), TestKeyValue))
 	}
 	_, err = client.Txn(ctx).Then(puts...).Commit()
 	etcdtest.OK(s.T, err)
@@ -98,14 +98,14 @@ func (s *Site) checkMember(ctx context.Context, member *pb.Member, clusterID uin
 	if err != nil {
 		return err
 	}
-	got, err := client.Get(ctx, Prefix, clientv3.WithPrefix())
+	got, err := client.Get(ctx, TestKeyPrefix, clientv3.WithPrefix())
 	if err != nil {
 		return err
 	}
 
 	intact := 0
 	for _, kv := range got.Kvs {
-		if string(kv.Value) == Value && (kv.Lease != 0) == (string(kv.Key) == Prefix+"lock") {
+		if string(kv.Value) == TestKeyValue && (kv.Lease != 0) == (string(kv.Key) == TestKeyPrefix+"lock") {
 			intact++
 		}
 	}
@@ -124,12 +124,12 @@ func (s *Site) checkMember(ctx context.Context, member *pb.Member, clusterID uin
 // takes too long.
 func (s *Site) Eventually(what string, attempt func(context.Context) error) {
 	s.T.Helper()
-	if err := until(s.T.Context(), attempt); err != nil {
+	if err := retryUntilSuccess(s.T.Context(), attempt); err != nil {
 		s.T.Fatalf("not within %v: %s: %v", waitTimeout, what, err)
 	}
 }
 
-func until(ctx context.Context, attempt func(context.Context) error) error {
+func retryUntilSuccess(ctx context.Context, attempt func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 

@@ -199,7 +199,7 @@ var quorumDrills = []Drill{{
 	Run: func(s *Site) {
 		for _, file := range []string{"/var/lib/etcd/saved.db", "/var/lib/etcd/member/saved.db"} {
 			m1 := s.Machine(1)
-			m1.Run("etcdctl snapshot save "+file, "etcdctl del --prefix "+Prefix)
+			m1.Run("etcdctl snapshot save "+file, "etcdctl del --prefix "+TestKeyPrefix)
 
 			carryOut(s, m1.Run("etcd-monitor ctl snapshot restore --data-dir=/var/lib/etcd/ "+file))
 			s.AwaitRecovery(1)
@@ -252,7 +252,7 @@ var quorumDrills = []Drill{{
 	Follows: []string{withEtcdutl},
 	Options: secured,
 	Run: func(s *Site) {
-		s.Machine(1).Run("etcd-monitor ctl snapshot save snapshot.db", "etcdctl del --prefix "+Prefix)
+		s.Machine(1).Run("etcd-monitor ctl snapshot save snapshot.db", "etcdctl del --prefix "+TestKeyPrefix)
 		s.Machine(2).KillAndWipe()
 		s.Machine(2).Run("mkdir -p /var/lib/etcd/lost+found") // as on a new disk
 

@@ -26,9 +26,9 @@ func (s *Site) Blocks(name string) [][]string {
 	}
 
 	alert, anchor, _ := strings.Cut(name, "#")
-	page := s.page(alert)
-	if s.drill.edit != nil {
-		page = s.drill.edit(page)
+	page := s.runbookText(alert)
+	if s.drill.editRunbook != nil {
+		page = s.drill.editRunbook(page)
 	}
 
 	for _, sec := range sections(page) {
@@ -40,8 +40,8 @@ func (s *Site) Blocks(name string) [][]string {
 	return nil
 }
 
-// page returns the runbook for the named alert. The name "tasks" selects docs/tasks.md instead.
-func (s *Site) page(name string) string {
+// runbookText returns the runbook for the named alert. The name "tasks" selects docs/tasks.md instead.
+func (s *Site) runbookText(name string) string {
 	s.T.Helper()
 	text, err := docs.Runbook(name)
 	if name == "tasks" {
@@ -105,7 +105,7 @@ func (m *Machine) Diagnose(alert string, flags ...string) string {
 	m.site.RequireOutput(report, "render runbook "+alert)
 
 	first := firstFinding.FindStringSubmatch(report)
-	leadsToAlert := func(id string) bool { return leadsTo(check.ID(id), alert) }
+	leadsToAlert := func(id string) bool { return canCauseAlert(check.ID(id), alert) }
 	if first == nil || !slices.ContainsFunc(strings.Split(first[1], "] ["), leadsToAlert) {
 		m.site.T.Errorf("the report does not begin with the fault of %s:\n%s", alert, report)
 	}
@@ -142,9 +142,9 @@ func (m *Machine) requireNoFalseFindings(alert string, flags []string) {
 // firstFinding captures the check IDs of the first finding in the WHY section of a diagnose report.
 var firstFinding = regexp.MustCompile(`\nWHY\n.*? \[(\w+(?:\] \[\w+)*)\]\n`)
 
-// leadsTo reports whether the given alert belongs to the check with this ID, or to a check for a problem that
+// canCauseAlert reports whether the given alert belongs to the check with this ID, or to a check for a problem that
 // this one can cause, directly or indirectly.
-func leadsTo(id check.ID, alert string) bool {
+func canCauseAlert(id check.ID, alert string) bool {
 	c := id.Check()
-	return c.Alert == alert || slices.ContainsFunc(c.Explains, func(effect check.ID) bool { return leadsTo(effect, alert) })
+	return c.Alert == alert || slices.ContainsFunc(c.Explains, func(effect check.ID) bool { return canCauseAlert(effect, alert) })
 }

@@ -14,10 +14,10 @@ import (
 
 // serviceDrills are about slow and failing requests, and about the exporter itself.
 var serviceDrills = []Drill{{
-	Name:    "the disk of the leader is slow",
-	Follows: []string{"EtcdWALFsyncSlow#diagnosis", "EtcdWALFsyncSlow#mitigation"},
-	Options: etcdtest.Options{Fsync: true, Election: 3 * time.Second},
-	Only:    []string{"3.7"}, // only the etcd that is linked into the test can slow down its disk
+	Name:         "the disk of the leader is slow",
+	Follows:      []string{"EtcdWALFsyncSlow#diagnosis", "EtcdWALFsyncSlow#mitigation"},
+	Options:      etcdtest.Options{Fsync: true, ElectionTimeout: 3 * time.Second},
+	OnlyReleases: []string{"3.7"}, // only the etcd that is linked into the test can slow down its disk
 	Run: func(s *Site) {
 		const delay = 600 * time.Millisecond
 		m1, m3 := s.Machine(1), s.Machine(3)
@@ -46,11 +46,11 @@ var serviceDrills = []Drill{{
 }, {
 	Name:    "the leader stalls",
 	Follows: []string{"EtcdMemberStalling#diagnosis", "EtcdMemberStalling#mitigation"},
-	Options: etcdtest.Options{Election: 5 * time.Second},
+	Options: etcdtest.Options{ElectionTimeout: 5 * time.Second},
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
 		m3.MakeLeader()
-		exporter := s.Serve()
+		exporter := s.StartExporter()
 
 		// A wait counts as a stall only between two answers.
 		probed := regexp.MustCompile(`probe_duration_seconds_count\{.*"m3".*"read_serializable".* [1-9]`)
@@ -72,7 +72,7 @@ var serviceDrills = []Drill{{
 	Name:    "most probes fail",
 	Follows: []string{"EtcdLatencySLOBurn#diagnosis", "EtcdQuorumLost#mitigation"},
 	Run: func(s *Site) {
-		exporter := s.Serve()
+		exporter := s.StartExporter()
 		s.Machine(2).Crash()
 		s.Machine(3).Crash()
 		exporter.Await("probes fail", "/metrics", regexp.MustCompile(`probe_errors_total\{.*"(timeout|no_leader)".* [1-9]`).MatchString)
@@ -91,7 +91,7 @@ var serviceDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
 		m1.MakeLeader()
-		s.Scrape()
+		s.StartPrometheus()
 		etcdtest.OK(s.T, s.Cluster.Isolate(m3.Index(), etcdtest.Cut))
 		failing := s.Cluster.Client(s.T, m3.ClientURL())
 		s.Eventually("the query shows the errors of m3", func(ctx context.Context) error {
@@ -115,7 +115,7 @@ var serviceDrills = []Drill{{
 	Run: func(s *Site) {
 		const file, config = "/etc/etcd-monitor/etcd-monitor.yml", "etcd:\n  endpoints: [\"https://10.0.0.1:2379\"]\n"
 		m1 := s.Machine(1)
-		exporter := s.Serve("--config.file=" + s.WriteFile(file, config))
+		exporter := s.StartExporter("--config.file=" + s.WriteFile(file, config))
 		s.WriteFile(file, strings.Replace(config, "endpoints", "endpoint", 1))
 		exporter.Kill()
 		m1.Inspect("EtcdMonitorDown#diagnosis", "Failed to connect", "inactive")
@@ -131,7 +131,7 @@ var serviceDrills = []Drill{{
 	Options: twoLogins,
 	Run: func(s *Site) {
 		const file, config = "/etc/etcd-monitor/etcd-monitor.yml", "etcd:\n  endpoints: [\"https://10.0.0.1:2379\"]\n"
-		s.Serve("--config.file=" + s.WriteFile(file, config))
+		s.StartExporter("--config.file=" + s.WriteFile(file, config))
 		s.Machine(1).Inspect("EtcdMonitorScrapeErrors#diagnosis", "etcd_monitor_cluster_quorum_unknown{", `reason="auth"`)
 	},
 }}

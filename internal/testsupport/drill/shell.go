@@ -43,12 +43,12 @@ type Process struct {
 func (m *Machine) Start(command string) *Process {
 	s := m.site
 	s.T.Helper()
-	s.ran[command] = true
-	s.serveMonitoring(command)
+	s.commandsRun[command] = true
+	s.startMonitoringFor(command)
 	keyboard, input, err := openTerminal(s.T)
 	etcdtest.OK(s.T, err)
 
-	p := &Process{site: s, command: m.adapt(command), terminal: keyboard, ended: make(chan struct{})}
+	p := &Process{site: s, command: m.replaceExamples(command), terminal: keyboard, ended: make(chan struct{})}
 	ctx, cancel := context.WithTimeout(s.T.Context(), waitTimeout)
 	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(shell, fakeCommands), "bash", p.command)
 	cmd.Dir, cmd.Env = s.Dir, append(s.systemd.env(m), s.env...)

@@ -29,7 +29,7 @@ type Site struct {
 	drill          Drill
 	env            []string
 	placeholders   map[string]string
-	ran            map[string]bool // commands run so far, exactly as printed
+	commandsRun    map[string]bool // commands run so far, exactly as printed
 	systemd        *systemd
 	exporter       *Exporter // nil until it is needed
 	missingProgram string    // a required program that is not installed, or ""
@@ -42,7 +42,7 @@ func newSite(t testing.TB, d Drill, release string) *Site {
 		t.Skipf("*** NOT TESTED: drills need a terminal: %v ***", err)
 	}
 
-	s := &Site{T: t, Release: release, Dir: t.TempDir(), drill: d, placeholders: map[string]string{}, ran: map[string]bool{}}
+	s := &Site{T: t, Release: release, Dir: t.TempDir(), drill: d, placeholders: map[string]string{}, commandsRun: map[string]bool{}}
 	s.Cluster = s.NewCluster()
 	s.systemd = newSystemd(s)
 	s.openShell()
@@ -77,7 +77,7 @@ func (s *Site) MoveToNewMachines() {
 func (s *Site) openShell() {
 	s.T.Helper()
 	release := max(s.Release, "3.5") // etcd 3.4 has no etcdutl.
-	clients, err := buildtest.Script(s.T.Context(), "etcd-versions.sh", "--clients", release)
+	clients, err := buildtest.RunScript(s.T.Context(), "etcd-versions.sh", "--clients", release)
 	etcdtest.OK(s.T, err)
 	exporter, err := buildExporter()
 	etcdtest.OK(s.T, err)
@@ -134,7 +134,7 @@ func (s *Site) WriteFile(name, content string) string {
 	s.T.Helper()
 	path := filepath.Join(s.Dir, name)
 	etcdtest.OK(s.T, os.MkdirAll(filepath.Dir(path), 0o700))
-	etcdtest.OK(s.T, os.WriteFile(path, []byte(s.Machine(1).adapt(content)), 0o600))
+	etcdtest.OK(s.T, os.WriteFile(path, []byte(s.Machine(1).replaceExamples(content)), 0o600))
 	return path
 }
 

@@ -112,7 +112,7 @@ var noSpaceDrills = []Drill{{
 		removeThird(s)
 
 		s.RequireOutput(m1.Follow(repairNoSpace), "its cause is gone")
-		m1.Run("etcdctl get --rev=2 " + Prefix + "1") // The history was kept.
+		m1.Run("etcdctl get --rev=2 " + TestKeyPrefix + "1") // The history was kept.
 		relieved(s, 2)
 	},
 }, {
@@ -259,7 +259,7 @@ var noSpaceAsPrinted = []Drill{{
 
 		s.RequireOutput(m1.Run("etcd-monitor ctl repair nospace --dry-run --db-quota-bytes=1GiB"), "report their quotas")
 		m1.Run(diagnosedRepair(m1))
-		m1.Run("etcdctl get --rev=2 " + Prefix + "1") // The history was kept.
+		m1.Run("etcdctl get --rev=2 " + TestKeyPrefix + "1") // The history was kept.
 		relieved(s, 2)
 	},
 }}

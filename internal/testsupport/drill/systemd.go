@@ -63,15 +63,15 @@ type systemd struct {
 	address string
 	kubelet kubelet
 
-	mu      sync.Mutex                    // guards the fields below
-	flags   map[*etcdtest.Member][]string // flags that the operator added to the etcd unit
-	environ map[*etcdtest.Member][]string // variables from `set-environment`, converted to flags
+	mu       sync.Mutex                    // guards the fields below
+	flags    map[*etcdtest.Member][]string // flags that the operator added to the etcd unit
+	envFlags map[*etcdtest.Member][]string // variables from `set-environment`, converted to flags
 }
 
 func newSystemd(s *Site) *systemd {
 	listener, err := freeport.Listen()
 	etcdtest.OK(s.T, err)
-	d := &systemd{site: s, address: listener.Addr().String(), flags: map[*etcdtest.Member][]string{}, environ: map[*etcdtest.Member][]string{}}
+	d := &systemd{site: s, address: listener.Addr().String(), flags: map[*etcdtest.Member][]string{}, envFlags: map[*etcdtest.Member][]string{}}
 
 	var serving sync.WaitGroup
 	serving.Go(func() {
@@ -148,13 +148,13 @@ func (d *systemd) systemctl(m *Machine, args string) error {
 	case "daemon-reload":
 		return nil
 	}
-	return d.site.exporterUnit(args)
+	return d.site.controlExporterUnit(args)
 }
 
 func (d *systemd) setEnvironment(m *Machine, flags ...string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.environ[m.Member] = flags
+	d.envFlags[m.Member] = flags
 }
 
 func (d *systemd) launch(m *Machine) error {
@@ -163,7 +163,7 @@ func (d *systemd) launch(m *Machine) error {
 	if m.Running() {
 		return nil
 	}
-	return m.Launch(slices.Concat(d.flags[m.Member], d.environ[m.Member])...)
+	return m.Launch(slices.Concat(d.flags[m.Member], d.envFlags[m.Member])...)
 }
 
 // awaitReady waits until the member has joined a cluster with a quorum, as systemd does for an etcd unit with Type=notify.

@@ -82,9 +82,9 @@ var taskDrills = []Drill{{
 		}
 	},
 }, {
-	Name:    "task: v2 data keep 3.6 from starting",
-	Follows: []string{rollingRestart, v2Data},
-	Only:    []string{"3.5"},
+	Name:         "task: v2 data keep 3.6 from starting",
+	Follows:      []string{rollingRestart, v2Data},
+	OnlyReleases: []string{"3.5"},
 	Run: func(s *Site) {
 		m3, steps := s.Machine(3), s.Blocks(v2Data)
 		roll(s, "--enable-v2", "--snapshot-count=5")
@@ -108,8 +108,8 @@ var taskDrills = []Drill{{
 		s.AwaitRecovery(3)
 	},
 }, {
-	Name: "task: an older etcd is started on newer data",
-	Only: []string{"3.6"},
+	Name:         "task: an older etcd is started on newer data",
+	OnlyReleases: []string{"3.6"},
 	Run: func(s *Site) {
 		m3 := s.Machine(3)
 		m3.Run("systemctl stop etcd")
@@ -144,9 +144,9 @@ var taskDrills = []Drill{{
 		m3.Run("test ! -e /srv/etcd/" + leftover)
 	},
 }, {
-	Name:    "task: upgrade, with a rollback",
-	Follows: []string{rollingRestart, "tasks#upgrade"},
-	Only:    []string{"3.5"},
+	Name:         "task: upgrade, with a rollback",
+	Follows:      []string{rollingRestart, "tasks#upgrade"},
+	OnlyReleases: []string{"3.5"},
 	Run: func(s *Site) {
 		install(s, "3.6", s.Machines()[:2])
 		s.Machine(1).Inspect("tasks#upgrade", " 3.5.", " 3.6.")
@@ -155,9 +155,9 @@ var taskDrills = []Drill{{
 		s.AwaitRecovery(3)
 	},
 }, {
-	Name:    "task: downgrade",
-	Follows: []string{rollingRestart, "tasks#roll-back-an-upgrade"},
-	Only:    []string{"3.6"},
+	Name:         "task: downgrade",
+	Follows:      []string{rollingRestart, "tasks#roll-back-an-upgrade"},
+	OnlyReleases: []string{"3.6"},
 	Run: func(s *Site) {
 		// For some seconds after the first start, the data has the older format, and the command says to try again.
 		s.Machine(1).Repeat(s.Commands("tasks#roll-back-an-upgrade")[0])
@@ -196,7 +196,7 @@ var taskDrills = []Drill{{
 		for i, m := range s.Machines() {
 			restart(m, "--listen-client-urls="+urls[i], "--advertise-client-urls="+urls[i], "--client-cert-auth", "--trusted-ca-file="+ca)
 		}
-		s.RequireOutput(s.Machine(1).Run("etcdctl get /shop/1"), Value)
+		s.RequireOutput(s.Machine(1).Run("etcdctl get /shop/1"), TestKeyValue)
 	},
 }, {
 	Name:    "task: replace the certificate authority",
@@ -215,7 +215,7 @@ var taskDrills = []Drill{{
 
 		useCertificate(s, ca, pair)
 		roll(s, "--trusted-ca-file="+ca, "--peer-trusted-ca-file="+ca)
-		s.RequireOutput(m1.Run("etcdctl get /shop/1"), Value)
+		s.RequireOutput(m1.Run("etcdctl get /shop/1"), TestKeyValue)
 	},
 }, {
 	Name:    "task: turn on authentication, and lose the password",
@@ -226,7 +226,7 @@ var taskDrills = []Drill{{
 		s.WriteFile("shop.password", "shop\n")
 		m1.Follow("tasks#turn-on-authentication")
 		m1.RunExpectingFailure("etcdctl get /shop/1")
-		s.RequireOutput(m1.Run("etcdctl --user=shop:shop get /shop/1"), Value)
+		s.RequireOutput(m1.Run("etcdctl --user=shop:shop get /shop/1"), TestKeyValue)
 
 		url, root := "https://"+freeport.For(s.T), filepath.Join(s.Dir, "root")
 		s.Set("https://127.0.0.1:2479", url)
@@ -236,7 +236,7 @@ var taskDrills = []Drill{{
 			"--listen-client-urls="+m1.ClientURL()+","+url)
 		m1.Run("systemctl stop etcd", "systemctl start --no-block etcd")
 		m1.Repeat(s.Blocks(lostPassword)[1][0])
-		s.RequireOutput(m1.Repeat("etcdctl --user=root:new get /shop/1"), Value)
+		s.RequireOutput(m1.Repeat("etcdctl --user=root:new get /shop/1"), TestKeyValue)
 	},
 }, {
 	Name: "task: explain knows etcd's refusals as it words them",

@@ -12,8 +12,8 @@ type section struct {
 }
 
 var (
-	notInAnchor = regexp.MustCompile(`[^a-z0-9 -]`)
-	openingSh   = regexp.MustCompile("^ *(?:\\d+\\. |\\* )?```sh$")
+	notInAnchor     = regexp.MustCompile(`[^a-z0-9 -]`)
+	shellBlockStart = regexp.MustCompile("^ *(?:\\d+\\. |\\* )?```sh$")
 )
 
 // sections returns those sections of a runbook that contain commands.
@@ -24,7 +24,7 @@ func sections(page string) []section {
 	for line := range strings.Lines(page) {
 		line = strings.TrimSuffix(line, "\n")
 		switch {
-		case block == nil && openingSh.MatchString(line):
+		case block == nil && shellBlockStart.MatchString(line):
 			block = &strings.Builder{}
 		case block == nil && strings.HasPrefix(line, "#"):
 			heading := strings.ToLower(strings.TrimLeft(line, "# "))
@@ -37,7 +37,7 @@ func sections(page string) []section {
 				all = append(all, section{anchor: anchor})
 			}
 			last := &all[len(all)-1]
-			last.blocks = append(last.blocks, split(block.String()))
+			last.blocks = append(last.blocks, splitCommands(block.String()))
 			block = nil
 		}
 	}
@@ -48,9 +48,9 @@ var heredocStart = regexp.MustCompile(`3<<'(\w+)'`)
 
 var functionHead = regexp.MustCompile(`^\w+\(\) \{`)
 
-// split splits a script into commands. Each line is one command, unless it ends in a backslash, a pipe or &&,
+// splitCommands splits a script into commands. Each line is one command, unless it ends in a backslash, a pipe or &&,
 // or starts a function definition or a here-document.
-func split(script string) []string {
+func splitCommands(script string) []string {
 	var commands []string
 	var open, terminator string
 	for line := range strings.Lines(script) {
@@ -109,7 +109,7 @@ func Steps(output string) []Step {
 	var steps []Step
 	for _, part := range stepNumber.Split(output, -1)[1:] {
 		text, script, _ := strings.Cut(part, "\n")
-		steps = append(steps, Step{text, split(script)})
+		steps = append(steps, Step{text, splitCommands(script)})
 	}
 	return steps
 }

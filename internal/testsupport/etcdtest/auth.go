@@ -39,7 +39,7 @@ type Grant struct {
 	Mode          clientv3.PermissionType
 }
 
-func (a Auth) on() bool { return a.RootPassword != "" }
+func (a Auth) enabled() bool { return a.RootPassword != "" }
 
 // roles returns the defined roles, the root role, and any role that a user refers to without defining it.
 func (a Auth) roles() []Role {
@@ -70,7 +70,7 @@ func (c *Cluster) EnableAuth(ctx context.Context, a Auth) error {
 	c.mu.Lock()
 	c.password = a.RootPassword
 	c.mu.Unlock()
-	return each(c.Members(), func(m *Member) error { return m.await(ctx, m.checkServes) })
+	return runConcurrently(c.Members(), func(m *Member) error { return m.await(ctx, m.checkServes) })
 }
 
 // callLearner implements Member.call for a learner when authentication is enabled. A learner rejects logins,

@@ -23,11 +23,11 @@ type Usage struct {
 
 // CostMeter accumulates the wall-clock and CPU time of one kind of work during a benchmark.
 type CostMeter struct {
-	c    *Cluster
-	pid  int
-	wall []time.Duration
+	c         *Cluster
+	pid       int
+	wallTimes []time.Duration
 	// processCPU is the CPU time used by the measured process, and etcdCPU is the CPU time used by all members.
-	own, etcd time.Duration
+	processCPU, etcdCPU time.Duration
 }
 
 // NewCostMeter returns a meter for the work that process pid does against the cluster.
@@ -43,10 +43,10 @@ func (l *CostMeter) Measure(b *testing.B, n int, pause time.Duration, work func(
 		time.Sleep(pause)
 		start := time.Now()
 		work()
-		l.wall = append(l.wall, time.Since(start))
+		l.wallTimes = append(l.wallTimes, time.Since(start))
 	}
-	l.own += l.cpuTime(b) - own
-	l.etcd += l.c.CPU(b) - etcd
+	l.processCPU += l.cpuTime(b) - own
+	l.etcdCPU += l.c.CPU(b) - etcd
 }
 
 func (l *CostMeter) cpuTime(b *testing.B) time.Duration {
@@ -58,8 +58,8 @@ func (l *CostMeter) cpuTime(b *testing.B) time.Duration {
 
 // Subtract subtracts the CPU time of an idle baseline measured over the same length of time.
 func (l *CostMeter) Subtract(idle *CostMeter) {
-	l.own = max(l.own-idle.own, 0)
-	l.etcd = max(l.etcd-idle.etcd, 0)
+	l.processCPU = max(l.processCPU-idle.processCPU, 0)
+	l.etcdCPU = max(l.etcdCPU-idle.etcdCPU, 0)
 }
 
 // Report reports the cost of one run as benchmark metrics: the median wall-clock time, the CPU time of the
@@ -74,13 +74,13 @@ func (l *CostMeter) Report(b *testing.B, name string, floor *CostMeter) {
 		}
 	}
 	add("", func(l *CostMeter) float64 { return float64(l.medianTime().Microseconds()) })
-	add("-cpu", func(l *CostMeter) float64 { return float64(l.own.Microseconds()) / float64(len(l.wall)) })
-	add("-etcd-cpu", func(l *CostMeter) float64 { return float64(l.etcd.Microseconds()) / float64(len(l.wall)) })
+	add("-cpu", func(l *CostMeter) float64 { return float64(l.processCPU.Microseconds()) / float64(len(l.wallTimes)) })
+	add("-etcd-cpu", func(l *CostMeter) float64 { return float64(l.etcdCPU.Microseconds()) / float64(len(l.wallTimes)) })
 }
 
 func (l *CostMeter) medianTime() time.Duration {
-	slices.Sort(l.wall)
-	return l.wall[len(l.wall)/2]
+	slices.Sort(l.wallTimes)
+	return l.wallTimes[len(l.wallTimes)/2]
 }
 
 // StatusRound returns a function that sends one Status request to every member, concurrently and over

@@ -71,13 +71,13 @@ func (ca *CA) Config(own KeyPair) (*tls.Config, error) {
 
 func (c *Cluster) tlsFlags() []string {
 	var f []string
-	if c.o.TLS.Client {
+	if c.opts.TLS.Client {
 		f = append(f, "--cert-file="+c.certs.server.CertFile, "--key-file="+c.certs.server.KeyFile)
 	}
-	if c.o.TLS.ClientAuth {
+	if c.opts.TLS.ClientAuth {
 		f = append(f, "--client-cert-auth", "--trusted-ca-file="+c.certs.ca.File)
 	}
-	if c.o.TLS.Peer {
+	if c.opts.TLS.Peer {
 		f = append(f,
 			"--peer-cert-file="+c.certs.peer.CertFile, "--peer-key-file="+c.certs.peer.KeyFile,
 			"--peer-client-cert-auth", "--peer-trusted-ca-file="+c.certs.ca.File)
@@ -97,7 +97,7 @@ func (c *Cluster) ClientCert() KeyPair { return c.certs.client }
 // if the members' certificate is wrong on purpose. It is nil if clients use
 // plain HTTP.
 func (c *Cluster) TLSConfig() *tls.Config {
-	if !c.o.TLS.Client {
+	if !c.opts.TLS.Client {
 		return nil
 	}
 	return c.certs.forClients.Clone()

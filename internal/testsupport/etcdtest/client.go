@@ -79,8 +79,8 @@ func (c *Cluster) Client(t testing.TB, endpoints ...string) *clientv3.Client {
 // directURL returns the client URL on which the member itself listens, bypassing any proxy.
 func (m *Member) directURL() string { return m.c.clientScheme() + m.clientAddr }
 
-// call runs f with a client for this member only, and with a timeout.
-func (m *Member) call(ctx context.Context, limit time.Duration, f func(context.Context, *clientv3.Client) error) error {
+// withClient runs f with a client for this member only, and with a timeout.
+func (m *Member) withClient(ctx context.Context, limit time.Duration, f func(context.Context, *clientv3.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if m.learner.Load() && m.c.rootPassword() != "" {
@@ -96,7 +96,7 @@ func (m *Member) call(ctx context.Context, limit time.Duration, f func(context.C
 // Status returns the member's status, bypassing proxies.
 func (m *Member) Status(ctx context.Context) (*clientv3.StatusResponse, error) {
 	var status *clientv3.StatusResponse
-	err := m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
+	err := m.withClient(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		var err error
 		status, err = cl.Status(ctx, m.directURL())
 		return err
@@ -110,7 +110,7 @@ func (m *Member) Status(ctx context.Context) (*clientv3.StatusResponse, error) {
 
 // Read makes a linearizable read through the member, bypassing proxies.
 func (m *Member) Read(ctx context.Context) error {
-	err := m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
+	err := m.withClient(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		_, err := cl.Get(ctx, "etcdtest")
 		return err
 	})
@@ -132,7 +132,7 @@ func (m *Member) checkServes(ctx context.Context) error {
 	if m.learner.Load() {
 		opts = append(opts, clientv3.WithSerializable())
 	}
-	return m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
+	return m.withClient(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		resp, err := cl.Get(ctx, "etcdtest", opts...)
 		if err == nil {
 			m.setID(resp.Header.MemberId)
@@ -153,7 +153,7 @@ func (m *Member) setID(id uint64) {
 func (c *Cluster) Leader(ctx context.Context) (int, error) {
 	members := c.Members()
 	leads := make([]bool, len(members))
-	_ = each(members, func(m *Member) error {
+	_ = runConcurrently(members, func(m *Member) error {
 		if !m.Running() {
 			return nil
 		}

@@ -16,7 +16,7 @@ import (
 // Cluster is a running etcd cluster. Its methods are safe for concurrent use,
 // except that changes to the same member must be made one at a time.
 type Cluster struct {
-	o     Options
+	opts  Options
 	dir   string
 	token string
 	certs certs
@@ -26,13 +26,13 @@ type Cluster struct {
 
 	mu        sync.Mutex // guards the fields below
 	members   []*Member
-	unstarted []unstarted
+	unstarted []unstartedVoter
 	processes []*process // every member, clone, gateway and gRPC proxy ever started
 	password  string     // root's password, once authentication is on
 }
 
-// unstarted is a voting member without a process.
-type unstarted struct {
+// unstartedVoter is a voting member without a process.
+type unstartedVoter struct {
 	id      uint64
 	peerURL string
 }
@@ -62,7 +62,7 @@ func startOnce(ctx context.Context, o Options) (*Cluster, error) {
 		return nil, fmt.Errorf("make directory: %w", err)
 	}
 	// By default the token is unique, so that members of different clusters cannot join each other.
-	c := &Cluster{o: o, dir: dir, token: cmp.Or(o.Token, filepath.Base(dir)), net: newNetwork()}
+	c := &Cluster{opts: o, dir: dir, token: cmp.Or(o.Token, filepath.Base(dir)), net: newNetwork()}
 	if err := c.start(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -70,34 +70,34 @@ func startOnce(ctx context.Context, o Options) (*Cluster, error) {
 }
 
 func (c *Cluster) start(ctx context.Context) error {
-	if c.o.TLS.on() {
+	if c.opts.TLS.enabled() {
 		var err error
-		if c.certs, err = newCerts(c.dir, c.o.TLS); err != nil {
+		if c.certs, err = newCerts(c.dir, c.opts.TLS); err != nil {
 			return err
 		}
 		c.net.tls = c.certs.forPeers
 	}
-	for i := range c.o.Members {
-		m, err := c.newMember(i, at(c.o.ClientPorts, i))
+	for i := range c.opts.Members {
+		m, err := c.newMember(i, optionForMember(c.opts.ClientPorts, i))
 		if err != nil {
 			return err
 		}
 		c.addMember(m)
 	}
-	if err := boot(ctx, c.Members()...); err != nil {
+	if err := startMembers(ctx, c.Members()...); err != nil {
 		return err
 	}
-	for range c.o.Learners {
+	for range c.opts.Learners {
 		if _, err := c.AddLearner(ctx); err != nil {
 			return err
 		}
 	}
-	if c.o.Auth.on() {
-		if err := c.EnableAuth(ctx, c.o.Auth); err != nil {
+	if c.opts.Auth.enabled() {
+		if err := c.EnableAuth(ctx, c.opts.Auth); err != nil {
 			return err
 		}
 	}
-	for range c.o.Unstarted {
+	for range c.opts.Unstarted {
 		if _, err := c.AddUnstartedVoter(ctx); err != nil {
 			return err
 		}
@@ -105,8 +105,8 @@ func (c *Cluster) start(ctx context.Context) error {
 	return nil
 }
 
-// each runs f for all items concurrently and joins the errors.
-func each[T any](items []T, f func(T) error) error {
+// runConcurrently runs f for all items concurrently and joins the errors.
+func runConcurrently[T any](items []T, f func(T) error) error {
 	errs := make([]error, len(items))
 	var wg sync.WaitGroup
 	for i, item := range items {
@@ -121,7 +121,7 @@ func (c *Cluster) Close() error {
 	c.mu.Lock()
 	all := c.processes
 	c.mu.Unlock()
-	err := each(all, (*process).kill)
+	err := runConcurrently(all, (*process).kill)
 	c.net.close()
 	return errors.Join(err, os.RemoveAll(c.dir))
 }

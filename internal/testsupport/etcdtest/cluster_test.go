@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestNewStartsWorkingCluster(t *testing.T) {
+func TestStartedClusterServesRequests(t *testing.T) {
 	suite.Integration(t)
 	start := time.Now()
 	c := New(t, Options{MetricsListener: true})
@@ -44,24 +44,24 @@ func TestNewStartsWorkingCluster(t *testing.T) {
 		}
 	}
 
-	committed, reads := c.Committed(t), c.Handled(t, "Range")
+	committed, reads := c.CommittedProposals(t), c.HandledCalls(t, "Range")
 	OK(t, c.Member(follower).Read(t.Context()))
-	if got := c.Committed(t); got != committed {
+	if got := c.CommittedProposals(t); got != committed {
 		t.Errorf("a read raised the committed proposals from %v to %v", committed, got)
 	}
-	if got := c.Handled(t, "Range"); got != reads+1 {
+	if got := c.HandledCalls(t, "Range"); got != reads+1 {
 		t.Errorf("%v reads were handled, want %v", got, reads+1)
 	}
 	OK(t, c.Put(t.Context(), 5, 10))
-	if got := c.Committed(t); got != committed+5 {
+	if got := c.CommittedProposals(t); got != committed+5 {
 		t.Errorf("%v proposals committed after 5 writes, want %v", got, committed+5)
 	}
-	if stop := c.Load(t, 2, 100); stop() < 0 {
+	if stop := c.StartWriters(t, 2, 100); stop() < 0 {
 		t.Error("less than nothing written")
 	}
 }
 
-func TestMemberFreezeKillAndRestart(t *testing.T) {
+func TestMemberRecoversFromFreezeAndKill(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{})
@@ -131,7 +131,7 @@ func TestFailedStartReturnsErrorAndCleansUp(t *testing.T) {
 	}{
 		{"negative", "negative", t.Context(), Options{Members: -1}},
 		{"ports", "2 client ports for 3", t.Context(), Options{ClientPorts: []int{1, 2}}},
-		{"election", "five heartbeats", t.Context(), Options{Election: time.Millisecond}},
+		{"election", "five heartbeats", t.Context(), Options{ElectionTimeout: time.Millisecond}},
 		{"client auth", "need TLS", t.Context(), Options{TLS: TLS{ClientAuth: true}}},
 		{"flag", "flag provided but not defined", t.Context(), Options{Members: 1, ExtraFlags: []string{"--no-such-flag"}}},
 		{"member flag", "is not in 3", t.Context(), Options{Members: 1, MemberFlags: [][]string{{"--bcrypt-cost=is not in 3"}}}},

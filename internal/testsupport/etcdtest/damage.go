@@ -25,17 +25,17 @@ func (c *Cluster) RaiseAlarm(ctx context.Context, kind pb.AlarmType, member uint
 	if err != nil {
 		return fmt.Errorf("raise the alarm %s: %w", kind, err)
 	}
-	return each(c.voters(), func(m *Member) error { return m.await(ctx, m.Read) })
+	return runConcurrently(c.voters(), func(m *Member) error { return m.await(ctx, m.Read) })
 }
 
-// ChangeValues simulates disk corruption. It stops the member, replaces old in all its keys and values, and
+// CorruptValues simulates disk corruption. It stops the member, replaces old in all its keys and values, and
 // starts it again. The replacement must have the same length as old.
-func (m *Member) ChangeValues(ctx context.Context, old, replacement string) error {
+func (m *Member) CorruptValues(ctx context.Context, old, replacement string) error {
 	if len(old) != len(replacement) {
 		return errors.New("the replacement has another length")
 	}
 
-	return m.damage(ctx, func(revisions *bbolt.Bucket) error {
+	return m.editBackend(ctx, func(revisions *bbolt.Bucket) error {
 		changed := map[string][]byte{}
 		err := revisions.ForEach(func(k, v []byte) error {
 			if bytes.Contains(v, []byte(old)) {
@@ -54,9 +54,9 @@ func (m *Member) ChangeValues(ctx context.Context, old, replacement string) erro
 	})
 }
 
-// damage waits for the member to catch up and stops it. It then calls change on the bbolt bucket that stores
+// editBackend waits for the member to catch up and stops it. It then calls change on the bbolt bucket that stores
 // the keys by revision, and starts the member again.
-func (m *Member) damage(ctx context.Context, change func(revisions *bbolt.Bucket) error) error {
+func (m *Member) editBackend(ctx context.Context, change func(revisions *bbolt.Bucket) error) error {
 	if err := m.await(ctx, m.Read); err != nil {
 		return err
 	}
@@ -72,5 +72,5 @@ func (m *Member) damage(ctx context.Context, change func(revisions *bbolt.Bucket
 	if err = errors.Join(err, db.Close()); err != nil {
 		return fmt.Errorf("damage the database of %s: %w", m.name, err)
 	}
-	return boot(ctx, m)
+	return startMembers(ctx, m)
 }

@@ -17,7 +17,7 @@ func DualStack(t testing.TB, lost string) Options {
 	t.Helper()
 	o := Options{Members: 3}
 	for i := range o.Members {
-		port := DualPort(t)
+		port := FreeDualStackPort(t)
 		four, six := "http://127.0.0.1:"+strconv.Itoa(port), "http://[::1]:"+strconv.Itoa(port)
 		advertised := four
 		if i == o.Members-1 {
@@ -29,9 +29,9 @@ func DualStack(t testing.TB, lost string) Options {
 	return o
 }
 
-// DualPort returns a port that is free at the IPv4 and the IPv6 loopback address. It skips the test
+// FreeDualStackPort returns a port that is free at the IPv4 and the IPv6 loopback address. It skips the test
 // on a machine without IPv6.
-func DualPort(t testing.TB) int {
+func FreeDualStackPort(t testing.TB) int {
 	t.Helper()
 	if l, err := net.Listen("tcp", "[::1]:0"); err != nil {
 		t.Skip("*** NO IPv6: clusters with two address families are not tested *** ", err)

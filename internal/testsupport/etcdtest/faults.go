@@ -33,7 +33,7 @@ func (c *Cluster) Partition(groups [][]int, f Fault) error {
 		for i, group := range groups {
 			for _, a := range group {
 				for _, b := range slices.Concat(groups[i+1:]...) {
-					c.net.faults[hop{a, b}], c.net.faults[hop{b, a}] = f, f
+					c.net.faults[directedLink{a, b}], c.net.faults[directedLink{b, a}] = f, f
 				}
 			}
 		}
@@ -43,16 +43,16 @@ func (c *Cluster) Partition(groups [][]int, f Fault) error {
 // CutOneWay breaks the link from member `from` to member `to`. Unlike a packet filter, it does not affect
 // messages in the other direction.
 func (c *Cluster) CutOneWay(from, to int, f Fault) error {
-	return c.changePeers([]int{from, to}, func() { c.net.faults[hop{from, to}] = f })
+	return c.changePeers([]int{from, to}, func() { c.net.faults[directedLink{from, to}] = f })
 }
 
 // Delay delays all traffic between members by d in each direction. Zero removes the delay.
 func (c *Cluster) Delay(d time.Duration) error {
-	return c.changePeers(nil, func() { c.net.delay = d })
+	return c.changePeers(nil, func() { c.net.peerDelay = d })
 }
 
 func (c *Cluster) changePeers(indices []int, alter func()) error {
-	if !c.o.Proxied {
+	if !c.opts.Proxied {
 		return errNotProxied
 	}
 	if err := c.checkIndices(indices...); err != nil {
@@ -65,8 +65,8 @@ func (c *Cluster) changePeers(indices []int, alter func()) error {
 // Heal removes all faults and delays from the links between members.
 func (c *Cluster) Heal() {
 	c.net.change(func() {
-		maps.DeleteFunc(c.net.faults, func(h hop, _ Fault) bool { return h.from != client })
-		c.net.delay = 0
+		maps.DeleteFunc(c.net.faults, func(h directedLink, _ Fault) bool { return h.from != dialledByClient })
+		c.net.peerDelay = 0
 	})
 }
 
@@ -78,24 +78,24 @@ func (c *Cluster) CutClient(i int) error { return c.breakClient(i, Cut) }
 func (c *Cluster) BlackholeClient(i int) error { return c.breakClient(i, Blackhole) }
 
 func (c *Cluster) breakClient(i int, f Fault) error {
-	return c.changeClient(i, func() { c.net.faults[hop{client, i}] = f })
+	return c.changeClient(i, func() { c.net.faults[directedLink{dialledByClient, i}] = f })
 }
 
 // DelayClient delays all traffic between clients and member i by d in each direction. Zero removes the delay.
 func (c *Cluster) DelayClient(i int, d time.Duration) error {
-	return c.changeClient(i, func() { c.net.delays[i] = d })
+	return c.changeClient(i, func() { c.net.clientDelays[i] = d })
 }
 
 // HealClient repairs the link between clients and member i.
 func (c *Cluster) HealClient(i int) error {
 	return c.changeClient(i, func() {
-		delete(c.net.faults, hop{client, i})
-		delete(c.net.delays, i)
+		delete(c.net.faults, directedLink{dialledByClient, i})
+		delete(c.net.clientDelays, i)
 	})
 }
 
 func (c *Cluster) changeClient(i int, alter func()) error {
-	if !c.o.ClientProxied {
+	if !c.opts.ClientProxied {
 		return errClientNotProxied
 	}
 	if err := c.checkIndices(i); err != nil {
@@ -111,9 +111,9 @@ func (c *Cluster) BrokenLinks(i int) (peers, clients bool) {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
 	for h := range c.net.faults {
-		peers = peers || (h.from != client && (h.from == i || h.to == i))
+		peers = peers || (h.from != dialledByClient && (h.from == i || h.to == i))
 	}
-	return peers || c.net.delay > 0, c.net.faults[hop{client, i}] != 0
+	return peers || c.net.peerDelay > 0, c.net.faults[directedLink{dialledByClient, i}] != 0
 }
 
 // checkIndices returns an error if any of the member indices is out of range.

@@ -170,10 +170,10 @@ func TestClientProxyCutsDropsAndDelaysRequests(t *testing.T) {
 	Eventually(t, limit, "reads are fast again", func() bool { d, err := get(); return err == nil && d < delay })
 }
 
-func TestFaultsNeedProxies(t *testing.T) {
+func TestLinkFaultsNeedProxyAndValidIndex(t *testing.T) {
 	t.Parallel()
 	plain := &Cluster{net: newNetwork()}
-	proxied := &Cluster{net: newNetwork(), o: Options{Proxied: true, ClientProxied: true}, members: make([]*Member, 3)}
+	proxied := &Cluster{net: newNetwork(), opts: Options{Proxied: true, ClientProxied: true}, members: make([]*Member, 3)}
 	for name, err := range map[string]error{
 		"isolate":         plain.Isolate(0, Cut),
 		"one way":         plain.CutOneWay(0, 1, Cut),

@@ -20,28 +20,28 @@ func (c *Cluster) flags(m *Member) []string {
 		"--initial-advertise-peer-urls=" + m.PeerURL(),
 		"--initial-cluster=" + c.initialCluster(),
 		"--initial-cluster-token=" + c.token,
-		"--initial-cluster-state=" + m.state,
-		"--heartbeat-interval=" + milliseconds(c.o.Heartbeat),
-		"--election-timeout=" + milliseconds(c.o.Election),
+		"--initial-cluster-state=" + m.initialState,
+		"--heartbeat-interval=" + milliseconds(c.opts.HeartbeatInterval),
+		"--election-timeout=" + milliseconds(c.opts.ElectionTimeout),
 		"--logger=zap",
 		"--log-outputs=stderr",
-		"--log-level=" + c.o.LogLevel,
+		"--log-level=" + c.opts.LogLevel,
 		// Use the cheapest password hash, because the default cost makes every login slow.
 		"--bcrypt-cost=4",
 	}
-	if c.o.QuotaBytes != 0 {
-		f = append(f, "--quota-backend-bytes="+strconv.FormatInt(c.o.QuotaBytes, 10))
+	if c.opts.QuotaBytes != 0 {
+		f = append(f, "--quota-backend-bytes="+strconv.FormatInt(c.opts.QuotaBytes, 10))
 	}
-	if !c.o.Fsync && m.version != "3.4" {
+	if !c.opts.Fsync && m.version != "3.4" {
 		f = append(f, "--unsafe-no-fsync")
 	}
-	if c.o.Learners > 1 {
-		f = append(f, "--max-learners="+strconv.Itoa(c.o.Learners))
+	if c.opts.Learners > 1 {
+		f = append(f, "--max-learners="+strconv.Itoa(c.opts.Learners))
 	}
 	if m.metricsAddr != "" {
 		f = append(f, "--listen-metrics-urls=http://"+m.metricsAddr)
 	}
-	return slices.Concat(f, c.tlsFlags(), c.o.ExtraFlags, at(c.o.MemberFlags, m.index), m.joinFlags)
+	return slices.Concat(f, c.tlsFlags(), c.opts.ExtraFlags, optionForMember(c.opts.MemberFlags, m.index), m.joinFlags)
 }
 
 // initialCluster returns the value of --initial-cluster for a member that starts for the first time. It must
@@ -61,9 +61,9 @@ func (c *Cluster) initialCluster() string {
 	return strings.Join(pairs, ",")
 }
 
-func (c *Cluster) clientScheme() string { return scheme(c.o.TLS.Client) }
+func (c *Cluster) clientScheme() string { return scheme(c.opts.TLS.Client) }
 
-func (c *Cluster) peerScheme() string { return scheme(c.o.TLS.Peer) }
+func (c *Cluster) peerScheme() string { return scheme(c.opts.TLS.Peer) }
 
 func scheme(secure bool) string {
 	if secure {

@@ -22,7 +22,7 @@ func (c *Cluster) Gateway(ctx context.Context) (string, error) {
 // does not use TLS for its clients, and answers MemberList with its own list instead of the cluster's.
 func (c *Cluster) GRPCProxy(ctx context.Context) (string, error) {
 	var flags []string
-	if c.o.TLS.Client {
+	if c.opts.TLS.Client {
 		flags = []string{
 			"--cacert=" + c.certs.ca.File,
 			"--cert=" + c.certs.client.CertFile, "--key=" + c.certs.client.KeyFile,
@@ -43,7 +43,7 @@ func (c *Cluster) startSubcommand(ctx context.Context, kind string, flags []stri
 	}
 	args := append([]string{kind, "start", "--listen-addr=" + addr, "--endpoints=" + strings.Join(members, ",")}, flags...)
 	log := filepath.Join(c.dir, kind+".log")
-	p, err := c.launch(c.o.Binary, args, log)
+	p, err := c.launch(c.opts.Binary, args, log)
 	if err != nil {
 		return "", err
 	}

@@ -18,7 +18,7 @@ import (
 // etcdutl's --bump-revision.
 func (c *Cluster) Rewind(ctx context.Context, path string, bump uint64) error {
 	members := c.Members()
-	err := each(members, func(m *Member) error {
+	err := runConcurrently(members, func(m *Member) error {
 		if err := errors.Join(m.Kill(), os.RemoveAll(m.dataDir)); err != nil || path == "" {
 			return err
 		}
@@ -30,13 +30,13 @@ func (c *Cluster) Rewind(ctx context.Context, path string, bump uint64) error {
 	if err != nil {
 		return fmt.Errorf("rewind: %w", err)
 	}
-	return boot(ctx, members...)
+	return startMembers(ctx, members...)
 }
 
 // DropRevisions restarts the member without its last n revisions, which it still considers applied. This
 // reproduces the data loss that etcd 3.5.0 to 3.5.2 could suffer when killed under load.
 func (m *Member) DropRevisions(ctx context.Context, n uint64) error {
-	return m.damage(ctx, func(keys *bbolt.Bucket) error { // each key begins with its revision
+	return m.editBackend(ctx, func(keys *bbolt.Bucket) error { // each key begins with its revision
 		last, _ := keys.Cursor().Last()
 		if last == nil || binary.BigEndian.Uint64(last) <= n {
 			return fmt.Errorf("it has fewer than %d revisions", n)

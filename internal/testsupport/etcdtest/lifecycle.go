@@ -77,15 +77,15 @@ func (m *Member) restart(ctx context.Context, ready func(context.Context) error,
 	})
 }
 
-// boot launches all the members and then waits until they serve. It cannot wait for one at a time, because no
+// startMembers launches all the members and then waits until they serve. It cannot wait for one at a time, because no
 // member serves without a quorum.
-func boot(ctx context.Context, members ...*Member) error {
+func startMembers(ctx context.Context, members ...*Member) error {
 	for _, m := range members {
 		if err := m.Launch(); err != nil {
 			return err
 		}
 	}
-	return each(members, func(m *Member) error { return m.await(ctx, m.checkServes) })
+	return runConcurrently(members, func(m *Member) error { return m.await(ctx, m.checkServes) })
 }
 
 // await calls ready until it succeeds, the member's process ends, or ctx ends.

@@ -77,10 +77,10 @@ func (c *Cluster) Fragment(ctx context.Context, mib int) error {
 	return nil
 }
 
-// Load starts workers that write values of size bytes. The returned function
+// StartWriters starts workers that write values of size bytes. The returned function
 // stops them and returns the number of successful writes. Failed writes are
 // retried.
-func (c *Cluster) Load(t testing.TB, workers, size int) (stop func() int) {
+func (c *Cluster) StartWriters(t testing.TB, workers, size int) (stop func() int) {
 	t.Helper()
 	cl := c.Client(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -110,7 +110,7 @@ func (c *Cluster) Load(t testing.TB, workers, size int) (stop func() int) {
 // NOSPACE alarm and reports those of the others. It requires a small Options.QuotaBytes; filling 16 MiB takes
 // less than a second.
 func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
-	if c.o.QuotaBytes <= 0 {
+	if c.opts.QuotaBytes <= 0 {
 		return errors.New("the cluster was started without Options.QuotaBytes")
 	}
 	voters := c.voters()
@@ -119,7 +119,7 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 	}
 	// Write values of at most 1/64 of the quota. With larger values, etcd would reject writes while some
 	// databases are only 94 % full.
-	if err := voters[0].fill(ctx, int(min(c.o.QuotaBytes/64, 1<<20))); err != nil {
+	if err := voters[0].fill(ctx, int(min(c.opts.QuotaBytes/64, 1<<20))); err != nil {
 		return err
 	}
 	for _, m := range voters {
@@ -127,7 +127,7 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 			return err
 		}
 	}
-	return each(voters, func(m *Member) error {
+	return runConcurrently(voters, func(m *Member) error {
 		return m.await(ctx, func(ctx context.Context) error { return m.checkNoSpaceAlarms(ctx, len(voters)) })
 	})
 }
@@ -136,7 +136,7 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 // database is full. Sending a write would be unreliable, because the members' file sizes differ by a few
 // pages and no file grows after the first alarm.
 func (m *Member) raiseNoSpaceAlarm(ctx context.Context) error {
-	err := m.call(ctx, 5*callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
+	err := m.withClient(ctx, 5*callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		_, err := pb.NewMaintenanceClient(cl.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
 			Action: pb.AlarmRequest_ACTIVATE, MemberID: m.ID(), Alarm: pb.AlarmType_NOSPACE,
 		})

@@ -49,7 +49,7 @@ func leaderAndFollower(t *testing.T, c *Cluster) (leader, follower int) {
 	t.Helper()
 	leader, err := c.WaitLeader(t.Context())
 	OK(t, err)
-	return leader, (leader + 1) % c.o.Members
+	return leader, (leader + 1) % c.opts.Members
 }
 
 // took runs a function that waits, and logs how long it took.

@@ -22,7 +22,7 @@ type Member struct {
 	index                int
 	name, binary         string
 	version              string // minor version of the binary, such as "3.4"; "" for the linked etcd
-	state                string // --initial-cluster-state: new or existing
+	initialState         string // --initial-cluster-state: new or existing
 	dataDir, log         string
 	clientAddr           string // listen address; the member may advertise a proxy instead
 	peerAddr             string
@@ -40,9 +40,9 @@ type Member struct {
 // newMember reserves addresses for a new member. Clients reach it at port, or
 // at any free port if port is 0.
 func (c *Cluster) newMember(index, port int) (*Member, error) {
-	name := cmp.Or(at(c.o.Names, index), fmt.Sprintf("m%d", index))
+	name := cmp.Or(optionForMember(c.opts.Names, index), fmt.Sprintf("m%d", index))
 	m := &Member{
-		c: c, index: index, name: name, binary: cmp.Or(at(c.o.Binaries, index), c.o.Binary), state: "new",
+		c: c, index: index, name: name, binary: cmp.Or(optionForMember(c.opts.Binaries, index), c.opts.Binary), initialState: "new",
 		dataDir: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log"),
 	}
 	var err error
@@ -55,21 +55,21 @@ func (c *Cluster) newMember(index, port int) (*Member, error) {
 	if m.clientAddr, err = freeport.Addr(); err != nil {
 		return nil, err
 	}
-	if c.o.MetricsListener {
+	if c.opts.MetricsListener {
 		if m.metricsAddr, err = freeport.Addr(); err != nil {
 			return nil, err
 		}
 	}
-	if port != 0 && !c.o.ClientProxied {
+	if port != 0 && !c.opts.ClientProxied {
 		m.clientAddr = freeport.Loopback(port)
 	}
-	if c.o.Proxied {
-		if m.peerLink, err = c.net.listen(0, m.peerAddr, index, anyPeer); err != nil {
+	if c.opts.Proxied {
+		if m.peerLink, err = c.net.listen(0, m.peerAddr, index, dialledByAnyPeer); err != nil {
 			return nil, err
 		}
 	}
-	if c.o.ClientProxied {
-		if m.clientLink, err = c.net.listen(port, m.clientAddr, index, client); err != nil {
+	if c.opts.ClientProxied {
+		if m.clientLink, err = c.net.listen(port, m.clientAddr, index, dialledByClient); err != nil {
 			return nil, err
 		}
 	}
@@ -178,7 +178,7 @@ func (m *Member) Thaw() error {
 func (m *Member) Frozen() bool { return m.Running() && m.frozen.Load() == m.process.Load() }
 
 // UsesFsync reports whether the member calls fsync, and so depends on the speed of the local disk. etcd 3.4 always does.
-func (m *Member) UsesFsync() bool { return m.c.o.Fsync || m.version == "3.4" }
+func (m *Member) UsesFsync() bool { return m.c.opts.Fsync || m.version == "3.4" }
 
 func (m *Member) signal(send func(*os.Process) error) error {
 	if !m.Running() {

@@ -30,7 +30,7 @@ func (c *Cluster) addAndStart(ctx context.Context, learner bool) (*Member, error
 		return nil, err
 	}
 	m.learner.Store(learner)
-	id, err := c.add(ctx, m.PeerURL(), learner)
+	id, err := c.addToMemberList(ctx, m.PeerURL(), learner)
 	if err != nil {
 		return nil, err
 	}
@@ -42,11 +42,11 @@ func (c *Cluster) addAndStart(ctx context.Context, learner bool) (*Member, error
 // been added there, Join starts it.
 func (c *Cluster) NewLearner() (*Member, error) {
 	i := len(c.Members())
-	m, err := c.newMember(i, at(c.o.ClientPorts, i))
+	m, err := c.newMember(i, optionForMember(c.opts.ClientPorts, i))
 	if err != nil {
 		return nil, err
 	}
-	m.state = "existing"
+	m.initialState = "existing"
 	m.learner.Store(true)
 	return m, nil
 }
@@ -56,7 +56,7 @@ func (c *Cluster) NewLearner() (*Member, error) {
 func (m *Member) Join(ctx context.Context, flags ...string) error {
 	m.joinFlags = flags
 	m.c.addMember(m)
-	return boot(ctx, m)
+	return startMembers(ctx, m)
 }
 
 // AddUnstartedVoter adds a voting member without a process and returns its ID.
@@ -68,14 +68,14 @@ func (c *Cluster) AddUnstartedVoter(ctx context.Context) (uint64, error) {
 		return 0, err
 	}
 	peerURL := c.peerScheme() + addr
-	id, err := c.add(ctx, peerURL, false)
+	id, err := c.addToMemberList(ctx, peerURL, false)
 	if err != nil {
 		return 0, err
 	}
 	c.mu.Lock()
-	c.unstarted = append(c.unstarted, unstarted{id, peerURL})
+	c.unstarted = append(c.unstarted, unstartedVoter{id, peerURL})
 	c.mu.Unlock()
-	return id, each(c.Members(), func(m *Member) error {
+	return id, runConcurrently(c.Members(), func(m *Member) error {
 		if m.learner.Load() {
 			return nil // learners do not serve MemberList
 		}
@@ -85,7 +85,7 @@ func (c *Cluster) AddUnstartedVoter(ctx context.Context) (uint64, error) {
 
 // checkListsMember returns an error unless m's local member list contains the given ID.
 func (m *Member) checkListsMember(ctx context.Context, id uint64) error {
-	return m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
+	return m.withClient(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
 		resp, err := cl.MemberList(ctx, clientv3.WithSerializable())
 		if err != nil {
 			return err
@@ -97,9 +97,9 @@ func (m *Member) checkListsMember(ctx context.Context, id uint64) error {
 	})
 }
 
-// add adds a member to the member list. etcd accepts the change only after the existing members have been
+// addToMemberList adds a member to the member list. etcd accepts the change only after the existing members have been
 // connected for 5 seconds.
-func (c *Cluster) add(ctx context.Context, peerURL string, learner bool) (uint64, error) {
+func (c *Cluster) addToMemberList(ctx context.Context, peerURL string, learner bool) (uint64, error) {
 	var id uint64
 	err := c.withStableLeader(ctx, func(ctx context.Context, cl *clientv3.Client) error {
 		add := cl.MemberAdd
@@ -156,7 +156,7 @@ func (c *Cluster) AddAgain(ctx context.Context, i int) error {
 	if err := m.Kill(); err != nil {
 		return err
 	}
-	id, err := c.add(ctx, m.PeerURL(), false)
+	id, err := c.addToMemberList(ctx, m.PeerURL(), false)
 	if err != nil {
 		return err
 	}
@@ -172,8 +172,8 @@ func (c *Cluster) Rejoin(ctx context.Context, i int) error {
 	if err := errors.Join(m.Kill(), os.RemoveAll(m.dataDir)); err != nil {
 		return fmt.Errorf("empty %s: %w", m.name, err)
 	}
-	m.state = "existing"
-	return boot(ctx, m)
+	m.initialState = "existing"
+	return startMembers(ctx, m)
 }
 
 // Promote promotes learner i to a voting member, and first waits until it has
@@ -212,7 +212,7 @@ func (c *Cluster) withLeader(ctx context.Context, f func(context.Context, *clien
 	if err != nil {
 		return err
 	}
-	return c.Member(i).call(ctx, 5*callTimeout, f)
+	return c.Member(i).withClient(ctx, 5*callTimeout, f)
 }
 
 // Removed reports whether RemoveMember has taken the member out of the member list.

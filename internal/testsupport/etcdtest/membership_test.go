@@ -6,7 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestAddPromoteAndRemoveMembers(t *testing.T) {
+func TestMembersCanBeAddedPromotedAndRemoved(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Learners: 1, Unstarted: 1})

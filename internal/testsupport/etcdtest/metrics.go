@@ -93,29 +93,29 @@ func hasLabels(series *dto.Metric, labels map[string]string) bool {
 	return found == len(labels)
 }
 
-// Committed returns the number of committed raft proposals, according to the
+// CommittedProposals returns the number of committed raft proposals, according to the
 // most up-to-date running member. Reading from a cluster does not increase it.
-func (c *Cluster) Committed(t testing.TB) float64 {
+func (c *Cluster) CommittedProposals(t testing.TB) float64 {
 	t.Helper()
 	var most float64
-	for _, n := range c.collect(t, "etcd_server_proposals_committed_total", nil) {
+	for _, n := range c.metricPerMember(t, "etcd_server_proposals_committed_total", nil) {
 		most = max(most, n)
 	}
 	return most
 }
 
-// Handled returns how many calls of a gRPC method, such as "Range", the running
+// HandledCalls returns how many calls of a gRPC method, such as "Range", the running
 // members have handled, with any result.
-func (c *Cluster) Handled(t testing.TB, method string) float64 {
+func (c *Cluster) HandledCalls(t testing.TB, method string) float64 {
 	t.Helper()
 	var sum float64
-	for _, n := range c.collect(t, "grpc_server_handled_total", map[string]string{"grpc_method": method}) {
+	for _, n := range c.metricPerMember(t, "grpc_server_handled_total", map[string]string{"grpc_method": method}) {
 		sum += n
 	}
 	return sum
 }
 
-func (c *Cluster) collect(t testing.TB, name string, labels map[string]string) []float64 {
+func (c *Cluster) metricPerMember(t testing.TB, name string, labels map[string]string) []float64 {
 	t.Helper()
 	var all []float64
 	for _, m := range c.Members() {

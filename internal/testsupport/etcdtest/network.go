@@ -24,31 +24,31 @@ const (
 
 // These values stand in for a member index when the side that opened a connection is not a known member.
 const (
-	client  = -1 // a client of the cluster
-	anyPeer = -2 // a peer that has not identified itself yet
+	dialledByClient  = -1 // a client of the cluster
+	dialledByAnyPeer = -2 // a peer that has not identified itself yet
 )
 
-// hop is a one-way link from one member to another, or from a client to a member.
-type hop struct{ from, to int }
+// directedLink is a one-way link from one member to another, or from a client to a member.
+type directedLink struct{ from, to int }
 
 // network holds a cluster's proxies and the state of its links.
 type network struct {
 	tls *tls.Config // peer TLS configuration; nil for plain HTTP
 
-	mu      sync.Mutex // guards the fields below
-	ids     map[string]int
-	faults  map[hop]Fault
-	delays  map[int]time.Duration // one-way delay of client links, by member index
-	delay   time.Duration         // one-way delay of every peer link
-	changed chan struct{}         // closed and replaced with each change
-	conns   map[*conn]struct{}
-	proxies []*proxy
-	wg      sync.WaitGroup
+	mu           sync.Mutex // guards the fields below
+	ids          map[string]int
+	faults       map[directedLink]Fault
+	clientDelays map[int]time.Duration // one-way delay of client links, by member index
+	peerDelay    time.Duration         // one-way delay of every peer link
+	changed      chan struct{}         // closed and replaced with each change
+	conns        map[*conn]struct{}
+	proxies      []*proxy
+	wg           sync.WaitGroup
 }
 
 func newNetwork() *network {
 	return &network{
-		ids: map[string]int{}, faults: map[hop]Fault{}, delays: map[int]time.Duration{},
+		ids: map[string]int{}, faults: map[directedLink]Fault{}, clientDelays: map[int]time.Duration{},
 		changed: make(chan struct{}), conns: map[*conn]struct{}{},
 	}
 }
@@ -81,14 +81,14 @@ func (n *network) change(alter func()) {
 func (n *network) faultOf(c *conn) Fault {
 	dialler, known := n.ids[c.peerID]
 	switch {
-	case c.dialler == client:
-		return n.faults[hop{client, c.callee}]
+	case c.dialler == dialledByClient:
+		return n.faults[directedLink{dialledByClient, c.callee}]
 	case !known:
 		return n.faultOfUnknownPeer(c.callee)
-	case c.stream:
-		return n.faults[hop{c.callee, dialler}]
+	case c.isRaftStream:
+		return n.faults[directedLink{c.callee, dialler}]
 	}
-	return n.faults[hop{dialler, c.callee}]
+	return n.faults[directedLink{dialler, c.callee}]
 }
 
 // faultOfUnknownPeer returns the fault for the few peer requests that do not identify their sender, such as version
@@ -99,7 +99,7 @@ func (n *network) faultOfUnknownPeer(callee int) Fault {
 		if from == callee {
 			continue
 		}
-		f := n.faults[hop{from, callee}]
+		f := n.faults[directedLink{from, callee}]
 		if f == 0 {
 			return 0
 		}
@@ -113,9 +113,9 @@ func (n *network) faultOfUnknownPeer(callee int) Fault {
 func (n *network) linkState(c *conn) (Fault, time.Duration, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	delay := n.delay
-	if c.dialler == client {
-		delay = n.delays[c.callee]
+	delay := n.peerDelay
+	if c.dialler == dialledByClient {
+		delay = n.clientDelays[c.callee]
 	}
 	return n.faultOf(c), delay, n.changed
 }
@@ -125,7 +125,7 @@ func (n *network) linkState(c *conn) (Fault, time.Duration, <-chan struct{}) {
 func (n *network) identify(c *conn, peerID string, stream bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	c.peerID, c.stream = peerID, stream
+	c.peerID, c.isRaftStream = peerID, stream
 	if n.faultOf(c) == Cut {
 		c.abort()
 	}

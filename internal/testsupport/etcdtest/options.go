@@ -31,18 +31,18 @@ type Options struct {
 	TLS             TLS
 	Auth            Auth
 
-	QuotaBytes int64         // backend quota; 0 means etcd's default of 2 GiB
-	Heartbeat  time.Duration // 100 ms by default
-	Election   time.Duration // election timeout, 1 s by default
-	Fsync      bool          // whether members call fsync, as in production
-	LogLevel   string        // etcd log level; warn by default
+	QuotaBytes        int64         // backend quota; 0 means etcd's default of 2 GiB
+	HeartbeatInterval time.Duration // 100 ms by default
+	ElectionTimeout   time.Duration // election timeout, 1 s by default
+	Fsync             bool          // whether members call fsync, as in production
+	LogLevel          string        // etcd log level; warn by default
 
 	ExtraFlags  []string   // etcd flags for every member; they override the defaults
 	MemberFlags [][]string // etcd flags by member index; they override all others
 }
 
-// at returns the option for member i, or the zero value if the list is too short.
-func at[T any](byMember []T, i int) (option T) {
+// optionForMember returns the option for member i, or the zero value if the list is too short.
+func optionForMember[T any](byMember []T, i int) (option T) {
 	if i < len(byMember) {
 		return byMember[i]
 	}
@@ -51,8 +51,8 @@ func at[T any](byMember []T, i int) (option T) {
 
 func (o Options) withDefaults() (Options, error) {
 	o.Members = cmp.Or(o.Members, 3)
-	o.Heartbeat = cmp.Or(o.Heartbeat, 100*time.Millisecond)
-	o.Election = cmp.Or(o.Election, time.Second)
+	o.HeartbeatInterval = cmp.Or(o.HeartbeatInterval, 100*time.Millisecond)
+	o.ElectionTimeout = cmp.Or(o.ElectionTimeout, time.Second)
 	o.LogLevel = cmp.Or(o.LogLevel, "warn")
 	return o, o.validate()
 }
@@ -67,7 +67,7 @@ func (o Options) validate() error {
 	if o.TLS.ClientAuth && !o.TLS.Client {
 		return errors.New("client certificates need TLS")
 	}
-	if o.Election < 5*o.Heartbeat {
+	if o.ElectionTimeout < 5*o.HeartbeatInterval {
 		return errors.New("the election timeout must be at least five heartbeats")
 	}
 	return nil

@@ -71,10 +71,10 @@ func (p *proxy) serve(ln net.Listener) {
 
 // forward connects to the member and copies data in both directions until both sides have finished.
 func (p *proxy) forward(in net.Conn) {
-	c := &conn{net: p.net, callee: p.callee, dialler: p.dialler, gone: make(chan struct{})}
+	c := &conn{net: p.net, callee: p.callee, dialler: p.dialler, aborted: make(chan struct{})}
 	c.abort = sync.OnceFunc(func() {
 		reset(in)
-		close(c.gone)
+		close(c.aborted)
 	})
 	if !p.net.track(c) {
 		reset(in)
@@ -89,7 +89,7 @@ func (p *proxy) forward(in net.Conn) {
 	defer reset(out)
 	from, to := in, out
 	var sniff *sniffer
-	if p.dialler == anyPeer {
+	if p.dialler == dialledByAnyPeer {
 		sniff = &sniffer{}
 		if p.net.tls != nil { // peers identify themselves only inside the encrypted connection
 			from, to = tls.Server(in, p.net.tls), tls.Client(out, p.net.tls)
@@ -107,10 +107,10 @@ type conn struct {
 	net             *network
 	callee, dialler int
 	peerID          string // hex ID of the dialling member, from its request header
-	stream          bool   // true for a Raft stream, whose messages flow from callee to dialler
+	isRaftStream    bool   // true for a Raft stream, whose messages flow from callee to dialler
 
-	abort func()        // closes the connection immediately
-	gone  chan struct{} // closed by abort
+	abort   func()        // closes the connection immediately
+	aborted chan struct{} // closed by abort
 }
 
 // chunk is data in transit, with its time of arrival.
@@ -155,7 +155,7 @@ func (c *conn) read(src net.Conn, sniff *sniffer, queue chan<- chunk) {
 		n, err := src.Read(buf)
 		if n > 0 {
 			if sniff.feed(buf[:n]) {
-				c.net.identify(c, sniff.from, sniff.stream)
+				c.net.identify(c, sniff.senderID, sniff.isRaftStream)
 			}
 			queue <- chunk{bytes.Clone(buf[:n]), time.Now()}
 		}
@@ -185,7 +185,7 @@ func (c *conn) awaitDelivery(at time.Time) bool {
 		select {
 		case <-due:
 		case <-changed:
-		case <-c.gone:
+		case <-c.aborted:
 			return false
 		}
 	}

@@ -54,7 +54,7 @@ func (c *Cluster) RestoreBumped(ctx context.Context, path string, bump uint64, i
 	for _, i := range indices {
 		members = append(members, c.Member(i))
 	}
-	err := each(members, func(m *Member) error {
+	err := runConcurrently(members, func(m *Member) error {
 		if err := errors.Join(m.Kill(), os.RemoveAll(m.dataDir)); err != nil {
 			return err
 		}
@@ -67,5 +67,5 @@ func (c *Cluster) RestoreBumped(ctx context.Context, path string, bump uint64, i
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", path, err)
 	}
-	return boot(ctx, members...)
+	return startMembers(ctx, members...)
 }

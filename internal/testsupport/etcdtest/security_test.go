@@ -44,7 +44,7 @@ func TestTLSClusterRejectsBadCertificates(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, TLS: TLS{Client: true, ClientAuth: true, Peer: true}})
-	if !strings.HasPrefix(c.Endpoints()[0], "https://") || c.Committed(t) == 0 {
+	if !strings.HasPrefix(c.Endpoints()[0], "https://") || c.CommittedProposals(t) == 0 {
 		t.Errorf("endpoints are %v", c.Endpoints())
 	}
 	other, err := NewCA(t.TempDir(), "other")

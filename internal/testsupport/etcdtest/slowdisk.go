@@ -15,7 +15,7 @@ import (
 func (m *Member) SlowDisk(delay time.Duration) error {
 	p := m.process.Load()
 	switch {
-	case !m.c.o.Fsync:
+	case !m.c.opts.Fsync:
 		return fmt.Errorf("slow down the disk of %s: the cluster was started without Options.Fsync", m.name)
 	case m.binary != "":
 		return fmt.Errorf("slow down the disk of %s: another etcd runs there: %w", m.name, errors.ErrUnsupported)

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// maxHead is the maximum number of bytes to buffer while waiting for the end of an HTTP request header.
-const maxHead = 16 << 10
+// maxHeaderBytes is the maximum number of bytes to buffer while waiting for the end of an HTTP request header.
+const maxHeaderBytes = 16 << 10
 
 // sniffer inspects the requests on a connection between peers. It finds out
 // which member opened the connection, and in which direction the connection
@@ -16,8 +16,8 @@ const maxHead = 16 << 10
 // themselves in a header, and all requests on a connection come from one
 // member.
 type sniffer struct {
-	from   string // the dialling member's ID, in hex
-	stream bool   // true for a Raft stream, in which the HTTP response carries the messages
+	senderID     string // the dialling member's ID, in hex
+	isRaftStream bool   // true for a Raft stream, in which the HTTP response carries the messages
 
 	head []byte // the part of a request received so far
 	done bool
@@ -33,7 +33,7 @@ func (s *sniffer) feed(data []byte) bool {
 	for {
 		end := bytes.Index(s.head, []byte("\r\n\r\n"))
 		if end < 0 {
-			s.done = len(s.head) > maxHead
+			s.done = len(s.head) > maxHeaderBytes
 			return false
 		}
 		r, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(s.head[:end+4])))
@@ -41,8 +41,8 @@ func (s *sniffer) feed(data []byte) bool {
 			s.done = true
 			return false
 		}
-		if s.from = r.Header.Get("X-Server-From"); s.from != "" {
-			s.stream = strings.HasPrefix(r.URL.Path, "/raft/stream")
+		if s.senderID = r.Header.Get("X-Server-From"); s.senderID != "" {
+			s.isRaftStream = strings.HasPrefix(r.URL.Path, "/raft/stream")
 			s.done, s.head = true, nil
 			return true
 		}

@@ -26,7 +26,7 @@ func TestSnifferIdentifiesDiallingPeer(t *testing.T) {
 		{name: "half a request", bytes: stream[:40]},
 		{name: "a body and no sender", bytes: lease + stream, done: true},
 		{name: "not HTTP", bytes: "\x16\x03\x01 hello\r\n\r\n", done: true},
-		{name: "endless", bytes: strings.Repeat("x", 2*maxHead), done: true},
+		{name: "endless", bytes: strings.Repeat("x", 2*maxHeaderBytes), done: true},
 	} {
 		for _, size := range []int{1, 7, len(test.bytes)} {
 			s, identified := &sniffer{}, 0
@@ -37,9 +37,9 @@ func TestSnifferIdentifiesDiallingPeer(t *testing.T) {
 				}
 				rest = rest[n:]
 			}
-			if s.from != test.from || s.stream != test.stream || s.done != test.done || identified != len(test.from)/2 {
+			if s.senderID != test.from || s.isRaftStream != test.stream || s.done != test.done || identified != len(test.from)/2 {
 				t.Errorf("%s by %d bytes: from %q, stream %v, done %v, reported %d times",
-					test.name, size, s.from, s.stream, s.done, identified)
+					test.name, size, s.senderID, s.isRaftStream, s.done, identified)
 			}
 		}
 	}

@@ -32,7 +32,7 @@ type TLS struct {
 	ServerNotAfter time.Time
 }
 
-func (t TLS) on() bool { return t.Client || t.Peer }
+func (t TLS) enabled() bool { return t.Client || t.Peer }
 
 // Cert describes a certificate to issue.
 type Cert struct {

@@ -21,13 +21,13 @@ func UsageOf(pid int) (Usage, error) {
 	}
 	for _, file := range threads {
 		var ran time.Duration
-		if err := scan(file, &ran); err != nil && !errors.Is(err, os.ErrNotExist) { // the thread may have ended
+		if err := scanNumbers(file, &ran); err != nil && !errors.Is(err, os.ErrNotExist) { // the thread may have ended
 			return u, fmt.Errorf("usage of process %d: %w", pid, err)
 		}
 		u.CPU += ran
 	}
 	var size, pages, shared int64
-	if err := scan(fmt.Sprintf("/proc/%d/statm", pid), &size, &pages, &shared); err != nil {
+	if err := scanNumbers(fmt.Sprintf("/proc/%d/statm", pid), &size, &pages, &shared); err != nil {
 		return u, fmt.Errorf("usage of process %d: %w", pid, err)
 	}
 	u.RSS = pages * int64(os.Getpagesize())
@@ -35,8 +35,8 @@ func UsageOf(pid int) (Usage, error) {
 	return u, nil
 }
 
-// scan reads the numbers at the start of a file.
-func scan(file string, numbers ...any) error {
+// scanNumbers reads the numbers at the start of a file.
+func scanNumbers(file string, numbers ...any) error {
 	text, err := os.ReadFile(file)
 	if err == nil {
 		_, err = fmt.Sscan(string(text), numbers...)

@@ -21,7 +21,7 @@ func Binary(t testing.TB, release string) string {
 	if path := os.Getenv("ETCD_MONITOR_ETCD_" + strings.ReplaceAll(release, ".", "")); path != "" {
 		return path
 	}
-	path, err := buildtest.Script(t.Context(), "etcd-versions.sh", release)
+	path, err := buildtest.RunScript(t.Context(), "etcd-versions.sh", release)
 	OK(t, err)
 	if path == "" {
 		t.Skipf("*** NOT TESTED: there is no etcd %s here ***", release)
@@ -29,7 +29,7 @@ func Binary(t testing.TB, release string) string {
 	return path
 }
 
-// Older reports whether release, such as "3.5", precedes other. It returns false if other is "".
-func Older(release, other string) bool {
+// IsOlderRelease reports whether release, such as "3.5", precedes other. It returns false if other is "".
+func IsOlderRelease(release, other string) bool {
 	return goversion.Compare("go"+release, "go"+other) < 0 // etcd's release numbers sort like Go's.
 }

@@ -17,9 +17,9 @@ import (
 // the tests of several packages, which run as separate processes, never get the same port.
 // Unlike with a lock file, the block is released when the process ends.
 const (
-	firstPort = 15000
-	blocks    = 170
-	blockSize = 100
+	firstPort  = 15000
+	blockCount = 170
+	blockSize  = 100
 )
 
 // claimed holds the port blocks that this process has claimed.
@@ -41,16 +41,16 @@ func Listen() (net.Listener, error) {
 				return ln, nil
 			}
 		}
-		if err := claim(); err != nil {
+		if err := claimBlock(); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// claim reserves a free block of ports. The caller holds the lock.
-func claim() error {
+// claimBlock reserves a free block of ports. The caller holds the lock.
+func claimBlock() error {
 	var taken error
-	for _, block := range rand.Perm(blocks) {
+	for _, block := range rand.Perm(blockCount) {
 		first := firstPort + block*blockSize
 		ln, err := net.Listen("tcp", Loopback(first))
 		if err != nil {

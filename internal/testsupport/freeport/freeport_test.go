@@ -79,7 +79,7 @@ func TestConcurrentProcessesGetDistinctPorts(t *testing.T) {
 }
 
 // Ports that are already in use are not returned.
-func TestForSkipsPortsInUse(t *testing.T) {
+func TestPortInUseIsNeverReturned(t *testing.T) {
 	addr := For(t)
 	claimed.Lock()
 	next := Loopback(claimed.next)

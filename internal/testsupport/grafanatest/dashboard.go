@@ -25,20 +25,20 @@ type Link struct {
 	IncludeVars, KeepTime bool
 }
 
-// Source names a data source.
-type Source struct{ Type, UID string }
+// DataSource names a data source.
+type DataSource struct{ Type, UID string }
 
 // Annotation is a query that returns events.
 type Annotation struct {
 	Name, IconColor, Expr, Step, TextFormat string
-	Datasource                              Source
+	Datasource                              DataSource
 	Enable, UseValueForTime                 bool
 }
 
 // Variable is a variable that users select above the panels.
 type Variable struct {
 	Name, Label, Type, AllValue, Definition, Regex string
-	Datasource                                     Source
+	Datasource                                     DataSource
 	Query                                          json.RawMessage
 	Refresh                                        int
 	Multi, IncludeAll                              bool
@@ -49,7 +49,7 @@ type Panel struct {
 	ID                       int
 	Type, Title, Description string
 	GridPos                  struct{ H, W, X, Y int }
-	Datasource               Source
+	Datasource               DataSource
 	Targets                  []Target
 	FieldConfig              FieldConfig
 	Options                  struct{ TextMode string }
@@ -69,7 +69,7 @@ func (p *Panel) UnmarshalJSON(text []byte) error {
 // Target is a query of a panel.
 type Target struct {
 	RefID, Expr, LegendFormat, Format string
-	Datasource                        Source
+	Datasource                        DataSource
 	Instant, Range                    bool
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestInterpolate(t *testing.T) {
+func TestInterpolateSubstitutesVariables(t *testing.T) {
 	d := &Dashboard{}
 	d.Templating.List = []Variable{
 		{Name: "cluster", Type: "query", AllValue: ".+"}, {Name: "member", Type: "query"},
@@ -26,8 +26,8 @@ func TestInterpolate(t *testing.T) {
 		{Values{"cluster": {All}}, `label_replace(up, "a", "$1", "b", "(.*)")`, `label_replace(up, "a", "$1", "b", "(.*)")`},
 	} {
 		v := &View{
-			Dashboard: d, Prometheus: Prometheus{Scrape: 15 * time.Second}, Step: 30 * time.Second,
-			To: time.Unix(3600, 0), From: time.Unix(0, 0), chosen: c.chosen, listed: map[string][]string{"member": {"m0", "m1"}},
+			Dashboard: d, Prometheus: Prometheus{ScrapeInterval: 15 * time.Second}, Step: 30 * time.Second,
+			To: time.Unix(3600, 0), From: time.Unix(0, 0), chosen: c.chosen, variableOptions: map[string][]string{"member": {"m0", "m1"}},
 		}
 		if got, err := v.Interpolate(c.query); err != nil || got != c.want {
 			t.Errorf("%s: %s, %v; want %s", c.query, got, err, c.want)
@@ -49,16 +49,16 @@ func answers(t *testing.T, by map[string]string) Prometheus {
 		_, _ = io.WriteString(w, answer)
 	}))
 	t.Cleanup(s.Close)
-	return Prometheus{URL: s.URL, Scrape: time.Second}
+	return Prometheus{URL: s.URL, ScrapeInterval: time.Second}
 }
 
 func vector(series ...string) string {
 	return `{"status":"success","data":{"resultType":"vector","result":[` + strings.Join(series, ",") + `]}}`
 }
 
-// TestOpenResolvesDependentVariables: a variable may depend on earlier ones, and a regular expression can
+// TestDashboardResolvesDependentVariables: a variable may depend on earlier ones, and a regular expression can
 // extract its values from query results.
-func TestOpenResolvesDependentVariables(t *testing.T) {
+func TestDashboardResolvesDependentVariables(t *testing.T) {
 	d, err := Read([]byte(`{"templating": {"list": [
 		{"name": "datasource", "type": "datasource", "query": "prometheus"},
 		{"name": "job", "type": "query", "query": {"query": "label_values(up, job)"}},
@@ -79,8 +79,8 @@ func TestOpenResolvesDependentVariables(t *testing.T) {
 	}
 }
 
-// TestInstantReportsErrorsAndWarnings: errors and warnings of a query are reported.
-func TestInstantReportsErrorsAndWarnings(t *testing.T) {
+// TestInstantQueryFailsOnErrorOrWarning: errors and warnings of a query are reported.
+func TestInstantQueryFailsOnErrorOrWarning(t *testing.T) {
 	p := answers(t, map[string]string{
 		"bad":     `{"status":"error","error":"parse error"}`,
 		"warned":  `{"status":"success","warnings":["not what it seems"],"data":{"resultType":"vector","result":[]}}`,

@@ -15,8 +15,8 @@ import (
 
 // Prometheus is a data source: a server's URL and the scrape interval that Grafana is configured with.
 type Prometheus struct {
-	URL    string
-	Scrape time.Duration
+	URL            string
+	ScrapeInterval time.Duration
 }
 
 // Series is one series of a query result, with its values over time.
@@ -51,7 +51,7 @@ func (p Prometheus) Instant(ctx context.Context, expr string, at time.Time) ([]S
 		return nil, err
 	}
 	value, warnings, _, err := server.Query(ctx, expr, at)
-	return series(value), queryError(expr, warnings, err)
+	return toSeries(value), queryError(expr, warnings, err)
 }
 
 // Range runs a query over a time range.
@@ -61,7 +61,7 @@ func (p Prometheus) Range(ctx context.Context, expr string, from, to time.Time, 
 		return nil, err
 	}
 	value, warnings, _, err := server.QueryRange(ctx, expr, v1.Range{Start: from, End: to, Step: step})
-	return series(value), queryError(expr, warnings, err)
+	return toSeries(value), queryError(expr, warnings, err)
 }
 
 // LabelValues lists the values of a label in the selected series.
@@ -95,7 +95,7 @@ func queryError(query string, warnings v1.Warnings, err error) error {
 	return nil
 }
 
-func series(result model.Value) []Series {
+func toSeries(result model.Value) []Series {
 	var all []Series
 	add := func(metric model.Metric, values []model.SamplePair, histograms []model.SampleHistogramPair) {
 		s := Series{Labels: map[string]string{}}

@@ -40,22 +40,22 @@ func (v *View) Load(ctx context.Context, panels ...Panel) (Page, error) {
 	for _, p := range panels {
 		a := panelResults{Panel: p.text}
 		for _, target := range p.Targets {
-			if v.loaded[target] == nil {
+			if v.cachedResults[target] == nil {
 				series, err := v.Query(ctx, target)
 				if err != nil {
 					return Page{}, fmt.Errorf("%s: %w", p.Title, err)
 				}
-				v.loaded[target] = results(series)
+				v.cachedResults[target] = toGrafanaResults(series)
 			}
-			a.Results = append(a.Results, v.loaded[target])
+			a.Results = append(a.Results, v.cachedResults[target])
 		}
 		page.Panels = append(page.Panels, a)
 	}
 	return page, nil
 }
 
-// results converts the series for Grafana's library. It sorts them, because Prometheus does not guarantee an order.
-func results(series []Series) []result {
+// toGrafanaResults converts the series for Grafana's library. It sorts them, because Prometheus does not guarantee an order.
+func toGrafanaResults(series []Series) []result {
 	slices.SortFunc(series, func(a, b Series) int { return strings.Compare(a.String(), b.String()) })
 
 	all := make([]result, len(series))
@@ -92,15 +92,15 @@ func (s RenderedPanel) Cells() []Cell { return slices.Concat(s.Rows...) }
 func Render(t testing.TB, pages ...Page) [][]RenderedPanel {
 	t.Helper()
 	var sights [][]RenderedPanel
-	if err := json.Unmarshal(Node(t, "display", pages), &sights); err != nil {
+	if err := json.Unmarshal(RunNodeTool(t, "display", pages), &sights); err != nil {
 		t.Fatal(err)
 	}
 	return sights
 }
 
-// Node runs the Node.js program in tools/<tool> with input encoded as JSON, and returns its output. It skips
+// RunNodeTool runs the Node.js program in tools/<tool> with input encoded as JSON, and returns its output. It skips
 // the test if node or npm is not installed.
-func Node(t testing.TB, tool string, input any) []byte {
+func RunNodeTool(t testing.TB, tool string, input any) []byte {
 	t.Helper()
 	suite.Starts(t, "node")
 	for _, program := range []string{"node", "npm"} {
@@ -109,7 +109,7 @@ func Node(t testing.TB, tool string, input any) []byte {
 		}
 	}
 
-	paths, err := buildtest.Script(t.Context(), "npm.sh", tool)
+	paths, err := buildtest.RunScript(t.Context(), "npm.sh", tool)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,9 +25,9 @@ type View struct {
 	From, To   time.Time
 	Step       time.Duration
 
-	chosen Values
-	listed map[string][]string // the values that each variable offers
-	loaded map[Target][]result // query results cached by Load
+	chosen          Values
+	variableOptions map[string][]string // the values that each variable offers
+	cachedResults   map[Target][]result // query results cached by Load
 }
 
 // Open opens a dashboard: it finds the possible values of the variables, in
@@ -42,11 +42,11 @@ func (d *Dashboard) Open(ctx context.Context, p Prometheus, chosen Values, from,
 		if variable.Type != "query" {
 			continue
 		}
-		values, err := v.list(ctx, variable)
+		values, err := v.queryVariableOptions(ctx, variable)
 		if err != nil {
 			return nil, fmt.Errorf("variable %s: %w", variable.Name, err)
 		}
-		v.listed[variable.Name] = values
+		v.variableOptions[variable.Name] = values
 	}
 	return v, nil
 }
@@ -54,7 +54,7 @@ func (d *Dashboard) Open(ctx context.Context, p Prometheus, chosen Values, from,
 // OfflineView returns a one-hour view whose variables offer the values in listed. The view has no Prometheus, so
 // it can interpolate queries but not run them.
 func (d *Dashboard) OfflineView(listed, chosen Values) *View {
-	v := &View{Dashboard: d, To: time.Time{}.Add(time.Hour), Step: time.Minute, chosen: Values{}, listed: listed}
+	v := &View{Dashboard: d, To: time.Time{}.Add(time.Hour), Step: time.Minute, chosen: Values{}, variableOptions: listed}
 	for _, variable := range d.Templating.List {
 		v.chosen[variable.Name] = []string{All}
 	}
@@ -69,7 +69,7 @@ var (
 	queryResult = regexp.MustCompile(`^query_result\((.+)\)$`)
 )
 
-func (v *View) list(ctx context.Context, variable Variable) ([]string, error) {
+func (v *View) queryVariableOptions(ctx context.Context, variable Variable) ([]string, error) {
 	var query struct{ Query string }
 	if err := json.Unmarshal(variable.Query, &query); err != nil {
 		return nil, err
@@ -104,17 +104,17 @@ func (v *View) list(ctx context.Context, variable Variable) ([]string, error) {
 }
 
 // VariableOptions returns the possible values of a variable.
-func (v *View) VariableOptions(name string) []string { return v.listed[name] }
+func (v *View) VariableOptions(name string) []string { return v.variableOptions[name] }
 
-// reference matches a variable in a query: $name or ${name}.
-var reference = regexp.MustCompile(`\$(?:\{(\w+)\}|(\w+))`)
+// variableReference matches a variable in a query: $name or ${name}.
+var variableReference = regexp.MustCompile(`\$(?:\{(\w+)\}|(\w+))`)
 
 // Interpolate substitutes variables in a query as Grafana does for Prometheus. A single value is inserted
 // directly, and several values become a regular expression alternation. All expands to the variable's
 // AllValue if it has one, and otherwise to an alternation of all its values.
 func (v *View) Interpolate(expr string) (string, error) {
 	var wrong error
-	out := reference.ReplaceAllStringFunc(expr, func(name string) string {
+	out := variableReference.ReplaceAllStringFunc(expr, func(name string) string {
 		name = strings.Trim(name, "${}")
 		switch name {
 		case "__rate_interval":
@@ -142,7 +142,7 @@ func (v *View) selectionRegexp(variable Variable) string {
 		if variable.AllValue != "" {
 			return variable.AllValue
 		}
-		values = v.listed[variable.Name]
+		values = v.variableOptions[variable.Name]
 	}
 	quoted := make([]string, len(values))
 	for i, value := range values {
@@ -157,7 +157,7 @@ func (v *View) selectionRegexp(variable Variable) string {
 // rateInterval returns $__rate_interval, which is the step plus one scrape interval, but at least four scrape
 // intervals.
 func (v *View) rateInterval() time.Duration {
-	return max(v.Step+v.Prometheus.Scrape, 4*v.Prometheus.Scrape)
+	return max(v.Step+v.Prometheus.ScrapeInterval, 4*v.Prometheus.ScrapeInterval)
 }
 
 // Query runs one of a panel's queries, as an instant query or a range query.
@@ -172,11 +172,11 @@ func (v *View) Query(ctx context.Context, t Target) ([]Series, error) {
 	return v.Prometheus.Range(ctx, expr, v.From, v.To, v.Step)
 }
 
-var placeholder = regexp.MustCompile(`\{\{\s*(\w+)\s*\}\}`)
+var legendPlaceholder = regexp.MustCompile(`\{\{\s*(\w+)\s*\}\}`)
 
-// Name replaces {{label}} in a legend format with the labels of a series.
-func Name(format string, s Series) string {
-	return placeholder.ReplaceAllStringFunc(format, func(label string) string {
-		return s.Labels[placeholder.FindStringSubmatch(label)[1]]
+// LegendName replaces {{label}} in a legend format with the labels of a series.
+func LegendName(format string, s Series) string {
+	return legendPlaceholder.ReplaceAllStringFunc(format, func(label string) string {
+		return s.Labels[legendPlaceholder.FindStringSubmatch(label)[1]]
 	})
 }

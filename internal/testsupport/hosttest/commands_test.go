@@ -104,7 +104,7 @@ func TestBadConfigOfServingMemberIsNotCritical(t *testing.T) {
 	}
 }
 
-func TestDiagnoseCoversSecondClusterOnHost(t *testing.T) {
+func TestDiagnoseReportsSecondClusterOnHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)

@@ -30,7 +30,7 @@ func TestDiagnoseReportsLeftoverForceNewCluster(t *testing.T) {
 }
 
 // The members are stopped, so that each diagnose run returns immediately.
-func TestDiagnoseFindsRecoverySettingsForNextStart(t *testing.T) {
+func TestDiagnoseFindsLeftoverRecoverySettings(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const (

@@ -67,7 +67,7 @@ func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
 	m.expect("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl snapshot restore /run/b.db | sh", 1, "move its --wal-dir")
 }
 
-func TestRequireUnusedDetectsDataDirInUse(t *testing.T) {
+func TestShellGuardDetectsDataDirInUse(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	guard := func(dir string) string { return platform.Script(platform.Call("require_unused", dir))[0] + "\n" }

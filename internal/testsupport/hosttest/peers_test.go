@@ -133,8 +133,8 @@ func jsonOf(t *testing.T, text string) string {
 	return string(converted)
 }
 
-// TestDiagnoseStoppedMembersOfSingleHostCluster runs all members on one host, as a user who is trying out etcd might.
-func TestDiagnoseStoppedMembersOfSingleHostCluster(t *testing.T) {
+// TestDiagnoseFindsStoppedMembersOnOneHost runs all members on one host, as a user who is trying out etcd might.
+func TestDiagnoseFindsStoppedMembersOnOneHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)

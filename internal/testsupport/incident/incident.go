@@ -85,9 +85,9 @@ func Prepare(t testing.TB, c *etcdtest.Cluster, kind cause.Kind) {
 	}
 }
 
-// Stage injects a cause of slowness into a member until stop is called or the test ends. A slow network and a
+// Inject injects a cause of slowness into a member until stop is called or the test ends. A slow network and a
 // flood of writes affect all members.
-func Stage(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop func()) {
+func Inject(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop func()) {
 	t.Helper()
 	m := c.Member(member)
 	client := c.Client(t, m.Endpoint())

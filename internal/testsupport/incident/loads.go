@@ -29,8 +29,8 @@ type Load struct {
 	call    func(ctx context.Context, client *clientv3.Client, worker int) error
 }
 
-// Allows reports whether kind is an acceptable diagnosis for this load. Any load can exhaust the CPU.
-func (l Load) Allows(kind cause.Kind) bool {
+// AllowsDiagnosis reports whether kind is an acceptable diagnosis for this load. Any load can exhaust the CPU.
+func (l Load) AllowsDiagnosis(kind cause.Kind) bool {
 	return kind == cause.Unknown || kind == cause.CPU || (kind == cause.Writes && l.WriteHeavy)
 }
 
@@ -79,8 +79,8 @@ func (l Load) Start(t testing.TB, binary string, members int) (c *etcdtest.Clust
 }
 
 const (
-	watchedKey = "/app/config"
-	revisions  = 200
+	watchedKey       = "/app/config"
+	historyRevisions = 200
 )
 
 func openWatches(t testing.TB, client *clientv3.Client) {
@@ -94,7 +94,7 @@ func openWatches(t testing.TB, client *clientv3.Client) {
 }
 
 func writeHistory(t testing.TB, client *clientv3.Client) {
-	for range revisions {
+	for range historyRevisions {
 		_, err := client.Put(t.Context(), watchedKey, strings.Repeat("v", 100<<10))
 		etcdtest.OK(t, err)
 	}
@@ -107,7 +107,7 @@ func replayHistory(ctx context.Context, client *clientv3.Client, _ int) error {
 
 	events := 0
 	for response := range client.Watch(ctx, watchedKey, clientv3.WithRev(1)) {
-		if events += len(response.Events); events >= revisions {
+		if events += len(response.Events); events >= historyRevisions {
 			break
 		}
 	}

@@ -8,9 +8,9 @@ import (
 // These constants describe the largest deployment whose output must fit within every limit: the members per
 // cluster, the number of clusters and the length of their names.
 const (
-	Members    = 5
-	Clusters   = 100
-	NameLength = 63
+	WorstCaseMembers  = 5
+	WorstCaseClusters = 100
+	NameLength        = 63
 )
 
 // ClusterLabel is the label that identifies the etcd cluster when users already use "cluster" for something else.
@@ -21,9 +21,9 @@ func KeptLabels() []string {
 	return []string{"cluster", "team", "environment"}
 }
 
-// Names returns count different names of NameLength characters. They start
+// LongNames returns count different names of NameLength characters. They start
 // with prefix and differ only at the end, as generated names do.
-func Names(prefix string, count int) []string {
+func LongNames(prefix string, count int) []string {
 	names := make([]string, count)
 	for i := range names {
 		suffix := "-" + strconv.Itoa(i)

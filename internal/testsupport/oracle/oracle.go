@@ -20,14 +20,14 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Value is the prefix of every value that the oracle writes.
-const Value = "acknowledged"
+// ValuePrefix is the prefix of every value that the oracle writes.
+const ValuePrefix = "acknowledged"
 
 const (
-	prefix        = "/oracle/"
+	keyPrefix     = "/oracle/"
 	checkInterval = 500 * time.Millisecond // pause between two checks
-	// timeout is the request timeout. It is long enough to outlast an election or a brief stall on a busy machine.
-	timeout = 6 * time.Second
+	// requestTimeout is the request timeout. It is long enough to outlast an election or a brief stall on a busy machine.
+	requestTimeout = 6 * time.Second
 )
 
 // ErrWrongData means that a member's response lacked an acknowledged write.
@@ -35,14 +35,14 @@ var ErrWrongData = errors.New("wrong data")
 
 // Oracle checks a cluster repeatedly until the test ends.
 type Oracle struct {
-	t       testing.TB
-	members []*clientv3.Client
-	checks  int // number of checks started
+	t          testing.TB
+	clients    []*clientv3.Client
+	checkCount int // number of checks started
 
 	mu           sync.Mutex
-	ended        *sync.Cond       // signalled when a check finishes or the test ends
+	checkDone    *sync.Cond       // signalled when a check finishes or the test ends
 	acknowledged map[string]write // acknowledged writes, by key; no key is written twice
-	last         result
+	lastCheck    checkResult
 	lastSuccess  time.Time // when the last successful check ended
 	wrongData    error     // first error that wrapped ErrWrongData
 }
@@ -53,7 +53,7 @@ type write struct {
 	revision int64
 }
 
-type result struct {
+type checkResult struct {
 	began time.Time
 	err   error
 }
@@ -62,10 +62,10 @@ type result struct {
 func Start(t testing.TB, endpoints []string) *Oracle {
 	t.Helper()
 	o := &Oracle{t: t, acknowledged: map[string]write{}}
-	o.ended = sync.NewCond(&o.mu)
+	o.checkDone = sync.NewCond(&o.mu)
 	for _, endpoint := range endpoints {
 		// Reconnect quickly. With gRPC's default backoff, it could take two minutes to notice that a member is back.
-		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: checkInterval, Multiplier: 1, MaxDelay: checkInterval}, MinConnectTimeout: timeout}
+		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: checkInterval, Multiplier: 1, MaxDelay: checkInterval}, MinConnectTimeout: requestTimeout}
 		c, err := clientv3.New(clientv3.Config{
 			Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithConnectParams(soon)},
 		})
@@ -73,7 +73,7 @@ func Start(t testing.TB, endpoints []string) *Oracle {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = c.Close() }) // the only error is that the client's context was cancelled
-		o.members = append(o.members, c)
+		o.clients = append(o.clients, c)
 	}
 
 	var running sync.WaitGroup
@@ -88,9 +88,9 @@ func (o *Oracle) FailedSince(from time.Time) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	for called := time.Now(); !o.lastSuccess.After(from); o.ended.Wait() {
-		if o.last.began.After(called) || o.t.Context().Err() != nil {
-			return o.last.err
+	for called := time.Now(); !o.lastSuccess.After(from); o.checkDone.Wait() {
+		if o.lastCheck.began.After(called) || o.t.Context().Err() != nil {
+			return o.lastCheck.err
 		}
 	}
 	return nil
@@ -101,10 +101,10 @@ func (o *Oracle) Check() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	for called := time.Now(); !o.last.began.After(called) && o.t.Context().Err() == nil; {
-		o.ended.Wait()
+	for called := time.Now(); !o.lastCheck.began.After(called) && o.t.Context().Err() == nil; {
+		o.checkDone.Wait()
 	}
-	return o.last.err
+	return o.lastCheck.err
 }
 
 // WrongData returns the first check error that wrapped ErrWrongData, or nil if there was none.
@@ -128,14 +128,14 @@ func (o *Oracle) run(ctx context.Context) {
 		err := o.check(ctx)
 
 		o.mu.Lock()
-		o.last = result{began, err}
+		o.lastCheck = checkResult{began, err}
 		if err == nil {
 			o.lastSuccess = time.Now()
 		}
 		if o.wrongData == nil && errors.Is(err, ErrWrongData) {
 			o.wrongData = err
 		}
-		o.ended.Broadcast()
+		o.checkDone.Broadcast()
 		o.mu.Unlock()
 
 		if ctx.Err() != nil {
@@ -151,11 +151,11 @@ func (o *Oracle) run(ctx context.Context) {
 // check writes a new key through every member. Each member that responded must then return every key that was
 // ever acknowledged. A key whose write failed may or may not exist.
 func (o *Oracle) check(ctx context.Context) error {
-	o.checks++
-	writes := o.each(ctx, func(ctx context.Context, i int) error {
-		key := fmt.Sprintf("%s%d/%d", prefix, o.checks, i)
-		value := Value + " " + key
-		r, err := o.members[i].Put(ctx, key, value)
+	o.checkCount++
+	writes := o.forEachMember(ctx, func(ctx context.Context, i int) error {
+		key := fmt.Sprintf("%s%d/%d", keyPrefix, o.checkCount, i)
+		value := ValuePrefix + " " + key
+		r, err := o.clients[i].Put(ctx, key, value)
 		if err != nil {
 			return fmt.Errorf("write: %w", err)
 		}
@@ -169,23 +169,23 @@ func (o *Oracle) check(ctx context.Context) error {
 	o.mu.Lock()
 	expected := maps.Clone(o.acknowledged)
 	o.mu.Unlock()
-	reads := o.each(ctx, func(ctx context.Context, i int) error {
+	reads := o.forEachMember(ctx, func(ctx context.Context, i int) error {
 		if errors.Is(writes[i], context.DeadlineExceeded) {
 			return nil // the check has already failed; avoid a second timeout
 		}
-		return readBack(ctx, o.members[i], expected)
+		return readBack(ctx, o.clients[i], expected)
 	})
 	return errors.Join(append(writes, reads...)...)
 }
 
-// each calls do for all members at once, and returns the errors by member.
-func (o *Oracle) each(ctx context.Context, do func(ctx context.Context, member int) error) []error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// forEachMember calls do for all members at once, and returns the errors by member.
+func (o *Oracle) forEachMember(ctx context.Context, do func(ctx context.Context, member int) error) []error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	errs := make([]error, len(o.members))
+	errs := make([]error, len(o.clients))
 	var all sync.WaitGroup
-	for i, c := range o.members {
+	for i, c := range o.clients {
 		all.Go(func() {
 			if err := do(ctx, i); err != nil {
 				errs[i] = fmt.Errorf("%s: %w", c.Endpoints()[0], err)
@@ -197,7 +197,7 @@ func (o *Oracle) each(ctx context.Context, do func(ctx context.Context, member i
 }
 
 func readBack(ctx context.Context, member *clientv3.Client, expected map[string]write) error {
-	r, err := member.Get(ctx, prefix, clientv3.WithPrefix())
+	r, err := member.Get(ctx, keyPrefix, clientv3.WithPrefix())
 	if err != nil {
 		return fmt.Errorf("read: %w", err)
 	}

@@ -47,7 +47,7 @@ type line struct {
 // includes the result, so that a correction excuses only the release that was wrong.
 func TestPromiseOfBehaviour(t *testing.T) {
 	suite.Alone(t) // A member that stalls changes the exit code of diagnose.
-	recording := os.Getenv(promise.Variable) != ""
+	recording := os.Getenv(promise.RecordReleaseEnv) != ""
 
 	results, complete := runStates(t)
 	if !complete {
@@ -95,7 +95,7 @@ func (s state) nameOf(l line, result string) string { return s.name + ": " + l.n
 // runStates is incomplete if a state has failed, was skipped or was not selected.
 func runStates(t *testing.T) (results map[string]string, complete bool) {
 	monitor, etcd := buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6")
-	clients, err := buildtest.Script(t.Context(), "etcd-versions.sh", "--clients", "3.6")
+	clients, err := buildtest.RunScript(t.Context(), "etcd-versions.sh", "--clients", "3.6")
 	etcdtest.OK(t, err)
 
 	var mu sync.Mutex

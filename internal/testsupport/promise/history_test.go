@@ -70,7 +70,7 @@ func TestBrokenPromiseNeedsAnException(t *testing.T) {
 	}
 }
 
-func TestExceptionsNeedReasons(t *testing.T) {
+func TestCompatibilityExceptionNeedsAReason(t *testing.T) {
 	for _, line := range []string{"flags\t--lost", "flags\t--lost\t", "flags --lost why"} {
 		files := map[string]string{"interfaces/flags.txt": "releases\t1_a\na..\t--lost\n", "released/1_a/lost.txt": "", "corrections.txt": line}
 		_, err := read(tree(t, files), "flags")
@@ -93,7 +93,7 @@ func TestSampleIsNeverRewritten(t *testing.T) {
 	}
 }
 
-func TestKeptNamesTheFirstLostValue(t *testing.T) {
+func TestJSONComparisonReportsFirstLostValue(t *testing.T) {
 	for _, c := range []struct{ before, after, want string }{
 		{`{"a": 1, "b": [{"c": "x"}], "d": null}`, `{"a": 1, "b": [{"c": "x", "e": 2}]}`, ""},
 		{`{"a": 1}`, `{"a": 2}`, "$.a is lost or changed"},
@@ -102,7 +102,7 @@ func TestKeptNamesTheFirstLostValue(t *testing.T) {
 		{`{"b": [1]}`, `{"b": {}}`, "$.b is lost or changed"},
 	} {
 		got := ""
-		if err := Kept([]byte(c.before), []byte(c.after)); err != nil {
+		if err := CheckJSONPreserved([]byte(c.before), []byte(c.after)); err != nil {
 			got = err.Error()
 		}
 		if got != c.want {

@@ -35,7 +35,7 @@ func (o Offer) addJSON(name string, t reflect.Type, within []reflect.Type) {
 		}
 		for _, f := range reflect.VisibleFields(t) {
 			field, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-			if !f.IsExported() || field == "-" || f.Anonymous && field == "" || inNamed(t, f) {
+			if !f.IsExported() || field == "-" || f.Anonymous && field == "" || inTaggedEmbeddedStruct(t, f) {
 				continue
 			}
 			o.addJSON(name+"."+cmp.Or(field, f.Name), f.Type, within)
@@ -43,9 +43,9 @@ func (o Offer) addJSON(name string, t reflect.Type, within []reflect.Type) {
 	}
 }
 
-// inNamed reports whether a promoted field belongs to an embedded struct with a json tag, which is
+// inTaggedEmbeddedStruct reports whether a promoted field belongs to an embedded struct with a json tag, which is
 // encoded as a nested object.
-func inNamed(t reflect.Type, f reflect.StructField) bool {
+func inTaggedEmbeddedStruct(t reflect.Type, f reflect.StructField) bool {
 	for i := 1; i < len(f.Index); i++ {
 		if t.FieldByIndex(f.Index[:i]).Tag.Get("json") != "" {
 			return true
@@ -79,10 +79,10 @@ func jsonType(t reflect.Type) string {
 	}
 }
 
-// AddPrinted adds the fields of a JSON document with their types, using the same names as AddJSON.
+// AddJSONDocument adds the fields of a JSON document with their types, using the same names as AddJSON.
 // It is meant for output whose Go type is not available. Fields already in the offer are left
 // unchanged, including their nested fields. Null values have no type and are omitted.
-func (o Offer) AddPrinted(name string, text []byte) error {
+func (o Offer) AddJSONDocument(name string, text []byte) error {
 	var value any
 	if err := json.Unmarshal(text, &value); err != nil {
 		return err
@@ -94,11 +94,11 @@ func (o Offer) AddPrinted(name string, text []byte) error {
 	if object, ok := value.(map[string]any); ok {
 		maps.DeleteFunc(object, func(field string, _ any) bool { return o[name+"."+field] != "" })
 	}
-	o.addPrinted(name, value)
+	o.addDecodedJSON(name, value)
 	return nil
 }
 
-func (o Offer) addPrinted(name string, value any) {
+func (o Offer) addDecodedJSON(name string, value any) {
 	if value == nil {
 		return
 	}
@@ -107,11 +107,11 @@ func (o Offer) addPrinted(name string, value any) {
 	switch value := value.(type) {
 	case []any:
 		for _, element := range value {
-			o.addPrinted(name+"[]", element)
+			o.addDecodedJSON(name+"[]", element)
 		}
 	case map[string]any:
 		for field, element := range value {
-			o.addPrinted(name+"."+field, element)
+			o.addDecodedJSON(name+"."+field, element)
 		}
 	}
 }

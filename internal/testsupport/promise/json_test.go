@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestAddPrinted(t *testing.T) {
+func TestAddJSONDocumentRecordsFieldTypes(t *testing.T) {
 	o := Offer{}
 	o.AddJSON("a", struct {
 		At time.Time `json:"at"`
@@ -17,7 +17,7 @@ func TestAddPrinted(t *testing.T) {
 		"a": `{"at": "2026-01-01T00:00:00Z", "list": [{"n": 1}, {"s": "x"}], "none": null}`,
 		"b": `{"m1": true}`,
 	} {
-		if err := o.AddPrinted(name, []byte(text)); err != nil {
+		if err := o.AddJSONDocument(name, []byte(text)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -26,7 +26,7 @@ func TestAddPrinted(t *testing.T) {
 	if got := strings.Join(o.promises(), "\n") + "\n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	if o.AddPrinted("c", []byte("OK")) == nil {
+	if o.AddJSONDocument("c", []byte("OK")) == nil {
 		t.Error("a text that is not JSON was accepted")
 	}
 }

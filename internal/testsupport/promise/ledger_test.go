@@ -32,7 +32,7 @@ func TestLedgerStoresEachPromiseOnce(t *testing.T) {
 	}
 }
 
-func TestRecordingAgainOnlyAddsPromises(t *testing.T) {
+func TestRerecordedReleaseCannotDropPromises(t *testing.T) {
 	dir := tree(t, map[string]string{"interfaces/flags.txt": "releases\t1_a\t2_b\na..\t--kept\tlist\n"})
 
 	for _, offer := range []Offer{{}, {"--kept": "text"}} {
@@ -67,7 +67,7 @@ func TestLedgerErrorsNameTheLine(t *testing.T) {
 }
 
 // Recording a release rewrites these files, so reading and writing them must lose nothing.
-func TestLedgersSurviveRewriting(t *testing.T) {
+func TestLedgerFilesRoundTripUnchanged(t *testing.T) {
 	files, err := filepath.Glob(ledgerFile(Dir(t), "*"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no ledgers: %v", err)

@@ -16,19 +16,19 @@ import (
 	"testing"
 )
 
-// Variable names the environment variable that switches the tests from checking promises to recording them.
+// RecordReleaseEnv names the environment variable that switches the tests from checking promises to recording them.
 // Its value is the name of the release to record. `make record-release` sets it.
-const Variable = "ETCD_MONITOR_RECORD_RELEASE"
+const RecordReleaseEnv = "ETCD_MONITOR_RECORD_RELEASE"
 
 // Offer describes an interface of the current program. It maps the name of each element, such as a flag or a
 // metric, to its meaning, such as a type and a default.
 type Offer map[string]string
 
 // Add adds an interface element, such as a flag. If meaning is empty, only the element's existence is promised.
-func (o Offer) Add(name, meaning string) { o[clean(name)] = clean(meaning) }
+func (o Offer) Add(name, meaning string) { o[collapseSpaces(name)] = collapseSpaces(meaning) }
 
-// clean replaces each run of white space with one space and trims the ends, so that s fits on one line.
-func clean(s string) string { return strings.Join(strings.Fields(s), " ") }
+// collapseSpaces replaces each run of white space with one space and trims the ends, so that s fits on one line.
+func collapseSpaces(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 // Promise is an interface element, such as a flag or a metric, that a release has provided and that later
 // versions must keep.
@@ -76,7 +76,7 @@ func Check(t *testing.T, kind string, now Offer) {
 func CheckFunc(t *testing.T, kind string, now Offer, broken func(Promise) string) {
 	t.Helper()
 	dir := Dir(t)
-	if release := os.Getenv(Variable); release != "" {
+	if release := os.Getenv(RecordReleaseEnv); release != "" {
 		if err := recordOffer(dir, kind, release, now); err != nil {
 			t.Error(err)
 		}

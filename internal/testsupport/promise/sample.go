@@ -20,7 +20,7 @@ import (
 func Samples(t *testing.T, name string, create func() []byte) []string {
 	t.Helper()
 	released := filepath.Join(Dir(t), "released")
-	if release := os.Getenv(Variable); release != "" {
+	if release := os.Getenv(RecordReleaseEnv); release != "" {
 		if err := writeSample(filepath.Join(released, release), name, create()); err != nil {
 			t.Error(err)
 		}
@@ -77,29 +77,29 @@ func Unzip(t *testing.T, sample string) (file string) {
 	return file
 }
 
-// Kept compares two JSON documents and returns an error that names the first value in before that
+// CheckJSONPreserved compares two JSON documents and returns an error that names the first value in before that
 // is missing or different in after. A null value counts as absent.
-func Kept(before, after []byte) error {
+func CheckJSONPreserved(before, after []byte) error {
 	var old, now any
 	if err := errors.Join(json.Unmarshal(before, &old), json.Unmarshal(after, &now)); err != nil {
 		return err
 	}
-	if path := missing("$", old, now); path != "" {
+	if path := firstLostPath("$", old, now); path != "" {
 		return fmt.Errorf("%s is lost or changed", path)
 	}
 	return nil
 }
 
-// missing returns the path of the first value in old that is missing or different in now, or "" if
+// firstLostPath returns the path of the first value in old that is missing or different in now, or "" if
 // there is none.
-func missing(path string, old, now any) string {
+func firstLostPath(path string, old, now any) string {
 	switch old := old.(type) {
 	case nil:
 		return ""
 	case map[string]any:
 		object, _ := now.(map[string]any)
 		for _, name := range slices.Sorted(maps.Keys(old)) {
-			if lost := missing(path+"."+name, old[name], object[name]); lost != "" {
+			if lost := firstLostPath(path+"."+name, old[name], object[name]); lost != "" {
 				return lost
 			}
 		}
@@ -110,7 +110,7 @@ func missing(path string, old, now any) string {
 			if i >= len(list) {
 				return path
 			}
-			if lost := missing(fmt.Sprintf("%s[%d]", path, i), old[i], list[i]); lost != "" {
+			if lost := firstLostPath(fmt.Sprintf("%s[%d]", path, i), old[i], list[i]); lost != "" {
 				return lost
 			}
 		}

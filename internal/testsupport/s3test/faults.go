@@ -19,12 +19,12 @@ type fault struct {
 }
 
 const (
-	brokeReason   = `connection broke|connection reset|broken pipe|closed (idle|network) connection`
-	stalledReason = `not sent or accepted any data`
+	brokenConnPattern = `connection broke|connection reset|broken pipe|closed (idle|network) connection`
+	stalledPattern    = `not sent or accepted any data`
 )
 
 var faults = []fault{
-	{"refused", brokeReason, true, func(http.ResponseWriter, *http.Request, http.Handler) {
+	{"refused", brokenConnPattern, true, func(http.ResponseWriter, *http.Request, http.Handler) {
 		panic(http.ErrAbortHandler)
 	}},
 	{"busy", `SlowDown`, true, func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
@@ -35,32 +35,32 @@ var faults = []fault{
 		_, _ = io.Copy(io.Discard, r.Body)
 		Fail(w, http.StatusForbidden, "AccessDenied", "denied")
 	}},
-	{"stalled in the request", stalledReason, true, func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
+	{"stalled in the request", stalledPattern, true, func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
 		_, _ = io.CopyN(io.Discard, r.Body, 100)
 		<-r.Context().Done()
 		panic(http.ErrAbortHandler)
 	}},
-	{"stalled in the answer", stalledReason, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+	{"stalled in the answer", stalledPattern, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
 		answerHalf(w, r, store)
 		<-r.Context().Done()
 		panic(http.ErrAbortHandler)
 	}},
-	{"cut off", brokeReason, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+	{"cut off", brokenConnPattern, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
 		answerHalf(w, r, store)
 		panic(http.ErrAbortHandler)
 	}},
-	{"length too small", brokeReason + `|incomplete`, false, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
-		answer := record(r, store)
+	{"length too small", brokenConnPattern + `|incomplete`, false, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		answer := recordResponse(r, store)
 		half := answer.Body.Bytes()[:answer.Body.Len()/2]
 		send(w, answer, len(half), half)
 	}},
-	{"length too large", brokeReason, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
-		answer := record(r, store)
+	{"length too large", brokenConnPattern, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		answer := recordResponse(r, store)
 		send(w, answer, answer.Body.Len()+100, answer.Body.Bytes())
 	}},
 }
 
-func record(r *http.Request, store http.Handler) *httptest.ResponseRecorder {
+func recordResponse(r *http.Request, store http.Handler) *httptest.ResponseRecorder {
 	answer := httptest.NewRecorder()
 	store.ServeHTTP(answer, r)
 	return answer
@@ -68,7 +68,7 @@ func record(r *http.Request, store http.Handler) *httptest.ResponseRecorder {
 
 // answerHalf executes a request but sends only half of the response body. If the body is empty, it sends no response.
 func answerHalf(w http.ResponseWriter, r *http.Request, store http.Handler) {
-	if answer := record(r, store); answer.Body.Len() > 0 {
+	if answer := recordResponse(r, store); answer.Body.Len() > 0 {
 		send(w, answer, answer.Body.Len(), answer.Body.Bytes()[:answer.Body.Len()/2])
 	}
 }

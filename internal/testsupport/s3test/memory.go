@@ -33,7 +33,7 @@ type Memory struct {
 
 type object struct {
 	content []byte
-	tag     string
+	etag    string
 }
 
 // NewMemory returns a store with these objects, by key.
@@ -64,8 +64,8 @@ func (m *Memory) Objects() map[string][]byte {
 	return all
 }
 
-// Unfinished returns the number of multipart uploads that have parts but were neither completed nor aborted.
-func (m *Memory) Unfinished() int {
+// UnfinishedUploads returns the number of multipart uploads that have parts but were neither completed nor aborted.
+func (m *Memory) UnfinishedUploads() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(slices.DeleteFunc(slices.Collect(maps.Values(m.uploads)), func(parts map[int][]byte) bool { return len(parts) == 0 }))
@@ -137,13 +137,13 @@ func (m *Memory) get(w http.ResponseWriter, r *http.Request) {
 	case len(o.content) == 0 && r.Header.Get("Range") != "":
 		Fail(w, http.StatusRequestedRangeNotSatisfiable, "InvalidRange", "the object is empty")
 	default:
-		w.Header().Set("ETag", o.tag)
-		http.ServeContent(w, r, "", Modified, bytes.NewReader(o.content))
+		w.Header().Set("ETag", o.etag)
+		http.ServeContent(w, r, "", ObjectModTime, bytes.NewReader(o.content))
 	}
 }
 
-// Modified is the modification time of every object in a [Memory].
-var Modified = time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
+// ObjectModTime is the modification time of every object in a [Memory].
+var ObjectModTime = time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 
 func (m *Memory) remove(w http.ResponseWriter, key string) {
 	m.mu.Lock()
@@ -169,7 +169,7 @@ func (m *Memory) list(w http.ResponseWriter, query url.Values) {
 	}
 	for _, key := range keys {
 		fmt.Fprintf(w, "<Contents><Key>%s</Key><Size>%d</Size><ETag>%s</ETag><LastModified>%s</LastModified></Contents>",
-			url.QueryEscape(key), len(m.objects[key].content), m.objects[key].tag, Modified.Format(time.RFC3339))
+			url.QueryEscape(key), len(m.objects[key].content), m.objects[key].etag, ObjectModTime.Format(time.RFC3339))
 	}
 	fmt.Fprint(w, "</ListBucketResult>")
 }

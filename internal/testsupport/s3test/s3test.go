@@ -49,7 +49,7 @@ func Start(t testing.TB, buckets ...string) *Server {
 	for _, b := range buckets {
 		etcdtest.OK(t, os.Mkdir(filepath.Join(dir, b), 0o700))
 	}
-	Environment(t, s.URL)
+	SetAWSEnv(t, s.URL)
 	t.Cleanup(func() {
 		s.Kill()
 		if t.Failed() {
@@ -60,9 +60,9 @@ func Start(t testing.TB, buckets ...string) *Server {
 	return s
 }
 
-// Environment clears the user's AWS_ environment variables. Unless url is empty, it then points them at that
+// SetAWSEnv clears the user's AWS_ environment variables. Unless url is empty, it then points them at that
 // URL, with the access keys of a [Server].
-func Environment(t testing.TB, url string) {
+func SetAWSEnv(t testing.TB, url string) {
 	t.Helper()
 	for _, kv := range os.Environ() {
 		if name, _, _ := strings.Cut(kv, "="); strings.HasPrefix(name, "AWS_") {

@@ -48,7 +48,7 @@ func (s Sweep) Do(t *testing.T) {
 				all.Go(func() {
 					defer func() { <-turns }()
 					name := fmt.Sprintf("%s/%s %d/lasting=%t", f.name, target.kind, target.number, lasting)
-					t.Run(name, func(t *testing.T) { s.try(t, &faultInjector{target: target, fault: f, permanent: lasting}) })
+					t.Run(name, func(t *testing.T) { s.checkFault(t, &faultInjector{target: target, fault: f, permanent: lasting}) })
 				})
 			}
 		}
@@ -56,10 +56,10 @@ func (s Sweep) Do(t *testing.T) {
 	all.Wait()
 }
 
-func (s Sweep) try(t *testing.T, b *faultInjector) {
+func (s Sweep) checkFault(t *testing.T, b *faultInjector) {
 	err := s.run(t, b)
 	switch {
-	case !b.hit:
+	case !b.targetSeen:
 		t.Errorf("the request was not sent: %v", err)
 	case err == nil:
 	case b.fault.transient && !b.permanent:
@@ -84,7 +84,7 @@ func (s Sweep) run(t *testing.T, b *faultInjector) (err error) {
 func (s Sweep) runAgainst(t *testing.T, b *faultInjector) error {
 	b.store = NewMemory(s.Objects)
 	ended, end := context.WithCancel(t.Context())
-	b.ended = ended
+	b.runCtx = ended
 	url := simulated.WebServer(t, b)
 	defer end()
 
@@ -111,14 +111,14 @@ var variableParts = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z|uploadId=\d+|continu
 // faultInjector is a handler that wraps a store and injects a fault into one request.
 type faultInjector struct {
 	store     *Memory
-	ended     context.Context
+	runCtx    context.Context
 	target    request
 	fault     fault
 	permanent bool // later requests of the kind fail too
 
-	mu   sync.Mutex
-	seen []request
-	hit  bool
+	mu         sync.Mutex
+	seen       []request
+	targetSeen bool
 }
 
 func (b *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -131,7 +131,7 @@ func (b *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// the request body, so a fault that stalls could otherwise block forever.
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	defer context.AfterFunc(b.ended, cancel)()
+	defer context.AfterFunc(b.runCtx, cancel)()
 	b.fault.answer(w, r.WithContext(ctx), b.store)
 }
 
@@ -147,6 +147,6 @@ func (b *faultInjector) shouldFail(kind string) bool {
 	}
 	b.seen = append(b.seen, r)
 
-	b.hit = b.hit || r == b.target
-	return r == b.target || b.permanent && b.hit && kind == b.target.kind
+	b.targetSeen = b.targetSeen || r == b.target
+	return r == b.target || b.permanent && b.targetSeen && kind == b.target.kind
 }

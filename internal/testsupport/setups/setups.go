@@ -15,10 +15,10 @@ var (
 
 // Setup is a cluster with its exporters and the Prometheus that scrapes them.
 type Setup struct {
-	Name      string // unique, and usable as the name of a subtest
-	Voters    int
-	Exporters int // 1, or one for each voter; each monitors all members
-	Scrape    time.Duration
+	Name           string // unique, and usable as the name of a subtest
+	Voters         int
+	Exporters      int // 1, or one for each voter; each monitors all members
+	ScrapeInterval time.Duration
 	Settings
 }
 
@@ -33,12 +33,12 @@ func All(t testing.TB) []Setup {
 	var all []Setup
 	for i, settings := range allSettings(t) {
 		for j, voters := range voterCounts {
-			s := Setup{Voters: voters, Exporters: 1, Scrape: scrapeIntervals[(i+j)%len(scrapeIntervals)], Settings: settings}
+			s := Setup{Voters: voters, Exporters: 1, ScrapeInterval: scrapeIntervals[(i+j)%len(scrapeIntervals)], Settings: settings}
 			if (i+j)%2 == 0 {
 				s.Exporters = voters
 			}
 
-			s.Name = fmt.Sprintf("%s,voters=%d,exporters=%d,scrape=%.0fs", s.Source, s.Voters, s.Exporters, s.Scrape.Seconds())
+			s.Name = fmt.Sprintf("%s,voters=%d,exporters=%d,scrape=%.0fs", s.Source, s.Voters, s.Exporters, s.ScrapeInterval.Seconds())
 			all = append(all, s)
 		}
 	}

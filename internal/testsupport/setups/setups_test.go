@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestAllCoversEveryPairOfValues(t *testing.T) {
+func TestSetupsCoverAllPairwiseCombinations(t *testing.T) {
 	all := All(t)
 	var sources []any
 	for _, s := range allSettings(t) {
@@ -23,7 +23,7 @@ func TestAllCoversEveryPairOfValues(t *testing.T) {
 			exporters = "per node"
 		}
 
-		values := []any{s.Source, s.Voters, exporters, s.Scrape}
+		values := []any{s.Source, s.Voters, exporters, s.ScrapeInterval}
 		for _, a := range values {
 			for _, b := range values {
 				covered[[2]any{a, b}] = true
@@ -45,15 +45,15 @@ func TestAllCoversEveryPairOfValues(t *testing.T) {
 	}
 }
 
-func TestSingleControlPlaneNodeIsIncluded(t *testing.T) {
+func TestSetupsIncludeSingleNodeChartInstall(t *testing.T) {
 	s := All(t)[0]
 	if s.Name != "chart,voters=1,exporters=1,scrape=15s" || s.ProbeRate != 0.1 || !s.LocalEndpoint {
 		t.Errorf("the first set-up is %+v", s)
 	}
 }
 
-func TestFromAdviceParsesRecommendedFlags(t *testing.T) {
-	found := fromAdvice("etcd-monitor serve --config.file=x --probe.samples=2\n" +
+func TestRecommendedFlagsAreParsedFromManual(t *testing.T) {
+	found := fromManualPage("etcd-monitor serve --config.file=x --probe.samples=2\n" +
 		"`--no-collector.digest --collector.hash`, or `--probe.write`, `--probe.samples` times. See `--web.enable-pprof`.")
 
 	var sources []string

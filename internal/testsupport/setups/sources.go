@@ -33,7 +33,7 @@ func readSources(t testing.TB) []Settings {
 		all = append(all, fromManifest(t, source, read(t, root, "deploy/kubernetes/"+m.Name()))...)
 	}
 
-	return append(all, fromAdvice(read(t, root, tuningPage))...)
+	return append(all, fromManualPage(read(t, root, tuningPage))...)
 }
 
 // fromManifest returns the settings in the ConfigMaps of a manifest.
@@ -69,13 +69,13 @@ func fromFile(t testing.TB, source, text string) Settings {
 	return Settings{Source: source, LocalEndpoint: len(first.Endpoints) == 1, monitoring: file.Monitoring}
 }
 
-// advice matches a group of flags that the manual recommends, either in a Markdown code span or on an
+// recommendedFlags matches a group of flags that the manual recommends, either in a Markdown code span or on an
 // `etcd-monitor serve` command line.
-var advice = regexp.MustCompile("(?m)`--[^`]+`|^etcd-monitor serve .*")
+var recommendedFlags = regexp.MustCompile("(?m)`--[^`]+`|^etcd-monitor serve .*")
 
-// fromAdvice returns the settings that a page of the manual recommends.
-func fromAdvice(text string) (found []Settings) {
-	for _, piece := range advice.FindAllString(text, -1) {
+// fromManualPage returns the settings that a page of the manual recommends.
+func fromManualPage(text string) (found []Settings) {
+	for _, piece := range recommendedFlags.FindAllString(text, -1) {
 		flags := map[string]string{}
 		var words []string
 		for word := range strings.FieldsSeq(strings.Trim(piece, "`")) {

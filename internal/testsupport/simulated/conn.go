@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// window is the number of unread bytes at which a writer blocks. An unbuffered connection such as net.Pipe
+// maxUnreadBytes is the number of unread bytes at which a writer blocks. An unbuffered connection such as net.Pipe
 // would deadlock HTTP/2 and TLS, in which both sides write at once.
-const window = 1 << 20
+const maxUnreadBytes = 1 << 20
 
 // conn is one end of a connection.
 type conn struct {
@@ -25,7 +25,7 @@ type conn struct {
 	incoming                    []segment
 	unread                      int // bytes in incoming
 	readDeadline, writeDeadline time.Time
-	closed, resets              bool
+	closed, resetOnClose        bool
 }
 
 // segment is the data or end-of-stream marker sent by one Write or Close.
@@ -96,7 +96,7 @@ func (c *conn) Write(b []byte) (int, error) {
 			return 0, opError("write", c.peer.addr, os.NewSyscallError("write", syscall.EPIPE))
 		case len(b) == 0:
 			return 0, nil
-		case c.peer.unread >= window:
+		case c.peer.unread >= maxUnreadBytes:
 			c.wait(c.writeDeadline, broken)
 		default:
 			c.send(segment{data: bytes.Clone(b)})
@@ -115,7 +115,7 @@ func (c *conn) send(s segment) {
 func (c *conn) Close() error {
 	return c.change(func() {
 		end := io.EOF
-		if c.resets {
+		if c.resetOnClose {
 			end = opError("read", c.addr, os.NewSyscallError("read", syscall.ECONNRESET))
 		}
 		c.send(segment{end: end})
@@ -124,7 +124,9 @@ func (c *conn) Close() error {
 }
 
 // SetLinger with 0 makes Close reset the connection, as it does for a net.TCPConn.
-func (c *conn) SetLinger(seconds int) error { return c.change(func() { c.resets = seconds == 0 }) }
+func (c *conn) SetLinger(seconds int) error {
+	return c.change(func() { c.resetOnClose = seconds == 0 })
+}
 
 func (c *conn) SetReadDeadline(t time.Time) error { return c.change(func() { c.readDeadline = t }) }
 

@@ -21,7 +21,7 @@ const (
 type network struct {
 	mu        sync.Mutex // guards the fields below
 	listeners map[string]*listener
-	ports     uint16 // number of ports allocated so far
+	portCount uint16 // number of ports allocated so far
 }
 
 func (n *network) listen(address string) (net.Listener, error) {
@@ -33,8 +33,8 @@ func (n *network) listen(address string) (net.Listener, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if at.Port() == 0 {
-		at = netip.AddrPortFrom(at.Addr(), firstPort+n.ports)
-		n.ports++
+		at = netip.AddrPortFrom(at.Addr(), firstPort+n.portCount)
+		n.portCount++
 	}
 	addr := net.TCPAddrFromAddrPort(at)
 	if n.listeners[addr.String()] != nil {

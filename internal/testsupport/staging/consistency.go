@@ -14,12 +14,12 @@ import (
 // explain command for the same log. It inspects only structured fields, so it does not depend on the injected
 // fault or on the report's wording.
 func Inconsistencies(r diagnose.Report, explained ...check.Finding) []string {
-	return slices.Concat(hiddenByHealthy(r), unknownButMeasured(r), omittedCause(r, explained))
+	return slices.Concat(hiddenProblems(r), unknownButMeasured(r), omittedCause(r, explained))
 }
 
-// hiddenByHealthy lists the problems that a reader would miss because the report's first line says "healthy"
+// hiddenProblems lists the problems that a reader would miss because the report's first line says "healthy"
 // and no warning line follows it.
-func hiddenByHealthy(r diagnose.Report) (wrong []string) {
+func hiddenProblems(r diagnose.Report) (wrong []string) {
 	if r.Health != cluster.Healthy || r.Caution != "" {
 		return nil
 	}

@@ -24,10 +24,10 @@ func measured(c checktest.Cluster) checktest.Cluster {
 	return c
 }
 
-func TestReportsOfAllExamplesAreConsistent(t *testing.T) {
+func TestDiagnoseIsConsistentForEachCheckExample(t *testing.T) {
 	for _, e := range checktest.Examples {
 		for _, c := range []checktest.Cluster{e.Cluster, measured(e.Cluster)} {
-			for _, wrong := range Inconsistencies(diagnose.New(diagnose.Input{View: c.Judged(), Now: checktest.Now})) {
+			for _, wrong := range Inconsistencies(diagnose.New(diagnose.Input{View: c.CheckedView(), Now: checktest.Now})) {
 				t.Errorf("%s: %s", e.ID, wrong)
 			}
 		}
@@ -35,7 +35,7 @@ func TestReportsOfAllExamplesAreConsistent(t *testing.T) {
 }
 
 // Each log is read on the host of a member that has stopped, and of one that works.
-func TestReportsOfAllLogsAreConsistent(t *testing.T) {
+func TestDiagnoseIsConsistentForEachLogExample(t *testing.T) {
 	file, err := os.ReadFile("../../../cmd/etcd-monitor/testdata/log_examples.txt")
 	etcdtest.OK(t, err)
 	now := time.Date(2026, 3, 4, 11, 13, 0, 0, time.UTC)
@@ -53,9 +53,9 @@ func TestReportsOfAllLogsAreConsistent(t *testing.T) {
 			explained = append(explained, f.Finding)
 		}
 
-		for _, c := range []checktest.Cluster{checktest.Of(checktest.Killed), measured(checktest.Three())} {
+		for _, c := range []checktest.Cluster{checktest.Of(checktest.Killed), measured(checktest.ThreeHealthy())} {
 			r := diagnose.New(diagnose.Input{
-				View: c.Judged(), Now: now, Host: &host.Host{Members: []*host.Member{member}}, Logs: check.Logs{}.WithOwn(report.Evidence, "m1"),
+				View: c.CheckedView(), Now: now, Host: &host.Host{Members: []*host.Member{member}}, Logs: check.Logs{}.WithOwn(report.Evidence, "m1"),
 			})
 			for _, wrong := range Inconsistencies(r, explained...) {
 				t.Errorf("%s: %s", id, wrong)
@@ -65,8 +65,8 @@ func TestReportsOfAllLogsAreConsistent(t *testing.T) {
 }
 
 // Each report is held against a truth that only one of its fields contradicts.
-func TestTruthDetectsFalseClaimsInReport(t *testing.T) {
-	oneKilled := checktest.Of(checktest.Well, checktest.Well, checktest.Killed)
+func TestFalseClaimsInReportAreDetected(t *testing.T) {
+	oneKilled := checktest.Of(checktest.Healthy, checktest.Healthy, checktest.Killed)
 	for _, c := range []struct {
 		name  string
 		seen  checktest.Cluster
@@ -76,11 +76,11 @@ func TestTruthDetectsFalseClaimsInReport(t *testing.T) {
 		{name: "all is true", seen: oneKilled, third: Stopped},
 		{name: "it still listens", seen: oneKilled, third: Frozen, wrong: 1},
 		{name: "it still votes", seen: oneKilled, third: ClientPortClosed, wrong: 1},
-		{name: "it does not vote", seen: checktest.Three(), third: Isolated, wrong: 1},
-		{name: "it does not answer", seen: checktest.Three(), third: ClientPortClosed, wrong: 1},
+		{name: "it does not vote", seen: checktest.ThreeHealthy(), third: Isolated, wrong: 1},
+		{name: "it does not answer", seen: checktest.ThreeHealthy(), third: ClientPortClosed, wrong: 1},
 	} {
 		truth := Truth{Members: map[string]Condition{"m1": 0, "m2": 0, "m3": c.third}}
-		report := diagnose.New(diagnose.Input{View: c.seen.Judged(), Now: checktest.Now})
+		report := diagnose.New(diagnose.Input{View: c.seen.CheckedView(), Now: checktest.Now})
 		if wrong := truth.Report(report); len(wrong) != c.wrong {
 			t.Errorf("%s: got %q, want %d", c.name, wrong, c.wrong)
 		}

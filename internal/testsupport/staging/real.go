@@ -12,7 +12,7 @@ import (
 // links. also lists the findings for any other faults that the test has injected. The membership is taken
 // from the report, because the commands under test may have changed it.
 func Contradictions(c *etcdtest.Cluster, r diagnose.Report, also ...check.ID) []string {
-	t := Truth{Members: map[string]Condition{}, Also: also, RealTime: true}
+	t := Truth{Members: map[string]Condition{}, AllowedFindings: also, RealTime: true}
 	members := c.Members()
 	for _, listed := range r.Members {
 		t.Members[listed.Name] = NeverStarted

@@ -27,8 +27,8 @@ const (
 	NeverStarted               // in the member list, but never started
 	Learner
 
-	absent = Stopped | Frozen | Isolated | NeverStarted
-	silent = Stopped | Frozen | ClientPortClosed | NeverStarted
+	notVoting     = Stopped | Frozen | Isolated | NeverStarted
+	notResponding = Stopped | Frozen | ClientPortClosed | NeverStarted
 )
 
 // Truth is the actual state of a cluster, including every injected fault.
@@ -36,7 +36,7 @@ type Truth struct {
 	Members map[string]Condition // keyed by member label
 	// AllowedFindings lists the findings that are true because of faults that Condition cannot express, such
 	// as an alarm.
-	Also []check.ID
+	AllowedFindings []check.ID
 	// SlowLogin is true if etcd takes seconds to verify the password.
 	SlowLogin bool
 	// RealTime is true if the members are real processes that share a machine's CPUs, and so may be slow
@@ -59,15 +59,15 @@ func (t Truth) Report(r diagnose.Report) (wrong []string) {
 	// Detect a login that is wrongly reported as rejected. Compare the help text, because the Reason is the
 	// same for a login that timed out.
 	for _, u := range r.Unreachable {
-		if u.Help == cluster.ReasonAuth.Help() && !slices.Contains(t.Also, check.LoginRejected) {
+		if u.Help == cluster.ReasonAuth.Help() && !slices.Contains(t.AllowedFindings, check.LoginRejected) {
 			wrong = append(wrong, "the login is right, but is called rejected at "+u.Endpoint)
 		}
 	}
 
-	if r.Health == cluster.Healthy && t.is("", silent) {
+	if r.Health == cluster.Healthy && t.hasCondition("", notResponding) {
 		wrong = append(wrong, "a member is silent, but the cluster is called healthy")
 	}
-	if spare := t.tolerance(absent); r.Tolerance != nil && (*r.Tolerance > 0) != (spare > 0) {
+	if spare := t.tolerance(notVoting); r.Tolerance != nil && (*r.Tolerance > 0) != (spare > 0) {
 		wrong = append(wrong, fmt.Sprintf("the cluster tolerates %d failures, not %d", spare, *r.Tolerance))
 	}
 	return slices.Compact(slices.Sorted(slices.Values(wrong)))
@@ -76,7 +76,7 @@ func (t Truth) Report(r diagnose.Report) (wrong []string) {
 // allows reports whether the finding can be true.
 func (t Truth) allows(f check.Finding) bool {
 	switch {
-	case slices.Contains(t.Also, f.ID), f.ID.Check().Subject == check.Versions:
+	case slices.Contains(t.AllowedFindings, f.ID), f.ID.Check().Subject == check.Versions:
 		return true
 	case f.Severity == cluster.SeverityUnknown, f.ID == check.CauseUnknown:
 		return true // A finding of "unknown" asserts nothing, so it cannot be false.
@@ -86,31 +86,31 @@ func (t Truth) allows(f check.Finding) bool {
 
 	switch f.ID {
 	case check.MemberDown:
-		return t.is(f.Member, silent) || t.mayAwaitQuorum(f.Member)
+		return t.hasCondition(f.Member, notResponding) || t.mayAwaitQuorum(f.Member)
 	case check.MemberUnstarted:
-		return t.is(f.Member, NeverStarted)
+		return t.hasCondition(f.Member, NeverStarted)
 	case check.Learner:
-		return t.is(f.Member, Learner)
+		return t.hasCondition(f.Member, Learner)
 	case check.PartitionSuspected, check.MemberUnconfirmed:
-		return t.is(f.Member, Isolated) || (t.tolerance(absent) < 0 && t.is("", Isolated|SlowDisk))
+		return t.hasCondition(f.Member, Isolated) || (t.tolerance(notVoting) < 0 && t.hasCondition("", Isolated|SlowDisk))
 	case check.SlowNetwork:
-		return t.is(f.Member, Isolated)
+		return t.hasCondition(f.Member, Isolated)
 	case check.PeerPortClosed:
-		return t.is(f.Member, Isolated|NeverStarted)
+		return t.hasCondition(f.Member, Isolated|NeverStarted)
 	case check.Unreachable:
-		return t.count(func(label string) bool { return !t.is(label, silent) && !t.mayAwaitQuorum(label) }) == 0
+		return t.count(func(label string) bool { return !t.hasCondition(label, notResponding) && !t.mayAwaitQuorum(label) }) == 0
 	case check.QuorumLost: // Its text says "as seen from here".
-		return t.tolerance(absent) < 0 || t.count(func(label string) bool { return !t.is(label, absent|silent|Learner) }) == 0
+		return t.tolerance(notVoting) < 0 || t.count(func(label string) bool { return !t.hasCondition(label, notVoting|notResponding|Learner) }) == 0
 	case check.NoFaultTolerance, check.TooFewMembers:
-		return t.is("", absent|silent) || t.voters() == 2
+		return t.hasCondition("", notVoting|notResponding) || t.voterCount() == 2
 	case check.EvenVoters:
-		return t.voters()%2 == 0
+		return t.voterCount()%2 == 0
 	case check.LoginUnanswered:
-		return t.SlowLogin || t.RealTime || t.is("", absent|SlowDisk)
+		return t.SlowLogin || t.RealTime || t.hasCondition("", notVoting|SlowDisk)
 	case check.WALFsyncSlow, check.BackendCommitSlow, check.DiskWasSlow, check.SlowDisk:
-		return t.is(f.Member, SlowDisk)
+		return t.hasCondition(f.Member, SlowDisk)
 	case check.MemberStalled, check.MemberStallsRepeatedly, check.ReadsSlow:
-		return t.is("", absent|SlowDisk)
+		return t.hasCondition("", notVoting|SlowDisk)
 	case check.ShortOfCPU:
 		return t.RealTime
 	}
@@ -123,17 +123,17 @@ func (t Truth) supportsClaim(f check.Finding) bool {
 	case "":
 		return true
 	case check.NothingListens:
-		return t.is(f.Member, Stopped|NeverStarted|ClientPortClosed)
+		return t.hasCondition(f.Member, Stopped|NeverStarted|ClientPortClosed)
 	case check.StillLeads:
-		return !t.is(f.Member, Stopped)
+		return !t.hasCondition(f.Member, Stopped)
 	case check.CannotStart, check.MayNotStart:
-		return t.is(f.Member, Stopped|NeverStarted)
+		return t.hasCondition(f.Member, Stopped|NeverStarted)
 	}
 	return false
 }
 
-// is reports whether the member is in any of the given conditions. If member is "", it reports whether any member is.
-func (t Truth) is(member string, one Condition) bool {
+// hasCondition reports whether the member is in any of the given conditions. If member is "", it reports whether any member is.
+func (t Truth) hasCondition(member string, one Condition) bool {
 	if member != "" {
 		return t.Members[member]&one != 0
 	}
@@ -142,17 +142,17 @@ func (t Truth) is(member string, one Condition) bool {
 
 // mayAwaitQuorum reports whether a real member may be unresponsive because it was started without a quorum.
 func (t Truth) mayAwaitQuorum(member string) bool {
-	return t.RealTime && (t.is(member, Isolated) || t.tolerance(absent) < 0)
+	return t.RealTime && (t.hasCondition(member, Isolated) || t.tolerance(notVoting) < 0)
 }
 
-func (t Truth) voters() int {
-	return t.count(func(label string) bool { return !t.is(label, Learner) })
+func (t Truth) voterCount() int {
+	return t.count(func(label string) bool { return !t.hasCondition(label, Learner) })
 }
 
 // tolerance returns how many more voting members can fail, treating members in any of the given conditions as
 // already failed.
 func (t Truth) tolerance(gone Condition) int {
-	return t.count(func(label string) bool { return !t.is(label, gone|Learner) }) - cluster.QuorumSize(t.voters())
+	return t.count(func(label string) bool { return !t.hasCondition(label, gone|Learner) }) - cluster.QuorumSize(t.voterCount())
 }
 
 func (t Truth) count(is func(label string) bool) (n int) {

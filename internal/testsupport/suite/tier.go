@@ -85,8 +85,8 @@ func wantedTier() string {
 	return os.Getenv(TierVariable)
 }
 
-// mainJobs is the set of tests that have called MainJob.
-var mainJobs sync.Map
+// mainJobTests is the set of tests that have called MainJob.
+var mainJobTests sync.Map
 
 // MainJob marks a test that starts a real etcd (the version in go.mod) but still runs under plain go test. It
 // skips the test with -short. Any other test may run concurrently, so the test must pass however slow etcd
@@ -96,7 +96,7 @@ func MainJob(t testing.TB) {
 	if testing.Short() {
 		t.Skip("starts etcd: make test runs it")
 	}
-	mainJobs.Store(t, true)
+	mainJobTests.Store(t, true)
 }
 
 // Starts declares that the test is about to start program, and fails the test unless it has declared a tier
@@ -104,7 +104,7 @@ func MainJob(t testing.TB) {
 // only Go.
 func Starts(t testing.TB, program string) {
 	t.Helper()
-	_, isMainJob := mainJobs.Load(t)
+	_, isMainJob := mainJobTests.Load(t)
 	_, isBenchmark := t.(*testing.B)
 
 	switch tier := wantedTier(); {

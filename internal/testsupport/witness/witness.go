@@ -32,8 +32,8 @@ const (
 const (
 	// requestTimeout is the request timeout. It is longer than any stall that a test injects.
 	requestTimeout = time.Minute
-	// connectionLife is how long a connection is used for new requests before it is replaced.
-	connectionLife = 45 * time.Second
+	// connectionLifetime is how long a connection is used for new requests before it is replaced.
+	connectionLifetime = 45 * time.Second
 )
 
 // Options describe the client.
@@ -74,7 +74,7 @@ func Start(t testing.TB, o Options) *Witness {
 // Sends reports whether the client sends that kind of request.
 func (w *Witness) Sends(kind string) bool { return slices.Contains(w.opts.Kinds, kind) }
 
-// useConnection opens a connection and sends requests on it for connectionLife.
+// useConnection opens a connection and sends requests on it for connectionLifetime.
 func (w *Witness) useConnection(ctx context.Context, random *rand.Rand) error {
 	conn, err := grpc.NewClient("passthrough:///"+strings.TrimPrefix(w.opts.URL, "http://"),
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -89,7 +89,7 @@ func (w *Witness) useConnection(ctx context.Context, random *rand.Rand) error {
 	}
 
 	var requests sync.WaitGroup
-	for opened := time.Now(); time.Since(opened) < connectionLife && ctx.Err() == nil; {
+	for opened := time.Now(); time.Since(opened) < connectionLifetime && ctx.Err() == nil; {
 		for _, kind := range w.opts.Kinds {
 			requests.Go(func() { w.request(ctx, conn, kind) })
 		}

@@ -43,7 +43,7 @@ func TestSaveAvoidsOrFlagsCorruptMember(t *testing.T) {
 		etcdtest.OK(t, err)
 	}
 	save("", all...)
-	etcdtest.OK(t, c.Member(0).ChangeValues(ctx, "RIGHT", "WRONG"))
+	etcdtest.OK(t, c.Member(0).CorruptValues(ctx, "RIGHT", "WRONG"))
 
 	var latest backup.Record
 	for _, named := range []uint64{0, c.Member(1).ID(), 0xdead} {

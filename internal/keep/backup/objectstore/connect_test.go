@@ -64,7 +64,7 @@ func TestS3ErrorCodesAreExplained(t *testing.T) {
 			w.WriteHeader(http.StatusForbidden)
 			fmt.Fprintf(w, "<Error><Code>%s</Code><Message>what the store says</Message></Error>", code)
 		}))
-		s3test.Environment(t, server.URL)
+		s3test.SetAWSEnv(t, server.URL)
 		_, err := at(t, "s3://etcd", config.ObjectStore{}).List(t.Context())
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", code, err)
@@ -80,7 +80,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	defer elsewhere.Close()
 	for _, code := range []int{http.StatusMovedPermanently, http.StatusFound, http.StatusTemporaryRedirect, http.StatusPermanentRedirect} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, elsewhere.URL, code) }))
-		s3test.Environment(t, server.URL)
+		s3test.SetAWSEnv(t, server.URL)
 		p := at(t, "s3://etcd", config.ObjectStore{})
 		_, err := p.List(t.Context())
 		if err == nil || !strings.Contains(err.Error(), "another endpoint") {
@@ -118,7 +118,7 @@ func TestCustomCAIsTrusted(t *testing.T) {
 func TestRotatedCredentialsFileIsReread(t *testing.T) {
 	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
-	s3test.Environment(t, "")
+	s3test.SetAWSEnv(t, "")
 	file := filepath.Join(t.TempDir(), "credentials")
 	etcdtest.OK(t, os.WriteFile(file, []byte("[east]\naws_access_key_id = first\naws_secret_access_key = first\n"), 0o600))
 	p := at(t, "s3://etcd", config.ObjectStore{Endpoint: server.URL, CredentialsFile: file, Profile: "east"})
@@ -150,7 +150,7 @@ func TestProfileProvidesEndpointCAAndRole(t *testing.T) {
 	etcdtest.OK(t, os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}), 0o600))
 	etcdtest.OK(t, os.WriteFile(file, fmt.Appendf(nil, "[profile keeper]\nendpoint_url = %s\nca_bundle = %s\nrole_arn = keeper\nsource_profile = person\n"+
 		"[profile person]\naws_access_key_id = person\naws_secret_access_key = other\n", secure.URL, ca), 0o600))
-	s3test.Environment(t, "")
+	s3test.SetAWSEnv(t, "")
 	t.Setenv("AWS_CONFIG_FILE", file)
 	t.Setenv("AWS_PROFILE", "keeper")
 

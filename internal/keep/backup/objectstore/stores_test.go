@@ -49,7 +49,7 @@ func served(t *testing.T, handler http.HandlerFunc) *Backend {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	s3test.Environment(t, server.URL)
+	s3test.SetAWSEnv(t, server.URL)
 	return at(t, "s3://etcd", config.ObjectStore{Region: "us-east-1"})
 }
 
@@ -137,7 +137,7 @@ func TestReadToleratesRangeQuirksOfStores(t *testing.T) {
 			if got, err := readAll(t.Context(), p, "a.db"); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%s: %d bytes of %d, %v", name, len(got), size, err)
 			}
-			if f, err := p.Stat(t.Context(), "a.db"); err != nil || f.Size != int64(size) || size > 0 && !f.Time.Equal(s3test.Modified) {
+			if f, err := p.Stat(t.Context(), "a.db"); err != nil || f.Size != int64(size) || size > 0 && !f.Time.Equal(s3test.ObjectModTime) {
 				t.Errorf("%s: %+v, %v, want %d bytes", name, f, err, size)
 			}
 
@@ -310,7 +310,7 @@ func TestArchivedAndLockedErrorsAreExplained(t *testing.T) {
 // An upload in parts replaces the object as a whole or not at all, and leaves no parts.
 func TestSweepMultipartUploadIsAtomic(t *testing.T) {
 	suite.Rules(t) // It hashes gigabytes.
-	s3test.Environment(t, "http://127.0.0.1:1")
+	s3test.SetAWSEnv(t, "http://127.0.0.1:1")
 	old, content := []byte("old"), noise(partSize+1000)
 	s3test.Sweep{Objects: map[string][]byte{"a.db": old}, Simulated: true, Run: func(ctx context.Context, t *testing.T, url string, store *s3test.Memory) error {
 		t.Helper()
@@ -319,8 +319,8 @@ func TestSweepMultipartUploadIsAtomic(t *testing.T) {
 		if err != nil {
 			want = old
 		}
-		if got := store.Objects()["a.db"]; !bytes.Equal(got, want) || store.Unfinished() > 0 {
-			t.Errorf("%d bytes and %d unfinished uploads after %v", len(got), store.Unfinished(), err)
+		if got := store.Objects()["a.db"]; !bytes.Equal(got, want) || store.UnfinishedUploads() > 0 {
+			t.Errorf("%d bytes and %d unfinished uploads after %v", len(got), store.UnfinishedUploads(), err)
 		}
 		return err
 	}}.Do(t)
@@ -342,8 +342,8 @@ func TestCancelledUploadRemovesOrReportsParts(t *testing.T) {
 			}
 		})
 		err := p.Put(ctx, "a.db", bytes.NewReader(make([]byte, 2*partSize+1)), 2*partSize+1)
-		if err == nil || strings.Contains(err.Error(), "could not be removed") == allowed || (store.Unfinished() == 0) != allowed {
-			t.Errorf("allowed %t: %d unfinished uploads, %v", allowed, store.Unfinished(), err)
+		if err == nil || strings.Contains(err.Error(), "could not be removed") == allowed || (store.UnfinishedUploads() == 0) != allowed {
+			t.Errorf("allowed %t: %d unfinished uploads, %v", allowed, store.UnfinishedUploads(), err)
 		}
 		interrupt()
 	}

@@ -32,7 +32,7 @@ func TestPromiseReleasedHistoriesAreReadable(t *testing.T) {
 			h := historyOf(t, filepath.Join(dir, saved))
 			got := rowsIn(t, exported(t, h, JSONLines))
 			for _, row := range want {
-				if !slices.ContainsFunc(got, func(other []byte) bool { return promise.Kept(row, other) == nil }) {
+				if !slices.ContainsFunc(got, func(other []byte) bool { return promise.CheckJSONPreserved(row, other) == nil }) {
 					t.Errorf("%s: a released version wrote this row, and it is lost or changed: %s", filepath.Join(dir, saved), row)
 				}
 			}

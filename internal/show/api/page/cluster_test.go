@@ -9,7 +9,7 @@ import (
 
 func TestStaleMemoryUsageIsShownAsUnknown(t *testing.T) {
 	for failure, want := range map[cluster.Reason]string{"": "1.0 GiB", cluster.ReasonTimeout: unknown} {
-		view := checktest.Of(checktest.Well).Metrics(1, map[string]float64{cluster.DigestResidentMemory: checktest.GiB}).Judged()
+		view := checktest.Of(checktest.Healthy).Metrics(1, map[string]float64{cluster.DigestResidentMemory: checktest.GiB}).CheckedView()
 		view.Digests[0].Failure = failure
 
 		m := &view.Verdict.Members[0]

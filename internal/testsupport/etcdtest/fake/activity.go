@@ -13,8 +13,8 @@ type Activity struct {
 	Keys, Revision, LeasesExpired     int
 }
 
-// Sync adds n WAL fsyncs and n backend commits of these durations.
-func (a *Activity) Sync(n int, fsync, commit time.Duration) {
+// AddSyncs adds n WAL fsyncs and n backend commits of these durations.
+func (a *Activity) AddSyncs(n int, fsync, commit time.Duration) {
 	for range n {
 		a.Fsyncs, a.Commits = append(a.Fsyncs, fsync), append(a.Commits, commit)
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// Handler serves HTTP/2 without TLS, for responses that gRPC's own server would
+// StartHTTP2Server serves HTTP/2 without TLS, for responses that gRPC's own server would
 // never send. It returns the URL.
-func Handler(t testing.TB, h http.HandlerFunc) string {
+func StartHTTP2Server(t testing.TB, h http.HandlerFunc) string {
 	t.Helper()
 	ln, err := simulated.Listen(t, "127.0.0.1:0")
 	if err != nil {
@@ -33,9 +33,9 @@ func webServer(h http.HandlerFunc) *http.Server {
 	return &http.Server{Handler: h, Protocols: &both, ReadHeaderTimeout: time.Minute}
 }
 
-// TCP serves each connection with f, for anything that is not HTTP/2, and
+// StartTCPServer serves each connection with f, for anything that is not HTTP/2, and
 // closes the connection when f returns. It returns the URL.
-func TCP(t testing.TB, f func(net.Conn)) string {
+func StartTCPServer(t testing.TB, f func(net.Conn)) string {
 	t.Helper()
 	ln, err := simulated.Listen(t, "127.0.0.1:0")
 	if err != nil {

@@ -38,7 +38,7 @@ type Cluster struct {
 	view                       // state reported by members that have a leader
 	changed      chan struct{} // closed and replaced on every state change
 	extraMembers []*pb.Member
-	exposed      [2]string // the /metrics text, split around the etcd_server_id series
+	metricsParts [2]string // the /metrics text, split around the etcd_server_id series
 }
 
 // New starts n members, with the first one as the leader. They are closed when
@@ -108,21 +108,21 @@ func (c *Cluster) List(members ...*pb.Member) {
 	c.extraMembers = append(c.extraMembers, members...)
 }
 
-// Expose makes all members serve the given metrics text, which may be copied from a real member. Each member
+// SetMetricsText makes all members serve the given metrics text, which may be copied from a real member. Each member
 // substitutes its own ID. By default, members serve no metrics.
-func (c *Cluster) Expose(text string) {
+func (c *Cluster) SetMetricsText(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.exposed = [2]string{text}
+	c.metricsParts = [2]string{text}
 	if at := serverID.FindStringIndex(text); at != nil {
-		c.exposed = [2]string{text[:at[0]], text[at[1]:]}
+		c.metricsParts = [2]string{text[:at[0]], text[at[1]:]}
 	}
 }
 
-func (c *Cluster) exposition() (before, after string) {
+func (c *Cluster) metricsAroundID() (before, after string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.exposed[0], c.exposed[1]
+	return c.metricsParts[0], c.metricsParts[1]
 }
 
 // Calls returns how often the members were called, by service and method, such
@@ -153,7 +153,7 @@ func (c *Cluster) status(member uint64) *pb.StatusResponse {
 	}
 }
 
-func (c *Cluster) list(member uint64) *pb.MemberListResponse {
+func (c *Cluster) memberList(member uint64) *pb.MemberListResponse {
 	r := &pb.MemberListResponse{Header: c.header(member)}
 	for _, s := range c.servers {
 		r.Members = append(r.Members, &pb.Member{

@@ -31,24 +31,24 @@ type view struct {
 type condition struct {
 	dead, frozen, isolated bool
 
-	lostAt time.Time // when it lost its leader; zero while it has one
-	last   view      // the member's view at lostAt
+	leaderLostAt time.Time // when it lost its leader; zero while it has one
+	lastView     view      // the member's view at leaderLostAt
 }
 
-func (c condition) absent() bool { return c.dead || c.frozen || c.isolated }
+func (c condition) outOfQuorum() bool { return c.dead || c.frozen || c.isolated }
 
 // Kill closes the member's connections and refuses new ones. Unlike SetConnMode(Refuse), it also affects the
 // other members, which may elect a new leader or lose the quorum.
 func (s *Server) Kill() {
 	s.cluster.change(func() { s.condition.dead, s.condition.frozen = true, false })
-	_ = s.port.set(Refuse, false) // set can fail only when it reopens the listener.
+	_ = s.port.setMode(Refuse, false) // set can fail only when it reopens the listener.
 	s.port.thaw()
 }
 
 // Restart undoes Kill.
 func (s *Server) Restart() {
 	s.cluster.change(func() { s.condition.dead = false })
-	if err := s.port.set(Serve, false); err != nil {
+	if err := s.port.setMode(Serve, false); err != nil {
 		s.port.t.Errorf("restart %s: %v", s.Name, err)
 	}
 }
@@ -94,10 +94,10 @@ func (c *Cluster) change(f func()) {
 	majority, led := c.majority(), c.leaderHasQuorum()
 	for _, s := range c.servers {
 		switch {
-		case led && !s.condition.absent():
-			s.condition.lostAt = time.Time{}
-		case s.condition.lostAt.IsZero():
-			s.condition.lostAt, s.condition.last = time.Now(), c.view
+		case led && !s.condition.outOfQuorum():
+			s.condition.leaderLostAt = time.Time{}
+		case s.condition.leaderLostAt.IsZero():
+			s.condition.leaderLostAt, s.condition.lastView = time.Now(), c.view
 		}
 	}
 	if !led && (majority != nil || c.leader != 0) {
@@ -113,7 +113,7 @@ func (c *Cluster) change(f func()) {
 func (c *Cluster) majority() []*Server {
 	voters := slices.DeleteFunc(c.Servers(), func(s *Server) bool { return s.script().Learner })
 	quorum := len(voters)/2 + 1
-	present := slices.DeleteFunc(voters, func(s *Server) bool { return s.condition.absent() })
+	present := slices.DeleteFunc(voters, func(s *Server) bool { return s.condition.outOfQuorum() })
 	if len(present) < quorum {
 		return nil
 	}
@@ -142,14 +142,14 @@ func (c *Cluster) viewOf(member uint64) view {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	own := c.servers[member-memberID(0)].condition
-	if own.lostAt.IsZero() {
+	if own.leaderLostAt.IsZero() {
 		return c.view
 	}
 
-	if time.Since(own.lostAt) >= ElectionTimeout {
-		own.last.leader = 0
+	if time.Since(own.leaderLostAt) >= ElectionTimeout {
+		own.lastView.leader = 0
 	}
-	return own.last
+	return own.lastView
 }
 
 // statusErrors returns the Errors field of the Status response for a member with view v.
@@ -179,8 +179,8 @@ func (s *Server) awaitQuorum(ctx context.Context, request any) error {
 		c.mu.Unlock()
 
 		switch {
-		case !own.lostAt.IsZero():
-		case waited && isRead && term != own.last.term:
+		case !own.leaderLostAt.IsZero():
+		case waited && isRead && term != own.lastView.term:
 			return rpctypes.ErrGRPCLeaderChanged
 		default:
 			return nil

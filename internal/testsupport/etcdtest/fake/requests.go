@@ -23,30 +23,30 @@ type Fault struct {
 // Faults lists the ways in which a call can fail on a working connection. For broken connections, see ConnFaults.
 var Faults = []Fault{
 	{"silent", "timeout", func(ctx context.Context) ([]byte, error) { return nil, Silent(ctx, "") }},
-	{"unavailable", "unreachable", rejecting(codes.Unavailable, "the backend is gone")},
-	{"no leader", "no_leader", rejecting(codes.Unavailable, "etcdserver: no leader")},
-	{"denied", "denied", rejecting(codes.PermissionDenied, "etcdserver: permission denied")},
-	{"unauthenticated", "auth", rejecting(codes.Unauthenticated, "etcdserver: invalid auth token")},
-	{"overloaded", "overloaded", rejecting(codes.ResourceExhausted, "etcdserver: too many requests")},
-	{"unimplemented", "unimplemented", rejecting(codes.Unimplemented, "unknown method")},
+	{"unavailable", "unreachable", respondWithError(codes.Unavailable, "the backend is gone")},
+	{"no leader", "no_leader", respondWithError(codes.Unavailable, "etcdserver: no leader")},
+	{"denied", "denied", respondWithError(codes.PermissionDenied, "etcdserver: permission denied")},
+	{"unauthenticated", "auth", respondWithError(codes.Unauthenticated, "etcdserver: invalid auth token")},
+	{"overloaded", "overloaded", respondWithError(codes.ResourceExhausted, "etcdserver: too many requests")},
+	{"unimplemented", "unimplemented", respondWithError(codes.Unimplemented, "unknown method")},
 	{"garbage", "invalid", func(context.Context) ([]byte, error) { return []byte{0x0a, 0xff, 0xff}, nil }},
 	{"empty", "invalid", func(context.Context) ([]byte, error) { return []byte{}, nil }},
 }
 
 // WrongPassword is the fault with which etcd rejects invalid credentials.
-var WrongPassword = Fault{"wrong password", "auth", rejecting(codes.InvalidArgument, "etcdserver: authentication failed, invalid user ID or password")}
+var WrongPassword = Fault{"wrong password", "auth", respondWithError(codes.InvalidArgument, "etcdserver: authentication failed, invalid user ID or password")}
 
 // ConnFaults maps the name of each kind of broken connection to its mode.
 var ConnFaults = map[string]ConnMode{"refuse": Refuse, "reset": Reset, "hang": Hang, "trickle": Trickle}
 
-func rejecting(code codes.Code, text string) func(context.Context) ([]byte, error) {
+func respondWithError(code codes.Code, text string) func(context.Context) ([]byte, error) {
 	return func(context.Context) ([]byte, error) { return nil, status.Error(code, text) }
 }
 
-// kindOf returns the string that identifies a request to Script.Fault, such as "KV/Range serializable
+// requestKind returns the string that identifies a request to Script.Fault, such as "KV/Range serializable
 // health". It is the method name. For Range requests, the consistency level and the key are appended, so that
 // a test can fail one kind of read but not the others.
-func kindOf(method string, request any) string {
+func requestKind(method string, request any) string {
 	r, ok := request.(*pb.RangeRequest)
 	switch {
 	case !ok:
@@ -62,7 +62,7 @@ func (s Script) fault(method string, request any) *Fault {
 	if s.Fault == nil {
 		return nil
 	}
-	return s.Fault(kindOf(method, request))
+	return s.Fault(requestKind(method, request))
 }
 
 // interceptStream applies Script.Fault to streaming calls and to services that the fake does not implement.
@@ -76,7 +76,7 @@ func (s *Server) interceptStream(service any, stream grpc.ServerStream, info *gr
 	if err != nil {
 		return err
 	}
-	return stream.SendMsg(raw(answer))
+	return stream.SendMsg(rawResponse(answer))
 }
 
 func unknownService(any, grpc.ServerStream) error {

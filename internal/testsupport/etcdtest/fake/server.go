@@ -39,8 +39,8 @@ type Script struct {
 	Status func(*pb.StatusResponse)
 	Range  func(*pb.RangeRequest, *pb.RangeResponse)
 	List   func(*pb.MemberListResponse)
-	// Bytes replaces the encoded response.
-	Bytes func(method string, answer []byte) []byte
+	// RewriteBytes replaces the encoded response.
+	RewriteBytes func(method string, answer []byte) []byte
 	// Fault is called with the kind of each request, such as "KV/Range serializable health". It returns the
 	// fault to inject, or nil to serve the request normally.
 	Fault func(kind string) *Fault
@@ -117,7 +117,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 		prepare(r.Context())
 	}
 
-	before, after := s.cluster.exposition()
+	before, after := s.cluster.metricsAroundID()
 	if before == "" {
 		http.Error(w, "the member has no metrics", http.StatusNotFound)
 		return
@@ -154,10 +154,10 @@ func (s *Server) script() Script {
 
 // SetConnMode changes how the member handles connections, and closes the existing
 // ones.
-func (s *Server) SetConnMode(w ConnMode) error { return s.port.set(w, false) }
+func (s *Server) SetConnMode(w ConnMode) error { return s.port.setMode(w, false) }
 
 // SetNewConnMode changes how the member handles new connections and leaves existing ones open, as a firewall would.
-func (s *Server) SetNewConnMode(w ConnMode) error { return s.port.set(w, true) }
+func (s *Server) SetNewConnMode(w ConnMode) error { return s.port.setMode(w, true) }
 
 // Connections returns how many connections are open, and how many there have
 // been in total.
@@ -196,17 +196,17 @@ func (s *Server) intercept(ctx context.Context, req any, info *grpc.UnaryServerI
 	}
 	if f := script.fault(method, req); f != nil {
 		answer, err := f.Answer(ctx)
-		return raw(answer), err
+		return rawResponse(answer), err
 	}
 	if err := s.awaitQuorum(ctx, req); err != nil {
 		return nil, err
 	}
 	resp, err := handle(ctx, req)
-	if err != nil || script.Bytes == nil {
+	if err != nil || script.RewriteBytes == nil {
 		return resp, err
 	}
 	b, err := proto.Marshal(resp.(proto.Message))
-	return raw(script.Bytes(method, b)), err
+	return rawResponse(script.RewriteBytes(method, b)), err
 }
 
 // Silent is a value for Script.Before: the member does not respond at all.
@@ -215,13 +215,13 @@ func Silent(ctx context.Context, _ string) error {
 	return ctx.Err()
 }
 
-// raw is a response that is sent without encoding.
-type raw []byte
+// rawResponse is a response that is sent without encoding.
+type rawResponse []byte
 
 type codec struct{ encoding.CodecV2 }
 
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
-	if b, ok := v.(raw); ok {
+	if b, ok := v.(rawResponse); ok {
 		return mem.BufferSlice{mem.SliceBuffer(b)}, nil
 	}
 	return c.CodecV2.Marshal(v)

@@ -74,7 +74,7 @@ func (s services) MemberList(context.Context, *pb.MemberListRequest) (*pb.Member
 	if script.Learner {
 		return nil, errLearner
 	}
-	r := s.cluster.list(s.ID)
+	r := s.cluster.memberList(s.ID)
 	if script.List != nil {
 		script.List(r)
 	}

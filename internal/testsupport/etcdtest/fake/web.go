@@ -16,8 +16,8 @@ type WebFault struct {
 	// InBodyOnly is true if the status is 200, so that only a client that reads the body can detect the fault.
 	Body bool
 	// ValidJSON is true if the body is valid JSON but not the expected response.
-	JSON  bool
-	Serve http.HandlerFunc
+	ValidJSON bool
+	Serve     http.HandlerFunc
 }
 
 // WebFaults are the ways in which a request to any HTTP server fails.
@@ -64,5 +64,5 @@ func withStatus(code int) WebFault {
 
 func withBody(name, body string) WebFault {
 	isJSON := body == "null" || strings.HasPrefix(body, "{")
-	return WebFault{Name: name, Body: true, JSON: isJSON, Serve: func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }}
+	return WebFault{Name: name, Body: true, ValidJSON: isJSON, Serve: func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }}
 }

@@ -93,7 +93,7 @@ func (p *port) handleConn(c *conn) {
 	}
 	p.conns[c] = true
 	p.mu.Unlock()
-	c.slow = wire == Trickle
+	c.trickles = wire == Trickle
 	if wire == Hang {
 		go c.hang()
 		return
@@ -127,7 +127,7 @@ func (p *port) dispatch(c *conn) {
 	}
 }
 
-func (p *port) set(w ConnMode, keepOpen bool) error {
+func (p *port) setMode(w ConnMode, keepOpen bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if w == Refuse && p.mode != Refuse {
@@ -226,9 +226,9 @@ func reset(c net.Conn) {
 // conn is a connection that is counted while it is open.
 type conn struct {
 	net.Conn
-	p    *port
-	slow bool
-	in   io.Reader // replays the peeked bytes, then reads from Conn
+	p        *port
+	trickles bool
+	in       io.Reader // replays the peeked bytes, then reads from Conn
 }
 
 func (c *conn) Read(b []byte) (int, error) {
@@ -245,7 +245,7 @@ func (c *conn) hang() {
 
 func (c *conn) Write(b []byte) (int, error) {
 	c.p.awaitThaw()
-	if !c.slow {
+	if !c.trickles {
 		return c.Conn.Write(b)
 	}
 	for i := range b {
