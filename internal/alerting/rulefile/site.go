@@ -32,7 +32,7 @@ var rulesByLimit = map[string][]string{
 	config.LimitRequestDuration:             {"EtcdServerGRPCRequestsSlow warning"},
 }
 
-// statusURLAnnotation is the name of the annotation that links to the status page. In the output of WithPlaceholders,
+// statusURLAnnotation is the name of the annotation that links to the status page. In the output of [Form],
 // its value is only the path of the page.
 const statusURLAnnotation = "status_url"
 

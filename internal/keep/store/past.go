@@ -64,8 +64,8 @@ func PointsOf(rows []Row) []Point {
 type Span struct {
 	Cluster  string
 	From, To time.Time // To is excluded
-	// Step is the requested resolution. If it is 0, a step is chosen that yields at most about MaxPoints
-	// points per metric.
+	// Step is the requested resolution. If it is 0, a step is chosen so that the number of points per metric
+	// stays roughly within the limit in the Most field.
 	Step time.Duration
 	Most int
 	// Aggregate is the function that the caller will apply to each Sum in the result. An archive that cannot
