@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// These are the values of Access.Reading, which determines who has read access.
+// These are the values of Access.ReadAccess. They give read access to everybody, to any authenticated user,
+// or only to users who have a role binding.
 const (
 	Everybody     = "everybody"
 	Authenticated = "authenticated"

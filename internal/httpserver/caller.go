@@ -129,7 +129,7 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	case token != nil:
 		info.authorizeErr = err
 		if refusal != nil && err.Status == http.StatusServiceUnavailable {
-			return info, err // so that the sender retries
+			return info, err // a 503, unlike a 401, makes the client retry
 		}
 	case s.behindProxy(r):
 		info.authorizeErr = errBehindProxy

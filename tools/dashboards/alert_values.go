@@ -47,7 +47,8 @@ func nativeDiskP99(histogram string) string {
 
 // exportedDiskP99 returns a query for a conservative estimate of a p99 disk latency. It takes the highest of
 // three lower bounds: the lower edge of the bucket that contains the p99, the mean latency, and the bound
-// that the exporter calculates. The last two are ignored if they exceed the bucket's upper edge.
+// that the exporter calculates. The mean is ignored if it exceeds the interpolated p99, and the exporter's
+// bound if it exceeds the bucket's upper edge.
 func exportedDiskP99(prefix string) string {
 	histogram := prefix + "_duration_seconds"
 	rate := func(suffix string) string { return aggregate("sum", perMember, members.perSecond(histogram+suffix)) }
