@@ -27,7 +27,7 @@ const maxObservationAge = time.Second
 const maxBodyBytes = 64 << 10
 
 // apiRequest is a request to the API. Its methods parse the parameters and record the first error. A handler
-// must call check before it changes anything.
+// must call validateParams before it changes anything.
 type apiRequest struct {
 	*http.Request
 	api        *api
