@@ -14,12 +14,12 @@ type TerminalWriter struct {
 	file *os.File
 }
 
-// NewTerminalWriter wraps file in a Screen, even if file is not a terminal.
+// NewTerminalWriter wraps file in a TerminalWriter, even if file is not a terminal.
 func NewTerminalWriter(file *os.File) *TerminalWriter {
 	return &TerminalWriter{VisibleWriter: textfile.VisibleWriter{To: file}, file: file}
 }
 
-// WrapIfTerminal wraps file in a Screen if it is a terminal. Otherwise it returns file unchanged.
+// WrapIfTerminal wraps file in a TerminalWriter if it is a terminal. Otherwise it returns file unchanged.
 func WrapIfTerminal(file *os.File) io.Writer {
 	if !IsTerminal(file) {
 		return file
@@ -27,8 +27,8 @@ func WrapIfTerminal(file *os.File) io.Writer {
 	return NewTerminalWriter(file)
 }
 
-// Direct returns the writer underneath any Output and Screen wrappers. Use it for output that contains
-// intentional control characters.
+// Direct returns the writer underneath any Output and TerminalWriter wrappers. Use it for output that
+// contains intentional control characters.
 func Direct(w io.Writer) io.Writer {
 	w = Unchecked(w)
 	if s, ok := w.(*TerminalWriter); ok {

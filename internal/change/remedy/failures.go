@@ -54,8 +54,8 @@ func (f *failureTracker) failureToReport(r *Report, policy string, holds cluster
 	return Outcome{}, false
 }
 
-// isLastFailure reports whether o is the same attempt as f.last. The start times need not be equal, because
-// the one stored in the cluster is slightly later than the one that this process noted.
+// isLastFailure reports whether o is the same attempt as f.lastFailure. The start times need not be equal,
+// because the one stored in the cluster is slightly later than the one that this process noted.
 func (f *failureTracker) isLastFailure(o Outcome) bool {
 	return f.lastFailure.Result != "" && !o.Begun.Before(f.lastFailure.Begun) && !o.Begun.After(lastActivity(f.lastFailure.Attempt))
 }

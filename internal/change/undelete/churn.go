@@ -7,7 +7,7 @@ import (
 
 // withoutChurn removes the candidates that look like churn: keys that an application routinely creates and
 // deletes. candidates are the deletions before the latest one that the user may have meant. series spans the
-// run of consecutive deletions that includes the latest one; see [Choice.series].
+// run of consecutive deletions that includes the latest one; see [Choice.seriesOf].
 func withoutChurn(candidates, deletions []deletion, series Span) []deletion {
 	latest, usual := deletions[0], usualChurnSize(deletions[1:])
 	if backupFavoursEarlier(candidates, latest) {

@@ -190,8 +190,8 @@ func (c *Choice) seriesOf(member deletion) Span {
 	return s
 }
 
-// addAlternative adds an Option for the deletions within a span that have keys left to restore, unless the same Option
-// already exists.
+// addAlternative offers the user an Alternative that covers the deletions within a span that have keys left
+// to restore. It does not add duplicates.
 func (c *Choice) addAlternative(within Span) {
 	var s Span
 	var open, count int

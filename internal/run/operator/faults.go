@@ -74,7 +74,7 @@ func assignWarnings(warnings []config.Warning, own int, targets []*target) {
 	}
 }
 
-// validTargets returns the targets without a fault, which are the ones written to the configuration.
+// validTargets returns the targets that are not marked as invalid. Only these are written to the configuration.
 func validTargets(targets []*target) []*target {
 	return slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.invalidErr != nil })
 }

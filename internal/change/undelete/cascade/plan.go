@@ -120,8 +120,7 @@ func (p *planner) whyUnrestorable(o Object) string {
 	return ""
 }
 
-// whyRisky returns why restoring an object is risky, or "" if it is not. Unlike an obstacle, a risk can be
-// overridden with --force.
+// whyRisky returns why restoring an object is risky, or "" if it is not. --force overrides these reasons.
 func (p *planner) whyRisky(o Object) string {
 	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.toRestore.ownersOf(o)) == 0 {
 		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, "+
