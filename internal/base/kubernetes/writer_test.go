@@ -42,7 +42,7 @@ func asJSON(entries []managed) []byte {
 	return fmt.Appendf(nil, `{"apiVersion":"x.io/v1","kind":"X","metadata":{"managedFields":[%s]}}`, strings.Join(list, ", "))
 }
 
-func TestLastFieldManagerUsesLatestTimestamp(t *testing.T) {
+func TestLatestFieldManagerCountsAsWriter(t *testing.T) {
 	for _, e := range []struct {
 		entries []managed
 		want    string

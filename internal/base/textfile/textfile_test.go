@@ -214,7 +214,7 @@ func TestFindLookalikeInCommands(t *testing.T) {
 	}
 }
 
-func TestIsQuotedDetectsEnclosingQuotes(t *testing.T) {
+func TestShellQuotesAroundValueAreDetected(t *testing.T) {
 	for value, want := range map[string]bool{`"a"`: true, "'a b'": true, `""`: true, "": false, `"`: false, "a": false, `"a`: false, `"a","b"`: false, `"a'`: false} {
 		if Quoted(value) != want {
 			t.Errorf("%s: %t", value, !want)

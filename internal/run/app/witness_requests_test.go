@@ -81,7 +81,7 @@ func (m measuredWrites) wantClientsLatency(source string, delay time.Duration) {
 	}
 }
 
-func TestWriteLatencyMatchesAClientAcrossUpgradeAndRestart(t *testing.T) {
+func TestWriteLatencyMatchesClientAcrossUpgrade(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := startMeasuredWrites(t, etcdtest.Options{
