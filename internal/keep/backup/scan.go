@@ -67,7 +67,7 @@ type cacheEntry struct {
 	contentSHA256 string // SHA-256 of the database in it; "" if unknown
 }
 
-// A finding is the result of one scan for a file.
+// A scanResult is what one scan found out about a file.
 type scanResult struct {
 	cacheEntry
 

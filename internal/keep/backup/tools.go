@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// A tool is another program that lists, dates and prunes backups by its own rules. Files that we write near
-// its backups must not match those rules, which TestGuestChecksAreInvisibleToOtherBackupTools spells out in
-// full.
+// A backupTool is another program that lists, dates and prunes backups by its own rules. Files that we write
+// near its backups must not match those rules, which TestGuestChecksAreInvisibleToOtherBackupTools spells out
+// in full.
 type backupTool struct {
 	name string
 	// backup matches the path of one of its backups.

@@ -26,7 +26,7 @@ type decodedPoint struct {
 type deltaRing struct {
 	max, n        int
 	base          decodedPoint // the point before the oldest
-	deltas        []byte       // encoded deltas that lead from dropped to newest
+	deltas        []byte       // encoded deltas that lead from base to newest
 	absoluteTimes []time.Time  // times that cannot be encoded as a delta
 	newest        decodedPoint
 }

@@ -43,8 +43,8 @@ func mapEOF(err error) error {
 	return err
 }
 
-// An observer inspects the HTTP responses during one call to the minio-go client, which exposes too little of
-// them. If the observer returns an error, the request fails.
+// A responseObserver inspects the HTTP responses during one call to the minio-go client, which exposes too
+// little of them. If the observer returns an error, the request fails.
 type responseObserver func(request *http.Request, answer *http.Response, body []byte) error
 
 type observerKey struct{}

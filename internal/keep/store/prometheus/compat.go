@@ -39,10 +39,10 @@ const (
 type compatClient struct {
 	api.Client
 
-	rejectsExtraParams *atomic.Bool // see Reader
+	rejectsExtraParams *atomic.Bool // points to the Reader's field of the same name
 	resolution         time.Duration
 
-	mu            sync.Mutex // guards missing
+	mu            sync.Mutex // guards partialReason
 	partialReason string     // why data is missing; "" if all responses were complete
 }
 

@@ -32,7 +32,7 @@ func (h *History) exportCSV(ctx context.Context, to io.Writer) error {
 	return errors.Join(err, w.Error())
 }
 
-// cells returns the line as a CSV row, in the column order of header.
+// cells returns the line as a CSV row, in the column order of csvHeader.
 func (l *line) cells() []string {
 	step := ""
 	if l.Step > 0 {
