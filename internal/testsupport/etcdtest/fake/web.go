@@ -10,10 +10,9 @@ import (
 // A WebFault is a way in which an HTTP request fails.
 type WebFault struct {
 	Name string
-	// ErrorPattern is a regular expression that the client's error message must match if it describes the
-	// fault correctly.
+	// Says is a regular expression that the client's error message must match if it describes the fault correctly.
 	Says string
-	// InBodyOnly is true if the status is 200, so that only a client that reads the body can detect the fault.
+	// Body is true if the status is 200, so that only a client that reads the body can detect the fault.
 	Body bool
 	// ValidJSON is true if the body is valid JSON but not the expected response.
 	ValidJSON bool
