@@ -37,7 +37,7 @@ func TestMemberPortFallsBackIfPortIsBusy(t *testing.T) {
 	}
 }
 
-func TestChooseAddrFallsBackToFreePort(t *testing.T) {
+func TestBusyListenAddressFallsBackToFreePort(t *testing.T) {
 	for _, test := range []struct {
 		want, got string // got is a pattern
 		said      string
@@ -59,7 +59,7 @@ func TestChooseAddrFallsBackToFreePort(t *testing.T) {
 	}
 }
 
-func TestCheckAddrFreeDetectsPortInUse(t *testing.T) {
+func TestAddressInUseIsReportedAsNotFree(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	etcdtest.OK(t, err)
 	port := ln.Addr().(*net.TCPAddr).Port

@@ -80,7 +80,7 @@ func TestCompatibilityExceptionNeedsAReason(t *testing.T) {
 	}
 }
 
-func TestSampleIsNeverRewritten(t *testing.T) {
+func TestRecordedSampleFileIsNeverOverwritten(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "1")
 	if err := writeSample(dir, "result.json", []byte("{}")); err != nil {
 		t.Fatal(err)
