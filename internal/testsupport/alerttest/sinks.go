@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// These are the credentials that the fake servers require. The secrets are also written to files in the
-// directory Sinks.Secrets.
+// These are the credentials that the fake servers require. The secrets are also written to files in Sinks.SecretsDir.
 const (
 	smtpUser, smtpPassword = "etcd-monitor@example.com", "the mail server's password"
 	routingKey             = "0123456789abcdef0123456789abcdef"

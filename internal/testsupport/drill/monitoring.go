@@ -25,9 +25,9 @@ type Exporter struct {
 	cmd   *exec.Cmd // nil while it is stopped
 }
 
-// StartExporter starts the site's exporter with the given flags. Without flags, the exporter monitors the site's
-// cluster, which must not require a certificate or a login. The first command that mentions $MONITOR calls
-// Serve automatically.
+// StartExporter starts the site's exporter with the given flags. Without flags, the exporter monitors the
+// site's cluster, which must not require a certificate or a login. It is called automatically for the first
+// command that mentions $MONITOR.
 func (s *Site) StartExporter(flags ...string) *Exporter {
 	s.T.Helper()
 	if len(flags) == 0 {

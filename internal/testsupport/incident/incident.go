@@ -2,7 +2,7 @@
 // and with loads that match no known cause.
 //
 //	c := incident.NewCluster(t, "") // or etcdtest.Binary(t, "3.5")
-//	stop := incident.Stage(t, c, cause.Disk, 1)
+//	stop := incident.Inject(t, c, cause.Disk, 1)
 //
 // The members log at level info, so their logs show the incident too.
 package incident
@@ -26,7 +26,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Kinds lists the causes that Stage can inject.
+// Kinds lists the causes of slowness that [Inject] supports.
 var Kinds = []cause.Kind{cause.Disk, cause.CPU, cause.Network, cause.LargeReads, cause.Writes, cause.Maintenance}
 
 // The prefixes of the keys that the clients use.

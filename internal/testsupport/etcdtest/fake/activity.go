@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Activity records what a member has done since it started. Pass the result of Metrics to [Cluster.Expose].
+// Activity records what a member has done since it started. Pass the result of Metrics to [Cluster.SetMetricsText].
 type Activity struct {
 	Fsyncs, Commits, Defragmentations []time.Duration
 	Keys, Revision, LeasesExpired     int
