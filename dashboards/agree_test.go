@@ -48,7 +48,7 @@ var alarmCases = []struct{ name, count, puts, atAlarm, exporter, alert, want str
 
 const noAlarm, raisedAlarm = ": none [green]", " NOSPACE: RAISED [red]"
 
-func TestTilesAgreeWithAlerts(t *testing.T) {
+func TestStatusPanelsAgreeWithAlerts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	made := recording{End: madeEnd}

@@ -56,10 +56,10 @@ func JSON(name, runbooks string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return withRunbooks(text, runbooks)
+	return replaceRunbookBaseURL(text, runbooks)
 }
 
-func withRunbooks(text []byte, runbooks string) ([]byte, error) {
+func replaceRunbookBaseURL(text []byte, runbooks string) ([]byte, error) {
 	if runbooks == "" {
 		return text, nil
 	}

@@ -57,7 +57,7 @@ func TestJSONReplacesRunbookBaseURL(t *testing.T) {
 }
 
 // Programs that link etcd's server export some of its metrics, as 0. They are no members.
-func TestNativeVariablesListOnlyEtcdMembers(t *testing.T) {
+func TestNativeDashboardVariablesListOnlyEtcdMembers(t *testing.T) {
 	var d struct {
 		Templating struct {
 			List []struct {

@@ -41,7 +41,7 @@ func causesComeFirst(t *testing.T, r replay, causes map[string]string) {
 	}
 }
 
-func TestRootCauseComesFirstWithoutReasonLabel(t *testing.T) {
+func TestRootCauseIsListedFirstIfReasonLabelIsDropped(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	bare := readRecording(t).with(func(s *recordedSeries) bool {

@@ -70,7 +70,7 @@ func TestDashboardsFitIntoConfigMaps(t *testing.T) {
 	}
 }
 
-func TestOpenRowsSendAtMost30Queries(t *testing.T) {
+func TestExpandedRowsSendAtMost30Queries(t *testing.T) {
 	const most = 30
 	for name, d := range bundled(t) {
 		sent := 0

@@ -76,7 +76,7 @@ var (
 		etcd_debugging_lease_granted_total etcd_debugging_lease_revoked_total grpc_server_started_total grpc_server_handled_total`)
 )
 
-// lookup selects series that Native joins with the chosen targets. TestNativeShowsOnlySelectedEtcdClusters checks those joins.
+// lookup selects series that Native joins with the chosen targets. TestNativeDashboardShowsOnlySelectedClusters checks those joins.
 const lookup = `job=~"$job"`
 
 var queryRules = []rule{

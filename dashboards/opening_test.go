@@ -21,7 +21,7 @@ func openPanels(d *grafanatest.Dashboard) *grafanatest.Dashboard {
 	return &open
 }
 
-func TestClusterKeyPanelsFitOnFirstScreen(t *testing.T) {
+func TestMainClusterPanelsFitOnFirstScreen(t *testing.T) {
 	const screenHeight, toolbars = 768, 320 // The desktop, the browser and Grafana each have toolbars.
 	d := openPanels(bundled(t)["cluster"])
 
@@ -57,7 +57,7 @@ func (r *recording) addAPIServer(cluster string) {
 }
 
 // A healthy cluster in use fills every open panel, without optional settings and without metrics of newer releases.
-func TestOpenPanelsHaveDataForHealthyCluster(t *testing.T) {
+func TestExpandedRowsHaveDataForHealthyCluster(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	k := loadKnown(t)

@@ -85,8 +85,8 @@ func only(all map[string]*grafanatest.Dashboard, names ...string) map[string]*gr
 
 func ofClusters(names ...string) grafanatest.Values { return grafanatest.Values{"cluster": names} }
 
-// TestScenesMatchGoldenFiles compares what each panel shows with golden files. Its other checks hold even after -update.
-func TestScenesMatchGoldenFiles(t *testing.T) {
+// TestPanelContentsMatchGoldenFiles compares what each panel shows with golden files. Its other checks hold even after -update.
+func TestPanelContentsMatchGoldenFiles(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	recorded := readRecording(t)

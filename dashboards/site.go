@@ -22,8 +22,8 @@ func Render(name, runbooks string, site promql.Site) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	site.Selector = escaped(site.Selector)
-	return withRunbooks([]byte(site.Fill(form)), runbooks)
+	site.Selector = escapeJSON(site.Selector)
+	return replaceRunbookBaseURL([]byte(site.Fill(form)), runbooks)
 }
 
 // Form returns a dashboard's JSON with a placeholder (a slot) for each site-specific value, which the Helm
@@ -34,70 +34,70 @@ func Form(name string) (string, error) {
 		return "", err
 	}
 
-	f := form{text: string(text), native: name == "native"}
-	top, err := readNode(json.NewDecoder(strings.NewReader(f.text)), f.text, nil)
+	f := formBuilder{source: string(text), isNative: name == "native"}
+	top, err := readNode(json.NewDecoder(strings.NewReader(f.source)), f.source, nil)
 	if err != nil {
 		return "", fmt.Errorf("dashboard %s: %w", name, err)
 	}
 
-	result := f.of(top) + f.text[top.to:]
+	result := f.entryText(top) + f.source[top.to:]
 	if f.err != nil {
 		return "", fmt.Errorf("dashboard %s: %w", name, f.err)
 	}
 	return result, nil
 }
 
-type form struct {
-	text   string
-	native bool
-	err    error
+type formBuilder struct {
+	source   string
+	isNative bool
+	err      error
 }
 
-// of returns the JSON text of n, including its key, with placeholders in place of site-specific values.
-func (f *form) of(n *node) string {
-	key, value := f.text[n.from:n.start], f.value(n)
+// entryText returns the JSON text of n, including its key, with placeholders in place of site-specific values.
+func (f *formBuilder) entryText(n *jsonNode) string {
+	key, value := f.source[n.from:n.start], f.valueText(n)
 	switch {
 	case n.key == promql.Cluster && n.parent.key == "indexByName":
 		return `"` + promql.ClusterSlot + `": ` + value + promql.KeepSlot(`, "LABEL": `+value)
 	case n.key == promql.Cluster:
 		return `"` + promql.ClusterSlot + `": ` + value
 	case n.key == "Time" && n.parent.key == "excludeByName":
-		return key + value + promql.KeepSlot(`, "`+rowKey+`": true`)
-	case n.get("type") == "datasource":
-		return value + f.keptVariables(n.parent.children[1])
+		return key + value + promql.KeepSlot(`, "`+rowKeyColumn+`": true`)
+	case n.stringField("type") == "datasource":
+		return value + f.keptLabelVariables(n.parent.children[1])
 	}
 	return key + value
 }
 
-func (f *form) value(n *node) string {
+func (f *formBuilder) valueText(n *jsonNode) string {
 	switch value := n.value.(type) {
 	case string:
-		return `"` + escaped(f.textValue(n, value)) + `"`
+		return `"` + escapeJSON(f.stringWithSlots(n, value)) + `"`
 	case float64:
-		return f.number(n, value)
+		return f.numberWithSlot(n, value)
 	}
 
 	var all strings.Builder
 	done := n.start
 	for _, child := range n.children {
-		all.WriteString(f.text[done:child.from] + f.of(child))
+		all.WriteString(f.source[done:child.from] + f.entryText(child))
 		done = child.to
 	}
-	return all.String() + f.text[done:n.to]
+	return all.String() + f.source[done:n.to]
 }
 
 // clusterInLink matches the URL parameter that sets a link's cluster variable from the clicked series or table row.
 var clusterInLink = regexp.MustCompile(`var-cluster=(\$\{[\w.]+\.)cluster(:\w+\})`)
 
-func (f *form) textValue(n *node, text string) string {
+func (f *formBuilder) stringWithSlots(n *jsonNode, text string) string {
 	switch n.key {
 	case "expr":
-		if n.parent.get("format") == "table" {
-			return withRowKeys(f.query(text))
+		if n.parent.stringField("format") == "table" {
+			return withRowKeys(f.queryWithSlots(text))
 		}
-		return f.query(text)
+		return f.queryWithSlots(text)
 	case "query", "definition":
-		return f.variable(text)
+		return f.variableQueryWithSlots(text)
 	case "regex":
 		return strings.Replace(text, `\bcluster=`, `\b`+promql.ClusterSlot+"=", 1)
 	case "legendFormat", "textFormat":
@@ -105,7 +105,7 @@ func (f *form) textValue(n *node, text string) string {
 			return promql.KeepSlot("{{LABEL}} ") + strings.ReplaceAll(text, "{{cluster}}", "{{"+promql.ClusterSlot+"}}")
 		}
 	case "tagKeys":
-		return renamed(text) + promql.KeepSlot(",LABEL")
+		return withClusterSlot(text) + promql.KeepSlot(",LABEL")
 	case "url":
 		return clusterInLink.ReplaceAllString(text,
 			"var-cluster=${1}"+promql.ClusterSlot+"${2}"+promql.KeepSlot("&var-label_LABEL=${1}LABEL${2}"))
@@ -113,8 +113,8 @@ func (f *form) textValue(n *node, text string) string {
 	return text
 }
 
-// renamed replaces the cluster label in a comma-separated list of label names with its placeholder.
-func renamed(list string) string {
+// withClusterSlot replaces the cluster label in a comma-separated list of label names with its placeholder.
+func withClusterSlot(list string) string {
 	labels := strings.Split(list, ",")
 	if i := slices.Index(labels, promql.Cluster); i >= 0 {
 		labels[i] = promql.ClusterSlot
@@ -122,22 +122,22 @@ func renamed(list string) string {
 	return strings.Join(labels, ",")
 }
 
-// rowKey names a hidden table column that is derived from a label in prometheus.keep_labels, and has a value
+// rowKeyColumn names a hidden table column that is derived from a label in prometheus.keep_labels, and has a value
 // even if a series lacks that label. Without this column, Grafana would merge such a series into the rows of
 // all clusters that have the same name.
-const rowKey = "row_of_LABEL"
+const rowKeyColumn = "row_of_LABEL"
 
 func withRowKeys(query string) string {
-	return promql.KeepSlot("label_join(") + query + promql.KeepSlot(`, "`+rowKey+`", "=", "LABEL", "LABEL")`)
+	return promql.KeepSlot("label_join(") + query + promql.KeepSlot(`, "`+rowKeyColumn+`", "=", "LABEL", "LABEL")`)
 }
 
-// acrossClusters matches the placeholder for prometheus.keep_labels in a "by" clause that does not group by
+// keepSlotWithoutCluster matches the placeholder for prometheus.keep_labels in a "by" clause that does not group by
 // cluster. The placeholder is removed from such clauses.
-var acrossClusters = regexp.MustCompile(`( by \([\w, ]+)` + promql.KeepSlot(", LABEL"))
+var keepSlotWithoutCluster = regexp.MustCompile(`( by \([\w, ]+)` + promql.KeepSlot(", LABEL"))
 
-func (f *form) query(query string) string {
+func (f *formBuilder) queryWithSlots(query string) string {
 	const chosen, chosenOrNone = `,LABEL=~"$label_LABEL"`, `,LABEL=~"$label_LABEL|"`
-	result, err := promql.QueryForm(query, promql.Options{Native: f.native, KeepMatcher: chosen})
+	result, err := promql.QueryForm(query, promql.Options{Native: f.isNative, KeepMatcher: chosen})
 	f.err = errors.Join(f.err, err)
 
 	// An alert without a cluster label, such as the alert for an exporter that is down, may also lack the
@@ -152,23 +152,23 @@ func (f *form) query(query string) string {
 		result = strings.ReplaceAll(result, joined+promql.KeepSlot(chosen), joined)
 	}
 
-	return acrossClusters.ReplaceAllString(result, "$1")
+	return keepSlotWithoutCluster.ReplaceAllString(result, "$1")
 }
 
 // variableQuery matches the functions that Grafana puts around the query of a variable.
 var variableQuery = regexp.MustCompile(`(?s)^(label_values|query_result)\((.+?)(?:(, )(\w+))?\)$`)
 
-func (f *form) variable(text string) string {
+func (f *formBuilder) variableQueryWithSlots(text string) string {
 	m := variableQuery.FindStringSubmatch(text)
 	if m == nil {
 		return text // Not a query: the datasource variable holds a data source type here.
 	}
-	return m[1] + "(" + f.query(m[2]) + m[3] + renamed(m[4]) + ")"
+	return m[1] + "(" + f.queryWithSlots(m[2]) + m[3] + withClusterSlot(m[4]) + ")"
 }
 
-// keptVariable is the JSON template of a dashboard variable that filters by a label in
+// keptLabelVariableJSON is the JSON template of a dashboard variable that filters by a label in
 // prometheus.keep_labels. Its "All" option also matches series without the label.
-const keptVariable = `,
+const keptLabelVariableJSON = `,
       {
         "name": "label_LABEL", "label": "LABEL", "type": "query",
         "datasource": {"type": "prometheus", "uid": "${datasource}"},
@@ -178,20 +178,20 @@ const keptVariable = `,
         "current": {"selected": true, "text": ["All"], "value": ["$__all"]}
       }`
 
-// keptVariables returns a placeholder that expands to one dashboard variable for each label in
+// keptLabelVariables returns a placeholder that expands to one dashboard variable for each label in
 // prometheus.keep_labels. These variables take their values from the metric that the variable next queries.
-func (f *form) keptVariables(next *node) string {
-	metrics, err := promql.Metrics(variableQuery.ReplaceAllString(next.get("definition"), "$2"))
+func (f *formBuilder) keptLabelVariables(next *jsonNode) string {
+	metrics, err := promql.Metrics(variableQuery.ReplaceAllString(next.stringField("definition"), "$2"))
 	if err != nil {
 		f.err = errors.Join(f.err, err)
 		return ""
 	}
-	return promql.KeepSlot(fmt.Sprintf(keptVariable, "label_values("+metrics[0]+", LABEL)"))
+	return promql.KeepSlot(fmt.Sprintf(keptLabelVariableJSON, "label_values("+metrics[0]+", LABEL)"))
 }
 
-// limited maps panel titles on the Native dashboard to the alert limits that the panel shows as threshold
+// limitsByPanelTitle maps panel titles on the Native dashboard to the alert limits that the panel shows as threshold
 // lines or colours.
-var limited = map[string][]string{
+var limitsByPanelTitle = map[string][]string{
 	"Member details":                         {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
 	"Quota used":                             {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
 	"Pending proposals":                      {config.ThresholdMaxPendingProposals},
@@ -200,16 +200,16 @@ var limited = map[string][]string{
 	"Peer round-trip time p25 (lower bound)": {config.LimitPeerRoundTrip},
 }
 
-// number returns the JSON text of a number. If the number is a panel threshold that equals the default of a
+// numberWithSlot returns the JSON text of a number. If the number is a panel threshold that equals the default of a
 // configurable alert limit, it returns that limit's placeholder instead.
-func (f *form) number(n *node, value float64) string {
-	text := f.text[n.start:n.to]
-	if !f.native || n.key != "value" {
+func (f *formBuilder) numberWithSlot(n *jsonNode, value float64) string {
+	text := f.source[n.start:n.to]
+	if !f.isNative || n.key != "value" {
 		return text
 	}
 
 	for _, limit := range config.NativeLimits() {
-		if limit.Value == value && slices.Contains(limited[n.title()], limit.Name) {
+		if limit.Value == value && slices.Contains(limitsByPanelTitle[n.panelTitle()], limit.Name) {
 			return promql.LimitSlot(limit.Name, text)
 		}
 	}

@@ -27,7 +27,7 @@ func rendered(t *testing.T, name string, site promql.Site) (*grafanatest.Dashboa
 	return d, string(text)
 }
 
-func TestFormWithDefaultsEqualsBundledJSON(t *testing.T) {
+func TestDefaultSiteValuesReproduceBundledJSON(t *testing.T) {
 	for name := range bundled(t) {
 		form, err := Form(name)
 		must(t, err)
@@ -82,7 +82,7 @@ func TestRenderAddsSiteMatchersToEveryQuery(t *testing.T) {
 
 func TestRenderAppliesCustomNativeThresholds(t *testing.T) {
 	panels := map[string]int{}
-	for _, limits := range limited {
+	for _, limits := range limitsByPanelTitle {
 		for _, limit := range limits {
 			panels[limit]++
 		}

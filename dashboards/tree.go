@@ -5,23 +5,23 @@ import (
 	"strings"
 )
 
-// node is a JSON value together with its position in the source text. The positions let Form edit the text in
+// jsonNode is a JSON value together with its position in the source text. The positions let Form edit the text in
 // place, because text with placeholders is not valid JSON and an encoder could not produce it.
-type node struct {
+type jsonNode struct {
 	key      string // key in the parent object, or "" for an array element
 	value    any    // a scalar, or the opening json.Delim of an object or array
-	parent   *node
-	children []*node
+	parent   *jsonNode
+	children []*jsonNode
 
 	// These are byte offsets in the source text. valueEnd is just past the last byte of the value.
 	from, start, to int
 }
 
 // readNode reads the next JSON value and its children from dec. The text argument must be the complete input of dec.
-func readNode(dec *json.Decoder, text string, parent *node) (*node, error) {
+func readNode(dec *json.Decoder, text string, parent *jsonNode) (*jsonNode, error) {
 	next := func() int { return len(text) - len(strings.TrimLeft(text[dec.InputOffset():], ",: \n")) }
 
-	n := &node{parent: parent, from: next()}
+	n := &jsonNode{parent: parent, from: next()}
 	if parent != nil && parent.value == json.Delim('{') {
 		key, err := dec.Token()
 		if err != nil {
@@ -50,8 +50,8 @@ func readNode(dec *json.Decoder, text string, parent *node) (*node, error) {
 	return n, err
 }
 
-// get returns the string value of key in the JSON object n, or "" if there is none.
-func (n *node) get(key string) string {
+// stringField returns the string value of key in the JSON object n, or "" if there is none.
+func (n *jsonNode) stringField(key string) string {
 	for _, child := range n.children {
 		if text, ok := child.value.(string); ok && child.key == key {
 			return text
@@ -60,17 +60,17 @@ func (n *node) get(key string) string {
 	return ""
 }
 
-// title returns the title of the panel that a node is part of.
-func (n *node) title() string {
-	for n.parent != nil && n.get("title") == "" {
+// panelTitle returns the title of the panel that a node is part of.
+func (n *jsonNode) panelTitle() string {
+	for n.parent != nil && n.stringField("title") == "" {
 		n = n.parent
 	}
-	return n.get("title")
+	return n.stringField("title")
 }
 
-// escaped escapes text for use inside a JSON string, without adding quotes. As in the bundled dashboards,
+// escapeJSON escapes text for use inside a JSON string, without adding quotes. As in the bundled dashboards,
 // HTML characters are not escaped.
-func escaped(text string) string {
+func escapeJSON(text string) string {
 	var quoted strings.Builder
 	enc := json.NewEncoder(&quoted)
 	enc.SetEscapeHTML(false)

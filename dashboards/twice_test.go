@@ -99,7 +99,7 @@ func phases(values ...string) string {
 }
 
 // Targets with the same ID are one member if they have the same cluster or, without one, the same host or start time.
-func TestNativeMergesTargetsOfTheSameMember(t *testing.T) {
+func TestNativeDashboardMergesTargetsOfSameMember(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	cases := []struct {
@@ -153,7 +153,7 @@ func TestNativeMergesTargetsOfTheSameMember(t *testing.T) {
 }
 
 // Other programs do not change any panel, and choosing a cluster hides the others, with or without the label cluster.
-func TestNativeShowsOnlySelectedEtcdClusters(t *testing.T) {
+func TestNativeDashboardShowsOnlySelectedClusters(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	members := readRecording(t).with(func(s *recordedSeries) bool { return s.Labels["job"] == "etcd" && s.Labels["le"] == "" })

@@ -73,7 +73,7 @@ func describeCondition(p config.Policy) string {
 }
 
 func describeLimits(p config.Policy, d config.Defragment) string {
-	text := fmt.Sprintf("at most %d in 24h", p.PerDay)
+	text := fmt.Sprintf("at most %d in 24h", p.MaxPerDay)
 	if hours := p.Hours.String(); hours != "" {
 		text += ", within " + hours
 	}

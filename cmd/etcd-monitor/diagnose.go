@@ -180,7 +180,7 @@ func (s *settings) ctlPrefix(c config.Cluster) string {
 // unusedThresholds returns the threshold flags that have no effect on the diagnose and top commands.
 func unusedThresholds() []cli.NoEffectRule {
 	return []cli.NoEffectRule{
-		{When: true, Flags: strings.Join(config.RuleFlags(), " "), Why: "only the alerting rules use this threshold, so set it on the serve command"},
+		{When: true, Flags: strings.Join(config.RuleOnlyThresholdFlags(), " "), Why: "only the alerting rules use this threshold, so set it on the serve command"},
 		{When: true, Flags: "threshold.keys-fall-ratio threshold.keys-fall-min", Why: "only the serve command tracks the number of keys"},
 	}
 }

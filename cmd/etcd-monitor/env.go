@@ -39,7 +39,7 @@ func unknownVariables(environ []string) []config.Warning {
 		}
 
 		reason := "no command uses this variable"
-		if suggestion := config.Nearest(name, knownNames); suggestion != "" {
+		if suggestion := config.ClosestMatch(name, knownNames); suggestion != "" {
 			reason += " (did you mean " + suggestion + "?)"
 		}
 		warnings = append(warnings, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: name}, reason))

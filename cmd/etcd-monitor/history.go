@@ -66,7 +66,7 @@ func withHistory(ctx context.Context, s *settings, mustExist bool, stderr io.Wri
 	}
 
 	storage := c.Storage()
-	if !storage.Writes() {
+	if !storage.HasDatabase() {
 		return cli.UsageError(errNoStorage)
 	}
 	if mustExist && storage.Path != "" {

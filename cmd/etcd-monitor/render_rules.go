@@ -142,7 +142,7 @@ func addRenderRunbook(render *kingpin.CmdClause) command {
 		if !errors.Is(err, fs.ErrNotExist) {
 			return withoutAnchors(page), err
 		}
-		if best := config.Nearest(*name, docs.Runbooks()); best != "" {
+		if best := config.ClosestMatch(*name, docs.Runbooks()); best != "" {
 			return nil, cli.UsageError(fmt.Errorf("there is no runbook %q (did you mean %s?)", *name, best))
 		}
 		return nil, cli.UsageError(fmt.Errorf("there is no runbook %q: `render runbook` lists all runbooks", *name))

@@ -49,8 +49,8 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 		if !slices.ContainsFunc(sections, inSection) && (len(sections) > 0 || slices.ContainsFunc(ruleKeys, inSection)) {
 			continue
 		}
-		f := &cli.KeyFlag{Flag: k, TextFlag: cli.TextFlag{IsSwitch: k.Switch}}
-		clause := cmd.Flag(k.Name, k.Help).Envar(k.Variable).IsSetByUser(&f.Given)
+		f := &cli.KeyFlag{Flag: k, TextFlag: cli.TextFlag{IsSwitch: k.IsBool}}
+		clause := cmd.Flag(k.Name, k.Help).Envar(k.EnvVar).IsSetByUser(&f.Given)
 		if k.Default != "" {
 			clause.Default(k.Default)
 		}
@@ -102,7 +102,7 @@ func addOfflineSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 
 // lookupFlagEnv is like os.LookupEnv, but only sees the environment variables for this command's flags.
 func (s *settings) lookupFlagEnv(name string) (string, bool) {
-	if !slices.ContainsFunc(s.flags, func(f *cli.KeyFlag) bool { return f.Variable == name }) {
+	if !slices.ContainsFunc(s.flags, func(f *cli.KeyFlag) bool { return f.EnvVar == name }) {
 		return "", false
 	}
 	return os.LookupEnv(name)

@@ -61,7 +61,7 @@ func Suggest(app *kingpin.Application, err error) error {
 		}
 	}
 
-	switch best := config.Nearest(m[1], names); best {
+	switch best := config.ClosestMatch(m[1], names); best {
 	case "":
 		return err
 	case m[1]:
@@ -76,7 +76,7 @@ func unknownCommand(model *kingpin.ApplicationModel, word string) error {
 	for _, c := range slices.Concat(model.Commands, model.FlattenedCommands()) {
 		names = append(names, c.Name)
 	}
-	if best := config.Nearest(word, names); best != "" && best != word {
+	if best := config.ClosestMatch(word, names); best != "" && best != word {
 		return fmt.Errorf("unknown command %q (did you mean %s?)", word, best)
 	}
 	return fmt.Errorf("unexpected argument %q", word)

@@ -147,7 +147,7 @@ func withDefaults(flags []*kingpin.FlagModel) []*kingpin.FlagModel {
 func boolFlagDefault(f *kingpin.FlagModel) string {
 	text := cmp.Or(strings.Join(f.Default, ""), "false")
 	if key, isKey := f.Value.(*KeyFlag); isKey {
-		text = cmp.Or(key.Derived, text)
+		text = cmp.Or(key.DerivedDefault, text)
 	}
 	return strings.NewReplacer("true", "on", "false", "off").Replace(text)
 }

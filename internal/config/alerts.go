@@ -164,8 +164,8 @@ func (d *document) checkAlerts() {
 		s := d.settings["alerts.routes."+severity]
 		channels, _ := s.value.([]string)
 		for i, c := range channels {
-			if channel(c) == nil && !d.channelEnabled(c) { // an unknown channel has been reported already
-				d.fail(s.items[i], "alerts.routes."+severity, "%s is not enabled (alerts.%s.enabled)", c, c)
+			if checkChannel(c) == nil && !d.channelEnabled(c) { // an unknown channel has been reported already
+				d.fail(s.itemOrigins[i], "alerts.routes."+severity, "%s is not enabled (alerts.%s.enabled)", c, c)
 			}
 		}
 	}

@@ -16,8 +16,8 @@ type API struct {
 	Rate          float64       // requests per second for each client; 0 for no limit
 	Burst         int
 	CORS          CORS
-	// MaxBenchmark is the maximum number of operations of a benchmark started by the API.
-	MaxBenchmark int64
+	// MaxBenchmarkOps is the maximum number of operations of a benchmark started by the API.
+	MaxBenchmarkOps int64
 }
 
 // CORS configures cross-origin requests.
@@ -32,7 +32,7 @@ type CORS struct {
 func (f *File) API() API {
 	d := f.c.doc
 	a := decode[API](d, "api")
-	a.MaxBenchmark = get[int64](d, "benchmark.max_api_operations")
+	a.MaxBenchmarkOps = get[int64](d, "benchmark.max_api_operations")
 	if get[bool](d, "api.rate_limit.enabled") {
 		a.Rate, a.Burst = float64(get[int64](d, "api.rate_limit.requests_per_minute"))/60, int(get[int64](d, "api.rate_limit.burst"))
 	}
@@ -53,7 +53,7 @@ func (d *document) checkAllowedOrigins() {
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || origin != strings.ToLower(u.Scheme+"://"+u.Host) || strings.Contains(origin, "*") ||
 			slices.Contains([]string{"http:80", "https:443"}, u.Scheme+":"+u.Port()) {
-			d.warnUnusable(d.settings[path].item(i), path, "%s can never match: use an origin like https://portal.example.com, "+
+			d.warnUnusable(d.settings[path].itemOrigin(i), path, "%s can never match: use an origin like https://portal.example.com, "+
 				"in lower case and without a path, wildcard or default port", Quote(Masked(origin)))
 		}
 	}

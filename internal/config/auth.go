@@ -134,10 +134,10 @@ func (f *File) Identity() Identity {
 // AuthMethods lists the authentication methods. In a binding, each user and group is prefixed with one of these names.
 var AuthMethods = []string{"password", "certificate", "token", "oidc", "jwt", "introspection"}
 
-// bindingSubject validates a user or group in a binding. The prefix that names the authentication method is
+// checkBindingSubject validates a user or group in a binding. The prefix that names the authentication method is
 // required. Without it, a user who can choose a name at one provider could get the permissions of the user
 // with the same name at another provider.
-func bindingSubject(v any) error {
+func checkBindingSubject(v any) error {
 	method, name, ok := strings.Cut(v.(string), ":")
 	if !ok || name == "" || !slices.Contains(AuthMethods, method) {
 		return fmt.Errorf("does not start with an authentication method (%s) and a colon", strings.Join(AuthMethods, ", "))
@@ -145,9 +145,9 @@ func bindingSubject(v any) error {
 	return nil
 }
 
-// providerURL checks a URL that tokens and client secrets are sent to.
-func providerURL(v any) error {
-	if err := webURL(v); err != nil {
+// checkProviderURL checks a URL that tokens and client secrets are sent to.
+func checkProviderURL(v any) error {
+	if err := checkWebURL(v); err != nil {
 		return err
 	}
 	if u, err := url.Parse(v.(string)); err == nil && u.Scheme == "http" && !isLocalHost(u.Hostname()) {
@@ -172,14 +172,14 @@ func (d *document) checkAuth(clusters []Cluster) {
 	d.checkRequiredKeys(at, "introspection.client_id", "introspection.url")
 	d.checkLogin()
 
-	if data, ok := d.read(at + "tokens_file"); ok {
+	if data, ok := d.readReferencedFile(at + "tokens_file"); ok {
 		if _, err := ParseTokens(data); err != nil {
-			d.failFile(at+"tokens_file", err.Error())
+			d.failForFile(at+"tokens_file", err.Error())
 		}
 	}
-	if data, ok := d.read(at + "jwt.public_key_file"); ok {
+	if data, ok := d.readReferencedFile(at + "jwt.public_key_file"); ok {
 		if _, err := ParsePublicKeys(data); err != nil {
-			d.failFile(at+"jwt.public_key_file", err.Error())
+			d.failForFile(at+"jwt.public_key_file", err.Error())
 		}
 	}
 
@@ -247,9 +247,9 @@ func (d *document) checkBinding(path string, clusters []Cluster) {
 	d.warnDisabledAuthMethods(path + ".groups")
 }
 
-// methodKeys maps each authentication method to the key that enables it. Passwords and certificates are
+// authMethodKeys maps each authentication method to the key that enables it. Passwords and certificates are
 // absent because they are enabled in the web configuration file.
-var methodKeys = map[string]string{
+var authMethodKeys = map[string]string{
 	"token":         "api.auth.tokens_file",
 	"oidc":          "api.auth.oidc.issuer_url",
 	"jwt":           "api.auth.jwt.public_key_file",
@@ -260,8 +260,8 @@ var methodKeys = map[string]string{
 func (d *document) warnDisabledAuthMethods(path string) {
 	for i, s := range get[[]string](d, path) {
 		method, _, _ := strings.Cut(s, ":")
-		if key := methodKeys[method]; key != "" && !d.hasValue(key) {
-			d.warnNoEffect(d.settings[path].item(i), path, "%s has no effect: it needs %s", Quote(s), key)
+		if key := authMethodKeys[method]; key != "" && !d.hasValue(key) {
+			d.warnNoEffect(d.settings[path].itemOrigin(i), path, "%s has no effect: it needs %s", Quote(s), key)
 		}
 	}
 }

@@ -20,13 +20,13 @@ type Backups struct {
 var backupKeys = []key{
 	{path: "backup", kind: kindSection, doc: "Backup monitoring for all clusters."},
 	{
-		path: "backup.directory", kind: kindLocation, needs: requireInheritedBackups,
+		path: "backup.directory", kind: kindLocation, precondition: requireInheritedBackups,
 		doc: "Directory containing the backups, or an address like `s3://bucket/prefix`. " +
 			"With several clusters, each has a subdirectory named after it. A cluster can override this with `backups`.",
 	},
-	{path: "backup.max_age", kind: kindSeconds, derivedDefault: "the threshold", check: positive, doc: "Maximum age of the latest backup. Use instead of `monitoring.thresholds.snapshot_max_age_seconds`."},
+	{path: "backup.max_age", kind: kindSeconds, derivedDefault: "the threshold", check: checkPositive, doc: "Maximum age of the latest backup. Use instead of `monitoring.thresholds.snapshot_max_age_seconds`."},
 	{
-		path: "backup.verify", kind: kindBool, def: "true", needs: requireAll(requireBackupLocation, requireTrue("features.backup_monitoring")),
+		path: "backup.verify", kind: kindBool, def: "true", precondition: requireAll(requireBackupLocation, requireTrue("features.backup_monitoring")),
 		doc: "Warn if no recent backup has passed a test restore.",
 	},
 }

@@ -69,7 +69,7 @@ func (f *File) Benchmark() Benchmark {
 func (d *document) checkPushgatewayFiles() {
 	const at = "benchmark.pushgateway."
 	for _, name := range []string{"password_file", "ca_file", "cert_file", "key_file"} {
-		d.read(at + name)
+		d.readReferencedFile(at + name)
 	}
 	d.checkRequiredKeys(at, "password_file", "username")
 	d.checkRequiredKeys(at, "cert_file", "key_file")

@@ -13,18 +13,18 @@ var sloBucketBounds = []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5}
 // effectively rounded, because its alert compares it with the lower bound of a histogram bucket.
 type bucketedLimit struct {
 	alert string
-	// highest is the lower bound of the last finite bucket, in seconds. Each bound is twice the one before it.
-	highest float64
+	// lastBucketStart is the lower bound of the last finite bucket, in seconds. Each bound is twice the one before it.
+	lastBucketStart float64
 	// alsoChecksMean is true if the alert also fires when the mean reaches the limit.
 	alsoChecksMean bool
 }
 
 var bucketedLimits = map[string]bucketedLimit{
-	ThresholdWALFsyncWarning:  {alert: "EtcdServerWALFsyncSlow", highest: 4.096, alsoChecksMean: true},
-	ThresholdWALFsyncCritical: {alert: "EtcdServerWALFsyncSlow", highest: 4.096, alsoChecksMean: true},
-	ThresholdBackendCommit:    {alert: "EtcdServerBackendCommitSlow", highest: 4.096, alsoChecksMean: true},
-	LimitPeerRoundTrip:        {alert: "EtcdServerPeerRoundTripSlow", highest: 1.6384},
-	LimitRequestDuration:      {alert: "EtcdServerGRPCRequestsSlow", highest: 4.096},
+	ThresholdWALFsyncWarning:  {alert: "EtcdServerWALFsyncSlow", lastBucketStart: 4.096, alsoChecksMean: true},
+	ThresholdWALFsyncCritical: {alert: "EtcdServerWALFsyncSlow", lastBucketStart: 4.096, alsoChecksMean: true},
+	ThresholdBackendCommit:    {alert: "EtcdServerBackendCommitSlow", lastBucketStart: 4.096, alsoChecksMean: true},
+	LimitPeerRoundTrip:        {alert: "EtcdServerPeerRoundTripSlow", lastBucketStart: 1.6384},
+	LimitRequestDuration:      {alert: "EtcdServerGRPCRequestsSlow", lastBucketStart: 4.096},
 }
 
 // RoundedLimits returns a note for each limit that an alert cannot apply exactly, because it is not the bound
@@ -45,8 +45,8 @@ func RoundedLimits(f *File) []Warning {
 	}
 
 	for _, spec := range nativeLimitSpecs {
-		path := nativeLimits + "." + spec.Name
-		limit := number(d.settings[path].value)
+		path := nativeLimitsKey + "." + spec.Name
+		limit := toFloat(d.settings[path].value)
 		if bucketed, ok := bucketedLimits[spec.Name]; ok && limit != spec.Value {
 			add(path, bucketed.note(limit))
 		}
@@ -66,12 +66,12 @@ func sloRoundingNote(limit float64) string {
 
 // note explains how the alert rounds limit, which is in seconds. It returns "" if the limit applies exactly.
 func (b bucketedLimit) note(limit float64) string {
-	if limit > b.highest {
+	if limit > b.lastBucketStart {
 		return fmt.Sprintf("is above %s, the highest value that %s can derive from etcd's histogram buckets, so the alert may never fire",
-			formatSeconds(b.highest), b.alert)
+			formatSeconds(b.lastBucketStart), b.alert)
 	}
 
-	bound := b.highest
+	bound := b.lastBucketStart
 	for bound > limit && bound/2 >= limit {
 		bound /= 2
 	}

@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-func TestRoundedLimits(t *testing.T) {
+func TestLimitsBetweenBucketBoundsCauseWarnings(t *testing.T) {
 	native := func(limits string) string { return "prometheus: {native_limits: {" + limits + "}}" }
 	latency := func(ms string) string { return "monitoring: {thresholds: {max_latency_ms: " + ms + "}}\n" }
 	const clusters = `clusters:
@@ -48,7 +48,7 @@ func TestRoundedLimits(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		got := mapped(RoundedLimits(f), Warning.String)
+		got := mapSlice(RoundedLimits(f), Warning.String)
 		if !slices.EqualFunc(got, want, strings.Contains) {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}

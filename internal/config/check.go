@@ -20,8 +20,8 @@ import (
 // check validates a value. Its error message is a phrase such as "is not ...", which the caller appends to the value.
 type check func(v any) error
 
-// all returns a check that runs the given checks in order and stops at the first error.
-func all(checks ...check) check {
+// allChecks returns a check that runs the given checks in order and stops at the first error.
+func allChecks(checks ...check) check {
 	return func(v any) error {
 		for _, c := range checks {
 			if err := c(v); err != nil {
@@ -35,23 +35,23 @@ func all(checks ...check) check {
 // within checks that a number is in a range, bounds included. It rejects NaN.
 func within(low, high float64) check {
 	return func(v any) error {
-		if n := number(v); !(n >= low && n <= high) {
+		if n := toFloat(v); !(n >= low && n <= high) {
 			return fmt.Errorf("is not between %s and %s", formatValue(low), formatValue(high))
 		}
 		return nil
 	}
 }
 
-// positive checks that a number is greater than 0. It rejects NaN and infinity.
-func positive(v any) error {
-	if n := number(v); !(n > 0 && n < 1e15) {
+// checkPositive checks that a number is greater than 0. It rejects NaN and infinity.
+func checkPositive(v any) error {
+	if n := toFloat(v); !(n > 0 && n < 1e15) {
 		return errors.New("is not a positive number")
 	}
 	return nil
 }
 
-// number converts any numeric value to a float64.
-func number(v any) float64 {
+// toFloat converts any numeric value to a float64.
+func toFloat(v any) float64 {
 	switch v := v.(type) {
 	case int64:
 		return float64(v)
@@ -63,9 +63,9 @@ func number(v any) float64 {
 	return v.(float64)
 }
 
-// ratio checks a fraction. For a value such as 5, it suggests 0.05, as the user probably
+// checkRatio checks a fraction. For a value such as 5, it suggests 0.05, as the user probably
 // means 5 percent.
-func ratio(v any) error {
+func checkRatio(v any) error {
 	n := v.(float64)
 	if n > 1 && n <= 100 {
 		return fmt.Errorf("is not between 0 and 1 (write %.10g for %s%%)", n/100, formatValue(n))
@@ -92,7 +92,7 @@ func oneOf(words ...string) check {
 		if slices.Contains(words, v.(string)) {
 			return nil
 		}
-		return fmt.Errorf("is not one of %s%s", strings.Join(words, ", "), didYouMean(Nearest(v.(string), words)))
+		return fmt.Errorf("is not one of %s%s", strings.Join(words, ", "), didYouMean(ClosestMatch(v.(string), words)))
 	}
 }
 
@@ -108,9 +108,9 @@ func each(c check) check {
 	}
 }
 
-// unquoted rejects a value that still includes quotes intended for a shell, a template or an env file. The
+// checkUnquoted rejects a value that still includes quotes intended for a shell, a template or an env file. The
 // quotes would become part of the file name or password.
-func unquoted(v any) error {
+func checkUnquoted(v any) error {
 	err := errors.New("includes literal quotes: remove them")
 	switch v := v.(type) {
 	case string:
@@ -122,9 +122,9 @@ func unquoted(v any) error {
 			return fmt.Errorf("%w, or put the secret in a file if the quotes are part of it", err)
 		}
 	case []string:
-		return each(unquoted)(v)
+		return each(checkUnquoted)(v)
 	case map[string]string:
-		return each(unquoted)(slices.Sorted(maps.Values(v)))
+		return each(checkUnquoted)(slices.Sorted(maps.Values(v)))
 	case map[string]Secret:
 		for name, secret := range v {
 			if textfile.Quoted(secret.Reveal()) {
@@ -153,16 +153,16 @@ func clusterName(v any) error {
 
 var domainPattern = regexp.MustCompile(`^([a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.)*[a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.?$`)
 
-// domain checks a DNS domain name.
-func domain(v any) error {
+// checkDomain checks a DNS domain name.
+func checkDomain(v any) error {
 	if s := v.(string); s != "" && (len(s) > 253 || !domainPattern.MatchString(s)) {
 		return errors.New("is not a domain like etcd.example.com")
 	}
 	return nil
 }
 
-// webURL checks a URL. It rejects credentials in the URL, because URLs are displayed.
-func webURL(v any) error {
+// checkWebURL checks a URL. It rejects credentials in the URL, because URLs are displayed.
+func checkWebURL(v any) error {
 	s, ok := v.(string)
 	if !ok {
 		s = v.(Secret).Reveal()
@@ -191,7 +191,7 @@ func webURL(v any) error {
 // http.ServeMux cleans request paths and would never match it otherwise. Braces and spaces are rejected
 // because they are special in ServeMux patterns.
 func externalURL(v any) error {
-	if err := webURL(v); err != nil || v == "" {
+	if err := checkWebURL(v); err != nil || v == "" {
 		return err
 	}
 	u, err := url.Parse(v.(string))
@@ -229,8 +229,8 @@ var labelNamePattern = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 // reservedLabels are the labels that service discovery sets itself, in addition to the cluster label.
 var reservedLabels = map[string]bool{"member": true, "member_id": true, "instance": true, "job": true, "via": true}
 
-// labelPairs checks that all label names in a map are valid in Prometheus and are not reserved.
-func labelPairs(v any) error {
+// checkLabelNames checks that all label names in a map are valid in Prometheus and are not reserved.
+func checkLabelNames(v any) error {
 	for l := range v.(map[string]string) {
 		switch {
 		case !labelNamePattern.MatchString(l) || strings.HasPrefix(l, "__"):

@@ -27,7 +27,7 @@ func (d *document) cluster(path string) Cluster {
 	if d.hasBlockingProblem(path, c) {
 		return c
 	}
-	d.validate(path, c)
+	d.validateCluster(path, c)
 	d.warnPlaintextEndpoints(path, c)
 	d.checkFiles(path)
 	return c
@@ -46,25 +46,25 @@ func (d *document) parseURLs(path string, parse func(string) (string, error)) []
 	for i, e := range list {
 		u, err := parse(e)
 		if err != nil {
-			d.fail(s.item(i), path, "%s", err)
+			d.fail(s.itemOrigin(i), path, "%s", err)
 			ok = false
 			continue
 		}
 
 		address := addressKey(u)
 		if first, twice := before[address]; twice {
-			d.warn(s.item(i), path, "%s is the same address as %s, which is also in the list", Quote(e), Quote(first))
+			d.warn(s.itemOrigin(i), path, "%s is the same address as %s, which is also in the list", Quote(e), Quote(first))
 		} else {
 			before[address] = e
 		}
 		if !seen[u] {
 			seen[u] = true
-			out, items = append(out, u), append(items, s.item(i))
+			out, items = append(out, u), append(items, s.itemOrigin(i))
 		}
 	}
 
 	if ok && s.value != nil {
-		s.value, s.items = out, items
+		s.value, s.itemOrigins = out, items
 		d.settings[path] = s
 	}
 	return out
@@ -89,7 +89,7 @@ func (d *document) warnPlaintextEndpoints(path string, c Cluster) {
 	}
 	for i, e := range c.Endpoints {
 		if !usesTLS(e) {
-			d.warnNoEffect(d.settings[path+".endpoints"].item(i), path+".endpoints", "%s does not use TLS, %s: %s is ignored for this endpoint", e, others, name)
+			d.warnNoEffect(d.settings[path+".endpoints"].itemOrigin(i), path+".endpoints", "%s does not use TLS, %s: %s is ignored for this endpoint", e, others, name)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (d *document) thresholds(path string) Thresholds {
 	t := Thresholds{}
 	for _, l := range thresholdSpecs {
 		if s := d.settings[d.effectivePath(path+".thresholds."+l.key)]; s.value != nil {
-			t[l.Name] = l.toBaseUnit(number(s.value))
+			t[l.Name] = l.toBaseUnit(toFloat(s.value))
 		}
 	}
 	return t

@@ -32,29 +32,29 @@ var listIndex = regexp.MustCompile(`\[\d+\]`)
 // not set, keep their zero value.
 func decode[T any](d *document, path string) T {
 	var section T
-	d.fill(reflect.ValueOf(&section).Elem(), path)
+	d.decodeStruct(reflect.ValueOf(&section).Elem(), path)
 	return section
 }
 
-func (d *document) fill(section reflect.Value, path string) {
+func (d *document) decodeStruct(section reflect.Value, path string) {
 	for field, to := range section.Fields() {
 		name, option, _ := strings.Cut(field.Tag.Get("key"), ",")
-		switch key := join(path, name); {
+		switch key := joinPath(path, name); {
 		case name == "":
 		case to.Kind() == reflect.Struct:
-			d.fill(to, key)
+			d.decodeStruct(to, key)
 		case option == "file":
 			to.SetString(d.filename(key))
 		case option == "absolute":
 			to.SetString(d.absolutePath(key))
 		case d.settings[key].value != nil:
-			to.Set(reflect.ValueOf(cloned(d.settings[key].value)).Convert(to.Type()))
+			to.Set(reflect.ValueOf(cloneValue(d.settings[key].value)).Convert(to.Type()))
 		}
 	}
 }
 
-// cloned returns a copy of v if it is a list or a label map, so that callers cannot modify the immutable File.
-func cloned(v any) any {
+// cloneValue returns a copy of v if it is a list or a label map, so that callers cannot modify the immutable File.
+func cloneValue(v any) any {
 	switch v := v.(type) {
 	case []string:
 		return slices.Clone(v)

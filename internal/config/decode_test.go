@@ -17,10 +17,10 @@ func TestStructTagsMatchKeyTable(t *testing.T) {
 	visit = func(section reflect.Type, path string) {
 		for field := range section.Fields() {
 			name, option, _ := strings.Cut(field.Tag.Get("key"), ",")
-			switch k := byPath[join(path, name)]; {
+			switch k := byPath[joinPath(path, name)]; {
 			case name == "":
 			case k == nil:
-				t.Errorf("%s.%s: there is no key %s", section, field.Name, join(path, name))
+				t.Errorf("%s.%s: there is no key %s", section, field.Name, joinPath(path, name))
 			case k.kind == kindSection:
 				visit(field.Type, k.path)
 			case (option == "file") != (k.kind == kindFile) && k.kind != kindText, option != "" && option != "file" && option != "absolute":

@@ -69,7 +69,7 @@ func TestExampleHasEveryKey(t *testing.T) {
 	// The head shows command lines, which are not YAML.
 	_, text, _ = strings.Cut(text, "\n\n")
 	found := map[string]bool{}
-	docs, err := Documents([]byte(text), 2)
+	docs, err := ParseYAMLDocuments([]byte(text), 2)
 	if err != nil || len(docs) != 1 {
 		t.Fatalf("%d documents, %v", len(docs), err)
 	}
@@ -95,7 +95,7 @@ func pathsOf(n *yaml.Node, path string, into map[string]bool) {
 		}
 	case yaml.MappingNode:
 		for i := 0; i+1 < len(n.Content); i += 2 {
-			full := join(path, n.Content[i].Value)
+			full := joinPath(path, n.Content[i].Value)
 			into[full] = true
 			pathsOf(n.Content[i+1], full, into)
 		}

@@ -18,7 +18,7 @@ const (
 // returns the position and a description. An empty message means that aliases can be followed without further
 // checks.
 func ExpansionProblem(docs []*yaml.Node) (line, column int, message string) {
-	var e expansion
+	var e expandedSize
 	for _, doc := range docs {
 		if at, limit := e.add(doc, 0); at != nil {
 			return at.Line, at.Column, "with its aliases expanded, the file exceeds the limit of " + limit
@@ -29,19 +29,19 @@ func ExpansionProblem(docs []*yaml.Node) (line, column int, message string) {
 
 // CheckExpansion applies ExpansionProblem to YAML text before it is passed to another parser.
 func CheckExpansion(text []byte) error {
-	docs, _ := Documents(text, 1) // The caller's parser reports invalid YAML.
+	docs, _ := ParseYAMLDocuments(text, 1) // The caller's parser reports invalid YAML.
 	if line, column, why := ExpansionProblem(docs); why != "" {
 		return fmt.Errorf("line %d, column %d: %s", line, column, why)
 	}
 	return nil
 }
 
-// expansion accumulates the size of a YAML document as its aliases are expanded.
-type expansion struct{ values, bytes int }
+// expandedSize accumulates the size of a YAML document as its aliases are expanded.
+type expandedSize struct{ values, bytes int }
 
 // add counts n and its descendants, following aliases, and stops when a limit is exceeded. In that case it
 // returns the limit and the outermost alias being expanded, or the offending node if there is no such alias.
-func (e *expansion) add(n *yaml.Node, depth int) (at *yaml.Node, limit string) {
+func (e *expandedSize) add(n *yaml.Node, depth int) (at *yaml.Node, limit string) {
 	e.values++
 	e.bytes += len(n.Value)
 	switch {

@@ -23,7 +23,7 @@ type File struct {
 type content struct {
 	doc              *document
 	clusters         []Cluster
-	sum              [sha256.Size]byte // checksum of the file
+	checksum         [sha256.Size]byte // checksum of the file
 	clustersReplaced bool              // WithClusters has replaced the configured clusters
 }
 
@@ -161,7 +161,7 @@ type Value struct {
 func (f *File) Values() []Value {
 	d := f.c.doc
 	var list []Value
-	d.visit(root, "", func(path string) {
+	d.forEachLeaf(root, "", func(path string) {
 		if s := d.settings[d.effectivePath(path)]; s.value != nil {
 			list = append(list, Value{Key: path, Text: formatValue(s.value), Origin: s.origin})
 		}
@@ -169,22 +169,22 @@ func (f *File) Values() []Value {
 	return list
 }
 
-// visit calls do with the path of every leaf key under n. The path argument is the path of n itself.
-func (d *document) visit(n *node, path string, do func(path string)) {
-	if n.leaf() {
+// forEachLeaf calls do with the path of every leaf key under n. The path argument is the path of n itself.
+func (d *document) forEachLeaf(n *node, path string, do func(path string)) {
+	if n.isLeaf() {
 		do(path)
 		return
 	}
 	sections := []string{path}
-	if n.repeated() {
+	if n.isSectionList() {
 		sections = d.elementPaths(path)
 	}
 	for _, section := range sections {
-		for _, name := range n.order {
+		for _, name := range n.childNames {
 			if section == "" && d.hasClusterList() && name == "etcd" {
 				continue
 			}
-			d.visit(n.children[name], join(section, name), do)
+			d.forEachLeaf(n.children[name], joinPath(section, name), do)
 		}
 	}
 }

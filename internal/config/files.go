@@ -34,7 +34,7 @@ func (d *document) checkFiles(path string) {
 	d.checkKeyPair(path+".tls.cert_file", path+".tls.key_file")
 	d.checkNotBlank(path+".auth.password_file", "the file is empty")
 	d.checkOperationsFiles(path + ".operations")
-	if data, ok := d.read(path + ".file"); ok {
+	if data, ok := d.readReferencedFile(path + ".file"); ok {
 		_, err := ParseTargets(d.filename(path+".file"), data, get[bool](d, path+".tls.enabled"))
 		problems, _ := errors.AsType[Problems](err)
 		for _, p := range problems {
@@ -43,9 +43,9 @@ func (d *document) checkFiles(path string) {
 	}
 }
 
-// secretFiles lists the keys that refer to a file containing a secret. It maps the last segment of each key
+// maxSecretFileSizes lists the keys that refer to a file containing a secret. It maps the last segment of each key
 // to the maximum plausible file size in bytes.
-var secretFiles = map[string]int{
+var maxSecretFileSizes = map[string]int{
 	"key_file":           MaxFile,
 	"credentials_file":   MaxFile,
 	"password_file":      textfile.MaxSecretBytes,
@@ -55,24 +55,24 @@ var secretFiles = map[string]int{
 	"dsn_file":           textfile.MaxSecretBytes,
 }
 
-// read reads and checks the file configured at key. It returns false if the key is not set or an error was recorded.
-func (d *document) read(key string) ([]byte, bool) {
+// readReferencedFile reads and checks the file configured at key. It returns false if the key is not set or an error was recorded.
+func (d *document) readReferencedFile(key string) ([]byte, bool) {
 	name := d.filename(key)
 	if name == "" {
 		return nil, false
 	}
 	data, err := d.open(name)
 	if err != nil {
-		d.failFile(key, err.Error())
+		d.failForFile(key, err.Error())
 		return nil, false
 	}
-	longest, secret := secretFiles[lastSegment(key)]
+	longest, secret := maxSecretFileSizes[lastSegment(key)]
 	if secret && len(data) > longest {
-		d.failFile(key, fmt.Sprintf("the file is too large for a password or token (%d bytes)", len(data)))
+		d.failForFile(key, fmt.Sprintf("the file is too large for a password or token (%d bytes)", len(data)))
 		return nil, false
 	}
 	if longest == textfile.MaxSecretBytes && isPlaceholder(string(data)) {
-		d.failFile(key, placeholderMessage)
+		d.failForFile(key, placeholderMessage)
 		return nil, false
 	}
 	d.checkPermissions(d.settings[key].origin, key, name, secret)
@@ -81,25 +81,25 @@ func (d *document) read(key string) ([]byte, bool) {
 
 // checkNotBlank records message as an error if the file configured at key is empty or contains only white space.
 func (d *document) checkNotBlank(key, message string) {
-	if data, ok := d.read(key); ok && len(bytes.TrimSpace(data)) == 0 {
-		d.failFile(key, message)
+	if data, ok := d.readReferencedFile(key); ok && len(bytes.TrimSpace(data)) == 0 {
+		d.failForFile(key, message)
 	}
 }
 
-// failFile records an error about the file configured at key.
-func (d *document) failFile(key, message string) {
+// failForFile records an error about the file configured at key.
+func (d *document) failForFile(key, message string) {
 	d.fail(d.settings[key].origin, key, "%s: %s", Masked(d.filename(key)), message)
 }
 
 // checkCAFile checks that the file configured at key contains valid certificates, and warns about expired ones.
 func (d *document) checkCAFile(key string) {
-	data, ok := d.read(key)
+	data, ok := d.readReferencedFile(key)
 	if !ok {
 		return
 	}
 	certs, err := textfile.Certificates(data)
 	if err != nil {
-		d.failFile(key, err.Error())
+		d.failForFile(key, err.Error())
 	}
 	for _, cert := range certs {
 		d.warnIfExpired(key, cert)
@@ -112,14 +112,14 @@ func (d *document) checkKeyPair(certFile, keyFile string) {
 	if !d.hasValue(certFile) || !d.hasValue(keyFile) {
 		return
 	}
-	cert, haveCert := d.read(certFile)
-	key, haveKey := d.read(keyFile)
+	cert, haveCert := d.readReferencedFile(certFile)
+	key, haveKey := d.readReferencedFile(keyFile)
 	if !haveCert || !haveKey {
 		return
 	}
 	pair, err := textfile.KeyPair(cert, key)
 	if err != nil {
-		d.failFile(certFile, fmt.Sprintf("with key %s: %s", Masked(d.filename(keyFile)), err))
+		d.failForFile(certFile, fmt.Sprintf("with key %s: %s", Masked(d.filename(keyFile)), err))
 		return
 	}
 	if pair.Leaf != nil {

@@ -155,10 +155,10 @@ func deeper() string {
 // form.
 func secretsAt(n *yaml.Node, s *node, into map[string]bool) {
 	switch {
-	case s.leaf() && s.key.kind.secret:
+	case s.isLeaf() && s.key.kind.secret:
 		scalars(n, into)
-	case s.leaf():
-	case s.repeated():
+	case s.isLeaf():
+	case s.isSectionList():
 		for _, e := range n.Content {
 			mapping(e, s, into)
 		}
@@ -224,7 +224,7 @@ func FuzzLoad(f *testing.F) {
 				lines = append(lines, v.Text)
 			}
 		}
-		docs, _ := Documents(data, 2)
+		docs, _ := ParseYAMLDocuments(data, 2)
 		if len(docs) == 0 || len(docs[0].Content) == 0 {
 			return
 		}

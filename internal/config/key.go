@@ -15,9 +15,9 @@ type key struct {
 	// derivedDefault documents a default that depends on other settings.
 	derivedDefault string
 	check          check
-	// needs is the precondition for the key to have an effect, or nil if there is none. For a section, it
+	// precondition is the precondition for the key to have an effect, or nil if there is none. For a section, it
 	// applies to every key in the section.
-	needs precondition
+	precondition precondition
 	// flag is the name of the corresponding flag, without leading dashes, and also determines the name of the
 	// ETCD_MONITOR_* environment variable. etcdctl is the name of the corresponding ETCDCTL_* variable.
 	flag, etcdctl string
@@ -38,16 +38,16 @@ var envNameReplacer = strings.NewReplacer("-", "_", ".", "_")
 
 // node is a node in the tree of keys.
 type node struct {
-	key      *key // nil for the root
-	children map[string]*node
-	order    []string // names of the children, in table order
+	key        *key // nil for the root
+	children   map[string]*node
+	childNames []string // names of the children, in table order
 }
 
-// repeated reports whether the node is a list of sections.
-func (n *node) repeated() bool { return n.key != nil && n.key.kind == kindSectionList }
+// isSectionList reports whether the node is a list of sections.
+func (n *node) isSectionList() bool { return n.key != nil && n.key.kind == kindSectionList }
 
-// leaf reports whether the node holds a value rather than a section.
-func (n *node) leaf() bool { return n.children == nil && n.key != nil }
+// isLeaf reports whether the node holds a value rather than a section.
+func (n *node) isLeaf() bool { return n.children == nil && n.key != nil }
 
 var (
 	// keys is the table of all configuration keys, in documentation order.
@@ -79,7 +79,7 @@ func buildKeys() []*key {
 	add("", serveKeys)
 	add("monitoring.thresholds.", withExportPreconditions(thresholdKeys()))
 	add("", prometheusKeys)
-	add(nativeLimits+".", nativeLimitKeys())
+	add(nativeLimitsKey+".", nativeLimitKeys())
 	add("", alertKeys)
 	add("", benchmarkKeys)
 	add("", maintenanceKeys)
@@ -96,7 +96,7 @@ func buildKeys() []*key {
 // because a flag cannot refer to one list element, and it removes the defaults of the name and endpoints
 // keys.
 func withoutFlags(rows []key) []key {
-	return mapped(rows, func(k key) key {
+	return mapSlice(rows, func(k key) key {
 		k.flag, k.etcdctl = "", ""
 		if k.path == "name" || k.path == "endpoints" {
 			k.def = ""
@@ -118,7 +118,7 @@ func buildTree(all []*key) *node {
 			if next == nil {
 				next = &node{}
 				n.children[part] = next
-				n.order = append(n.order, part)
+				n.childNames = append(n.childNames, part)
 			}
 			n = next
 		}
@@ -137,13 +137,13 @@ func buildIndex(all []*key) map[string]*key {
 
 // Flag is a setting that can be given on the command line.
 type Flag struct {
-	Name     string // without leading dashes
-	Key      string // path of the key in the configuration file
-	Variable string // name of the environment variable
-	Default  string
-	Derived  string // describes the default if it depends on other keys
-	Help     string
-	Switch   bool // a boolean without a value: --name, --no-name
+	Name           string // without leading dashes
+	Key            string // path of the key in the configuration file
+	EnvVar         string // name of the environment variable
+	Default        string
+	DerivedDefault string // describes the default if it depends on other keys
+	Help           string
+	IsBool         bool // a boolean without a value: --name, --no-name
 }
 
 // Flags lists the flags that correspond to configuration keys, in documentation order.
@@ -155,8 +155,8 @@ var flags = sync.OnceValue(func() []Flag {
 	for _, k := range keys {
 		if k.flag != "" {
 			all = append(all, Flag{
-				Name: k.flag, Key: k.path, Variable: k.env(), Default: k.def, Derived: k.derivedDefault,
-				Help: k.help(), Switch: k.kind == kindBool,
+				Name: k.flag, Key: k.path, EnvVar: k.env(), Default: k.def, DerivedDefault: k.derivedDefault,
+				Help: k.help(), IsBool: k.kind == kindBool,
 			})
 		}
 	}

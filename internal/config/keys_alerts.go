@@ -7,7 +7,7 @@ import "time"
 // for Alertmanager.
 var alertKeys = []key{
 	{path: "alertmanager", kind: kindSection, doc: "The Alertmanager that handles the alerts."},
-	{path: "alertmanager.urls", kind: kindList, check: each(webURL), needsRestart: true, doc: "URL of the Alertmanager, or of each instance if it is replicated. The API reads alerts and silences from it. If not set, the API only shows the alerts that Alertmanager sends to the webhook."},
+	{path: "alertmanager.urls", kind: kindList, check: each(checkWebURL), needsRestart: true, doc: "URL of the Alertmanager, or of each instance if it is replicated. The API reads alerts and silences from it. If not set, the API only shows the alerts that Alertmanager sends to the webhook."},
 	{
 		path: "alertmanager.webhook_token_file", kind: kindFile, needsRestart: true,
 		doc: "File containing the bearer token that Alertmanager must send to `/api/v1/alerts/webhook`. It is read for each request. " +
@@ -31,12 +31,12 @@ var alertKeys = []key{
 			"raises an alarm when the calls stop. If not set, these calls go to the `alerts.webhook` channel, provided that it is enabled. " +
 			"This is a path on the Alertmanager host. Requires Alertmanager 0.26.",
 	},
-	{path: "alerts.email", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Email notifications."},
+	{path: "alerts.email", kind: kindSection, precondition: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Email notifications."},
 	{path: "alerts.email.enabled", kind: kindBool, def: "false", doc: "Send alerts by email."},
 	{path: "alerts.email.smtp_server", kind: kindText, doc: "Host name of the SMTP server."},
 	{path: "alerts.email.smtp_port", kind: kindInt, def: "587", check: within(1, 65535), doc: "Port of the SMTP server."},
 	{path: "alerts.email.from", kind: kindText, check: emailAddress, doc: "Sender address."},
-	{path: "alerts.email.to", kind: kindList, check: each(all(notEmpty, emailAddress)), doc: "Recipient addresses."},
+	{path: "alerts.email.to", kind: kindList, check: each(allChecks(notEmpty, emailAddress)), doc: "Recipient addresses."},
 	{path: "alerts.email.username", kind: kindText, doc: "User name for the SMTP server. If not set, Alertmanager does not log in."},
 	{path: "alerts.email.password", kind: kindSecret, doc: "Password for the SMTP server."},
 	{
@@ -45,9 +45,9 @@ var alertKeys = []key{
 			"Before Alertmanager 0.27, the file must not end with a newline.",
 	},
 	{path: "alerts.email.require_tls", kind: kindBool, def: "true", doc: "Require TLS. If false, email may be sent unencrypted."},
-	{path: "alerts.slack", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Slack notifications."},
+	{path: "alerts.slack", kind: kindSection, precondition: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Slack notifications."},
 	{path: "alerts.slack.enabled", kind: kindBool, def: "false", doc: "Send alerts to Slack."},
-	{path: "alerts.slack.webhook_url", kind: kindSecret, check: webURL, doc: "URL of the incoming webhook."},
+	{path: "alerts.slack.webhook_url", kind: kindSecret, check: checkWebURL, doc: "URL of the incoming webhook."},
 	{
 		path: "alerts.slack.webhook_url_file", kind: kindText,
 		doc: "File containing the URL, instead of `webhook_url`. This is a path on the Alertmanager host.",
@@ -59,16 +59,16 @@ var alertKeys = []key{
 	},
 	{path: "alerts.slack.username", kind: kindText, def: "etcd-monitor", doc: "Sender name to show."},
 	{path: "alerts.slack.icon_emoji", kind: kindText, doc: "Emoji to show as the sender's icon."},
-	{path: "alerts.pagerduty", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "PagerDuty notifications."},
+	{path: "alerts.pagerduty", kind: kindSection, precondition: unlessSetInFile("enabled", requireTrue("enabled")), doc: "PagerDuty notifications."},
 	{path: "alerts.pagerduty.enabled", kind: kindBool, def: "false", doc: "Send alerts to PagerDuty."},
 	{path: "alerts.pagerduty.integration_key", kind: kindSecret, doc: "Integration key of an Events API v2 integration."},
 	{
 		path: "alerts.pagerduty.integration_key_file", kind: kindText,
 		doc: "File containing the key, instead of `integration_key`. This is a path on the Alertmanager host.",
 	},
-	{path: "alerts.webhook", kind: kindSection, needs: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Notifications to any HTTP endpoint."},
+	{path: "alerts.webhook", kind: kindSection, precondition: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Notifications to any HTTP endpoint."},
 	{path: "alerts.webhook.enabled", kind: kindBool, def: "false", doc: "Send alerts to the webhook. Requires Alertmanager 0.26."},
-	{path: "alerts.webhook.url", kind: kindSecret, check: webURL, doc: "URL of the webhook. It may contain a token."},
+	{path: "alerts.webhook.url", kind: kindSecret, check: checkWebURL, doc: "URL of the webhook. It may contain a token."},
 	{path: "alerts.webhook.headers", kind: kindSecrets, doc: "HTTP headers to send. Headers other than `Authorization` require Alertmanager 0.28."},
 	{path: "alerts.console", kind: kindSection, doc: "Alerts in etcd-monitor's log."},
 	{
@@ -76,9 +76,9 @@ var alertKeys = []key{
 		doc: "Log an alert when it starts firing and when it is resolved. Alertmanager must be configured to send its alerts to the exporter.",
 	},
 	{path: "alerts.routes", kind: kindSection, doc: "Channels for each severity. By default, critical alerts go to all channels, and warnings to all but PagerDuty. Informational alerts go to email (or to Slack, if email is off), the webhook and the console. Only enabled channels are used."},
-	{path: "alerts.routes.critical", kind: kindList, check: each(channel), doc: "Channels for critical alerts."},
-	{path: "alerts.routes.warning", kind: kindList, check: each(channel), doc: "Channels for warnings."},
-	{path: "alerts.routes.info", kind: kindList, check: each(channel), doc: "Channels for informational alerts."},
+	{path: "alerts.routes.critical", kind: kindList, check: each(checkChannel), doc: "Channels for critical alerts."},
+	{path: "alerts.routes.warning", kind: kindList, check: each(checkChannel), doc: "Channels for warnings."},
+	{path: "alerts.routes.info", kind: kindList, check: each(checkChannel), doc: "Channels for informational alerts."},
 }
 
-var channel = oneOf("email", "slack", "pagerduty", "webhook", "console")
+var checkChannel = oneOf("email", "slack", "pagerduty", "webhook", "console")

@@ -6,7 +6,7 @@ import "time"
 var apiKeys = []key{
 	{path: "default_cluster", kind: kindText, derivedDefault: "the first cluster", doc: "Cluster to use for API requests that do not specify one."},
 	{path: "api", kind: kindSection, doc: "The HTTP server. TLS, client certificates and basic authentication are configured in the file given by `--web.config.file`."},
-	{path: "api.host", kind: kindText, check: listenHost, needsRestart: true, def: "0.0.0.0", flag: "api-host", doc: "Host or address to listen on. `--web.listen-address` takes precedence over `host` and `port`."},
+	{path: "api.host", kind: kindText, check: checkListenHost, needsRestart: true, def: "0.0.0.0", flag: "api-host", doc: "Host or address to listen on. `--web.listen-address` takes precedence over `host` and `port`."},
 	{path: "api.port", kind: kindInt, needsRestart: true, def: "8080", check: within(1, 65535), flag: "api-port", doc: "Port to listen on."},
 	{
 		path: "api.external_url", kind: kindText, needsRestart: true, check: externalURL, flag: "web.external-url",
@@ -32,15 +32,15 @@ var apiKeys = []key{
 			"Requests above the limit get status 503. Requests for metrics do not count towards the limit.",
 	},
 	{
-		path: "api.rate_limit", kind: kindSection, needs: requireTrue("enabled"),
+		path: "api.rate_limit", kind: kindSection, precondition: requireTrue("enabled"),
 		doc: "Rate limit per client. Requests above the limit get status 429. " +
 			"Clients are identified by user if authenticated, and otherwise by IP address.",
 	},
 	{path: "api.rate_limit.enabled", kind: kindBool, def: "false", needsRestart: true, doc: "Enforce the rate limit."},
 	{path: "api.rate_limit.requests_per_minute", kind: kindInt, def: "6000", check: within(1, 1e6), needsRestart: true, doc: "Requests per minute for each client."},
 	{path: "api.rate_limit.burst", kind: kindInt, def: "200", check: within(1, 1e6), needsRestart: true, doc: "Number of requests that a client may send in a burst."},
-	{path: "api.cors", kind: kindSection, needs: requireTrue("enabled"), doc: "Cross-origin requests from web pages (CORS)."},
-	{path: "api.cors.enabled", kind: kindBool, def: "false", needsRestart: true, needs: requireCORSOrigins, doc: "Allow cross-origin requests."},
+	{path: "api.cors", kind: kindSection, precondition: requireTrue("enabled"), doc: "Cross-origin requests from web pages (CORS)."},
+	{path: "api.cors.enabled", kind: kindBool, def: "false", needsRestart: true, precondition: requireCORSOrigins, doc: "Allow cross-origin requests."},
 	{path: "api.cors.allowed_origins", kind: kindList, check: each(notEmpty), needsRestart: true, doc: "Allowed origins, such as `https://portal.example.com`, or `*` for any origin. With `*`, only read requests are allowed."},
 	{path: "api.cors.allowed_methods", kind: kindList, def: "GET", check: each(oneOf("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")), needsRestart: true, doc: "Allowed methods."},
 	{path: "api.cors.allowed_headers", kind: kindList, check: each(notEmpty), needsRestart: true, doc: "Allowed request headers, or `*` for all."},

@@ -15,7 +15,7 @@ var clusterKeys = []key{
 	},
 	{path: "endpoints", kind: kindList, def: DefaultEndpoint, flag: "endpoints", etcdctl: "ETCDCTL_ENDPOINTS", doc: "Client endpoints, as `host:port` or as http or https URLs. One is enough: the other members are discovered."},
 	{
-		path: "dns_srv", kind: kindText, check: domain,
+		path: "dns_srv", kind: kindText, check: checkDomain,
 		doc: "Domain to discover the endpoints from, using the `_etcd-client-ssl._tcp` and `_etcd-client._tcp` SRV records. " +
 			"Use instead of `endpoints`.",
 	},
@@ -25,7 +25,7 @@ var clusterKeys = []key{
 			"Use instead of `endpoints`.",
 	},
 	{
-		path: "metrics_urls", kind: kindList, check: each(webURL), flag: "metrics-urls",
+		path: "metrics_urls", kind: kindList, check: each(checkWebURL), flag: "metrics-urls",
 		doc: "URLs where the members serve their own metrics, if not on the client port (etcd with --listen-client-http-urls). " +
 			"List every member, because metrics are then no longer read from the client ports.",
 	},
@@ -37,7 +37,7 @@ var clusterKeys = []key{
 	{path: "platform", kind: kindText, check: oneOf(platform.Names()...), flag: "platform", doc: "Platform that runs the members, " +
 		"used to tailor suggested commands: " + strings.Join(platform.Names(), ", ") + ". By default, it is inferred from paths and addresses."},
 	{
-		path: "labels", kind: kindMap, check: labelPairs,
+		path: "labels", kind: kindMap, check: checkLabelNames,
 		doc: "Labels for the cluster. They are added to its targets in `/sd` and to `etcd_monitor_cluster_info`. " +
 			"Labels listed in `prometheus.keep_labels` are added to all of the cluster's series and alerts.",
 	},
@@ -53,8 +53,8 @@ var clusterKeys = []key{
 	{path: "tls", kind: kindSection, doc: "TLS for connections to etcd. The files are read again for each handshake, so renewed certificates are picked up."},
 	{
 		path: "tls.enabled", kind: kindBool, derivedDefault: "true if any other `tls` key is set",
-		needs: requireTLSEndpoint,
-		doc:   "Use https for endpoints without a scheme. If false, the other `tls` keys are ignored.",
+		precondition: requireTLSEndpoint,
+		doc:          "Use https for endpoints without a scheme. If false, the other `tls` keys are ignored.",
 	},
 	{
 		path: "tls.ca_file", kind: kindFile, flag: "cacert", etcdctl: "ETCDCTL_CACERT",
@@ -63,10 +63,10 @@ var clusterKeys = []key{
 	{path: "tls.cert_file", kind: kindFile, flag: "cert", etcdctl: "ETCDCTL_CERT", doc: "File containing the client certificate."},
 	{path: "tls.key_file", kind: kindFile, flag: "key", etcdctl: "ETCDCTL_KEY", doc: "File containing the client certificate's private key."},
 	{
-		path: "tls.server_name", kind: kindText, check: domain, flag: "tls-server-name", needs: requireTLSEndpoint,
+		path: "tls.server_name", kind: kindText, check: checkDomain, flag: "tls-server-name", precondition: requireTLSEndpoint,
 		doc: "Name to expect in etcd's certificate, instead of the endpoint's host name.",
 	},
-	{path: "tls.insecure_skip_verify", kind: kindBool, def: "false", flag: "insecure-skip-tls-verify", needs: requireTLSEndpoint, doc: "Do not verify etcd's certificate."},
+	{path: "tls.insecure_skip_verify", kind: kindBool, def: "false", flag: "insecure-skip-tls-verify", precondition: requireTLSEndpoint, doc: "Do not verify etcd's certificate."},
 	{
 		path: "auth", kind: kindSection,
 		doc: "Authentication with user name and password. " +
@@ -76,13 +76,13 @@ var clusterKeys = []key{
 	{path: "auth.username", kind: kindText, flag: "username", etcdctl: "ETCDCTL_USER", doc: "User name for etcd."},
 	{path: "auth.password_file", kind: kindFile, flag: "password-file", doc: "File containing the password. It is read again for each login."},
 	{path: "auth.password", kind: kindSecret, etcdctl: "ETCDCTL_PASSWORD", doc: "Password. Prefer `password_file`."},
-	{path: "operations", kind: kindSection, needs: requireTrue("enabled"), doc: "Separate credentials for API requests that modify the cluster. Without this section, such requests are rejected."},
+	{path: "operations", kind: kindSection, precondition: requireTrue("enabled"), doc: "Separate credentials for API requests that modify the cluster. Without this section, such requests are rejected."},
 	{
 		path: "operations.enabled", kind: kindBool, derivedDefault: "true if any other `operations` key is set",
 		doc: "Allow API requests that modify the cluster. If etcd does not require authentication, this is the only key you need to set.",
 	},
-	{path: "operations.cert_file", kind: kindFile, needs: requireTLSEndpoint, doc: "File containing the client certificate."},
-	{path: "operations.key_file", kind: kindFile, needs: requireTLSEndpoint, doc: "File containing the client certificate's private key."},
+	{path: "operations.cert_file", kind: kindFile, precondition: requireTLSEndpoint, doc: "File containing the client certificate."},
+	{path: "operations.key_file", kind: kindFile, precondition: requireTLSEndpoint, doc: "File containing the client certificate's private key."},
 	{path: "operations.username", kind: kindText, doc: "User name for etcd."},
 	{path: "operations.password_file", kind: kindFile, doc: "File containing the password."},
 	{
@@ -96,7 +96,7 @@ var clusterKeys = []key{
 // clusterThresholdKeys returns the keys of the per-cluster thresholds. These keys have no defaults and no flags,
 // because a threshold flag applies to all clusters.
 func clusterThresholdKeys() []key {
-	return mapped(thresholdSpecs, func(l thresholdSpec) key {
+	return mapSlice(thresholdSpecs, func(l thresholdSpec) key {
 		return key{path: l.key, kind: l.kind, derivedDefault: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
 	})
 }

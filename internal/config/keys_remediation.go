@@ -10,7 +10,7 @@ var remediationKeys = []key{
 	{path: "remediation", kind: kindSection, doc: "Remedies for common problems."},
 	{path: "remediation.enabled", kind: kindBool, def: "false", doc: "Apply the policies. If false, all policies are disabled."},
 	{
-		path: "remediation.dry_run", kind: kindBool, def: "true", needs: unlessSetInFile("enabled", requireTrue("enabled")),
+		path: "remediation.dry_run", kind: kindBool, def: "true", precondition: unlessSetInFile("enabled", requireTrue("enabled")),
 		doc: "Only report what would be done, regardless of each policy's mode.",
 	},
 	{path: "remediation.cooldown", kind: kindDuration, def: "30m", check: durationWithin(time.Minute, 7*day), doc: "Minimum time between two remedies on the same cluster."},
@@ -25,7 +25,7 @@ var remediationKeys = []key{
 			"If you omit the comparisons or the duration, the trigger's default for that part applies.",
 	},
 	{
-		path: "remediation.policies[].mode", kind: kindWord, def: Plan, check: oneOf(Off, Plan, Approve, Act), needs: ifPolicyActs(requireAll(unlessSetInFile("remediation.enabled", requireTrue("remediation.enabled")), requireNoDryRun)),
+		path: "remediation.policies[].mode", kind: kindWord, def: Plan, check: oneOf(Off, Plan, Approve, Act), precondition: ifPolicyActs(requireAll(unlessSetInFile("remediation.enabled", requireTrue("remediation.enabled")), requireNoDryRun)),
 		doc: "`off` does nothing, `plan` reports what would be done, `approve` acts once a user approves, and `act` acts automatically. " +
 			"The last two require `dry_run: false` and `operations` credentials for the cluster.",
 	},
@@ -34,7 +34,7 @@ var remediationKeys = []key{
 		doc: "Maximum number of times the policy may act on a cluster within 24 hours.",
 	},
 	{
-		path: "remediation.policies[].hours", kind: kindText, check: hoursOfDay,
+		path: "remediation.policies[].hours", kind: kindText, check: checkHours,
 		doc: "Hours of the day when the policy may act, such as `22:00-05:30`, in the process's time zone. " +
 			"If empty, the policy may act at any time.",
 	},
@@ -43,7 +43,7 @@ var remediationKeys = []key{
 		doc: "Names of the clusters that the policy applies to. If empty, it applies to all clusters.",
 	},
 	{
-		path: "remediation.policies[].labels", kind: kindMap, check: labelPairs,
+		path: "remediation.policies[].labels", kind: kindMap, check: checkLabelNames,
 		doc: "Labels that select the clusters that the policy applies to. " +
 			"A cluster must have all of them, including those with an empty value.",
 	},
@@ -51,5 +51,5 @@ var remediationKeys = []key{
 
 // formatNameList formats the names of the elements as a list for the documentation.
 func formatNameList[T any](list []T, word func(T) string) string {
-	return "`" + strings.Join(mapped(list, word), "`, `") + "`"
+	return "`" + strings.Join(mapSlice(list, word), "`, `") + "`"
 }

@@ -171,7 +171,7 @@ var samples = map[string]sample{
 func sampleOf(t *testing.T, k *key) sample {
 	t.Helper()
 	path := strings.TrimPrefix(strings.TrimPrefix(k.path, "etcd."), "clusters[].")
-	path = strings.Replace(strings.TrimPrefix(path, "monitoring."), nativeLimits, "thresholds", 1)
+	path = strings.Replace(strings.TrimPrefix(path, "monitoring."), nativeLimitsKey, "thresholds", 1)
 	if !strings.HasPrefix(path, "thresholds.") && strings.HasPrefix(k.path, "monitoring.") {
 		path = k.path
 	}
@@ -182,7 +182,7 @@ func sampleOf(t *testing.T, k *key) sample {
 		switch {
 		case k.kind == kindSeconds:
 			return samples["thresholds.seconds"]
-		case fmt.Sprintf("%p", k.check) == fmt.Sprintf("%p", check(ratio)):
+		case fmt.Sprintf("%p", k.check) == fmt.Sprintf("%p", check(checkRatio)):
 			return samples["thresholds.ratio"]
 		}
 		return samples["thresholds.number"]

@@ -119,7 +119,7 @@ func parseList(s string) (any, error) {
 func (k *kind) read(text string, check check) (any, error) {
 	v, err := k.parse(text)
 	if err == nil {
-		err = unquoted(v)
+		err = checkUnquoted(v)
 	}
 	if err == nil && check != nil {
 		err = check(v)
@@ -152,7 +152,7 @@ func formatValue(v any) string {
 	case seconds:
 		return formatDuration(time.Duration(float64(v) * float64(time.Second)))
 	case []string:
-		return "[" + strings.Join(mapped(v, func(e string) string { return formatValue(e) }), ", ") + "]"
+		return "[" + strings.Join(mapSlice(v, func(e string) string { return formatValue(e) }), ", ") + "]"
 	case map[string]string:
 		return formatMap(v)
 	case map[string]Secret:
@@ -170,8 +170,8 @@ func formatMap[V string | Secret](m map[string]V) string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// mapped returns the results of applying a function to each element of list.
-func mapped[T, U any](list []T, of func(T) U) []U {
+// mapSlice returns the results of applying a function to each element of list.
+func mapSlice[T, U any](list []T, of func(T) U) []U {
 	out := make([]U, len(list))
 	for i, e := range list {
 		out[i] = of(e)

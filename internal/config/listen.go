@@ -22,7 +22,7 @@ func CheckListenAddress(address string) error {
 		_, err = net.LookupPort("tcp", port) // the port may be a service name, such as http
 	}
 	if err == nil {
-		err = listenHost(host)
+		err = checkListenHost(host)
 	}
 	if err != nil {
 		return fmt.Errorf("invalid listen address %s: expected an address like :8080 or 127.0.0.1:8080", Quote(address))
@@ -32,13 +32,13 @@ func CheckListenAddress(address string) error {
 
 var endsInNumberPattern = regexp.MustCompile(`^(.*\.)?[0-9]+\.?$`)
 
-// listenHost validates the host part of a listen address. An empty host means all interfaces.
-func listenHost(v any) error {
+// checkListenHost validates the host part of a listen address. An empty host means all interfaces.
+func checkListenHost(v any) error {
 	host := v.(string)
 	if _, err := netip.ParseAddr(host); err == nil || host == "" {
 		return nil
 	}
-	if domain(host) == nil && !endsInNumberPattern.MatchString(host) {
+	if checkDomain(host) == nil && !endsInNumberPattern.MatchString(host) {
 		return nil
 	}
 	if bare, port, err := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(host, "http://"), "https://")); err == nil {

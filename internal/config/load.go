@@ -48,7 +48,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	}
 
 	d.resolve(o)
-	f := &content{doc: d, sum: sha256.Sum256(data)}
+	f := &content{doc: d, checksum: sha256.Sum256(data)}
 	for _, path := range d.clusterPaths() {
 		f.clusters = append(f.clusters, d.cluster(path))
 	}
@@ -119,7 +119,7 @@ func (d *document) warnSharedEndpoints(clusters []Cluster) {
 			if before, ok := first[address]; !ok {
 				first[address] = i
 			} else if before != i {
-				d.warn(d.settings[path+".endpoints"].item(j), path+".endpoints", "%s is also an endpoint of the cluster %s", e, Quote(clusters[before].Name))
+				d.warn(d.settings[path+".endpoints"].itemOrigin(j), path+".endpoints", "%s is also an endpoint of the cluster %s", e, Quote(clusters[before].Name))
 			}
 		}
 	}

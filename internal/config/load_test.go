@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// TestDocumentExampleLoadsWithoutWarnings: the example in the documentation loads unmodified, without
+// TestDocumentedExampleLoadsWithoutWarnings: the example in the documentation loads unmodified, without
 // warnings.
-func TestDocumentExampleLoadsWithoutWarnings(t *testing.T) {
+func TestDocumentedExampleLoadsWithoutWarnings(t *testing.T) {
 	const name = "testdata/document.example.yaml"
 	f, warnings, err := Load(installed(t, name), Overrides{})
 	if err != nil {

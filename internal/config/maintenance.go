@@ -32,9 +32,9 @@ var maintenanceKeys = []key{
 		doc: "When to defragment a member. While the NOSPACE alarm is active, only `pause` applies.",
 	},
 	{path: "maintenance.defragment.min_gain", kind: kindSize, def: "64MiB", doc: "Minimum space that the defragmentation must free."},
-	{path: "maintenance.defragment.min_quota_share", kind: kindNumber, def: "0", check: ratio, doc: "Minimum size of the database file, as a fraction of the space quota from 0 to 1."},
+	{path: "maintenance.defragment.min_quota_share", kind: kindNumber, def: "0", check: checkRatio, doc: "Minimum size of the database file, as a fraction of the space quota from 0 to 1."},
 	{
-		path: "maintenance.defragment.hours", kind: kindText, check: hoursOfDay,
+		path: "maintenance.defragment.hours", kind: kindText, check: checkHours,
 		doc: "Hours of the day when defragmentation is allowed, such as `22:00-05:30`, in the process's time zone. " +
 			"If empty, defragmentation is always allowed.",
 	},
@@ -70,7 +70,7 @@ func parseHours(s string) (Hours, error) {
 	return h, nil
 }
 
-func hoursOfDay(v any) error {
+func checkHours(v any) error {
 	_, err := parseHours(v.(string))
 	return err
 }

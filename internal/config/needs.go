@@ -33,10 +33,10 @@ func (f *File) Unusable() Problems { return slices.Clone(f.c.doc.unusable) }
 // warnUnmetPreconditions warns about each customised key under n that has an unmet precondition, including the
 // preconditions of its enclosing sections.
 func (d *document) warnUnmetPreconditions(n *node, path string, needs []precondition) {
-	if n.key != nil && n.key.needs != nil {
-		needs = append(slices.Clip(needs), n.key.needs)
+	if n.key != nil && n.key.precondition != nil {
+		needs = append(slices.Clip(needs), n.key.precondition)
 	}
-	if n.leaf() {
+	if n.isLeaf() {
 		if !d.customized(n.key, path) {
 			return
 		}
@@ -47,12 +47,12 @@ func (d *document) warnUnmetPreconditions(n *node, path string, needs []precondi
 	}
 
 	sections := []string{path}
-	if n.repeated() {
+	if n.isSectionList() {
 		sections = d.elementPaths(path)
 	}
 	for _, section := range sections {
-		for _, name := range n.order {
-			d.warnUnmetPreconditions(n.children[name], join(section, name), needs)
+		for _, name := range n.childNames {
+			d.warnUnmetPreconditions(n.children[name], joinPath(section, name), needs)
 		}
 	}
 }
@@ -128,7 +128,7 @@ func unlessSetInFile(name string, n precondition) precondition {
 // requireAnyOf requires at least one of the named keys to be set.
 func requireAnyOf(names ...string) precondition {
 	return func(d *document, path string) string {
-		keys := mapped(names, func(name string) string { return siblingPath(path, name) })
+		keys := mapSlice(names, func(name string) string { return siblingPath(path, name) })
 		if slices.Contains(keys, path) || slices.ContainsFunc(keys, d.hasValue) {
 			return ""
 		}
@@ -278,15 +278,15 @@ var ruleOnlyThresholds = []string{"max_leader_changes_per_hour", "max_error_rate
 // withExportPreconditions makes the thresholds in ruleOnlyThresholds require the Prometheus export and the thresholds
 // collector, because the rules read them from /metrics.
 func withExportPreconditions(thresholds []key) []key {
-	return mapped(thresholds, func(k key) key {
+	return mapSlice(thresholds, func(k key) key {
 		if slices.Contains(ruleOnlyThresholds, k.path) {
-			k.needs = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
+			k.precondition = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
 		}
 		return k
 	})
 }
 
-// RuleFlags lists the flags of the thresholds that only the alerting rules use.
-func RuleFlags() []string {
-	return mapped(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
+// RuleOnlyThresholdFlags lists the flags of the thresholds that only the alerting rules use.
+func RuleOnlyThresholdFlags() []string {
+	return mapSlice(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
 }

@@ -165,7 +165,7 @@ func switched(k *key) bool {
 func TestEveryKeyHasAnEffectOrAWarning(t *testing.T) {
 	load := loader(t)
 	bases := []spelled{featuresOff, featuresOn, alternatives}
-	before := mapped(bases, func(base spelled) *File {
+	before := mapSlice(bases, func(base spelled) *File {
 		f, _, err := load(base, Overrides{})
 		if err != nil {
 			t.Fatal(err)
@@ -244,7 +244,7 @@ func TestUnmetPreconditionsCauseWarnings(t *testing.T) {
 		`remediation.policies[].name=nospace remediation.policies[].labels={"environment":"none"}`: "selects no cluster",
 	} {
 		_, warnings, err := load(spelled{}.with(text), Overrides{Collectors: map[string]bool{"hash": false, "thresholds": false}})
-		if got := joined(warnings); err != nil || len(warnings) != b2i(want != "") || !strings.Contains(got, want) {
+		if got := joined(warnings); err != nil || len(warnings) != boolToInt(want != "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %v\n%s\nwant %q", text, err, got, want)
 		}
 	}

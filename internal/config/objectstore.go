@@ -31,13 +31,13 @@ type ObjectStore struct {
 
 var objectStoreKeys = []key{
 	{
-		path: "backup.s3", kind: kindSection, needs: requireObjectStore,
+		path: "backup.s3", kind: kindSection, precondition: requireObjectStore,
 		doc: "Object store settings for backups whose location is an address like `s3://bucket/prefix`. " +
 			"For keys that are not set here, the usual AWS_ environment variables apply.",
 	},
 	{
 		path: "backup.s3.endpoint", kind: kindText, derivedDefault: "AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile's setting, or Amazon S3",
-		check: storeURL, doc: "URL of a compatible store, such as `https://minio.example:9000`.",
+		check: checkStoreURLSyntax, doc: "URL of a compatible store, such as `https://minio.example:9000`.",
 	},
 	{
 		path: "backup.s3.region", kind: kindText, derivedDefault: "AWS_REGION, the profile's setting, or the region that the store reports",
@@ -46,8 +46,8 @@ var objectStoreKeys = []key{
 	{path: "backup.s3.path_style", kind: kindWord, def: "auto", check: oneOf("auto", "true", "false"), doc: "Whether the bucket is part of the path instead of the host name. `auto` means false for Amazon S3 and for other providers that are known to expect the bucket in the host name, and true for all others."},
 	{
 		path: "backup.s3.ca_file", kind: kindFile, derivedDefault: "AWS_CA_BUNDLE, the profile's setting, or the system's CAs",
-		needs: requireSchemeNot("endpoint", "http"),
-		doc:   "File containing the CA certificates used to verify the store.",
+		precondition: requireSchemeNot("endpoint", "http"),
+		doc:          "File containing the CA certificates used to verify the store.",
 	},
 	{
 		path: "backup.s3.credentials_file", kind: kindFile, derivedDefault: "AWS_SHARED_CREDENTIALS_FILE, or ~/.aws/credentials",
@@ -63,7 +63,7 @@ var objectStoreKeys = []key{
 		doc: "Get credentials from the cloud provider's instance metadata service. " +
 			"If false, the service is used only if the profile sets credential_source = Ec2InstanceMetadata.",
 	},
-	{path: "backup.s3.allow_http", kind: kindBool, def: "false", needs: requireSchemeNot("endpoint", "https"), doc: "Allow an http endpoint that is not on this host. Anyone who can see the network traffic can then read the backups, which on Kubernetes contain all Secrets."},
+	{path: "backup.s3.allow_http", kind: kindBool, def: "false", precondition: requireSchemeNot("endpoint", "https"), doc: "Allow an http endpoint that is not on this host. Anyone who can see the network traffic can then read the backups, which on Kubernetes contain all Secrets."},
 }
 
 // objectStore decodes the backup.s3 section.
@@ -85,7 +85,7 @@ func (d *document) checkObjectStore() {
 		}
 	}
 	d.checkCAFile(at + "ca_file")
-	d.read(at + "credentials_file")
+	d.readReferencedFile(at + "credentials_file")
 }
 
 // objectScheme is the prefix of object store addresses.
@@ -132,8 +132,8 @@ func parseLocation(s string) (any, error) {
 	return s, nil
 }
 
-// storeURL checks only the syntax of backup.s3.endpoint. Whether plain HTTP is allowed is left to checkObjectStore.
-func storeURL(v any) error { return CheckStoreURL(v.(string), true) }
+// checkStoreURLSyntax checks only the syntax of backup.s3.endpoint. Whether plain HTTP is allowed is left to checkObjectStore.
+func checkStoreURLSyntax(v any) error { return CheckStoreURL(v.(string), true) }
 
 // CheckStoreURL validates the URL of an object store. Plain HTTP is accepted only for a loopback host, unless
 // allowHTTP is set.

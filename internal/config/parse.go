@@ -51,10 +51,10 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	}
 
 	// Two documents are enough to detect that there is more than one.
-	docs, err := Documents(data, 2, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
+	docs, err := ParseYAMLDocuments(data, 2, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
 	switch {
 	case err != nil:
-		line, column, message := InvalidYAML(data, err)
+		line, column, message := DescribeYAMLError(data, err)
 		return fail(line, column, "invalid YAML: %s", redact(message))
 	case len(docs) > 1:
 		return fail(docs[1].Line, docs[1].Column, "a second document begins here: a configuration file must have only one")
@@ -72,9 +72,9 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	return top, nil
 }
 
-// InvalidYAML returns the position and a description of err, an error that Documents returned for data. The
+// DescribeYAMLError returns the position and a description of err, an error that Documents returned for data. The
 // line is 0 if it is unknown.
-func InvalidYAML(data []byte, err error) (line, column int, message string) {
+func DescribeYAMLError(data []byte, err error) (line, column int, message string) {
 	bad, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
 		return 0, 0, err.Error()
@@ -99,8 +99,8 @@ func InvalidYAML(data []byte, err error) (line, column int, message string) {
 // has rejected the text, possibly without giving a position.
 func SyntaxError(text []byte) error {
 	line, column, why := textfile.Unprintable(text)
-	if _, err := Documents(text, 1); err != nil && why == "" {
-		line, column, why = InvalidYAML(text, err)
+	if _, err := ParseYAMLDocuments(text, 1); err != nil && why == "" {
+		line, column, why = DescribeYAMLError(text, err)
 	}
 	if line == 0 {
 		return nil
@@ -144,8 +144,8 @@ func CheckMisleadingChars(text []byte) error {
 	return nil
 }
 
-// Documents parses up to limit documents from a YAML stream.
-func Documents(data []byte, limit int, options ...yaml.Option) ([]*yaml.Node, error) {
+// ParseYAMLDocuments parses up to limit documents from a YAML stream.
+func ParseYAMLDocuments(data []byte, limit int, options ...yaml.Option) ([]*yaml.Node, error) {
 	loader, err := yaml.NewLoader(bytes.NewReader(data), options...)
 	if err != nil {
 		return nil, err

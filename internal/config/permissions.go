@@ -22,7 +22,7 @@ func fileMode(name string) (fs.FileMode, bool) {
 // is world-readable. This is not an error, because a container has no other users and may mount files with
 // any permissions.
 func (d *document) checkPermissions(at Origin, key, name string, secret bool) {
-	mode, ok := d.mode(name)
+	mode, ok := d.statMode(name)
 	if !ok || d.permissionWarned[name] {
 		return
 	}
@@ -45,7 +45,7 @@ func (d *document) checkPermissions(at Origin, key, name string, secret bool) {
 // to the first secret in it, if there is one.
 func (d *document) checkConfigPermissions() {
 	at, key := Origin{Source: InFile, Name: d.file, Line: 1, Column: 1}, ""
-	d.visit(root, "", func(path string) {
+	d.forEachLeaf(root, "", func(path string) {
 		if s := d.settings[path]; key == "" && s.origin.Source == InFile && hasSecret(s.value) {
 			at, key = s.origin, path
 		}

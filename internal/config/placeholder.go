@@ -29,8 +29,8 @@ var (
 	embeddedPlaceholder = regexp.MustCompile(`\$\{[A-Z][A-Z0-9_]{2,}(:?[-?+=][^{}]*)?\}|\$\([A-Z][A-Z0-9_]{2,}\)|\{\{-? *[.$]?[A-Za-z][^{}]* *-?\}\}`)
 	// compoundSecret matches URLs, database connection strings and HTTP credentials. Each of their
 	// parts can be a placeholder.
-	compoundSecret = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://|\bpassword *=|^(Basic|Bearer|Token) `)
-	separator      = regexp.MustCompile(`[\s/:@=&?]+`)
+	compoundSecret      = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://|\bpassword *=|^(Basic|Bearer|Token) `)
+	secretPartSeparator = regexp.MustCompile(`[\s/:@=&?]+`)
 )
 
 // isPlaceholder reports whether a secret still contains a placeholder that a deployment tool should have
@@ -38,7 +38,7 @@ var (
 func isPlaceholder(secret string) bool {
 	secret = strings.TrimSpace(secret)
 	return wholePlaceholder.MatchString(secret) || embeddedPlaceholder.MatchString(secret) ||
-		compoundSecret.MatchString(secret) && slices.ContainsFunc(separator.Split(secret, -1), wholePlaceholder.MatchString)
+		compoundSecret.MatchString(secret) && slices.ContainsFunc(secretPartSeparator.Split(secret, -1), wholePlaceholder.MatchString)
 }
 
 // checkPlaceholders records an error for each secret that is still a placeholder. It skips disabled sections.

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// reporter is a function that records an error or a warning.
-type reporter func(at Origin, path, format string, args ...any)
+// reportFunc is a function that records an error or a warning.
+type reportFunc func(at Origin, path, format string, args ...any)
 
 // PolicyErrors returns the policy errors that were downgraded to warnings, either because remediation is
 // disabled or because a released version accepted them. [File.Remediation] may omit the affected policies.
@@ -82,11 +82,11 @@ func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 }
 
 // checkClustersExist reports each unknown cluster name in the policy or binding at path.
-func (d *document) checkClustersExist(path string, clusters []Cluster, report reporter) {
+func (d *document) checkClustersExist(path string, clusters []Cluster, report reportFunc) {
 	s := d.settings[path+".clusters"]
 	for i, name := range get[[]string](d, path+".clusters") {
 		if !slices.ContainsFunc(clusters, func(c Cluster) bool { return c.Name == name }) {
-			report(s.item(i), path+".clusters", "there is no cluster %s", Quote(name))
+			report(s.itemOrigin(i), path+".clusters", "there is no cluster %s", Quote(name))
 		}
 	}
 }
@@ -139,7 +139,7 @@ func (d *document) warnPolicySelection(path string, r Remediation, i int) {
 		if !matchesLabels(c.Labels, p.Labels) {
 			why = "the cluster does not match the policy's labels"
 		}
-		d.warnNoEffect(d.settings[path+".clusters"].item(named), path+".clusters", "%s has no effect: %s", Quote(c.Name), why)
+		d.warnNoEffect(d.settings[path+".clusters"].itemOrigin(named), path+".clusters", "%s has no effect: %s", Quote(c.Name), why)
 	}
 }
 
@@ -156,9 +156,9 @@ func (d *document) describeUnmatchedLabel(wanted map[string]string) string {
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		switch existing, value := values[name], wanted[name]; {
 		case len(existing) == 0:
-			return fmt.Sprintf(", because none has the label %s%s", name, didYouMean(Nearest(name, slices.Sorted(maps.Keys(values)))))
+			return fmt.Sprintf(", because none has the label %s%s", name, didYouMean(ClosestMatch(name, slices.Sorted(maps.Keys(values)))))
 		case !slices.Contains(existing, value):
-			return fmt.Sprintf(", because none has %s: %s%s", name, Quote(value), didYouMean(Nearest(value, existing)))
+			return fmt.Sprintf(", because none has %s: %s%s", name, Quote(value), didYouMean(ClosestMatch(value, existing)))
 		}
 	}
 	return ""
@@ -167,7 +167,7 @@ func (d *document) describeUnmatchedLabel(wanted map[string]string) string {
 // warnUnreachableDailyLimit warns if the user has set max_per_day higher than the cooldown allows the policy to reach.
 func (d *document) warnUnreachableDailyLimit(path string, r Remediation, p Policy) {
 	reachable := int((day + r.Cooldown - 1) / r.Cooldown)
-	if p.Acts() && p.PerDay > reachable && d.customized(d.keysByPath["remediation.policies[].max_per_day"], path) {
+	if p.Acts() && p.MaxPerDay > reachable && d.customized(d.keysByPath["remediation.policies[].max_per_day"], path) {
 		d.warnNoEffect(d.settings[path].origin, path, "has no effect: remediation.cooldown is %s, which limits remedies to %d per 24 hours",
 			formatDuration(r.Cooldown), reachable)
 	}

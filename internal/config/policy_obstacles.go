@@ -41,7 +41,7 @@ func (f *File) Obstacles(p Policy, c Cluster) []Obstacle {
 }
 
 func (d *document) obstacles(r Remediation, p Policy, c Cluster) []Obstacle {
-	list := slices.Concat(nameCollision(r, p, c), d.missingMetricObstacles(p, c), d.gainObstacles(p, c))
+	list := slices.Concat(nameCollision(r, p, c), d.missingMetricObstacles(p, c), d.dbSizeObstacles(p, c))
 
 	hours := d.defragment().Hours
 	if p.Action == "defragment" && !p.Hours.overlaps(hours) {
@@ -95,9 +95,9 @@ func (d *document) missingMetricObstacles(p Policy, c Cluster) []Obstacle {
 	return nil
 }
 
-// gainObstacles returns an obstacle if the policy's condition needs an impossibly large database, or if it
+// dbSizeObstacles returns an obstacle if the policy's condition needs an impossibly large database, or if it
 // matches members that defragmentation would skip because of the limits in maintenance.defragment.
-func (d *document) gainObstacles(p Policy, c Cluster) []Obstacle {
+func (d *document) dbSizeObstacles(p Policy, c Cluster) []Obstacle {
 	used, _ := p.When.bounds(metricInUse)
 	minGain, maxGain := p.When.bounds(metricReclaimable)
 	_, largest := p.When.bounds(metricDatabase)
@@ -196,5 +196,5 @@ func (d *document) approvalObstacles(p Policy, c Cluster) []Obstacle {
 // certificates are assumed to be enabled, because they are set in the web configuration file.
 func (d *document) canLogIn(subject string) bool {
 	method, _, _ := strings.Cut(subject, ":")
-	return methodKeys[method] == "" || d.hasValue(methodKeys[method])
+	return authMethodKeys[method] == "" || d.hasValue(authMethodKeys[method])
 }

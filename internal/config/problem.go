@@ -80,12 +80,12 @@ type Problems []Problem
 
 // Error formats the problems, one per line.
 func (p Problems) Error() string {
-	return strings.Join(mapped(p, Problem.Error), "\n")
+	return strings.Join(mapSlice(p, Problem.Error), "\n")
 }
 
 // Unwrap returns the individual problems.
 func (p Problems) Unwrap() []error {
-	return mapped(p, func(p Problem) error { return p })
+	return mapSlice(p, func(p Problem) error { return p })
 }
 
 // maxProblems limits the number of reported problems, because loading an unrelated file can produce an error
@@ -97,7 +97,7 @@ const maxProblems = 100
 func sortProblems(list []Problem) Problems {
 	slices.SortStableFunc(list, func(a, b Problem) int {
 		return cmp.Or(
-			cmp.Compare(b2i(a.Origin.Source != InFile), b2i(b.Origin.Source != InFile)),
+			cmp.Compare(boolToInt(a.Origin.Source != InFile), boolToInt(b.Origin.Source != InFile)),
 			cmp.Compare(a.Origin.Name, b.Origin.Name),
 			cmp.Compare(a.Origin.Line, b.Origin.Line),
 			cmp.Compare(a.Origin.Column, b.Origin.Column),
@@ -113,7 +113,7 @@ func sortProblems(list []Problem) Problems {
 	return list
 }
 
-func b2i(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}

@@ -26,18 +26,18 @@ var prometheusKeys = []key{
 		doc: "Labels to keep on every alert and recorded series, such as `team`. They come from the targets or from a cluster's `labels`.",
 	},
 	{
-		path: "prometheus.etcd_selector", kind: kindText, check: selector, flag: "prometheus.etcd-selector", needsRestart: true,
+		path: "prometheus.etcd_selector", kind: kindText, check: checkSelector, flag: "prometheus.etcd-selector", needsRestart: true,
 		doc: "Matchers that select etcd's own targets for the native rules and dashboard, such as `job=\"kube-etcd\"`. " +
 			"By default, every target that exposes etcd metrics is selected.",
 	},
 	{
-		path: helperAlerts, kind: kindWord, def: "true", check: oneOf("true", "false", "watchdog"), flag: "prometheus.helper-alerts",
+		path: helperAlertsKey, kind: kindWord, def: "true", check: oneOf("true", "false", "watchdog"), flag: "prometheus.helper-alerts",
 		doc: "Whether rendered rules include the alerts with severity `none`, which Alertmanager must discard. " +
 			"With `false`, only the dead man's switch alert is kept, and only if the `alerts` section has a receiver for it. " +
 			"With `watchdog`, that alert is always kept so that you can route it yourself.",
 	},
 	{
-		path: nativeLimits, kind: kindSection,
+		path: nativeLimitsKey, kind: kindSection,
 		doc: "Limits for the native rules, which cannot read the exporter's thresholds. " +
 			"The limits are written into the rules at render time. " +
 			"A duration is effectively rounded up to the next histogram bucket boundary; " +
@@ -46,8 +46,8 @@ var prometheusKeys = []key{
 }
 
 const (
-	helperAlerts = "prometheus.helper_alerts"
-	nativeLimits = "prometheus.native_limits"
+	helperAlertsKey = "prometheus.helper_alerts"
+	nativeLimitsKey = "prometheus.native_limits"
 )
 
 // These limits apply only to the native rules (the alerts on etcd's own metrics). The other limits of those
@@ -60,29 +60,29 @@ const (
 
 // nativeLimitSpecs lists the limits of the native rules. Each limit's name is also its configuration key.
 var nativeLimitSpecs = append(
-	specsOf(ThresholdMaxLeaderChangesPerHour, ThresholdMaxPendingProposals, ThresholdDBQuotaRatioWarning,
+	thresholdSpecsNamed(ThresholdMaxLeaderChangesPerHour, ThresholdMaxPendingProposals, ThresholdDBQuotaRatioWarning,
 		ThresholdDBQuotaRatioCritical, ThresholdWALFsyncWarning, ThresholdWALFsyncCritical, ThresholdBackendCommit,
 		ThresholdWatchers, ThresholdKeysFallRatio, ThresholdKeysFallMin),
 	thresholdSpec{
-		Threshold: Threshold{Name: LimitLeasesPerHour, Value: 100_000}, kind: kindNumber, def: "100000", check: positive,
+		Threshold: Threshold{Name: LimitLeasesPerHour, Value: 100_000}, kind: kindNumber, def: "100000", check: checkPositive,
 		doc: "Maximum increase in the number of leases within an hour.",
 	},
 	thresholdSpec{
-		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: positive,
+		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: checkPositive,
 		doc: "Maximum round-trip time between members. The alert fires if most round trips take longer.",
 	},
 	thresholdSpec{
-		Threshold: Threshold{Name: LimitRequestDuration, Value: 1}, kind: kindSeconds, def: "1s", check: positive,
+		Threshold: Threshold{Name: LimitRequestDuration, Value: 1}, kind: kindSeconds, def: "1s", check: checkPositive,
 		doc: "Maximum 99th percentile request latency.",
 	},
 )
 
-func specsOf(names ...string) []thresholdSpec {
+func thresholdSpecsNamed(names ...string) []thresholdSpec {
 	return slices.DeleteFunc(slices.Clone(thresholdSpecs), func(s thresholdSpec) bool { return !slices.Contains(names, s.Name) })
 }
 
 func nativeLimitKeys() []key {
-	return mapped(nativeLimitSpecs, func(s thresholdSpec) key {
+	return mapSlice(nativeLimitSpecs, func(s thresholdSpec) key {
 		flag := "native-limit." + strings.ReplaceAll(s.Name, "_", "-")
 		return key{path: s.Name, kind: s.kind, def: s.def, check: s.check, flag: flag, doc: s.doc}
 	})
@@ -90,7 +90,7 @@ func nativeLimitKeys() []key {
 
 // NativeLimits lists the limits of the native rules, with their defaults.
 func NativeLimits() []Threshold {
-	return mapped(nativeLimitSpecs, func(s thresholdSpec) Threshold { return s.Threshold })
+	return mapSlice(nativeLimitSpecs, func(s thresholdSpec) Threshold { return s.Threshold })
 }
 
 // Prometheus returns the label conventions and native rule limits from the prometheus section.
@@ -109,7 +109,7 @@ func (f *File) Prometheus() promql.Site {
 		}
 	}
 	for _, s := range nativeLimitSpecs {
-		if value := number(d.settings[nativeLimits+"."+s.Name].value); value != s.Value {
+		if value := toFloat(d.settings[nativeLimitsKey+"."+s.Name].value); value != s.Value {
 			site.Limits[s.Name] = value
 		}
 	}
@@ -118,19 +118,19 @@ func (f *File) Prometheus() promql.Site {
 
 // HelperAlerts reports whether rendered rules include all helper alerts, which have severity "none" and are
 // not meant to notify anyone.
-func (f *File) HelperAlerts() bool { return get[string](f.c.doc, helperAlerts) == "true" }
+func (f *File) HelperAlerts() bool { return get[string](f.c.doc, helperAlertsKey) == "true" }
 
 // WatchdogHasReceiver reports whether the dead man's switch alert is delivered anywhere, either by the
 // rendered routes or by the user's own routes.
 func (f *File) WatchdogHasReceiver() bool {
 	a := f.Alerts()
-	return a.WatchdogFile != "" || a.Webhook.Enabled || get[string](f.c.doc, helperAlerts) == "watchdog"
+	return a.WatchdogFile != "" || a.Webhook.Enabled || get[string](f.c.doc, helperAlertsKey) == "watchdog"
 }
 
-// TakenLabels lists the label names that are already used by etcd-monitor's metrics, by its rules or by the
+// LabelsInUse lists the label names that are already used by etcd-monitor's metrics, by its rules or by the
 // series that the rules read. If one of them were configured as an identifying label, joins on it would match
 // nothing and their alerts would never fire.
-var TakenLabels = strings.Fields(`
+var LabelsInUse = strings.Fields(`
 	alarm alarm_type alertname alertstate benchmark branch bucket cause client_version cluster_id code collector
 	dry_run either endpoint exported_cluster exported_endpoint exported_service fault_severity field file goarch goos
 	goversion group grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method
@@ -143,7 +143,7 @@ func unreservedLabel(v any) error {
 	switch name := v.(string); {
 	case !labelNamePattern.MatchString(name) || strings.HasPrefix(name, "__"):
 		return errors.New("is not a valid label name")
-	case slices.Contains(TakenLabels, name):
+	case slices.Contains(LabelsInUse, name):
 		return errors.New("is already used as a label by the metrics or rules: copy your label to another name with relabel_configs")
 	}
 	if _, err := promql.Metrics("sum by (" + v.(string) + ") (up)"); err != nil {
@@ -152,7 +152,7 @@ func unreservedLabel(v any) error {
 	return nil
 }
 
-func selector(v any) error {
+func checkSelector(v any) error {
 	_, err := promql.ParseSelector(v.(string))
 	return err
 }
@@ -169,10 +169,10 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 	for i, name := range keep {
 		switch {
 		case name == label:
-			d.fail(d.settings[kept].item(i), kept, "the %s label already identifies the etcd cluster: "+
+			d.fail(d.settings[kept].itemOrigin(i), kept, "the %s label already identifies the etcd cluster: "+
 				"to keep your own label with this name, set prometheus.cluster_label to a different name", name)
 		case slices.Contains(keep[:i], name):
-			d.fail(d.settings[kept].item(i), kept, "%s is in the list twice", name)
+			d.fail(d.settings[kept].itemOrigin(i), kept, "%s is in the list twice", name)
 		}
 	}
 
@@ -183,9 +183,9 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 	}
 
 	for _, pair := range orderedThresholds {
-		low, high := d.settings[nativeLimits+"."+pair[0]].value, d.settings[nativeLimits+"."+pair[1]].value
-		if low != nil && number(low) > number(high) {
-			d.reportClusterError(nativeLimits, clusterError{
+		low, high := d.settings[nativeLimitsKey+"."+pair[0]].value, d.settings[nativeLimitsKey+"."+pair[1]].value
+		if low != nil && toFloat(low) > toFloat(high) {
+			d.reportClusterError(nativeLimitsKey, clusterError{
 				key: pair[0], format: formatValue(low) + " is above %s: " + formatValue(high),
 				other: pair[1], reverseFormat: formatValue(high) + " is below %s: " + formatValue(low),
 			})

@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-// TestEverySettingIsRead finds a key that is parsed and then used by nobody: the program must call
+// TestEverySettingIsUsedByTheProgram finds a key that is parsed and then used by nobody: the program must call
 // each method of File, and read each field of what they return. It goes by names, so it misses a
 // field that is called like one of another type.
-func TestEverySettingIsRead(t *testing.T) {
+func TestEverySettingIsUsedByTheProgram(t *testing.T) {
 	read := map[string]bool{}
 	err := filepath.WalkDir("../..", func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {

@@ -12,11 +12,11 @@ import (
 // unchanged, and so does a pipe.
 func (f *File) Changed(path string) bool {
 	data, err := textfile.ReadRegular(path, MaxFile)
-	return err == nil && sha256.Sum256(data) != f.c.sum
+	return err == nil && sha256.Sum256(data) != f.c.checksum
 }
 
 // Hash returns a short hexadecimal hash of the file content that f was loaded from.
-func (f *File) Hash() string { return hex.EncodeToString(f.c.sum[:hashLength]) }
+func (f *File) Hash() string { return hex.EncodeToString(f.c.checksum[:hashLength]) }
 
 // HashOf returns the value that [File.Hash] would return for a file with the given content.
 func HashOf(content []byte) string {

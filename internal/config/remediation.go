@@ -21,15 +21,15 @@ type Remediation struct {
 
 // Policy defines the action to take when a trigger fires.
 type Policy struct {
-	Name     string
-	Trigger  string // name of an entry in Triggers
-	Action   string // one of the trigger's Actions
-	When     When
-	Mode     string // Off, Plan, Approve or Act
-	Hours    Hours
-	PerDay   int               // maximum number of remedies per cluster in 24 hours
-	Clusters []string          // names of the selected clusters; empty selects all
-	Labels   map[string]string // labels that a cluster must have; empty selects all
+	Name      string
+	Trigger   string // name of an entry in Triggers
+	Action    string // one of the trigger's Actions
+	When      When
+	Mode      string // Off, Plan, Approve or Act
+	Hours     Hours
+	MaxPerDay int               // maximum number of remedies per cluster in 24 hours
+	Clusters  []string          // names of the selected clusters; empty selects all
+	Labels    map[string]string // labels that a cluster must have; empty selects all
 }
 
 // These are the values of Policy.Mode.
@@ -86,12 +86,12 @@ func (d *document) remediation() Remediation {
 			r.Policies = append(r.Policies, p)
 		}
 	}
-	r.Policies = append(r.Policies, Bundled()...)
+	r.Policies = append(r.Policies, BundledPolicies()...)
 	return r
 }
 
-// Bundled returns the built-in policies, which exist without being configured.
-func Bundled() []Policy {
+// BundledPolicies returns the built-in policies, which exist without being configured.
+func BundledPolicies() []Policy {
 	var list []Policy
 	for _, t := range Triggers {
 		if t.Bundled {
@@ -107,7 +107,7 @@ func (t Trigger) policy() Policy {
 	if err != nil {
 		panic(t.Name + ": " + err.Error()) // cannot happen: a test parses every default condition
 	}
-	return Policy{Name: t.Name, Trigger: t.Name, Action: t.Actions[0], When: when, Mode: Plan, PerDay: 2}
+	return Policy{Name: t.Name, Trigger: t.Name, Action: t.Actions[0], When: when, Mode: Plan, MaxPerDay: 2}
 }
 
 // policy decodes the policy at path. If it returns an error, key is the key that has the invalid value.
@@ -117,7 +117,7 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 	if trigger == "" {
 		trigger, key = text("name"), "name"
 	}
-	names := mapped(Triggers, func(t Trigger) string { return t.Name })
+	names := mapSlice(Triggers, func(t Trigger) string { return t.Name })
 	if err := oneOf(names...)(trigger); err != nil {
 		return Policy{}, key, fmt.Errorf("%s %w", Quote(trigger), err)
 	}
@@ -147,7 +147,7 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 	}
 	p.When.For = cmp.Or(own.For, p.When.For)
 
-	p.PerDay = int(get[int64](d, path+".max_per_day"))
+	p.MaxPerDay = int(get[int64](d, path+".max_per_day"))
 	p.Hours, _ = ParseHours(text("hours")) // cannot fail: the key has been validated
 	p.Clusters, p.Labels = slices.Clone(get[[]string](d, path+".clusters")), maps.Clone(get[map[string]string](d, path+".labels"))
 	return p, "when", err
@@ -207,7 +207,7 @@ func (r Remediation) SkipReason(i int, cluster string, labels map[string]string)
 
 // UserPolicies returns the user-defined policies, without the bundled ones.
 func (r Remediation) UserPolicies() []Policy {
-	return r.Policies[:max(len(r.Policies)-len(Bundled()), 0)]
+	return r.Policies[:max(len(r.Policies)-len(BundledPolicies()), 0)]
 }
 
 // matchesLabels reports whether labels contains every name and value in wanted. A label with an empty value is

@@ -122,7 +122,7 @@ func TestBundledPoliciesMatchManual(t *testing.T) {
 	if err != nil || len(warnings) > 0 {
 		t.Fatal(err, warnings)
 	}
-	if got, want := fmt.Sprintf("%+v", f.Remediation().UserPolicies()), fmt.Sprintf("%+v", Bundled()); got != want {
+	if got, want := fmt.Sprintf("%+v", f.Remediation().UserPolicies()), fmt.Sprintf("%+v", BundledPolicies()); got != want {
 		t.Errorf("the manual has\n%s\nwant\n%s", got, want)
 	}
 }

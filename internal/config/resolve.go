@@ -35,7 +35,7 @@ func (d *document) resolve(o Overrides) {
 	}
 	d.dropDisabledTLS()
 	d.merge(o)
-	d.derive()
+	d.deriveDefaults()
 }
 
 // dropDisabledTLS discards the file's TLS settings for each cluster that has tls.enabled set to false.
@@ -64,8 +64,8 @@ func (d *document) merge(o Overrides) {
 	}
 }
 
-// derive resolves alternative keys and computes the defaults that depend on other keys. It runs after merge.
-func (d *document) derive() {
+// deriveDefaults resolves alternative keys and computes the defaults that depend on other keys. It runs after merge.
+func (d *document) deriveDefaults() {
 	for _, c := range d.clusterPaths() {
 		d.resolveAlternatives(c+".endpoints", c+".dns_srv", c+".file")
 		d.enableImpliedTLS(c + ".tls.")
@@ -127,7 +127,7 @@ func (d *document) set(k *key, text string, origin Origin) {
 		delete(d.settings, k.path) // do not fall back to the file's value
 		return
 	}
-	for _, path := range d.expand(k.path) {
+	for _, path := range d.expandPath(k.path) {
 		if s, ok := d.settings[path]; !ok || s.origin.Source < origin.Source {
 			d.settings[path] = setting{value: v, origin: origin}
 		}
@@ -213,8 +213,8 @@ func (d *document) elementPaths(list string) []string {
 	return paths
 }
 
-// expand returns the concrete paths for a path in the key table, replacing "[]" with each list index.
-func (d *document) expand(path string) []string {
+// expandPath returns the concrete paths for a path in the key table, replacing "[]" with each list index.
+func (d *document) expandPath(path string) []string {
 	if d.hasClusterList() && strings.HasPrefix(path, "etcd.") {
 		return nil
 	}

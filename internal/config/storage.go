@@ -50,8 +50,8 @@ type Prometheus struct {
 	CAFile       string `key:"ca_file,file"`
 }
 
-// Writes reports whether history is written to a database.
-func (s *Storage) Writes() bool { return s.Path != "" || s.PostgreSQL != nil }
+// HasDatabase reports whether history is written to a database.
+func (s *Storage) HasDatabase() bool { return s.Path != "" || s.PostgreSQL != nil }
 
 // Storage returns the configuration of persistent history.
 func (f *File) Storage() Storage {
@@ -81,7 +81,7 @@ func (d *document) checkStorage() {
 		"prometheus.password_file", "prometheus.token_file", "prometheus.ca_file",
 	} {
 		before := len(d.problems)
-		d.read("storage." + name)
+		d.readReferencedFile("storage." + name)
 		if enabled.value != true && strings.HasPrefix(name, "postgresql.") { // PostgreSQL is disabled, so only warn
 			for _, p := range d.problems[before:] {
 				d.warn(p.Origin, p.Key, "%s", p.Message)

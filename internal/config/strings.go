@@ -9,8 +9,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// list reads a list of strings.
-func (d *document) list(n *yaml.Node, path string) (list []string, items []Origin) {
+// readList reads a list of strings.
+func (d *document) readList(n *yaml.Node, path string) (list []string, items []Origin) {
 	for i, e := range n.Content {
 		if d.checkString(e, path+"["+strconv.Itoa(i)+"]", false) {
 			list, items = append(list, e.Value), append(items, d.origin(e))
@@ -19,13 +19,13 @@ func (d *document) list(n *yaml.Node, path string) (list []string, items []Origi
 	return list, items
 }
 
-// stringMap reads a mapping of strings, as a map[string]string or map[string]Secret.
-func (d *document) stringMap(n *yaml.Node, path string, secret bool) any {
+// readStringMap reads a mapping of strings, as a map[string]string or map[string]Secret.
+func (d *document) readStringMap(n *yaml.Node, path string, secret bool) any {
 	shown, hidden := map[string]string{}, map[string]Secret{}
 	seen := map[string]Origin{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		k, v := n.Content[i], n.Content[i+1]
-		full := printable(join(path, k.Value))
+		full := printablePath(joinPath(path, k.Value))
 		if !d.checkString(k, path, secret) || !d.checkString(v, full, secret) {
 			continue
 		}
@@ -49,15 +49,15 @@ func (d *document) checkString(n *yaml.Node, path string, secret bool) bool {
 		return false
 	}
 	if n.Kind != yaml.ScalarNode || n.Tag != "!!str" {
-		d.fail(d.origin(n), path, "expected %s, got %s", kindText.expected, describe(n, secret))
+		d.fail(d.origin(n), path, "expected %s, got %s", kindText.expected, describeNode(n, secret))
 		return false
 	}
 	return true
 }
 
-// describe describes n for an error message about an unexpected type. If n may be a secret, the description
+// describeNode describes n for an error message about an unexpected type. If n may be a secret, the description
 // includes only its type.
-func describe(n *yaml.Node, secret bool) string {
+func describeNode(n *yaml.Node, secret bool) string {
 	switch {
 	case hasKind(n, yaml.SequenceNode):
 		return "a list"
@@ -82,9 +82,9 @@ func describe(n *yaml.Node, secret bool) string {
 // scalarTypeNames maps the YAML tags of non-string scalars to their descriptions in error messages.
 var scalarTypeNames = map[string]string{"!!int": "a number", "!!float": "a number", "!!bool": "a boolean", "!!timestamp": "a date"}
 
-// suggest returns the key that the user probably meant by an unknown name. In order, it looks for the same
+// suggestKey returns the key that the user probably meant by an unknown name. In order, it looks for the same
 // name in a subsection, a similar name in the same section, and the same name anywhere else.
-func (d *document) suggest(name string, s *node) string {
+func (d *document) suggestKey(name string, s *node) string {
 	if len(d.problems) > maxProblems { // the error will not be shown anyway
 		return ""
 	}
@@ -92,7 +92,7 @@ func (d *document) suggest(name string, s *node) string {
 	prefix := ""
 	if s.key != nil {
 		prefix = s.key.path + "."
-		if s.repeated() {
+		if s.isSectionList() {
 			prefix = s.key.path + "[]."
 		}
 	}
@@ -108,10 +108,10 @@ func (d *document) suggest(name string, s *node) string {
 		elsewhere = cmp.Or(elsewhere, k.path)
 	}
 
-	if similar := Nearest(name, s.order); similar != "" {
+	if similar := ClosestMatch(name, s.childNames); similar != "" {
 		return similar
 	}
-	for _, k := range s.order {
+	for _, k := range s.childNames {
 		if len(name) > 2 && strings.HasPrefix(k, name) {
 			return k
 		}
@@ -119,15 +119,15 @@ func (d *document) suggest(name string, s *node) string {
 	return elsewhere
 }
 
-func join(path, name string) string {
+func joinPath(path, name string) string {
 	if path == "" {
 		return name
 	}
 	return path + "." + name
 }
 
-// printable formats a path in one line, even if its keys contain special characters.
-func printable(path string) string {
+// printablePath formats a path in one line, even if its keys contain special characters.
+func printablePath(path string) string {
 	path = Masked(path)
 	if r := []rune(path); len(r) > 120 {
 		path = string(r[:120]) + "..."

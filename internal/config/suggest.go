@@ -10,8 +10,8 @@ func didYouMean(word string) string {
 	return " (did you mean " + strconv.Quote(word) + "?)"
 }
 
-// Nearest returns the word that is most similar to s, or "" if none is similar enough.
-func Nearest(s string, words []string) string {
+// ClosestMatch returns the word that is most similar to s, or "" if none is similar enough.
+func ClosestMatch(s string, words []string) string {
 	if len(s) > 64 { // not a typo, and comparing is expensive
 		return ""
 	}

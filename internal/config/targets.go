@@ -18,7 +18,7 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 
 	d := newDocument(file)
 	if !hasKind(top, yaml.SequenceNode) && !isNull(top) {
-		d.fail(d.origin(top), "", "expected a list of groups with targets, got %s", describe(top, true))
+		d.fail(d.origin(top), "", "expected a list of groups with targets, got %s", describeNode(top, true))
 		return nil, sortProblems(d.problems)
 	}
 
@@ -32,10 +32,10 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 
 		at := "[" + strconv.Itoa(i) + "]"
 		if !hasKind(group, yaml.MappingNode) {
-			d.fail(d.origin(group), at, "expected a mapping, got %s", describe(group, true))
+			d.fail(d.origin(group), at, "expected a mapping, got %s", describeNode(group, true))
 			continue
 		}
-		d.section(group, targetGroup, at)
+		d.readSection(group, targetGroup, at)
 		for _, u := range d.parseURLs(at+".targets", func(e string) (string, error) { return parseSingleEndpoint(e, secure) }) {
 			if !seen[u] {
 				seen[u] = true

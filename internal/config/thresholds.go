@@ -58,14 +58,14 @@ var thresholdSpecs = []thresholdSpec{
 		Threshold: Threshold{Name: ThresholdMaxLatency, Value: 0.1},
 		key:       "max_latency_ms",
 		flag:      "max-latency-ms",
-		kind:      kindNumber, def: "100", check: positive, toBaseUnit: fromMilliseconds,
+		kind:      kindNumber, def: "100", check: checkPositive, toBaseUnit: fromMilliseconds,
 		doc: "Maximum 99th percentile probe latency, in milliseconds.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxDBSize, Value: 8192 << 20},
 		key:       "max_database_size_mb",
 		flag:      "max-db-size-mb",
-		kind:      kindNumber, def: "8192", check: positive, toBaseUnit: fromMebibytes,
+		kind:      kindNumber, def: "8192", check: checkPositive, toBaseUnit: fromMebibytes,
 		doc: "Maximum database size, in MiB.",
 	},
 	{
@@ -79,14 +79,14 @@ var thresholdSpecs = []thresholdSpec{
 		Threshold: Threshold{Name: ThresholdMaxLeaderChangesPerHour, Value: 3},
 		key:       "max_leader_changes_per_hour",
 		flag:      "max-leader-changes",
-		kind:      kindNumber, def: "3", check: positive, toBaseUnit: identity,
+		kind:      kindNumber, def: "3", check: checkPositive, toBaseUnit: identity,
 		doc: "Maximum number of leader changes per hour.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxErrorRatio, Value: 0.05},
 		key:       "max_error_rate",
 		flag:      "max-error-rate",
-		kind:      kindNumber, def: "0.05", check: ratio, toBaseUnit: identity,
+		kind:      kindNumber, def: "0.05", check: checkRatio, toBaseUnit: identity,
 		doc: "Maximum fraction of failed requests, from 0 to 1.",
 	},
 	{
@@ -100,112 +100,112 @@ var thresholdSpecs = []thresholdSpec{
 		Threshold: Threshold{Name: ThresholdMaxPendingProposals, Value: 100},
 		key:       "max_pending_proposals",
 		flag:      "max-pending-proposals",
-		kind:      kindNumber, def: "100", check: positive, toBaseUnit: identity,
+		kind:      kindNumber, def: "100", check: checkPositive, toBaseUnit: identity,
 		doc: "Maximum number of pending raft proposals per member.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdDBQuotaRatioWarning, Value: 0.80},
 		key:       "db_quota_ratio_warning",
 		flag:      "threshold.db-quota-ratio-warning",
-		kind:      kindNumber, def: "0.8", check: all(positive, ratio), toBaseUnit: identity,
+		kind:      kindNumber, def: "0.8", check: allChecks(checkPositive, checkRatio), toBaseUnit: identity,
 		doc: "Warning threshold for space quota usage, as a fraction from 0 to 1.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdDBQuotaRatioCritical, Value: 0.95},
 		key:       "db_quota_ratio_critical",
 		flag:      "threshold.db-quota-ratio-critical",
-		kind:      kindNumber, def: "0.95", check: all(positive, ratio), toBaseUnit: identity,
+		kind:      kindNumber, def: "0.95", check: allChecks(checkPositive, checkRatio), toBaseUnit: identity,
 		doc: "Critical threshold for space quota usage, as a fraction from 0 to 1.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdWALFsyncWarning, Value: 0.1},
 		key:       "wal_fsync_p99_seconds_warning",
 		flag:      "threshold.wal-fsync-p99-seconds-warning",
-		kind:      kindSeconds, def: "100ms", check: positive, toBaseUnit: identity,
+		kind:      kindSeconds, def: "100ms", check: checkPositive, toBaseUnit: identity,
 		doc: "Warning threshold for the 99th percentile WAL fsync duration.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdWALFsyncCritical, Value: 0.5},
 		key:       "wal_fsync_p99_seconds_critical",
 		flag:      "threshold.wal-fsync-p99-seconds-critical",
-		kind:      kindSeconds, def: "500ms", check: positive, toBaseUnit: identity,
+		kind:      kindSeconds, def: "500ms", check: checkPositive, toBaseUnit: identity,
 		doc: "Critical threshold for the 99th percentile WAL fsync duration.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdBackendCommit, Value: 0.25},
 		key:       "backend_commit_p99_seconds",
 		flag:      "threshold.backend-commit-p99-seconds",
-		kind:      kindSeconds, def: "250ms", check: positive, toBaseUnit: identity,
+		kind:      kindSeconds, def: "250ms", check: checkPositive, toBaseUnit: identity,
 		doc: "Maximum 99th percentile backend commit duration.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdWatchers, Value: 10_000},
 		key:       "watchers",
 		flag:      "threshold.watchers",
-		kind:      kindNumber, def: "10000", check: positive, toBaseUnit: identity,
+		kind:      kindNumber, def: "10000", check: checkPositive, toBaseUnit: identity,
 		doc: "Maximum number of watchers per member.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdLeases, Value: 100_000},
 		key:       "leases",
 		flag:      "threshold.leases",
-		kind:      kindNumber, def: "100000", check: positive, toBaseUnit: identity,
+		kind:      kindNumber, def: "100000", check: checkPositive, toBaseUnit: identity,
 		doc: "Maximum number of leases in a cluster.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMemory, Value: 0},
 		key:       "memory_bytes",
 		flag:      "threshold.memory-bytes",
-		kind:      kindSize, def: "", check: positive, toBaseUnit: identity,
+		kind:      kindSize, def: "", check: checkPositive, toBaseUnit: identity,
 		doc: "Maximum resident memory per member. There is no default, because the right value depends on the machine.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdCertificateWarning, Value: 14 * 24 * 3600},
 		key:       "certificate_warning_seconds",
 		flag:      "threshold.certificate-warning-seconds",
-		kind:      kindSeconds, def: "14d", check: positive, toBaseUnit: identity,
+		kind:      kindSeconds, def: "14d", check: checkPositive, toBaseUnit: identity,
 		doc: "Warning threshold for the time until a certificate expires.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdCertificateCritical, Value: 2 * 24 * 3600},
 		key:       "certificate_critical_seconds",
 		flag:      "threshold.certificate-critical-seconds",
-		kind:      kindSeconds, def: "2d", check: positive, toBaseUnit: identity,
+		kind:      kindSeconds, def: "2d", check: checkPositive, toBaseUnit: identity,
 		doc: "Critical threshold for the time until a certificate expires.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdSnapshotMaxAge, Value: 26 * 3600},
 		key:       "snapshot_max_age_seconds",
 		flag:      "threshold.snapshot-max-age-seconds",
-		kind:      kindSeconds, def: "26h", check: positive, toBaseUnit: identity,
+		kind:      kindSeconds, def: "26h", check: checkPositive, toBaseUnit: identity,
 		doc: "Maximum age of the latest backup.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdKeysFallRatio, Value: 0.1},
 		key:       "keys_fall_ratio",
 		flag:      "threshold.keys-fall-ratio",
-		kind:      kindNumber, def: "0.1", check: all(positive, ratio), toBaseUnit: identity,
+		kind:      kindNumber, def: "0.1", check: allChecks(checkPositive, checkRatio), toBaseUnit: identity,
 		doc: "Report a possible mass deletion when this fraction of all keys (0 to 1) disappears within five minutes.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdKeysFallMin, Value: 100},
 		key:       "keys_fall_min",
 		flag:      "threshold.keys-fall-min",
-		kind:      kindNumber, def: "100", check: positive, toBaseUnit: identity,
+		kind:      kindNumber, def: "100", check: checkPositive, toBaseUnit: identity,
 		doc: "Minimum number of keys that must disappear before a possible mass deletion is reported, regardless of the fraction.",
 	},
 }
 
 // thresholdKeys returns the thresholds as rows of the table of keys.
 func thresholdKeys() []key {
-	return mapped(thresholdSpecs, func(l thresholdSpec) key {
+	return mapSlice(thresholdSpecs, func(l thresholdSpec) key {
 		return key{path: l.key, kind: l.kind, def: l.def, check: l.check, flag: l.flag, doc: l.doc}
 	})
 }
 
 // ThresholdNames lists the names of all thresholds, in documentation order.
 func ThresholdNames() []string {
-	return mapped(thresholdSpecs, func(l thresholdSpec) string { return l.Name })
+	return mapSlice(thresholdSpecs, func(l thresholdSpec) string { return l.Name })
 }
 
 // Effective lists the thresholds that apply to a cluster, in documentation order. It omits thresholds that

@@ -38,8 +38,8 @@ func (d *document) reportClusterError(path string, f clusterError) {
 // isExplicit reports whether a key was set explicitly, rather than by default.
 func (d *document) isExplicit(path string) bool { return d.settings[path].origin.Source != Default }
 
-// validate checks that the keys of the cluster at path are complete and consistent.
-func (d *document) validate(path string, c Cluster) {
+// validateCluster checks that the keys of the cluster at path are complete and consistent.
+func (d *document) validateCluster(path string, c Cluster) {
 	if c.Name == "" {
 		d.reportClusterError(path, clusterError{key: "name", format: "the cluster has no name"})
 	}

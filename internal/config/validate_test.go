@@ -21,7 +21,7 @@ func usable(change func(*Cluster)) Cluster {
 // validated returns the problems that validate finds in a cluster.
 func validated(c Cluster) error {
 	d := newDocument("")
-	if d.validate("etcd", c); len(d.problems) > 0 {
+	if d.validateCluster("etcd", c); len(d.problems) > 0 {
 		return Problems(d.problems)
 	}
 	return nil
@@ -140,7 +140,7 @@ func TestValidateRejectsInvalidThresholds(t *testing.T) {
 	}
 }
 
-func TestEffectiveThresholds(t *testing.T) {
+func TestMinAvailableNodesIsCappedAtVoterCount(t *testing.T) {
 	minAvailable := func(given Thresholds, voters int, known bool) float64 {
 		for _, e := range given.Effective(voters, known) {
 			if e.Name == "min_available_nodes" {

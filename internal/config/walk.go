@@ -12,15 +12,15 @@ import (
 
 // setting is a value and its origin.
 type setting struct {
-	value  any
-	origin Origin
-	items  []Origin // origins of the elements, for a list in the file
+	value       any
+	origin      Origin
+	itemOrigins []Origin // origins of the elements, for a list in the file
 }
 
-// item returns the origin of element i of a list.
-func (s setting) item(i int) Origin {
-	if i < len(s.items) {
-		return s.items[i]
+// itemOrigin returns the origin of element i of a list.
+func (s setting) itemOrigin(i int) Origin {
+	if i < len(s.itemOrigins) {
+		return s.itemOrigins[i]
 	}
 	return s.origin
 }
@@ -45,15 +45,15 @@ type document struct {
 	permissionWarned map[string]bool // files whose permissions have already caused a warning
 
 	// These functions access the file system and the clock. Tests replace them.
-	open func(name string) ([]byte, error)
-	mode func(name string) (mode fs.FileMode, ok bool) // returns a file's permissions; ok is false if unknown
-	now  func() time.Time
+	open     func(name string) ([]byte, error)
+	statMode func(name string) (mode fs.FileMode, ok bool) // returns a file's permissions; ok is false if unknown
+	now      func() time.Time
 }
 
 func newDocument(file string) *document {
 	return &document{
 		file: file, keysByPath: byPath, settings: map[string]setting{}, sections: map[string]Origin{}, listLengths: map[string]int{},
-		permissionWarned: map[string]bool{}, open: readFile, mode: fileMode, now: time.Now,
+		permissionWarned: map[string]bool{}, open: readFile, statMode: fileMode, now: time.Now,
 	}
 }
 
@@ -85,17 +85,17 @@ func (d *document) walk(n *yaml.Node, s *node, path string, pos Origin) {
 		pos = d.origin(n)
 	}
 	switch {
-	case s.leaf():
-		d.leaf(n, s.key, path, pos)
-	case s.repeated():
-		d.sectionList(n, s, path, pos)
+	case s.isLeaf():
+		d.readLeaf(n, s.key, path, pos)
+	case s.isSectionList():
+		d.readSectionList(n, s, path, pos)
 	case null: // a section whose keys are all commented out
 		d.sections[path] = pos
 	case !hasKind(n, yaml.MappingNode):
-		d.fail(pos, path, "expected %s, got %s", kindSection.expected, describe(n, true))
+		d.fail(pos, path, "expected %s, got %s", kindSection.expected, describeNode(n, true))
 	default:
 		d.sections[path] = pos
-		d.section(n, s, path)
+		d.readSection(n, s, path)
 	}
 }
 
@@ -104,8 +104,8 @@ func hasKind(n *yaml.Node, kind yaml.Kind) bool {
 	return n.Kind == kind && (kind != yaml.MappingNode || n.Tag == "!!map") && (kind != yaml.SequenceNode || n.Tag == "!!seq")
 }
 
-// section reads the keys of a mapping.
-func (d *document) section(n *yaml.Node, s *node, path string) {
+// readSection reads the keys of a mapping.
+func (d *document) readSection(n *yaml.Node, s *node, path string) {
 	seen := map[string]Origin{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		k, v := n.Content[i], n.Content[i+1]
@@ -114,9 +114,9 @@ func (d *document) section(n *yaml.Node, s *node, path string) {
 			d.fail(at, path, "a key must be a plain string")
 			continue
 		}
-		full := join(path, k.Value)
+		full := joinPath(path, k.Value)
 		if first, twice := seen[k.Value]; twice {
-			d.fail(at, printable(full), "duplicate key (first used %s)", first.location())
+			d.fail(at, printablePath(full), "duplicate key (first used %s)", first.location())
 			continue
 		}
 		seen[k.Value] = at
@@ -125,15 +125,15 @@ func (d *document) section(n *yaml.Node, s *node, path string) {
 		case child != nil:
 			d.walk(v, child, full, at)
 		default:
-			d.fail(at, printable(full), "unknown key%s", didYouMean(d.suggest(k.Value, s)))
+			d.fail(at, printablePath(full), "unknown key%s", didYouMean(d.suggestKey(k.Value, s)))
 		}
 	}
 }
 
-// sectionList reads a list of sections.
-func (d *document) sectionList(n *yaml.Node, s *node, path string, pos Origin) {
+// readSectionList reads a list of sections.
+func (d *document) readSectionList(n *yaml.Node, s *node, path string, pos Origin) {
 	if !hasKind(n, yaml.SequenceNode) {
-		d.fail(pos, path, "expected %s, got %s", kindSectionList.expected, describe(n, true))
+		d.fail(pos, path, "expected %s, got %s", kindSectionList.expected, describeNode(n, true))
 		return
 	}
 	list := n.Content
@@ -148,28 +148,28 @@ func (d *document) sectionList(n *yaml.Node, s *node, path string, pos Origin) {
 		case e.Kind == yaml.AliasNode || e.Anchor != "":
 			d.fail(d.origin(e), at, "%s", noAliasesMessage)
 		case !hasKind(e, yaml.MappingNode):
-			d.fail(d.origin(e), at, "expected %s, got %s", kindSection.expected, describe(e, true))
+			d.fail(d.origin(e), at, "expected %s, got %s", kindSection.expected, describeNode(e, true))
 		default:
 			d.sections[at] = d.origin(e)
-			d.section(e, s, at)
+			d.readSection(e, s, at)
 		}
 	}
 }
 
-// leaf parses and validates the value of key k, and stores it in d.settings.
-func (d *document) leaf(n *yaml.Node, k *key, path string, pos Origin) {
+// readLeaf parses and validates the value of key k, and stores it in d.settings.
+func (d *document) readLeaf(n *yaml.Node, k *key, path string, pos Origin) {
 	if !hasKind(n, k.kind.nodeKind) || n.Kind == yaml.ScalarNode && !slices.Contains(k.kind.tags, n.Tag) {
-		d.fail(pos, path, "expected %s, got %s", k.kind.expected, describe(n, k.kind.secret))
+		d.fail(pos, path, "expected %s, got %s", k.kind.expected, describeNode(n, k.kind.secret))
 		return
 	}
 	got := setting{origin: pos}
 	var err error
 	switch {
 	case k.kind == kindList:
-		got.value, got.items = d.list(n, path)
+		got.value, got.itemOrigins = d.readList(n, path)
 		d.checkElements(k, path, got)
 	case k.kind.nodeKind == yaml.MappingNode:
-		got.value = d.stringMap(n, path, k.kind.secret)
+		got.value = d.readStringMap(n, path, k.kind.secret)
 		d.checkElements(k, path, got)
 	default:
 		got.value, err = k.kind.read(n.Value, k.check)
@@ -184,9 +184,9 @@ func (d *document) leaf(n *yaml.Node, k *key, path string, pos Origin) {
 // checkElements validates a list or a mapping. List elements are checked individually, so that an error
 // points to the invalid element.
 func (d *document) checkElements(k *key, path string, s setting) {
-	valid := check(unquoted)
+	valid := check(checkUnquoted)
 	if k.check != nil {
-		valid = all(unquoted, k.check)
+		valid = allChecks(checkUnquoted, k.check)
 	}
 	list, ok := s.value.([]string)
 	if !ok {
@@ -197,7 +197,7 @@ func (d *document) checkElements(k *key, path string, s setting) {
 	}
 	for i, e := range list {
 		if err := valid([]string{e}); err != nil {
-			d.fail(s.items[i], path, "%s", err)
+			d.fail(s.itemOrigins[i], path, "%s", err)
 		}
 	}
 }

@@ -217,8 +217,8 @@ func parseFsync(s string, below bool) (float64, error) {
 	}
 	_, notBare := strconv.ParseFloat(s, 64)
 
-	switch n := number(parsed); {
-	case positive(n) != nil:
+	switch n := toFloat(parsed); {
+	case checkPositive(n) != nil:
 		return 0, errors.New("is not a positive number: " + want)
 	case n >= maxFsyncBucket && !below && notBare == nil:
 		return 0, fmt.Errorf("has no unit and would be read as seconds: write %sms if you mean milliseconds", formatValue(n))

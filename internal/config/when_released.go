@@ -27,10 +27,10 @@ func parseLegacyWhen(s string) (w When, ok bool) {
 			return When{}, false
 		}
 		limit, err := parseSeconds(words[2])
-		if err != nil || positive(limit) != nil || words[0] != metricFsync && number(limit) >= 1 {
+		if err != nil || checkPositive(limit) != nil || words[0] != metricFsync && toFloat(limit) >= 1 {
 			return When{}, false
 		}
-		w.All = append(w.All, Comparison{Figure: words[0], Below: words[1] == "<", Limit: number(limit)})
+		w.All = append(w.All, Comparison{Figure: words[0], Below: words[1] == "<", Limit: toFloat(limit)})
 	}
 	return w, true
 }

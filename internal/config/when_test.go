@@ -98,11 +98,11 @@ func FuzzParseWhen(f *testing.F) {
 		}
 
 		for _, c := range w.All {
-			if !slices.Contains(Figures, c.Figure) || positive(c.Limit) != nil || c.IsQuotaFraction() && c.Limit >= 1 {
+			if !slices.Contains(Figures, c.Figure) || checkPositive(c.Limit) != nil || c.IsQuotaFraction() && c.Limit >= 1 {
 				t.Fatalf("%q: %v", text, c)
 			}
 		}
-		printed := strings.Join(mapped(w.All, Comparison.String), " and ")
+		printed := strings.Join(mapSlice(w.All, Comparison.String), " and ")
 		if w.For != 0 {
 			printed += " for " + w.For.String()
 		}
@@ -131,7 +131,7 @@ func TestReleasedConditionsStillLoad(t *testing.T) {
 			t.Fatalf("%s: %v", text, err)
 		}
 		p := f.Remediation().Policies[0]
-		if got := fmt.Sprint(p.When.All, p.When.For); got != want || p.PerDay != 3 || len(f.PolicyErrors()) != 1 || !strings.Contains(fmt.Sprint(warnings), text) {
+		if got := fmt.Sprint(p.When.All, p.When.For); got != want || p.MaxPerDay != 3 || len(f.PolicyErrors()) != 1 || !strings.Contains(fmt.Sprint(warnings), text) {
 			t.Errorf("%s: %+v, with the warnings %v", text, p, warnings)
 		}
 	}

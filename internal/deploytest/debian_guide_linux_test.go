@@ -38,7 +38,7 @@ func TestGuideOnDebianWorksAsWritten(t *testing.T) {
 	s.tryLaterSettings()
 }
 
-func TestSoakGuideOnDebianWithRealAlertDelays(t *testing.T) {
+func TestSoakDebianGuideWorksWithRealAlertDelays(t *testing.T) {
 	suite.Soak(t, "waits for the alert as long as the reader does")
 	s := startDebian(t)
 	defer s.logIfFailed()

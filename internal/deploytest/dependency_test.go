@@ -201,7 +201,7 @@ func TestChartOmitsUserAndGroupIDsOnOpenShift(t *testing.T) {
 }
 
 // The output of helm template says what could not be looked up.
-func TestChartOutputNotesFailedClusterLookups(t *testing.T) {
+func TestChartOutputReportsMissingMonitoringStack(t *testing.T) {
 	suite.Kubernetes(t)
 	for want, values := range map[string][]string{
 		"# No ServiceMonitor and no alerts": {"--set=preset=kubeadm"},

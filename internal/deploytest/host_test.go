@@ -31,9 +31,9 @@ func nextSteps(t *testing.T, report string, texts ...string) (script string) {
 	return script
 }
 
-// TestDiagnoseStepsRepairDebianEtcdPackage breaks Debian's etcd package in several ways under a real systemd, and follows the steps
+// TestDiagnoseAdviceRepairsBrokenDebianEtcd breaks Debian's etcd package in several ways under a real systemd, and follows the steps
 // that diagnose prints.
-func TestDiagnoseStepsRepairDebianEtcdPackage(t *testing.T) {
+func TestDiagnoseAdviceRepairsBrokenDebianEtcd(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	root := t.TempDir()

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestMakeInstall(t *testing.T) {
+func TestMakeInstallHonoursPrefixAndDestdir(t *testing.T) {
 	suite.Integration(t)
 	s := newMacSourceTree(t)
 	for variables, dir := range map[string]string{
@@ -27,7 +27,7 @@ func TestMakeInstall(t *testing.T) {
 }
 
 // The PATH of sudo has no Go.
-func TestMakeInstallWithoutGo(t *testing.T) {
+func TestMakeInstallUsesBuiltBinaryIfGoIsMissing(t *testing.T) {
 	suite.Integration(t)
 	s := newSourceTree(t)
 	const install = "make install GO=no-such-go PREFIX=prefix"

@@ -163,7 +163,7 @@ func TestChartScopedRulesFitWithSeveralNamespaces(t *testing.T) {
 
 // Every selector repeats the names, so a new rule in the largest object reduces the number of clusters that fit.
 // Version 1.4.0 accepted 50 of these clusters, and kubectl could apply it with 19.
-func TestChartScopesAsManyNamedClustersAsBefore(t *testing.T) {
+func TestChartScopedRulesFitAsManyClustersAsV140(t *testing.T) {
 	suite.Kubernetes(t)
 	withClusters := func(count int) []object {
 		var clusters []object

@@ -333,7 +333,7 @@ func TestChartBacksUpToObjectStore(t *testing.T) {
 
 // The backup job can read the key of every preset, also if it belongs to another
 // user, and has a container with a valid name for each cluster.
-func TestChartBackupJobCapabilitiesAndContainerNames(t *testing.T) {
+func TestChartBackupJobCanReadKeysAndHasValidNames(t *testing.T) {
 	suite.Kubernetes(t)
 	clusters := func(names ...string) []string {
 		values := []string{"preset=external", "backup.volume.persistentVolumeClaim.claimName=backup"}

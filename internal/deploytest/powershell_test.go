@@ -105,8 +105,8 @@ func TestPowerShellBuildScriptWorksInCheckout(t *testing.T) {
 	})
 }
 
-// TestPowerShellSlowCommandsWorkInSmallModule covers the slow commands cheaply, and without a git repository.
-func TestPowerShellSlowCommandsWorkInSmallModule(t *testing.T) {
+// TestPowerShellScriptRunsSlowBuildCommands covers the slow commands cheaply, and without a git repository.
+func TestPowerShellScriptRunsSlowBuildCommands(t *testing.T) {
 	suite.Alone(t)
 	smallModule(t).checkSlowCommands(t)
 }

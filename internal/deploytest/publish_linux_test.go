@@ -32,7 +32,7 @@ func TestForkPublishesToItsOwnRegistry(t *testing.T) {
 }
 
 // GitHub sets GITHUB_REPOSITORY in every workflow, also in one that only builds these sources.
-func TestDockerBuildTagsChartImageNameEvenInFork(t *testing.T) {
+func TestForkImageIsAlsoTaggedWithChartDefault(t *testing.T) {
 	suite.Integration(t)
 	s := newFork(t)
 	documented := in[string](t, documents(t, read(t, "helm/etcd-monitor/values.yaml"))[0], "image", "repository")

@@ -240,7 +240,7 @@ func (d *divergences) report(t *testing.T) {
 	}
 }
 
-func TestDivergeDescribesFiringTimeDifferences(t *testing.T) {
+func TestRuleComparisonDescribesFiringTimeChanges(t *testing.T) {
 	once := []span{{From: 5 * time.Minute, To: 10 * time.Minute}}
 	for want, present := range map[string][]span{
 		"":                          {{From: 4 * time.Minute, To: 11 * time.Minute}},

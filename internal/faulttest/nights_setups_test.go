@@ -42,7 +42,7 @@ func TestExporterRulesAlertInEveryBundledSetup(t *testing.T) {
 	}
 }
 
-func TestRecurringSlowSyncsKeepPageFiring(t *testing.T) {
+func TestRecurringSlowFsyncsKeepCriticalAlertFiring(t *testing.T) {
 	suite.Rules(t)
 	for name, s := range map[string]setup{
 		"exporter":      {exporters: 1, exporterRules: true},

@@ -81,7 +81,7 @@ func divide(t testing.TB, rule string, spans, waits int) string {
 	})
 }
 
-func TestRescaleShortensRuleDurations(t *testing.T) {
+func TestRescaledRulesHaveShorterDurations(t *testing.T) {
 	for _, c := range []struct{ in, out string }{
 		{"      for: 1h\n", "      for: 2m\n"},
 		{"      keep_firing_for: 1m\n", "      keep_firing_for: 20s\n"},

@@ -142,7 +142,7 @@ func (p pauses) position(values []float64, all [][]float64) []run {
 	return runs
 }
 
-func TestStretchInsertsScrapesIntoSeries(t *testing.T) {
+func TestStretchedRecordingGetsExtraScrapes(t *testing.T) {
 	gone := math.NaN()
 	table := []struct {
 		name   string

@@ -21,12 +21,12 @@ var ErrUnsupportedYAML = errors.New("the file uses YAML features that etcd-monit
 // ParseYAML returns the root node of the first document in a file, with aliases and merges resolved and
 // overridden keys removed. Its errors never quote the file's content.
 func ParseYAML(file string, text []byte) (*yaml.Node, error) {
-	docs, err := config.Documents(text, 1)
+	docs, err := config.ParseYAMLDocuments(text, 1)
 	if err != nil {
 		if yaml2.Unmarshal(text, new(any)) == nil {
 			return nil, ErrUnsupportedYAML
 		}
-		line, _, _ := config.InvalidYAML(text, err)
+		line, _, _ := config.DescribeYAMLError(text, err)
 		return nil, fmt.Errorf("%s is not valid YAML", Origin{File: file, Line: line})
 	}
 	if len(docs) == 0 || len(docs[0].Content) == 0 {

@@ -44,7 +44,7 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 	}
 
 	if c.OIDC.IssuerURL != "" {
-		provider := &provider{url: c.OIDC.IssuerURL, client: newProviderClient(&throttledTransport{next: http.DefaultTransport, now: now, last: map[string]time.Time{}})}
+		provider := &provider{url: c.OIDC.IssuerURL, client: newProviderClient(&throttledTransport{next: http.DefaultTransport, now: now, lastRequestByURL: map[string]time.Time{}})}
 		bearer := &issuer{
 			method: ByOIDC, keys: provider.keySet, claims: claims, name: c.OIDC.IssuerURL, audience: c.OIDC.Audience,
 			algorithms: c.OIDC.Algorithms, leeway: c.Leeway, maxLifetime: c.MaxLifetime, now: now,
@@ -117,7 +117,7 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 	switch {
 	case errors.Is(err, errProviderUnavailable):
 		a.outages.report(err)
-		return Caller{}, &Error{Status: http.StatusServiceUnavailable, Message: "the token cannot be verified at the moment", RetryAfter: minKeysInterval}
+		return Caller{}, &Error{Status: http.StatusServiceUnavailable, Message: "the token cannot be verified at the moment", RetryAfter: minKeyFetchInterval}
 	case err != nil:
 		// Log the reason but do not send it to the client, because it could help an attacker to guess tokens.
 		a.log.Debug("token rejected", "remote", r.RemoteAddr, "err", err)

@@ -39,7 +39,7 @@ func TestOnlyValidOIDCTokensAreAccepted(t *testing.T) {
 	s := serve(t, Options{Authenticator: a}, who)
 	now := time.Now()
 	at := func(d time.Duration) int64 { return now.Add(d).Unix() }
-	none := rawURL.EncodeToString([]byte(`{"alg":"none"}`)) + "." + rawURL.EncodeToString(fmt.Appendf(nil, `{"iss":%q,"aud":"etcd-monitor","sub":"ann","exp":%d}`, p.URL, at(time.Hour))) + "."
+	none := base64URL.EncodeToString([]byte(`{"alg":"none"}`)) + "." + base64URL.EncodeToString(fmt.Appendf(nil, `{"iss":%q,"aud":"etcd-monitor","sub":"ann","exp":%d}`, p.URL, at(time.Hour))) + "."
 	_, other, _ := ed25519.GenerateKey(nil)
 	for _, c := range []struct {
 		name, token, want string
@@ -88,7 +88,7 @@ func TestForgedTokensDoNotFloodProvider(t *testing.T) {
 	for i := range forged {
 		forged[i] = oidctest.SignIDToken(other, fmt.Sprint("k", i%2), oidc.EdDSA, fmt.Sprintf(`{"iss":%q,"aud":"etcd-monitor","sub":"%d","exp":%d}`, p.URL, i, time.Now().Add(time.Hour).Unix()))
 	}
-	for _, after := range []time.Duration{0, minKeysInterval} {
+	for _, after := range []time.Duration{0, minKeyFetchInterval} {
 		later.Store(int64(after))
 		before := p.asked.Load()
 		for i := range 5000 {
@@ -125,7 +125,7 @@ func TestProviderDownAtStartupReturns503(t *testing.T) {
 		t.Errorf("the provider got %d requests", n)
 	}
 	p.down.Store(false)
-	later.Store(int64(minKeysInterval))
+	later.Store(int64(minKeyFetchInterval))
 	if w := askAs(s, p.sign(nil)); w.Code != 200 {
 		t.Errorf("up again: %d %s", w.Code, w.Body)
 	}

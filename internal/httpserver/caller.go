@@ -22,8 +22,8 @@ type Caller struct {
 	// client certificate if no client CA is configured, because public CAs issue certificates to anyone.
 	Known bool
 	Local bool // the request comes from this host, and not through a proxy
-	// ForPath is true if the caller presented the Token that is configured for the request's path.
-	ForPath bool
+	// HasPathToken is true if the caller presented the Token that is configured for the request's path.
+	HasPathToken bool
 }
 
 // Method is an authentication method.
@@ -54,11 +54,11 @@ type requestInfo struct {
 	authorizeErr *Error // reason why the caller may not make changes; nil if changes are allowed
 }
 
-type infoKey struct{}
+type requestInfoKey struct{}
 
 // CallerOf returns the caller that is stored in a request's context.
 func CallerOf(ctx context.Context) Caller {
-	info, _ := ctx.Value(infoKey{}).(requestInfo)
+	info, _ := ctx.Value(requestInfoKey{}).(requestInfo)
 	return info.caller
 }
 
@@ -70,7 +70,7 @@ func CallerOf(ctx context.Context) Caller {
 //
 // Errors are of type *Error, with status 401, 403 or 503.
 func Authorize(ctx context.Context) error {
-	info, ok := ctx.Value(infoKey{}).(requestInfo)
+	info, ok := ctx.Value(requestInfoKey{}).(requestInfo)
 	switch {
 	case !ok:
 		return errNotLocal
@@ -108,8 +108,8 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	}
 
 	token, err := s.checkToken(r)
-	info.caller.ForPath = token != nil && err == nil
-	if info.caller.ForPath && !trusted {
+	info.caller.HasPathToken = token != nil && err == nil
+	if info.caller.HasPathToken && !trusted {
 		info.caller.Name, info.caller.Method, info.caller.Known = token.Name, ByToken, true
 		return info, nil
 	}

@@ -22,7 +22,7 @@ func whoami(w http.ResponseWriter, r *http.Request) {
 }
 
 // The identity and permissions of callers, on a server with and without passwords.
-func TestCallerIdentityAndAuthorization(t *testing.T) {
+func TestServerIdentifiesAndAuthorizesCallers(t *testing.T) {
 	dir := t.TempDir()
 	web, file := filepath.Join(dir, "web.yml"), filepath.Join(dir, "token")
 	write(t, web, users(t, "ann", "secret"))

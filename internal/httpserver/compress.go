@@ -13,8 +13,8 @@ import (
 // Body is a response body that is fully buffered in memory, so that a slow client does not block the code
 // that produced it.
 type Body struct {
-	coding string // Content-Encoding; "" if uncompressed
-	bytes  []byte
+	contentEncoding string // Content-Encoding; "" if uncompressed
+	bytes           []byte
 }
 
 // ReadBody buffers all data in from as the response body for r. It compresses the body if the client accepts
@@ -29,7 +29,7 @@ func ReadBody(r *http.Request, from io.Reader) (*Body, error) {
 	z := writer(&buf)
 	_, err := io.Copy(z, from)
 	err = errors.Join(err, z.Close())
-	return &Body{coding: coding, bytes: buf.Bytes()}, err
+	return &Body{contentEncoding: coding, bytes: buf.Bytes()}, err
 }
 
 // Send writes content as the response to r. It compresses the content if the client accepts compression.
@@ -45,8 +45,8 @@ func Send(w http.ResponseWriter, r *http.Request, content []byte) error {
 func (b *Body) Send(w http.ResponseWriter) {
 	h := w.Header()
 	h.Add("Vary", "Accept-Encoding")
-	if b.coding != "" {
-		h.Set("Content-Encoding", b.coding)
+	if b.contentEncoding != "" {
+		h.Set("Content-Encoding", b.contentEncoding)
 	}
 	h.Set("Content-Length", strconv.Itoa(len(b.bytes)))
 	_, _ = w.Write(b.bytes)

@@ -17,15 +17,15 @@ import (
 type connLimiter struct {
 	limit int
 
-	mu  sync.Mutex // guards the fields below
-	all map[net.Conn]*connInfo
+	mu    sync.Mutex // guards the fields below
+	conns map[net.Conn]*connInfo
 }
 
 type connInfo struct {
-	client   string // client's IP address or IPv6 network (see ClientOf)
-	state    http.ConnState
-	since    time.Time // when the connection entered its current state
-	priority bool      // the last request was for a path in Options.PriorityPaths
+	client     string // client's IP address or IPv6 network (see ClientOf)
+	state      http.ConnState
+	stateSince time.Time // when the connection entered its current state
+	priority   bool      // the last request was for a path in Options.PriorityPaths
 }
 
 // firstRequestGrace is how long a new connection may go without a request before it counts as idle.
@@ -33,7 +33,7 @@ const firstRequestGrace = time.Second
 
 // idle reports whether c can be closed without interrupting a request.
 func (c *connInfo) idle(now time.Time) bool {
-	return c.state == http.StateIdle || c.state == http.StateNew && now.Sub(c.since) > firstRequestGrace
+	return c.state == http.StateIdle || c.state == http.StateNew && now.Sub(c.stateSince) > firstRequestGrace
 }
 
 // maxConnectionsFor returns the connection limit for a process with the given open file limit, where 0 means
@@ -47,22 +47,22 @@ func maxConnectionsFor(files int) int {
 }
 
 func newConnLimiter(limit int) *connLimiter {
-	return &connLimiter{limit: limit, all: map[net.Conn]*connInfo{}}
+	return &connLimiter{limit: limit, conns: map[net.Conn]*connInfo{}}
 }
 
 // track is the http.Server.ConnState hook. It records state changes and enforces the limit.
 func (c *connLimiter) track(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	tracked := c.all[conn]
+	tracked := c.conns[conn]
 	switch {
 	case state == http.StateClosed || state == http.StateHijacked:
-		delete(c.all, conn)
+		delete(c.conns, conn)
 	case tracked != nil:
-		tracked.state, tracked.since = state, time.Now()
+		tracked.state, tracked.stateSince = state, time.Now()
 	case state == http.StateNew: // an untracked connection in any other state was evicted
-		c.all[conn] = &connInfo{client: ClientOf(conn.RemoteAddr().String()), state: state, since: time.Now()}
-		if len(c.all) > c.limit {
+		c.conns[conn] = &connInfo{client: ClientOf(conn.RemoteAddr().String()), state: state, stateSince: time.Now()}
+		if len(c.conns) > c.limit {
 			c.close(c.selectVictim(conn))
 		}
 	}
@@ -81,7 +81,7 @@ func (c *connLimiter) selectVictim(newest net.Conn) net.Conn {
 	now := time.Now()
 	halves, clients := map[bool]int{}, map[connInfo]int{}
 	groupOf := func(k *connInfo) connInfo { return connInfo{client: k.client, priority: k.priority} }
-	for _, k := range c.all {
+	for _, k := range c.conns {
 		if !k.idle(now) {
 			halves[k.priority]++
 			clients[groupOf(k)]++
@@ -93,14 +93,14 @@ func (c *connLimiter) selectVictim(newest net.Conn) net.Conn {
 		case a.idle(now) != b.idle(now):
 			return a.idle(now)
 		case a.idle(now):
-			return a.since.Before(b.since)
+			return a.stateSince.Before(b.stateSince)
 		}
-		return cmp.Or(halves[a.priority]-halves[b.priority], clients[groupOf(a)]-clients[groupOf(b)], b.since.Compare(a.since)) > 0
+		return cmp.Or(halves[a.priority]-halves[b.priority], clients[groupOf(a)]-clients[groupOf(b)], b.stateSince.Compare(a.stateSince)) > 0
 	}
 
 	var found net.Conn
 	var worst *connInfo
-	for conn, k := range c.all {
+	for conn, k := range c.conns {
 		if conn != newest && (worst == nil || before(k, worst)) {
 			found, worst = conn, k
 		}
@@ -113,7 +113,7 @@ func (c *connLimiter) close(conn net.Conn) {
 	if conn == nil {
 		return
 	}
-	delete(c.all, conn)
+	delete(c.conns, conn)
 	if t, ok := conn.(*tls.Conn); ok {
 		conn = t.NetConn() // close the underlying connection, because tls.Conn.Close may block
 	}
@@ -132,7 +132,7 @@ func (c *connLimiter) setPriority(ctx context.Context, vital bool) {
 	conn, _ := ctx.Value(connKey{}).(net.Conn)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if tracked := c.all[conn]; tracked != nil {
+	if tracked := c.conns[conn]; tracked != nil {
 		tracked.priority = vital
 	}
 }

@@ -109,7 +109,7 @@ func FuzzWebConfig(f *testing.F) {
 			}
 			return
 		}
-		if p := protectionOf(c); p.users != (len(c.Users) > 0) || purpose == nil && strings.TrimSpace(text) == "" {
+		if p := requirementsOf(c); p.users != (len(c.Users) > 0) || purpose == nil && strings.TrimSpace(text) == "" {
 			t.Errorf("%q requires %+v", text, p)
 		}
 	})

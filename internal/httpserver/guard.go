@@ -16,61 +16,61 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// guard enforces the web configuration for each request. The file is read each time, so that passwords
+// webConfigGuard enforces the web configuration for each request. The file is read each time, so that passwords
 // and certificates can be rotated. An empty or truncated file would leave the server unprotected, so the
 // guard remembers every requirement that the file has contained since startup, and responds with 503 while
 // any of them is missing. Removing a requirement on purpose takes a restart.
 //
 // Certificates are checked for each request, not only in the handshake, because resumed
 // TLS sessions skip that check.
-type guard struct {
-	file  *configFile
-	log   *slog.Logger
-	limit *rate.Limiter // nil if there is no rate limit
+type webConfigGuard struct {
+	file    *configFile
+	log     *slog.Logger
+	limiter *rate.Limiter // nil if there is no rate limit
 
 	bcryptMu sync.Mutex // serialises the slow bcrypt hashing, so that a flood occupies only one core
 
-	mu       sync.Mutex // guards the fields below
-	required protection
-	status   int // HTTP status returned while the file is invalid; 0 while it is valid
-	// verified caches the digests of correct passwords. Wrong passwords are not stored, so they cannot fill
+	mu          sync.Mutex // guards the fields below
+	required    clientRequirements
+	errorStatus int // HTTP status returned while the file is invalid; 0 while it is valid
+	// verifiedPasswords caches the digests of correct passwords. Wrong passwords are not stored, so they cannot fill
 	// the cache.
-	verified map[[sha256.Size]byte]struct{}
+	verifiedPasswords map[[sha256.Size]byte]struct{}
 }
 
 // maxCachedPasswords is the maximum number of entries in guard.verified. Additional users can still log in, but
 // cause more bcrypt hashing.
 const maxCachedPasswords = 256
 
-// protection is what a web configuration requires of clients.
-type protection struct {
+// clientRequirements is what a web configuration requires of clients.
+type clientRequirements struct {
 	users, tls, sans bool
-	cert             int // 0: none; 1: any certificate; 2: a certificate signed by the client CA
+	certLevel        int // 0: none; 1: any certificate; 2: a certificate signed by the client CA
 }
 
-// protectionOf returns the client requirements in the web configuration c.
-func protectionOf(c *web.Config) protection {
-	p := protection{
+// requirementsOf returns the client requirements in the web configuration c.
+func requirementsOf(c *web.Config) clientRequirements {
+	p := clientRequirements{
 		users: len(c.Users) > 0,
 		tls:   c.TLSConfig.IsEnabled(),
 		sans:  c.TLSConfig.ClientAllowedSans != nil,
 	}
 	switch c.TLSConfig.ClientAuth {
 	case "RequireAndVerifyClientCert":
-		p.cert = 2
+		p.certLevel = 2
 	case "RequireAnyClientCert", "RequireClientCert":
-		p.cert = 1
+		p.certLevel = 1
 	}
 	return p
 }
 
 // merge combines the requirements of p and q.
-func (p protection) merge(q protection) protection {
-	return protection{p.users || q.users, p.tls || q.tls, p.sans || q.sans, max(p.cert, q.cert)}
+func (p clientRequirements) merge(q clientRequirements) clientRequirements {
+	return clientRequirements{p.users || q.users, p.tls || q.tls, p.sans || q.sans, max(p.certLevel, q.certLevel)}
 }
 
 // newGuard validates the web configuration file at path and records its initial requirements.
-func newGuard(path string, log *slog.Logger) (*guard, error) {
+func newGuard(path string, log *slog.Logger) (*webConfigGuard, error) {
 	file := &configFile{path: path}
 	c, err := file.read()
 	if err != nil {
@@ -82,9 +82,9 @@ func newGuard(path string, log *slog.Logger) (*guard, error) {
 	if err := file.checkNotEmpty(); err != nil {
 		return nil, err
 	}
-	g := &guard{file: file, log: log, required: protectionOf(c), verified: map[[sha256.Size]byte]struct{}{}}
+	g := &webConfigGuard{file: file, log: log, required: requirementsOf(c), verifiedPasswords: map[[sha256.Size]byte]struct{}{}}
 	if l := c.RateLimiterConfig; l.Interval != 0 {
-		g.limit = rate.NewLimiter(rate.Every(l.Interval), l.Burst)
+		g.limiter = rate.NewLimiter(rate.Every(l.Interval), l.Burst)
 	}
 	return g, nil
 }
@@ -92,21 +92,21 @@ func newGuard(path string, log *slog.Logger) (*guard, error) {
 // admit authenticates r against the web configuration and sets the configured response headers. It returns
 // trusted as true only if the configuration requires authentication and the caller has authenticated. The
 // refusal has status 401 only if a valid password would have been enough to admit the request.
-func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bool, refusal *Error) {
+func (g *webConfigGuard) admit(h http.Header, r *http.Request) (caller Caller, trusted bool, refusal *Error) {
 	c, err := g.file.read()
 	if err != nil {
 		g.logStatusChange(http.StatusInternalServerError, err)
 		return Caller{}, false, &Error{Status: http.StatusInternalServerError}
 	}
-	again := r.Context().Value(infoKey{}) != nil // true when requestInfo.stillValid rechecks an admitted request
-	if g.limit != nil && !again && !g.limit.Allow() {
+	again := r.Context().Value(requestInfoKey{}) != nil // true when requestInfo.stillValid rechecks an admitted request
+	if g.limiter != nil && !again && !g.limiter.Allow() {
 		return Caller{}, false, &Error{Status: http.StatusTooManyRequests}
 	}
 	for name, value := range c.HTTPConfig.Header {
 		h.Set(name, value)
 	}
 
-	now := protectionOf(c)
+	now := requirementsOf(c)
 	if err := g.checkNotWeakened(now, r.TLS != nil); err != nil {
 		g.logStatusChange(http.StatusServiceUnavailable, err)
 		return Caller{}, false, &Error{
@@ -123,7 +123,7 @@ func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bo
 		caller = Caller{Name: certificateName(r.TLS.PeerCertificates[0]), Method: ByCertificate}
 		// Without a configured client CA, a certificate from any public CA would pass verification.
 		caller.Known = caller.Name != "" && (c.TLSConfig.ClientCAs != "" || c.TLSConfig.ClientCAsText != "")
-		trusted = now.cert == 2 // an optional certificate identifies the caller, but gives no access
+		trusted = now.certLevel == 2 // an optional certificate identifies the caller, but gives no access
 	}
 
 	if !now.users {
@@ -138,12 +138,12 @@ func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bo
 
 // checkNotWeakened adds the current requirements to those seen since startup. It returns an error if an
 // earlier requirement is missing from the current ones.
-func (g *guard) checkNotWeakened(now protection, overTLS bool) error {
+func (g *webConfigGuard) checkNotWeakened(now clientRequirements, overTLS bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	required := now
 	if !overTLS { // a listener that started without TLS stays that way
-		required = protection{users: now.users}
+		required = clientRequirements{users: now.users}
 	}
 	g.required = g.required.merge(required)
 	switch {
@@ -151,7 +151,7 @@ func (g *guard) checkNotWeakened(now protection, overTLS bool) error {
 		return errors.New("the file no longer lists any users")
 	case g.required.tls && !now.tls:
 		return errors.New("the file no longer has a TLS section")
-	case g.required.cert > now.cert:
+	case g.required.certLevel > now.certLevel:
 		return errors.New("the file no longer requires client certificates")
 	case g.required.sans && !now.sans:
 		return errors.New("the file no longer has a list of allowed client names")
@@ -161,13 +161,13 @@ func (g *guard) checkNotWeakened(now protection, overTLS bool) error {
 
 // logStatusChange logs when the file becomes unusable or usable again. It logs only when the status changes, not for
 // every request.
-func (g *guard) logStatusChange(status int, err error) {
+func (g *webConfigGuard) logStatusChange(status int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if status == g.status {
+	if status == g.errorStatus {
 		return
 	}
-	g.status = status
+	g.errorStatus = status
 	switch status {
 	case 0:
 		g.log.Info("web configuration is valid again", "file", g.file.path)
@@ -179,15 +179,15 @@ func (g *guard) logStatusChange(status int, err error) {
 }
 
 // hasRequiredCert reports whether the client presented the certificate that c requires.
-func hasRequiredCert(c *web.Config, p protection, r *http.Request) bool {
+func hasRequiredCert(c *web.Config, p clientRequirements, r *http.Request) bool {
 	if r.TLS == nil {
 		return true // no certificate is required, as checkNotWeakened has confirmed
 	}
 	certs := r.TLS.PeerCertificates
 	switch {
-	case p.cert == 2 && len(r.TLS.VerifiedChains) == 0, p.cert == 1 && len(certs) == 0:
+	case p.certLevel == 2 && len(r.TLS.VerifiedChains) == 0, p.certLevel == 1 && len(certs) == 0:
 		return false
-	case !p.sans || p.cert == 0 && len(certs) == 0:
+	case !p.sans || p.certLevel == 0 && len(certs) == 0:
 		return true
 	}
 	return len(certs) > 0 && c.TLSConfig.VerifyPeerCertificate([][]byte{certs[0].Raw}, nil) == nil
@@ -207,7 +207,7 @@ func certificateName(c *x509.Certificate) string {
 
 // checkPassword reports whether the password of the user is correct. It takes the same time for
 // users that do not exist, so that the time does not reveal which users do.
-func (g *guard) checkPassword(c *web.Config, user, password string) bool {
+func (g *webConfigGuard) checkPassword(c *web.Config, user, password string) bool {
 	hash, exists := c.Users[user]
 	if !exists {
 		for _, hash = range c.Users { // for an unknown user, compare with any user's hash to take the same time
@@ -228,19 +228,19 @@ func (g *guard) checkPassword(c *web.Config, user, password string) bool {
 }
 
 // isVerified reports whether digest belongs to a correct password.
-func (g *guard) isVerified(digest [sha256.Size]byte) bool {
+func (g *webConfigGuard) isVerified(digest [sha256.Size]byte) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	_, ok := g.verified[digest]
+	_, ok := g.verifiedPasswords[digest]
 	return ok
 }
 
 // markVerified caches the digest of a correct password. It clears the cache first if it is full.
-func (g *guard) markVerified(digest [sha256.Size]byte) {
+func (g *webConfigGuard) markVerified(digest [sha256.Size]byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.verified) >= maxCachedPasswords {
-		clear(g.verified)
+	if len(g.verifiedPasswords) >= maxCachedPasswords {
+		clear(g.verifiedPasswords)
 	}
-	g.verified[digest] = struct{}{}
+	g.verifiedPasswords[digest] = struct{}{}
 }

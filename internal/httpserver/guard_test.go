@@ -65,7 +65,7 @@ func overTLS(t *testing.T, c *tls.Config, http2 bool) *http.Client {
 	return client
 }
 
-func TestTLSAndBasicAuth(t *testing.T) {
+func TestWebConfigEnforcesTLSAndBasicAuth(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, dir)
 	ca.leaf("server")
@@ -216,14 +216,14 @@ func TestGuardCachesOnlyCorrectPasswords(t *testing.T) {
 			t.Errorf("%s:%s: status %d, want %d", tt.user, tt.password, w.Code, tt.want)
 		}
 	}
-	if len(g.verified) != 1 {
-		t.Errorf("%d passwords remembered, want 1: only the right one", len(g.verified))
+	if len(g.verifiedPasswords) != 1 {
+		t.Errorf("%d passwords remembered, want 1: only the right one", len(g.verifiedPasswords))
 	}
 	for i := range maxCachedPasswords + 10 {
 		g.markVerified([32]byte{byte(i), byte(i >> 8)})
 	}
-	if len(g.verified) > maxCachedPasswords {
-		t.Errorf("%d passwords remembered", len(g.verified))
+	if len(g.verifiedPasswords) > maxCachedPasswords {
+		t.Errorf("%d passwords remembered", len(g.verifiedPasswords))
 	}
 }
 
@@ -317,8 +317,8 @@ func TestGuardChecksClientCertificatePerRequest(t *testing.T) {
 	}
 }
 
-func TestProtectionMergeKeepsAllRequirements(t *testing.T) {
-	none, all := protection{}, protection{users: true, tls: true, sans: true, cert: 2}
+func TestMergingClientRequirementsKeepsAll(t *testing.T) {
+	none, all := clientRequirements{}, clientRequirements{users: true, tls: true, sans: true, certLevel: 2}
 	if none.merge(all) != all || all.merge(none) != all || none.merge(none) != none {
 		t.Error("requirements are not combined")
 	}

@@ -36,7 +36,7 @@ type introspection struct {
 	claims   claimNames
 	client   *http.Client
 	now      func() time.Time
-	limit    *rate.Limiter
+	limiter  *rate.Limiter
 
 	mu    sync.Mutex // guards the fields below
 	cache map[[sha256.Size]byte]introspectionResult
@@ -51,11 +51,11 @@ type introspectionResult struct {
 func newIntrospection(c config.Introspection, claims claimNames, now func() time.Time) *introspection {
 	return &introspection{
 		settings: c, claims: claims, client: newProviderClient(http.DefaultTransport), now: now,
-		limit: rate.NewLimiter(introspectionRate, introspectionBurst), cache: map[[sha256.Size]byte]introspectionResult{},
+		limiter: rate.NewLimiter(introspectionRate, introspectionBurst), cache: map[[sha256.Size]byte]introspectionResult{},
 	}
 }
 
-var errInactive = errors.New("the token is not active")
+var errTokenInactive = errors.New("the token is not active")
 
 // verify returns the owner of the token.
 func (i *introspection) verify(ctx context.Context, token string) (Caller, error) {
@@ -64,7 +64,7 @@ func (i *introspection) verify(ctx context.Context, token string) (Caller, error
 	result, ok := i.cache[hash]
 	i.mu.Unlock()
 	if !ok || !i.now().Before(result.expires) {
-		if !i.limit.Allow() {
+		if !i.limiter.Allow() {
 			return Caller{}, fmt.Errorf("%w: too many introspection requests", errProviderUnavailable)
 		}
 		var err error
@@ -75,7 +75,7 @@ func (i *introspection) verify(ctx context.Context, token string) (Caller, error
 		i.store(hash, result)
 	}
 	if result.caller.Name == "" {
-		return Caller{}, errInactive
+		return Caller{}, errTokenInactive
 	}
 	return result.caller, nil
 }

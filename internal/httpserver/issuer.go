@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// minKeysInterval is the minimum time between requests for a provider's signing keys. Without it, every
+	// minKeyFetchInterval is the minimum time between requests for a provider's signing keys. Without it, every
 	// forged token would trigger a request.
-	minKeysInterval = 30 * time.Second
+	minKeyFetchInterval = 30 * time.Second
 	// providerTimeout is the timeout of a request to a provider.
 	providerTimeout = 5 * time.Second
 	// maxProviderResponse is the maximum size of a response from a provider, in bytes.
@@ -86,7 +86,7 @@ func claimedIssuer(token string) string {
 	var claims struct {
 		Issuer string `json:"iss"`
 	}
-	text, err := rawURL.DecodeString(payload)
+	text, err := base64URL.DecodeString(payload)
 	if err != nil || json.Unmarshal(text, &claims) != nil {
 		return ""
 	}
@@ -185,8 +185,8 @@ type throttledTransport struct {
 	next http.RoundTripper
 	now  func() time.Time
 
-	mu   sync.Mutex // guards the fields below
-	last map[string]time.Time
+	mu               sync.Mutex // guards the fields below
+	lastRequestByURL map[string]time.Time
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -194,12 +194,12 @@ func (s *throttledTransport) RoundTrip(r *http.Request) (*http.Response, error) 
 	address := r.URL.String()
 	s.mu.Lock()
 	now := s.now()
-	before, asked := s.last[address]
-	if since := now.Sub(before); asked && since >= 0 && since < minKeysInterval {
+	before, asked := s.lastRequestByURL[address]
+	if since := now.Sub(before); asked && since >= 0 && since < minKeyFetchInterval {
 		s.mu.Unlock()
 		return nil, errThrottled
 	}
-	s.last[address] = now
+	s.lastRequestByURL[address] = now
 	s.mu.Unlock()
 	return s.next.RoundTrip(r)
 }

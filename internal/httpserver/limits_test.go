@@ -241,10 +241,10 @@ func TestResponseMemoryIsLimitedForStalledClients(t *testing.T) {
 		_, _ = w.Write(make([]byte, 8<<20))
 	})
 	held := func() int {
-		o := s.outgoing[false]
+		o := s.responseLimiters[false]
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		return o.bytes
+		return o.usedBytes
 	}
 	for range 20 {
 		dial(t, s, "/shared")

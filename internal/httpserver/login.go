@@ -33,22 +33,22 @@ const (
 // loginTimeout is how long a login may take.
 const loginTimeout = 10 * time.Minute
 
-var rawURL = base64.RawURLEncoding
+var base64URL = base64.RawURLEncoding
 
 // Login implements browser login through an OpenID Connect provider. The browser stores only a session ID, in
 // a cookie that scripts cannot read.
 type Login struct {
-	outages     *outageLogger
-	settings    config.OIDC
-	provider    *provider
-	issuer      *issuer
-	externalURL *url.URL // public URL of etcd-monitor, without a path
-	prefix      string
-	client      *http.Client
-	limit       *rate.Limiter // limits authorization code exchanges with the provider
-	aead        cipher.AEAD   // encrypts the cookie of a login in progress
-	sessions    *sessions
-	now         func() time.Time
+	outages         *outageLogger
+	settings        config.OIDC
+	provider        *provider
+	issuer          *issuer
+	externalURL     *url.URL // public URL of etcd-monitor, without a path
+	prefix          string
+	client          *http.Client
+	exchangeLimiter *rate.Limiter // limits authorization code exchanges with the provider
+	aead            cipher.AEAD   // encrypts the cookie of a login in progress
+	sessions        *sessionStore
+	now             func() time.Time
 }
 
 func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *issuer, now func() time.Time) *Login {
@@ -67,7 +67,7 @@ func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *i
 	}
 	return &Login{
 		settings: c, provider: p, issuer: i, externalURL: &url.URL{Scheme: external.Scheme, Host: external.Host}, prefix: prefix,
-		client: newProviderClient(http.DefaultTransport), limit: rate.NewLimiter(5, 20), aead: seal,
+		client: newProviderClient(http.DefaultTransport), exchangeLimiter: rate.NewLimiter(5, 20), aead: seal,
 		sessions: newSessions(), now: now,
 	}
 }
@@ -118,11 +118,11 @@ func (l *Login) setCookie(w http.ResponseWriter, name, value string, lifetime ti
 	})
 }
 
-// oauth returns the OAuth configuration for the provider.
-func (l *Login) oauth(ctx context.Context) (*oauth2.Config, error) {
+// oauthConfig returns the OAuth configuration for the provider.
+func (l *Login) oauthConfig(ctx context.Context) (*oauth2.Config, error) {
 	found, _, err := l.provider.discover(ctx)
 	if err != nil {
-		return nil, &Error{Status: http.StatusServiceUnavailable, Message: "the login provider is not responding", Err: err, RetryAfter: minKeysInterval}
+		return nil, &Error{Status: http.StatusServiceUnavailable, Message: "the login provider is not responding", Err: err, RetryAfter: minKeyFetchInterval}
 	}
 	c := &oauth2.Config{
 		ClientID: l.settings.ClientID, Endpoint: found.Endpoint(), Scopes: slices.Clone(l.settings.Scopes),
@@ -138,7 +138,7 @@ func (l *Login) oauth(ctx context.Context) (*oauth2.Config, error) {
 
 // Begin redirects the browser to the provider. The parameter "to" is the path to return to.
 func (l *Login) Begin(w http.ResponseWriter, r *http.Request) error {
-	c, err := l.oauth(r.Context())
+	c, err := l.oauthConfig(r.Context())
 	if err != nil {
 		return err
 	}
@@ -151,18 +151,18 @@ func (l *Login) Begin(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	l.evictOldAttempts(w, r)
-	l.setCookie(w, attemptCookie+a.State, rawURL.EncodeToString(l.aead.Seal(nil, nil, text, nil)), loginTimeout)
+	l.setCookie(w, attemptCookiePrefix+a.State, base64URL.EncodeToString(l.aead.Seal(nil, nil, text, nil)), loginTimeout)
 	http.Redirect(w, r, c.AuthCodeURL(a.State, oauth2.S256ChallengeOption(a.Verifier), oidc.Nonce(a.Nonce)), http.StatusFound)
 	return nil
 }
 
 const (
-	// attemptCookie is the name prefix of the cookie for a login in progress. The OAuth state is appended, so
+	// attemptCookiePrefix is the name prefix of the cookie for a login in progress. The OAuth state is appended, so
 	// that each browser tab has a separate cookie.
-	attemptCookie = "login-"
-	// maxAttempts is the maximum number of logins in progress in one browser. Many proxies
+	attemptCookiePrefix = "login-"
+	// maxPendingLogins is the maximum number of logins in progress in one browser. Many proxies
 	// accept only 8 kB of cookies.
-	maxAttempts = 10
+	maxPendingLogins = 10
 )
 
 // evictOldAttempts removes the cookies of the oldest logins in progress, so that there is room for
@@ -170,12 +170,12 @@ const (
 func (l *Login) evictOldAttempts(w http.ResponseWriter, r *http.Request) {
 	var open []string
 	for _, c := range r.Cookies() {
-		if state, ok := strings.CutPrefix(c.Name, l.cookieName(attemptCookie)); ok {
+		if state, ok := strings.CutPrefix(c.Name, l.cookieName(attemptCookiePrefix)); ok {
 			open = append(open, state)
 		}
 	}
-	for _, state := range open[:max(0, len(open)-maxAttempts+1)] {
-		l.setCookie(w, attemptCookie+state, "", 0)
+	for _, state := range open[:max(0, len(open)-maxPendingLogins+1)] {
+		l.setCookie(w, attemptCookiePrefix+state, "", 0)
 	}
 }
 
@@ -195,11 +195,11 @@ func safeReturnPath(path, fallback string) string {
 // attemptFromCookie returns the login attempt with the given OAuth state from the cookies of r. It returns false if
 // the cookie is missing, invalid or expired.
 func (l *Login) attemptFromCookie(r *http.Request, state string) (a loginAttempt, ok bool) {
-	c, err := r.Cookie(l.cookieName(attemptCookie + state))
+	c, err := r.Cookie(l.cookieName(attemptCookiePrefix + state))
 	if err != nil {
 		return a, false
 	}
-	sealed, err := rawURL.DecodeString(c.Value)
+	sealed, err := base64URL.DecodeString(c.Value)
 	if err != nil {
 		return a, false
 	}
@@ -217,11 +217,11 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	if !ok {
 		return &Error{Status: http.StatusBadRequest, Message: "this login is unknown or has expired; start again at " + l.prefix + LoginPath}
 	}
-	l.setCookie(w, attemptCookie+a.State, "", 0) // an attempt can be used only once
+	l.setCookie(w, attemptCookiePrefix+a.State, "", 0) // an attempt can be used only once
 	if q.Get("error") != "" || q.Get("code") == "" {
 		return &Error{Status: http.StatusForbidden, Message: "the login provider rejected the login"}
 	}
-	if !l.limit.Allow() {
+	if !l.exchangeLimiter.Allow() {
 		return &Error{Status: http.StatusServiceUnavailable, Message: "too many concurrent logins", RetryAfter: time.Second}
 	}
 	caller, err := l.exchange(r.Context(), q.Get("code"), a)
@@ -233,8 +233,8 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// exchangeFailed converts the error from a failed authorization code exchange to an HTTP error.
-func (l *Login) exchangeFailed(err error) *Error {
+// exchangeError converts the error from a failed authorization code exchange to an HTTP error.
+func (l *Login) exchangeError(err error) *Error {
 	rejected, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
 		return providerUnavailableError(fmt.Errorf("exchange the authorization code: %w", err))
@@ -258,14 +258,14 @@ func providerUnavailableError(cause error) *Error {
 
 // exchange redeems an authorization code with the provider and returns the user from the verified ID token.
 func (l *Login) exchange(ctx context.Context, code string, a loginAttempt) (Caller, error) {
-	c, err := l.oauth(ctx)
+	c, err := l.oauthConfig(ctx)
 	if err != nil {
 		return Caller{}, err
 	}
 	ctx = oidc.ClientContext(ctx, l.client)
 	token, err := c.Exchange(ctx, code, oauth2.VerifierOption(a.Verifier))
 	if err != nil {
-		return Caller{}, l.exchangeFailed(err)
+		return Caller{}, l.exchangeError(err)
 	}
 	raw, _ := token.Extra("id_token").(string)
 	caller, err := l.issuer.verify(ctx, raw, a.Nonce)

@@ -182,18 +182,18 @@ func TestLoginsInSeveralTabsAreIndependent(t *testing.T) {
 	}
 
 	oldest := begin("/")
-	for range 3 * maxAttempts {
+	for range 3 * maxPendingLogins {
 		begin("/")
 	}
 	u, _ := url.Parse(base)
 	open := 0
 	for _, c := range browser.Jar.Cookies(u) {
-		if strings.HasPrefix(c.Name, a.login.cookieName(attemptCookie)) {
+		if strings.HasPrefix(c.Name, a.login.cookieName(attemptCookiePrefix)) {
 			open++
 		}
 	}
-	if code, _ := finish(oldest); open != maxAttempts || code != http.StatusBadRequest {
-		t.Errorf("%d logins in progress, want %d without the oldest, which returns %d", open, maxAttempts, code)
+	if code, _ := finish(oldest); open != maxPendingLogins || code != http.StatusBadRequest {
+		t.Errorf("%d logins in progress, want %d without the oldest, which returns %d", open, maxPendingLogins, code)
 	}
 }
 
@@ -222,7 +222,7 @@ func TestLoginRejectsWrongStateNonceOrAudience(t *testing.T) {
 	}
 }
 
-func TestSessionsAreBounded(t *testing.T) {
+func TestOldestSessionIsEvictedAtLimit(t *testing.T) {
 	t.Parallel()
 	s, now := newSessions(), time.Now()
 	first := s.create(Caller{Name: "first"}, now, time.Hour)
@@ -264,7 +264,7 @@ func FuzzAuthorization(f *testing.F) {
 		if header != "" {
 			r.Header.Set("Authorization", header)
 		}
-		r.Header.Set("Cookie", a.login.cookieName("session")+"="+cookie+"; "+a.login.cookieName(attemptCookie)+"x="+cookie)
+		r.Header.Set("Cookie", a.login.cookieName("session")+"="+cookie+"; "+a.login.cookieName(attemptCookiePrefix)+"x="+cookie)
 		if caller, _ := a.identify(r); caller.Known || caller.Name != "" {
 			t.Errorf("%q %q gives %+v", header, cookie, caller)
 		}

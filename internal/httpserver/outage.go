@@ -16,12 +16,12 @@ import (
 // outageLogger logs failed requests to an identity provider. A nil *outageLogger logs nothing.
 type outageLogger struct {
 	log *slog.Logger
-	// sometimes rate-limits the log messages, because anyone can trigger them by sending a token.
-	sometimes rate.Sometimes
+	// throttle rate-limits the log messages, because anyone can trigger them by sending a token.
+	throttle rate.Sometimes
 }
 
 func newOutageLogger(log *slog.Logger) *outageLogger {
-	return &outageLogger{log: log, sometimes: rate.Sometimes{Interval: time.Minute}}
+	return &outageLogger{log: log, throttle: rate.Sometimes{Interval: time.Minute}}
 }
 
 func (o *outageLogger) report(err error) {
@@ -29,18 +29,18 @@ func (o *outageLogger) report(err error) {
 		return
 	}
 	// Truncate the error, because it may contain a whole response body.
-	o.sometimes.Do(func() { o.log.Warn("request to the login provider failed", "err", fmt.Sprintf("%.400s", err)) })
+	o.throttle.Do(func() { o.log.Warn("request to the login provider failed", "err", fmt.Sprintf("%.400s", err)) })
 }
 
 // errThrottled is returned for a request that throttledTransport has suppressed.
-var errThrottled = fmt.Errorf("request throttled: the previous one was sent less than %s ago", minKeysInterval)
+var errThrottled = fmt.Errorf("request throttled: the previous one was sent less than %s ago", minKeyFetchInterval)
 
 // remoteKeys wraps a provider's key set. If the keys cannot be fetched, it returns errProviderUnavailable, so that
 // the token is not mistaken for an invalid one.
 type remoteKeys struct {
 	oidc.KeySet
 
-	failure atomic.Pointer[error] // error of the last request that was sent; nil if it succeeded
+	lastFetchErr atomic.Pointer[error] // error of the last request that was sent; nil if it succeeded
 }
 
 // VerifySignature implements oidc.KeySet.
@@ -48,15 +48,15 @@ func (k *remoteKeys) VerifySignature(ctx context.Context, token string) ([]byte,
 	payload, err := k.KeySet.VerifySignature(ctx, token)
 	switch {
 	case err == nil, !strings.HasPrefix(err.Error(), "fetching keys"): // go-oidc has no error type for a failed fetch
-		k.failure.Store(nil)
+		k.lastFetchErr.Store(nil)
 		return payload, err
 	case ctx.Err() != nil:
 		return nil, err
 	case !errors.Is(err, errThrottled):
-		k.failure.Store(&err)
+		k.lastFetchErr.Store(&err)
 	}
 
-	if failure := k.failure.Load(); failure != nil {
+	if failure := k.lastFetchErr.Load(); failure != nil {
 		return nil, fmt.Errorf("%w: %w", errProviderUnavailable, *failure)
 	}
 	return nil, err

@@ -22,89 +22,89 @@ type responseLimiter struct {
 	limit int
 
 	mu        sync.Mutex // guards the fields below
-	bytes     int
-	responses map[*byte]*response // keyed by the address of the buffer's first byte
+	usedBytes int
+	responses map[*byte]*inFlightResponse // keyed by the address of the buffer's first byte
 }
 
-// response tracks one response buffer and the writers that are sending it to clients.
-type response struct {
+// inFlightResponse tracks one response buffer and the writers that are sending it to clients.
+type inFlightResponse struct {
 	size    int
-	since   time.Time
-	senders map[*sender]struct{}
+	started time.Time
+	writers map[*limitedWriter]struct{}
 }
 
 func newResponseLimiter(limit int) *responseLimiter {
-	return &responseLimiter{limit: limit, responses: map[*byte]*response{}}
+	return &responseLimiter{limit: limit, responses: map[*byte]*inFlightResponse{}}
 }
 
 // begin records that the writer s has started to send buffer b, which counts towards the limit until end is
 // called. The buffer must not be empty.
-func (o *responseLimiter) begin(s *sender, b []byte) {
+func (o *responseLimiter) begin(s *limitedWriter, b []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	a := o.responses[&b[0]]
 	if a == nil {
-		a = &response{size: len(b), since: time.Now(), senders: map[*sender]struct{}{}}
+		a = &inFlightResponse{size: len(b), started: time.Now(), writers: map[*limitedWriter]struct{}{}}
 		o.responses[&b[0]] = a
-		o.bytes += a.size
+		o.usedBytes += a.size
 	}
-	a.senders[s] = struct{}{}
-	for o.bytes > o.limit && len(o.responses) > 1 {
+	a.writers[s] = struct{}{}
+	for o.usedBytes > o.limit && len(o.responses) > 1 {
 		o.abortOldest(a)
 	}
 }
 
 // abortOldest aborts the oldest response other than spared. The caller must hold mu.
-func (o *responseLimiter) abortOldest(spared *response) {
-	var oldest *response
+func (o *responseLimiter) abortOldest(spared *inFlightResponse) {
+	var oldest *inFlightResponse
 	var key *byte
 	for k, a := range o.responses {
-		if a != spared && (oldest == nil || a.since.Before(oldest.since)) {
+		if a != spared && (oldest == nil || a.started.Before(oldest.started)) {
 			oldest, key = a, k
 		}
 	}
-	for s := range oldest.senders {
+	for s := range oldest.writers {
 		s.abort()
 	}
-	o.bytes -= oldest.size
+	o.usedBytes -= oldest.size
 	delete(o.responses, key)
 }
 
 // end records that s has sent b.
-func (o *responseLimiter) end(s *sender, b []byte) {
+func (o *responseLimiter) end(s *limitedWriter, b []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	a := o.responses[&b[0]]
 	if a == nil {
 		return // the response was aborted
 	}
-	delete(a.senders, s)
-	if len(a.senders) == 0 {
-		o.bytes -= a.size
+	delete(a.writers, s)
+	if len(a.writers) == 0 {
+		o.usedBytes -= a.size
 		delete(o.responses, &b[0])
 	}
 }
 
-// sender is an http.ResponseWriter whose large writes count towards the memory limit.
-type sender struct {
+// limitedWriter is an http.ResponseWriter whose large writes count towards the memory limit.
+type limitedWriter struct {
 	http.ResponseWriter
-	outgoing *responseLimiter
+	limiter *responseLimiter
 }
 
 // Unwrap returns the underlying writer for http.ResponseController.
-func (s *sender) Unwrap() http.ResponseWriter { return s.ResponseWriter }
+func (s *limitedWriter) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
 // Write implements http.ResponseWriter.
-func (s *sender) Write(b []byte) (int, error) {
+func (s *limitedWriter) Write(b []byte) (int, error) {
 	if len(b) <= maxUncountedWrite {
 		return s.ResponseWriter.Write(b)
 	}
-	s.outgoing.begin(s, b)
-	defer s.outgoing.end(s, b)
+	s.limiter.begin(s, b)
+	defer s.limiter.end(s, b)
 	return s.ResponseWriter.Write(b)
 }
 
 // abort makes the current write fail.
-func (s *sender) abort() {
+func (s *limitedWriter) abort() {
 	_ = http.NewResponseController(s.ResponseWriter).SetWriteDeadline(time.Unix(1, 0))
 }

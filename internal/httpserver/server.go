@@ -61,25 +61,25 @@ const (
 	maxHeaderBytes        = 32 << 10
 	maxStreams            = 64               // concurrent requests per HTTP/2 connection
 	defaultWriteTimeout   = 35 * time.Second // scrapes may take up to 30 s
-	defaultGrace          = 10 * time.Second
+	defaultShutdownGrace  = 10 * time.Second
 	defaultMaxConnections = 2048 // enough for 200 scrapes per second that each take ten seconds
 )
 
 // Server serves one handler on one or more listeners until it is stopped.
 type Server struct {
-	opts            Options
-	log             *slog.Logger
-	outerHandler    http.Handler // Server.admit, wrapped by Options.Wrap
-	next            http.Handler
-	guard           *guard     // nil without a web configuration file
-	tokenFileErrors fileErrors // read failures of the files in Options.Tokens
-	hostWarning     sync.Once  // warns about the first request that AllowUnknownHost accepts
-	http            *http.Server
-	tls             bool // whether TLS is enabled; http.TLSConfig cannot tell, because net/http may set it
-	listeners       []net.Listener
-	inFlight        inFlight
-	conns           *connLimiter
-	outgoing        map[bool]*responseLimiter // keyed by whether the request's path is in Options.PriorityPaths
+	opts             Options
+	log              *slog.Logger
+	outerHandler     http.Handler // Server.admit, wrapped by Options.Wrap
+	next             http.Handler
+	guard            *webConfigGuard // nil without a web configuration file
+	tokenFileErrors  fileErrors      // read failures of the files in Options.Tokens
+	hostWarning      sync.Once       // warns about the first request that AllowUnknownHost accepts
+	http             *http.Server
+	tlsEnabled       bool // whether TLS is enabled; http.TLSConfig cannot tell, because net/http may set it
+	listeners        []net.Listener
+	inFlight         inFlight
+	conns            *connLimiter
+	responseLimiters map[bool]*responseLimiter // keyed by whether the request's path is in Options.PriorityPaths
 
 	stopping context.Context // done when the shutdown begins
 	stop     context.CancelFunc
@@ -88,11 +88,11 @@ type Server struct {
 // New validates the web configuration and binds the listeners, so that errors are reported before anything
 // runs. Connections are not accepted until Run is called. Call Close if Run is never called.
 func New(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
-	s, err := prepare(o, h, logger)
+	s, err := newUnboundServer(o, h, logger)
 	if err != nil {
 		return nil, err
 	}
-	s.listeners, err = bind(o)
+	s.listeners, err = openListeners(o)
 	if err != nil {
 		return nil, err
 	}
@@ -102,23 +102,23 @@ func New(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 
 // Check validates the options as New does, but does not bind the listeners.
 func Check(o Options, logger *slog.Logger) error {
-	_, err := prepare(o, http.NotFoundHandler(), logger)
+	_, err := newUnboundServer(o, http.NotFoundHandler(), logger)
 	return err
 }
 
-// prepare validates the options and builds a Server that has no listeners yet.
-func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
+// newUnboundServer validates the options and builds a Server that has no listeners yet.
+func newUnboundServer(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 	if !o.SystemdSocket {
 		if err := checkAddresses(o.ListenAddresses); err != nil {
 			return nil, err
 		}
 	}
 
-	o.ShutdownGrace = cmp.Or(o.ShutdownGrace, defaultGrace)
+	o.ShutdownGrace = cmp.Or(o.ShutdownGrace, defaultShutdownGrace)
 	s := &Server{
 		opts: o, log: logger, next: h, inFlight: inFlight{changed: sync.NewCond(new(sync.Mutex))},
-		conns:    newConnLimiter(cmp.Or(o.MaxConnections, maxConnectionsFor(maxFiles()))),
-		outgoing: map[bool]*responseLimiter{true: newResponseLimiter(maxResponseMemory), false: newResponseLimiter(maxResponseMemory)},
+		conns:            newConnLimiter(cmp.Or(o.MaxConnections, maxConnectionsFor(maxFiles()))),
+		responseLimiters: map[bool]*responseLimiter{true: newResponseLimiter(maxResponseMemory), false: newResponseLimiter(maxResponseMemory)},
 	}
 	s.http = &http.Server{
 		Handler:           s,
@@ -145,7 +145,7 @@ func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.tls, err = s.guard.configureTLS(s.http)
+		s.tlsEnabled, err = s.guard.configureTLS(s.http)
 		if err != nil {
 			return nil, err
 		}
@@ -165,8 +165,8 @@ func checkAddresses(addresses []string) error {
 	return nil
 }
 
-// bind opens all listeners. If one fails, it closes those that are already open.
-func bind(o Options) ([]net.Listener, error) {
+// openListeners opens all listeners. If one fails, it closes those that are already open.
+func openListeners(o Options) ([]net.Listener, error) {
 	if o.SystemdSocket {
 		listeners, err := activation.Listeners()
 		if err == nil && len(listeners) == 0 {
@@ -219,7 +219,7 @@ func (s *Server) Close() {
 // grace period are cut off, which is an error.
 func (s *Server) Run(ctx context.Context) error {
 	defer s.Close()
-	s.log.Info("serving HTTP", "tls", s.tls)
+	s.log.Info("serving HTTP", "tls", s.tlsEnabled)
 	ended := make(chan error, len(s.listeners))
 	for _, l := range s.listeners {
 		go func() { ended <- s.serve(l) }()
@@ -245,7 +245,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 // serve accepts connections until the server is shut down.
 func (s *Server) serve(l net.Listener) error {
-	if s.tls {
+	if s.tlsEnabled {
 		return s.http.ServeTLS(l, "", "")
 	}
 	return s.http.Serve(l)
@@ -295,14 +295,14 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
 	}
 	vital := slices.Contains(s.opts.PriorityPaths, r.URL.Path)
 	s.conns.setPriority(r.Context(), vital)
-	w = &sender{ResponseWriter: w, outgoing: s.outgoing[vital]}
+	w = &limitedWriter{ResponseWriter: w, limiter: s.responseLimiters[vital]}
 
 	info, refusal := s.identify(w.Header(), r)
 	if refusal != nil && refusal.Status == http.StatusUnauthorized && isPreflight(r) {
 		refusal = nil
 	}
 	refusal = cmp.Or(s.checkHost(r), refusal)
-	r = r.WithContext(context.WithValue(r.Context(), infoKey{}, info))
+	r = r.WithContext(context.WithValue(r.Context(), requestInfoKey{}, info))
 
 	if s.log.Enabled(r.Context(), slog.LevelDebug) {
 		began, recorded := time.Now(), &Recorder{ResponseWriter: w}

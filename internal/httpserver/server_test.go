@@ -133,7 +133,7 @@ func TestServesOnAllListeners(t *testing.T) {
 	}
 }
 
-func TestHandlerOverridesHeaders(t *testing.T) {
+func TestHandlerCanOverrideDefaultHeaders(t *testing.T) {
 	s := serve(t, Options{}, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Security-Policy", "default-src 'self'")
 	})

@@ -10,8 +10,8 @@ import (
 // maxSessions is the maximum number of sessions. When it is reached, a new login evicts the oldest session.
 const maxSessions = 10_000
 
-// sessions stores the sessions of logged-in users in memory, so they are lost on restart.
-type sessions struct {
+// sessionStore stores the sessions of logged-in users in memory, so they are lost on restart.
+type sessionStore struct {
 	mu    sync.Mutex // guards the fields below
 	byKey map[sessionKey]session
 }
@@ -24,10 +24,10 @@ type session struct {
 	began, expires time.Time
 }
 
-func newSessions() *sessions { return &sessions{byKey: map[sessionKey]session{}} }
+func newSessions() *sessionStore { return &sessionStore{byKey: map[sessionKey]session{}} }
 
 // create creates a session and returns its ID.
-func (s *sessions) create(caller Caller, now time.Time, lifetime time.Duration) string {
+func (s *sessionStore) create(caller Caller, now time.Time, lifetime time.Duration) string {
 	id := rand.Text() + rand.Text()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,7 +40,7 @@ func (s *sessions) create(caller Caller, now time.Time, lifetime time.Duration) 
 
 // evict removes expired sessions, or the oldest session if none has expired. The
 // caller holds mu.
-func (s *sessions) evict(now time.Time) {
+func (s *sessionStore) evict(now time.Time) {
 	var oldest sessionKey
 	var began time.Time
 	for key, open := range s.byKey {
@@ -56,7 +56,7 @@ func (s *sessions) evict(now time.Time) {
 }
 
 // find returns the user of a session, or the zero Caller if the session is unknown or has expired.
-func (s *sessions) find(id string, now time.Time) Caller {
+func (s *sessionStore) find(id string, now time.Time) Caller {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	open, ok := s.byKey[sha256.Sum256([]byte(id))]
@@ -66,7 +66,7 @@ func (s *sessions) find(id string, now time.Time) Caller {
 	return open.caller
 }
 
-func (s *sessions) end(id string) {
+func (s *sessionStore) end(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.byKey, sha256.Sum256([]byte(id)))

@@ -31,7 +31,7 @@ const recheckInterval = 5 * time.Second
 // The function must then return, or the response is aborted after the grace period.
 func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Context, w io.Writer) error) error {
 	timeout := defaultWriteTimeout
-	info, served := r.Context().Value(infoKey{}).(requestInfo)
+	info, served := r.Context().Value(requestInfoKey{}).(requestInfo)
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	if served {
@@ -66,7 +66,7 @@ func UntilShutdown(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
-		if info, served := ctx.Value(infoKey{}).(requestInfo); served {
+		if info, served := ctx.Value(requestInfoKey{}).(requestInfo); served {
 			defer context.AfterFunc(info.server.stopping, cancel)()
 		}
 

@@ -145,7 +145,7 @@ func TestStreamEndsWhenCredentialsAreRevoked(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
 				valid := make(chan bool, 2)
 				s := serve(t, tt.o, func(w http.ResponseWriter, r *http.Request) {
-					info := r.Context().Value(infoKey{}).(requestInfo)
+					info := r.Context().Value(requestInfoKey{}).(requestInfo)
 					valid <- info.stillValid(r)
 					if tt.revoke == nil {
 						valid <- !info.stillValid(r)

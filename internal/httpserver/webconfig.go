@@ -172,7 +172,7 @@ func checkHeaders(headers map[string]string) error {
 // decision is made once, but certificates, CAs and client requirements are reloaded for each connection. If
 // they become invalid, the last valid settings remain in use, because without a handshake the server could
 // not even send the client an error.
-func (g *guard) configureTLS(srv *http.Server) (bool, error) {
+func (g *webConfigGuard) configureTLS(srv *http.Server) (bool, error) {
 	c, err := g.file.read()
 	if err != nil || !c.TLSConfig.IsEnabled() {
 		return false, err
@@ -209,7 +209,7 @@ func (g *guard) configureTLS(srv *http.Server) (bool, error) {
 }
 
 // currentTLS reloads the web configuration and its certificates, and returns the resulting TLS settings.
-func (g *guard) currentTLS(http2 bool) (*tls.Config, error) {
+func (g *webConfigGuard) currentTLS(http2 bool) (*tls.Config, error) {
 	c, err := g.file.read()
 	if err != nil {
 		return nil, err

@@ -56,7 +56,7 @@ func TestContributorDocsMentionOnlyExistingPaths(t *testing.T) {
 	}
 }
 
-func TestMissingPathsFindsNonexistentFiles(t *testing.T) {
+func TestDocPathCheckFindsNonexistentFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"`internal/change/ctl`, `internal/change/ctl/<name>.go`, `internal/config/keys_*.go`, `/metrics`": "",
 		"`internal/change/ctl/cas.go`, then `batch.go`":                                                   "",

@@ -145,7 +145,7 @@ func TestEachListedPackageIsInExactlyOneLayer(t *testing.T) {
 // catchAll are directory names that say nothing about the content.
 var catchAll = []string{"pkg", "util", "utils", "common", "helper", "helpers", "misc"}
 
-func TestNoCatchAllDirectories(t *testing.T) {
+func TestNoDirectoryHasGenericName(t *testing.T) {
 	walk(t, func(path string, d fs.DirEntry) {
 		if d.IsDir() && slices.Contains(catchAll, d.Name()) {
 			t.Errorf("%s: name the directory after its content", path)

@@ -58,7 +58,7 @@ func checkFolders(name, path string) []string {
 	return nil
 }
 
-func TestCheckFoldersRejectsUpwardImports(t *testing.T) {
+func TestLayerCheckRejectsUpwardImports(t *testing.T) {
 	for _, test := range []struct{ name, path, want string }{
 		{name: "internal/show/api", path: module + "/internal/change/ops"},
 		{name: "internal/show/api", path: module + "/internal/show/api/page"},

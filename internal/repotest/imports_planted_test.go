@@ -31,7 +31,7 @@ func importing(name string, add listed) []listed {
 	return all
 }
 
-func TestViolationsReportsForbiddenImports(t *testing.T) {
+func TestImportCheckReportsForbiddenImports(t *testing.T) {
 	ours := func(names ...string) []string {
 		for i := range names {
 			names[i] = module + "/" + names[i]

@@ -52,7 +52,7 @@ tests:
 	promtool(t, "test", "rules", filepath.Join(dir, "test.yml"))
 }
 
-func TestBadQuotasAreRejected(t *testing.T) {
+func TestInvalidDatabaseQuotasAreRejected(t *testing.T) {
 	for values, want := range map[string]string{
 		"":              "is not a size",
 		"=8GiB":         "is not a size",

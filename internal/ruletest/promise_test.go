@@ -70,7 +70,7 @@ func TestPromise(t *testing.T) {
 	})
 }
 
-func TestSameSyntaxTree(t *testing.T) {
+func TestPromQLComparisonIgnoresOnlyFormatting(t *testing.T) {
 	const original = "sum(a or b unless c > 1)"
 	for query, want := range map[string]bool{
 		"sum(\n# A comment.\n(a) or (b unless (c > 1)))": true,

@@ -28,7 +28,7 @@ func dead(name, cluster, member string) alerttest.Alert {
 }
 
 // People read the same on every channel: where, what, how much, and what to do.
-func TestNotificationWordingOnEveryChannel(t *testing.T) {
+func TestNotificationWordingIsSameOnEveryChannel(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	for _, tool := range []string{"alertmanager", "alertmanager027"} {

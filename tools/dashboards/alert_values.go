@@ -38,7 +38,7 @@ func (s scope) peerRoundTrip(by, metric string) string {
 // nativeDiskP99 returns a query for two lower bounds of a p99 disk latency: the lower edge of the bucket that
 // contains the p99, and the mean latency. The caller must take the higher of the two.
 func nativeDiskP99(histogram string) string {
-	rate := func(suffix string) string { return instances.perSecond(histogram + suffix) }
+	rate := func(suffix string) string { return instanceScope.perSecond(histogram + suffix) }
 	classic, native := "histogram_quantile(0.99, "+rate("_bucket")+")", "histogram_quantile(0.99, "+rate("")+")"
 	mean := rate("_sum") + " / " + rate("_count") + " <= " + classic
 
@@ -51,24 +51,26 @@ func nativeDiskP99(histogram string) string {
 // bound if it exceeds the bucket's upper edge.
 func exportedDiskP99(prefix string) string {
 	histogram := prefix + "_duration_seconds"
-	rate := func(suffix string) string { return aggregate("sum", perMember, members.perSecond(histogram+suffix)) }
-	p99 := members.quantile("0.99", perMember, histogram)
+	rate := func(suffix string) string {
+		return aggregate("sum", perMember, memberScope.perSecond(histogram+suffix))
+	}
+	p99 := memberScope.quantile("0.99", perMember, histogram)
 
 	floor := bucketFloor(p99, firstDiskBucket)
 	mean := withLabel("source", "mean", rate("_sum")+" / "+rate("_count")+" <= ("+p99+")")
-	exported := withLabel("source", "exporter", members.gauge(perMember, prefix+"_p99_floor_seconds")+" <= 2 * "+floor)
+	exported := withLabel("source", "exporter", memberScope.gauge(perMember, prefix+"_p99_floor_seconds")+" <= 2 * "+floor)
 	return aggregate("max", perMember, floor+"\nor "+mean+"\nor "+exported)
 }
 
 // slowestRead returns a query for the p99 latency of linearizable reads on the slowest member of each cluster.
 func slowestRead(window string) string {
-	return aggregate("max", perCluster, clusters.probeQuantile("0.99", "read_linearizable", window))
+	return aggregate("max", perCluster, clusterScope.probeQuantile("0.99", "read_linearizable", window))
 }
 
 // leaderChanges returns a query for the number of leader changes in the last hour. It avoids increase(),
 // whose extrapolation would turn three changes into more than three.
 func leaderChanges() string {
-	hour := clusters.selector("etcd_monitor_cluster_leader_changes_total") + "[1h]"
+	hour := clusterScope.selector("etcd_monitor_cluster_leader_changes_total") + "[1h]"
 	rise := "last_over_time(" + hour + ") - min_over_time(" + hour + ")"
 	acrossRestarts := withLabel("across", "restarts", "changes("+hour+") - resets("+hour+")")
 
@@ -78,13 +80,13 @@ func leaderChanges() string {
 // leaderChangesThreshold returns a query for the hourly threshold for leader changes, which rises by one for
 // each voting member beyond three.
 func leaderChangesThreshold() string {
-	voters := aggregate("max", perCluster, "max_over_time("+clusters.selector("etcd_monitor_cluster_voters")+"[1h])")
-	return threshold("max_leader_changes_per_hour") + " + clamp_min(" + voters + " - 3, 0)"
+	voters := aggregate("max", perCluster, "max_over_time("+clusterScope.selector("etcd_monitor_cluster_voters")+"[1h])")
+	return thresholdQuery("max_leader_changes_per_hour") + " + clamp_min(" + voters + " - 3, 0)"
 }
 
 // quotaWarningThreshold returns a query for the stricter of the warning thresholds for used space and for
 // free space, as a fraction of the quota.
 func quotaWarningThreshold() string {
-	used := clusters.selector("etcd_monitor_threshold", `name="db_quota_ratio_warning"`)
-	return aggregate("min", perCluster, used+" or 1 - "+threshold("min_free_quota_ratio"))
+	used := clusterScope.selector("etcd_monitor_threshold", `name="db_quota_ratio_warning"`)
+	return aggregate("min", perCluster, used+" or 1 - "+thresholdQuery("min_free_quota_ratio"))
 }

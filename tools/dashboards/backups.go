@@ -2,14 +2,14 @@ package main
 
 // backupsTable returns a table of each cluster's backup state, using the same criteria as the three backup alerts.
 func backupsTable() *panel {
-	of := func(metric string) string { return clusters.gauge(perCluster, metric) }
+	of := func(metric string) string { return clusterScope.gauge(perCluster, metric) }
 	number, tested := of("etcd_monitor_snapshots"), of("etcd_monitor_snapshots_proven")
 	newest, newestTested := of("etcd_monitor_snapshot_last_success_timestamp_seconds"), of("etcd_monitor_snapshot_last_proven_timestamp_seconds")
-	maxAge := threshold("snapshot_max_age_seconds")
+	maxAge := thresholdQuery("snapshot_max_age_seconds")
 
 	state := column{
 		title: "Backup",
-		query: firstOf(
+		query: firstPerCluster(
 			"("+of("etcd_monitor_snapshots_readable")+" == 0) + 3",
 			"("+number+" == 0) + 2",
 			compareToLimit("time() - "+newest, ">", maxAge),
@@ -18,7 +18,7 @@ func backupsTable() *panel {
 	}
 	test := column{
 		title: "Restore test",
-		query: firstOf(
+		query: firstPerCluster(
 			"("+tested+" == 0) + 3 and "+number+" > 0",
 			"0 * ("+newestTested+" >= "+newest+")",
 			"1 + "+compareToLimit("time() - "+newestTested, ">", "7 * "+maxAge)+" and "+newest),
@@ -33,5 +33,5 @@ func backupsTable() *panel {
 		test,
 		column{title: "Tested backup age", query: "time() - " + newestTested, unit: "dtdurations"},
 		column{title: "Count", query: number, noDecimals: true},
-	).sortBy("Cluster").runbooks("EtcdSnapshotTooOld", "EtcdSnapshotNeverTaken", "EtcdSnapshotUnproven")
+	).sortBy("Cluster").linkRunbooks("EtcdSnapshotTooOld", "EtcdSnapshotNeverTaken", "EtcdSnapshotUnproven")
 }

@@ -7,17 +7,17 @@ import "slices"
 // disk, the network or the load.
 func cluster() *dashboard {
 	d := newDashboard("cluster", "etcd / Cluster", "Quorum, split brain, latency and database growth of one or more clusters, with the current findings.")
-	d.addVariable("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
+	d.addVariable("cluster", "Cluster", clusterVariableQuery("etcd_monitor_cluster_up"))
 	d.addVariable("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`)
-	d.addAnnotations(leaderChanged, membershipChanged, defragmented)
+	d.addAnnotations(leaderChangeAnnotation, membershipAnnotation, defragAnnotation)
 
 	// The panels have explicit IDs, so that links survive a move to another row. Row headings are numbered from 101.
 	d.lastID = 100
-	d.row("Overview", slices.Concat(overviewTiles(), []*panel{findings()}, overviewGraphs())...)
+	d.row("Overview", slices.Concat(overviewTiles(), []*panel{clusterFindingsTable()}, overviewGraphs())...)
 	d.collapsedRow("Members", append(membershipTiles(), memberTable().id(11), unreachableTable().id(12))...)
 	d.collapsedRow("Latency", latencyPanels()...)
 	d.collapsedRow("Raft", numberedFrom(22, raftPanels()...)...)
-	d.collapsedRow("Disk and network", numberedFrom(41, backendCommit().size(12, 8), peerRoundTrips().size(12, 8))...)
+	d.collapsedRow("Disk and network", numberedFrom(41, backendCommitPanel().size(12, 8), peerRoundTrips().size(12, 8))...)
 	d.collapsedRow("Compaction and defragmentation", numberedFrom(33, maintenancePanels()...)...)
 	d.collapsedRow("Database contents", numberedFrom(36, censusPanels()...)...)
 	d.collapsedRow("Errors and watchers", numberedFrom(45, clientPanels()...)...)
@@ -27,14 +27,14 @@ func cluster() *dashboard {
 }
 
 func membershipTiles() []*panel {
-	c := clusters
+	c := clusterScope
 	hasLeader := c.gauge(perCluster, "etcd_monitor_cluster_has_leader")
-	since := eachCluster("("+hasLeader+" == 0) - 1",
+	since := orNaNPerCluster("("+hasLeader+" == 0) - 1",
 		c.gauge(perCluster, "etcd_monitor_cluster_leader_since_timestamp_seconds")+" * 1000 and "+hasLeader,
 		c.gauge(perCluster, "etcd_monitor_cluster_leader_changes_total")+" == 0 and "+hasLeader)
 
 	const conclusive = "conclusive"
-	quorumCheck := firstOf(withLabel("reason", conclusive, c.gauge(perCluster, "etcd_monitor_cluster_has_quorum")),
+	quorumCheck := firstPerCluster(withLabel("reason", conclusive, c.gauge(perCluster, "etcd_monitor_cluster_has_quorum")),
 		c.gauge("cluster, reason", "etcd_monitor_cluster_quorum_unknown"), withLabel("reason", "unknown", knownClusters()))
 
 	return []*panel{
@@ -43,8 +43,8 @@ func membershipTiles() []*panel {
 		stat("Voting members", "A voting member is healthy if it serves linearizable reads. Learners are not counted.",
 			instantQuery("healthy", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters_confirmed")+")"),
 			instantQuery("total", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters")+")")).showSeriesNames().colors("blue").size(6, 4).id(6),
-		stat("etcd alarms", "Active NOSPACE and CORRUPT alarms. Either one makes etcd reject writes.", instantQuery("{{cluster}}", eachCluster(c.alarms(perCluster)))).
-			colors("green", 1, "red").runbooks("EtcdAlarmActive").size(6, 4).id(7),
+		stat("etcd alarms", "Active NOSPACE and CORRUPT alarms. Either one makes etcd reject writes.", instantQuery("{{cluster}}", orNaNPerCluster(c.alarms(perCluster)))).
+			colors("green", 1, "red").linkRunbooks("EtcdAlarmActive").size(6, 4).id(7),
 		labelTile("Quorum check", "If the quorum state is unknown, this tile shows the reason. docs/metrics.md explains each reason.", "reason", quorumCheck).
 			colors("orange").valueMappings(mapValues(conclusive, conclusive, "blue", "unknown", "unknown", grey)).size(6, 4).id(9),
 	}
@@ -53,11 +53,11 @@ func membershipTiles() []*panel {
 func memberStates() *panel {
 	open := dashboardLink("Show this member", "etcd-monitor-member", "cluster", "member")
 	return timeline("Member state", "The state of each member, confirmed by reads. Click to open the member's dashboard.", rangeQuery("{{cluster}} {{member}}", memberStateQuery())).
-		valueMappings(stateMappings).dataLink(open).runbooks("EtcdMemberDown", "EtcdNetworkPartition").size(24, 7)
+		valueMappings(stateMappings).dataLink(open).linkRunbooks("EtcdMemberDown", "EtcdNetworkPartition").size(24, 7)
 }
 
 func memberTable() *panel {
-	m := members
+	m := memberScope
 	open := dashboardLink("Show this member", "etcd-monitor-member", "cluster", "member").forTableCell()
 	reason := "topk by (cluster, member) (1, " + m.gauge("cluster, member, reason", "etcd_monitor_member_unreachable") + ")"
 	return table("Member details", "What each member reports, and why a member is not responding. Click a name to open the member's dashboard.",
@@ -71,15 +71,15 @@ func memberTable() *panel {
 		column{title: "Quota used", query: m.quotaUsedRatio(), unit: "percentunit", width: 100},
 		column{title: "Space", query: m.quotaSeverity(), mappings: spaceMappings, width: 90},
 		column{title: "Raft lag", query: m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"), noDecimals: true, width: 110},
-		column{title: "Alarms", query: m.alarms(perMember), steps: steps("green", 1, "red"), width: 75},
+		column{title: "Alarms", query: m.alarms(perMember), steps: thresholdSteps("green", 1, "red"), width: 75},
 		column{title: "Started", query: m.gauge(perMember, "etcd_monitor_member_start_time_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 7).sortBy("Member")
 }
 
 func unreachableTable() *panel {
 	const fine = "all members are up"
-	rows := firstOf(clusters.gauge("cluster, member, endpoint, reason", "etcd_monitor_member_unreachable"),
-		withLabel("reason", fine, aggregate("min", perCluster, clusters.selector("etcd_monitor_member_up"))+" == 1 unless on (cluster) ("+membersInUnknownState()+")"),
+	rows := firstPerCluster(clusterScope.gauge("cluster, member, endpoint, reason", "etcd_monitor_member_unreachable"),
+		withLabel("reason", fine, aggregate("min", perCluster, clusterScope.selector("etcd_monitor_member_up"))+" == 1 unless on (cluster) ("+membersInUnknownState()+")"),
 		withLabel("reason", "unknown", knownClusters()))
 
 	return table("Unreachable endpoints", "Endpoints that did not respond in the last scrape, and why. docs/metrics.md explains the reasons.",
@@ -97,11 +97,11 @@ func unreachableTable() *panel {
 // group. The legend argument must refer to the labels in by.
 func probeLatency(title, description, legend, by, op string) *panel {
 	percentile := func(name, quantile string) target {
-		return rangeQuery(legend+" "+name, aggregate("max", by, members.probeQuantile(quantile, op, rateInterval)))
+		return rangeQuery(legend+" "+name, aggregate("max", by, memberScope.probeQuantile(quantile, op, rateInterval)))
 	}
 	return graph(title, description+" Dashed line: the alert threshold for p99.",
 		percentile("p50", "0.5"), percentile("p95", "0.95"), percentile("p99", "0.99")).
-		unit("s").logarithmic().thresholdLines(threshold("max_latency_seconds")).runbooks("EtcdProbeLatencyHigh")
+		unit("s").logarithmic().thresholdLines(thresholdQuery("max_latency_seconds")).linkRunbooks("EtcdProbeLatencyHigh")
 }
 
 const (
@@ -110,7 +110,7 @@ const (
 )
 
 func latencyPanels() []*panel {
-	m := members
+	m := memberScope
 	probed := func(by, metric string) string {
 		return aggregate("avg", by, "increase("+m.selector(metric, `op="read_linearizable"`)+"[$__rate_interval])")
 	}
@@ -128,46 +128,46 @@ func latencyPanels() []*panel {
 		graph("Failed probes", "Failed probes per second, by reason. Timeouts are also included in the percentiles.", rangeQuery("{{cluster}} {{op}}: {{reason}}", failed)).
 			unit("reqps").noDataHint("the metric appears with the first failed probe").size(12, 8).id(20),
 		clientLatency("Client read latency", `op="read"`, "3.6").id(55),
-		clientLatency("Client write latency", `op!="read"`, "3.7").runbooks("EtcdWritesSlow").id(56),
+		clientLatency("Client write latency", `op!="read"`, "3.7").linkRunbooks("EtcdWritesSlow").id(56),
 	}
 }
 
 func raftPanels() []*panel {
-	m := members
+	m := memberScope
 	return []*panel{
 		graph("Leader changes (1h)", "Changes of the leader or its term in the preceding hour. Dashed line: the alert threshold, which is higher for more than three voting members.",
 			rangeQuery("{{cluster}}", leaderChanges())).
-			unit("short").decimals(0).thresholdLines(leaderChangesThreshold()).runbooks("EtcdLeaderFlapping"),
+			unit("short").decimals(0).thresholdLines(leaderChangesThreshold()).linkRunbooks("EtcdLeaderFlapping"),
 		graph("Raft commit rate", "Raft entries committed per second, as seen by each member. Almost all of them are writes. A member that is catching up shows a peak.",
 			rangeQuery("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_raft_index"))).unit("cps"),
 		graph("Raft lag", "Entries that each member has yet to apply, measured against the highest index in the cluster. At 5000, a member rejects proposals.",
-			rangeQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"))).unit("short").runbooks("EtcdApplyLag", "EtcdRevisionLag"),
+			rangeQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"))).unit("short").linkRunbooks("EtcdApplyLag", "EtcdRevisionLag"),
 		graph("Pending proposals", "Client writes waiting to be committed, per member. Requires the digest collector. Dashed line: the alert threshold.",
 			rangeQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_proposals_pending"))).
-			unit("short").thresholdLines(threshold("max_pending_proposals")).runbooks("EtcdProposalsPending").noDataHint(noDigest),
+			unit("short").thresholdLines(thresholdQuery("max_pending_proposals")).linkRunbooks("EtcdProposalsPending").noDataHint(noDigestHint),
 		graph("Failed proposals", "Failed proposals per second. Without a leader, all proposals fail. Requires the digest collector.",
 			rangeQuery("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_proposals_failed_total"))).
-			unit("cps").runbooks("EtcdProposalsFailing").noDataHint(noDigest),
+			unit("cps").linkRunbooks("EtcdProposalsFailing").noDataHint(noDigestHint),
 		graph("Slow applies, reads and heartbeats", "Per second, summed over the members: applies that took over 100 ms, linearizable reads that waited for the leader, and heartbeats that a busy leader sent too late. Requires the digest collector.",
 			rangeQuery("{{cluster}} applies", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_applies_total"))),
 			rangeQuery("{{cluster}} reads", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_reads_total"))),
 			rangeQuery("{{cluster}} heartbeats", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_heartbeat_send_failures_total")))).
-			unit("cps").runbooks("EtcdSlowApplies").noDataHint(noDigest),
+			unit("cps").linkRunbooks("EtcdSlowApplies").noDataHint(noDigestHint),
 	}
 }
 
-// noDigest is the "No data" hint for panels that need the members' own metrics.
-const noDigest = "requires the digest collector. If Prometheus scrapes the members, see the Native dashboard"
+// noDigestHint is the "No data" hint for panels that need the members' own metrics.
+const noDigestHint = "requires the digest collector. If Prometheus scrapes the members, see the Native dashboard"
 
 func maintenancePanels() []*panel {
-	c, m := clusters, members
+	c, m := clusterScope, memberScope
 	free := m.gauge(perMember, "etcd_monitor_member_db_size_bytes") + "\n-\n" + m.gauge(perMember, "etcd_monitor_member_db_in_use_bytes")
 	kept := aggregate("max", perCluster, c.selector("etcd_monitor_member_revision")) + "\n-\n" + aggregate("min", perCluster, c.selector("etcd_monitor_member_compact_revision"))
 	return []*panel{
 		graph("Reclaimable space", aboutReclaimable, rangeQuery("{{cluster}} {{member}}", free)).
-			unit("bytes").runbooks("EtcdDatabaseFragmented").size(12, 8),
+			unit("bytes").linkRunbooks("EtcdDatabaseFragmented").size(12, 8),
 		graph("Revisions since compaction", "Revisions since the last compaction. If the line never drops, compaction has stopped. Requires the digest collector.",
-			rangeQuery("{{cluster}}", kept)).unit("short").runbooks("EtcdCompactionStalled").noDataHint(noDigest).size(12, 8),
+			rangeQuery("{{cluster}}", kept)).unit("short").linkRunbooks("EtcdCompactionStalled").noDataHint(noDigestHint).size(12, 8),
 	}
 }
 
@@ -176,53 +176,53 @@ const aboutReclaimable = "Space that defragmentation would free in each member's
 // censusPanels returns the panels that show the census (the breakdown of keys and their sizes) of the latest
 // backup. The data changes at most once a day.
 func censusPanels() []*panel {
-	c := clusters
+	c := clusterScope
 	const none = "requires a Pushgateway and etcd-monitor ctl snapshot save --census"
 	size := c.gauge("cluster, resource", "etcd_monitor_census_resource_bytes")
 	return []*panel{
 		barGauge("Top resources by size", "Size of each Kubernetes resource or key prefix, including old revisions, in the latest census of a backup.",
 			instantQuery("{{cluster}} {{resource}}", "topk(10, "+size+")")).
-			unit("bytes").colors("blue").runbooks("EtcdDatabaseResourceLarge").noDataHint(none),
+			unit("bytes").colors("blue").linkRunbooks("EtcdDatabaseResourceLarge").noDataHint(none),
 		graph("Size by resource", "Size of the largest resources in each census.", rangeQuery("{{cluster}} {{resource}}", size)).
-			unit("bytes").custom("lineInterpolation", "stepAfter").runbooks("EtcdDatabaseResourceLarge").noDataHint(none),
+			unit("bytes").custom("lineInterpolation", "stepAfter").linkRunbooks("EtcdDatabaseResourceLarge").noDataHint(none),
 		graph("Database file breakdown", "Compaction removes old revisions, and defragmentation removes free pages.",
 			rangeQuery("{{cluster}} {{use}}", c.gauge("cluster, use", "etcd_monitor_census_database_bytes"))).
-			unit("bytes").custom("lineInterpolation", "stepAfter").runbooks("EtcdDatabaseFragmented").noDataHint(none),
+			unit("bytes").custom("lineInterpolation", "stepAfter").linkRunbooks("EtcdDatabaseFragmented").noDataHint(none),
 	}
 }
 
 // diskLatency returns a graph of the p99 latency of the disk operation whose metric names start with prefix.
 func diskLatency(title, description, prefix string, thresholds ...string) *panel {
-	reported := members.quantile("0.99", perMember, prefix+"_duration_seconds")
+	reported := memberScope.quantile("0.99", perMember, prefix+"_duration_seconds")
 	return graph(title, description+" Requires the digest collector.", rangeQuery("{{cluster}} {{member}}", exportedDiskP99(prefix))).
-		unit("s").logarithmic().thresholdLinesWhile(reported, thresholds...).noDataHint(noDigest)
+		unit("s").logarithmic().thresholdLinesWhile(reported, thresholds...).noDataHint(noDigestHint)
 }
 
-func walFsync() *panel {
+func walFsyncPanel() *panel {
 	return diskLatency(walFsyncTitle, aboutWALFsync, "etcd_monitor_member_wal_fsync",
-		threshold("wal_fsync_p99_seconds_warning"), threshold("wal_fsync_p99_seconds_critical")).runbooks("EtcdWALFsyncSlow")
+		thresholdQuery("wal_fsync_p99_seconds_warning"), thresholdQuery("wal_fsync_p99_seconds_critical")).linkRunbooks("EtcdWALFsyncSlow")
 }
 
-func backendCommit() *panel {
+func backendCommitPanel() *panel {
 	return diskLatency(backendCommitTitle, aboutBackendCommit, "etcd_monitor_member_backend_commit",
-		threshold("backend_commit_p99_seconds")).runbooks("EtcdBackendCommitSlow")
+		thresholdQuery("backend_commit_p99_seconds")).linkRunbooks("EtcdBackendCommitSlow")
 }
 
 func peerRoundTrips() *panel {
 	return graph(peerRoundTripTitle, aboutPeerRoundTrip+" Requires the digest collector.",
-		rangeQuery("{{cluster}} {{member}} to {{peer}}", members.peerRoundTrip("cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
-		unit("s").logarithmic().fixedThresholdLines(0.15).runbooks("EtcdPeerRoundTripSlow").noDataHint("requires more than one member, and the digest collector")
+		rangeQuery("{{cluster}} {{member}} to {{peer}}", memberScope.peerRoundTrip("cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
+		unit("s").logarithmic().fixedThresholdLines(0.15).linkRunbooks("EtcdPeerRoundTripSlow").noDataHint("requires more than one member, and the digest collector")
 }
 
 func clientPanels() []*panel {
-	m := members
+	m := memberScope
 	return []*panel{
 		graph("Error rate", "Percentage of the whole cluster's unary requests that failed with a server error. Requires the digest collector. Dashed line: the warning threshold. A lower rate also causes an alert if it lasts long enough to burn the error budget.",
-			rangeQuery("{{cluster}}", clusters.errorRatio(perCluster))).unit("percentunit").
-			thresholdLines(threshold("max_error_ratio")).runbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").noDataHint(noDigest).size(12, 8),
+			rangeQuery("{{cluster}}", clusterScope.errorRatio(perCluster))).unit("percentunit").
+			thresholdLines(thresholdQuery("max_error_ratio")).linkRunbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").noDataHint(noDigestHint).size(12, 8),
 		graph("Slow watchers and pending events", "Watchers that are behind, and events that still have to be sent, summed over the members. Requires the digest collector.",
 			rangeQuery("{{cluster}} watchers", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_slow_watchers"))),
 			rangeQuery("{{cluster}} events", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_pending_events")))).
-			unit("short").runbooks("EtcdSlowWatchers").noDataHint(noDigest).size(12, 8),
+			unit("short").linkRunbooks("EtcdSlowWatchers").noDataHint(noDigestHint).size(12, 8),
 	}
 }

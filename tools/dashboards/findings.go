@@ -18,9 +18,9 @@ const (
 	noFindingsSortKey = 100
 )
 
-// findingsID is the panel ID of the findings tables. It lies outside the sequential IDs, so that users' links
+// findingsPanelID is the panel ID of the findings tables. It lies outside the sequential IDs, so that users' links
 // to the other panels stay valid.
-const findingsID = 1000
+const findingsPanelID = 1000
 
 const findingRankMetric = "etcd_monitor_cluster_finding_rank"
 
@@ -31,21 +31,21 @@ const faultMatcher = `status!="remark"`
 // reach a cluster while another exporter can. In that case, the problem lies with the exporter and not with
 // the cluster.
 func fromConnectedExporters(metric string, matchers ...string) string {
-	return clusters.selector(metric, matchers...) + unlessExporterDisconnected()
+	return clusterScope.selector(metric, matchers...) + unlessExporterDisconnected()
 }
 
 func unlessExporterDisconnected() string {
-	up := clusters.selector("etcd_monitor_cluster_up")
+	up := clusterScope.selector("etcd_monitor_cluster_up")
 	return " unless on (cluster, job, instance) (" + up + " == 0 and on (cluster) " + up + " == 1)"
 }
 
 // rankedFindings returns a query for the findings, whose values sort them in the same order as etcd-monitor diagnose.
 // If two exporters give different findings the same rank, the more severe finding comes first.
 func rankedFindings() string {
-	places := clusters.selector(findingRankMetric, faultMatcher, `severity="critical"`) +
-		"\nor " + clusters.selector(findingRankMetric, faultMatcher, `severity="warning"`) + " + 0.1" +
-		"\nor " + clusters.selector(findingRankMetric, faultMatcher) + " + 0.2" +
-		"\nor " + clusters.selector(findingRankMetric) + " + " + strconv.Itoa(remarkSortOffset)
+	places := clusterScope.selector(findingRankMetric, faultMatcher, `severity="critical"`) +
+		"\nor " + clusterScope.selector(findingRankMetric, faultMatcher, `severity="warning"`) + " + 0.1" +
+		"\nor " + clusterScope.selector(findingRankMetric, faultMatcher) + " + 0.2" +
+		"\nor " + clusterScope.selector(findingRankMetric) + " + " + strconv.Itoa(remarkSortOffset)
 
 	return aggregate("min", "cluster, code, member, severity, cause, reason", "("+places+")"+unlessExporterDisconnected())
 }
@@ -65,26 +65,26 @@ func findingRow(at int, reason, query string) string {
 // may merely have been dropped by a metric filter. The row therefore says "none reported" only if other
 // metrics also show a healthy cluster, and even then it is not green.
 func noFindingsRows() string {
-	well := clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + " == 1" +
+	well := clusterScope.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + " == 1" +
 		"\nand " + aggregate("min", perCluster, fromConnectedExporters("etcd_monitor_member_confirmed")) + " == 1" +
 		"\nand " + aggregate("min", perCluster, fromConnectedExporters("etcd_monitor_member_up")) + " == 1" +
-		"\nand " + clusters.alarms(perCluster) + " == 0" +
+		"\nand " + clusterScope.alarms(perCluster) + " == 0" +
 		"\nunless on (cluster) " + unrankedFindings()
-	alerting := aggregate("group", perCluster, clusters.alerts(problemSeverities)) + " and " + clusters.gauge(perCluster, "etcd_monitor_cluster_up")
+	alerting := aggregate("group", perCluster, clusterScope.alerts(problemSeverities)) + " and " + clusterScope.gauge(perCluster, "etcd_monitor_cluster_up")
 
-	return firstOf(
+	return firstPerCluster(
 		withLabel("severity", "unknown", findingRow(unknownSortKey, "Alerts are firing, but Prometheus has no finding that explains them. Run etcd-monitor diagnose.", alerting)),
 		withLabel("severity", "none", findingRow(noFindingsSortKey, "There is a quorum, and all members are responding.", well)),
 		withLabel("severity", "unknown", findingRow(unknownSortKey, "The exporter is down or too old, or its metrics are filtered.", knownClusters())))
 }
 
-func findings() *panel {
-	rows := firstOf("bottomk by (cluster, code, member, severity) (1, "+rankedFindings()+")",
+func clusterFindingsTable() *panel {
+	rows := firstPerCluster("bottomk by (cluster, code, member, severity) (1, "+rankedFindings()+")",
 		findingRow(unrankedSortKey, "The order is unknown: the exporter is too old, or its metrics are filtered.", unrankedFindings()),
 		noFindingsRows())
 
 	return findingsTable("Findings", "Current findings, at most 20 per cluster: the root cause first, then its symptoms, then remarks.",
-		rows, column{title: "Caused by", label: "cause", link: catalogueEntry("cause"), width: 180}).size(24, 6)
+		rows, column{title: "Caused by", label: "cause", link: catalogueLink("cause"), width: 180}).size(24, 6)
 }
 
 // topFindingsTable returns the table of each cluster's top finding. The table omits symptoms, so an Effect
@@ -93,11 +93,11 @@ func topFindingsTable() *panel {
 	const lost = "quorum lost"
 	first := "bottomk by (cluster) (1, " + rankedFindings() + ")"
 	critical := aggregate("group", perCluster, fromConnectedExporters(findingRankMetric, faultMatcher, `severity="critical"`))
-	rows := firstOf(withLabel("severity", "critical", "floor("+first+") and on (cluster) "+critical), first, noFindingsRows())
+	rows := firstPerCluster(withLabel("severity", "critical", "floor("+first+") and on (cluster) "+critical), first, noFindingsRows())
 
 	// The effects query must cover every cluster, or the join would drop that cluster's row.
-	noQuorum := aggregate("group", perCluster, clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum")+" == 0")
-	effects := firstOf(withLabel("effect", lost, noQuorum), knownClusters(), aggregate("group", perCluster, clusters.selector(findingRankMetric)))
+	noQuorum := aggregate("group", perCluster, clusterScope.gauge(perCluster, "etcd_monitor_cluster_has_quorum")+" == 0")
+	effects := firstPerCluster(withLabel("effect", lost, noQuorum), knownClusters(), aggregate("group", perCluster, clusterScope.selector(findingRankMetric)))
 
 	return findingsTable("Top finding per cluster",
 		"The root cause of each cluster's worst fault, or a remark if there is no fault. The cause is shown as critical if the fault is critical. Click a cluster to see all its findings.",
@@ -105,7 +105,7 @@ func topFindingsTable() *panel {
 		column{title: "Effect", label: "effect", mappings: mapValues(lost, lost, "red"), width: 120}).size(24, 9)
 }
 
-func catalogueEntry(label string) *link {
+func catalogueLink(label string) *link {
 	return &link{Title: "Evidence and first step", Type: "link", URL: catalogueURL + "#${__data.fields." + label + "}", Tags: []string{}, TargetBlank: true}
 }
 
@@ -117,7 +117,7 @@ func findingsTable(title, description, query string, related column) *panel {
 		[]column{
 			{title: "Cluster", label: "cluster", link: &open, width: 130},
 			{title: "Severity", label: "severity", mappings: findingMappings, width: 120},
-			{title: "Finding", label: "code", link: catalogueEntry("code"), width: 210},
+			{title: "Finding", label: "code", link: catalogueLink("code"), width: 210},
 			{title: "Member", label: "member", width: 130},
 			related,
 			{title: "Details", label: "reason", wrapText: true},
@@ -127,7 +127,7 @@ func findingsTable(title, description, query string, related column) *panel {
 
 	// Sort with a transformation, because a table panel can sort only by a visible column.
 	order := transformation{"sortBy", map[string]any{"sort": []map[string]any{{"field": "Value"}}}}
-	p.ID, p.Transformations = findingsID, append([]transformation{order}, p.Transformations...)
+	p.ID, p.Transformations = findingsPanelID, append([]transformation{order}, p.Transformations...)
 	return p
 }
 

@@ -3,17 +3,17 @@ package main
 // fleet returns the Fleet dashboard, which is the starting point for users: it shows which clusters have a problem.
 func fleet() *dashboard {
 	d := newDashboard("fleet", "etcd / Fleet", "All clusters that etcd-monitor monitors, and which of them have a problem. Click a cluster to open its dashboard.")
-	d.addVariable("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
-	d.addAnnotations(leaderChanged, membershipChanged)
-	d.row("Clusters", append(fleetCounts(), topFindingsTable(), fleetTable(), exporterAlertsTable().size(24, 6))...)
+	d.addVariable("cluster", "Cluster", clusterVariableQuery("etcd_monitor_cluster_up"))
+	d.addAnnotations(leaderChangeAnnotation, membershipAnnotation)
+	d.row("Clusters", append(fleetCountPanels(), topFindingsTable(), fleetTable(), exporterAlertsTable().size(24, 6))...)
 	d.row("Trends", fleetTrendPanels()...)
 	d.collapsedRow("Backups", backupsTable())
 	d.collapsedRow("Certificates and monitoring", certificatesTable(), scrapeDuration())
 	return d
 }
 
-func fleetCounts() []*panel {
-	c := clusters
+func fleetCountPanels() []*panel {
+	c := clusterScope
 	hasQuorum, voters := c.gauge(perCluster, "etcd_monitor_cluster_has_quorum"), c.gauge(perCluster, "etcd_monitor_cluster_voters")
 	spare := "(" + c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance") + " and " + voters + ")"
 	return []*panel{
@@ -21,82 +21,82 @@ func fleetCounts() []*panel {
 			instantQuery("clusters", "count("+knownClusters()+")")).colors("blue"),
 		stat("Unreachable", "Clusters in which no member is responding. Either the cluster or the network is down.",
 			instantQuery("unreachable", countInFleet(c.gauge(perCluster, "etcd_monitor_cluster_up"), "== 0"))).
-			colors("green", 1, "red").runbooks("EtcdClusterUnreachable"),
+			colors("green", 1, "red").linkRunbooks("EtcdClusterUnreachable"),
 		stat("Quorum lost", "Clusters that cannot serve linearizable reads. Writes fail too.",
 			instantQuery("quorum lost", countInFleet(hasQuorum, "== 0"))).
-			colors("green", 1, "red").runbooks("EtcdQuorumLost"),
+			colors("green", 1, "red").linkRunbooks("EtcdQuorumLost"),
 		stat("Quorum unknown", "Clusters whose quorum state is unknown. The cluster's dashboard shows why.",
 			instantQuery("quorum unknown", countMatching(knownClusters(), "unless "+hasQuorum))).
 			colors("green", 1, "orange"),
 		stat("No fault tolerance", "Clusters with three or more voting members that cannot lose another one, or have lost too many.",
 			instantQuery("no fault tolerance", countInFleet(spare, "<= 0 and "+voters+" >= 3"))).
-			colors("green", 1, "orange").runbooks("EtcdNoFaultTolerance"),
+			colors("green", 1, "orange").linkRunbooks("EtcdNoFaultTolerance"),
 		stat("Members down", "Members that are not responding.",
 			instantQuery("members down", countInFleet(c.gauge(perMember, "etcd_monitor_member_up"), "== 0")+"\nunless on () ("+membersInUnknownState()+")")).
-			colors("green", 1, "orange").runbooks("EtcdMemberDown"),
+			colors("green", 1, "orange").linkRunbooks("EtcdMemberDown"),
 		stat("etcd alarms", "Active NOSPACE and CORRUPT alarms. Either one makes etcd reject writes.",
 			instantQuery("alarms", countInFleet(c.gauge("cluster, member, alarm", "etcd_monitor_member_alarm_active"), "== 1"))).
-			colors("green", 1, "red").runbooks("EtcdAlarmActive"),
+			colors("green", 1, "red").linkRunbooks("EtcdAlarmActive"),
 		stat("Firing alerts", "Firing warnings and critical alerts from etcd-monitor's rules.",
-			instantQuery("firing", "count("+allAlerts(problemSeverities)+")\nor\n0 * "+watchdog())).colors("green", 1, "orange"),
+			instantQuery("firing", "count("+allAlerts(problemSeverities)+")\nor\n0 * "+watchdogQuery())).colors("green", 1, "orange"),
 	}
 }
 
 func fleetTable() *panel {
-	c := clusters
+	c := clusterScope
 	open := dashboardLink("Show this cluster", "etcd-monitor-cluster", "cluster").forTableCell()
 	key := []column{{title: "Cluster", label: "cluster", link: &open}}
 	up := c.gauge(perCluster, "etcd_monitor_cluster_up")
-	alerts := firstOf(aggregate("count", perCluster, c.alerts(problemSeverities))+" and "+knownClusters(), "0 * "+up+" and on () "+watchdog())
+	alerts := firstPerCluster(aggregate("count", perCluster, c.alerts(problemSeverities))+" and "+knownClusters(), "0 * "+up+" and on () "+watchdogQuery())
 	ends := aggregate("min", perCluster, c.selector("etcd_monitor_certificate_not_after_timestamp_seconds")) + " - time()"
 	return table("Clusters",
 		"One row per cluster. Click its name to open its dashboard. Read p99 shows the slowest member, and Quota used the fullest. A dash means that there is no value.",
 		key,
-		column{title: "Reachable", query: firstOf(up, "-"+knownClusters()), mappings: upMappings, width: 100},
+		column{title: "Reachable", query: firstPerCluster(up, "-"+knownClusters()), mappings: upMappings, width: 100},
 		column{title: "Quorum", query: quorumQuery(), mappings: quorumMappings, width: 85},
 		column{title: "Leader", query: "topk by (cluster) (1, " + leaderQuery() + ")", label: "member"},
-		column{title: "Fault tolerance", query: faultTolerance(), mappings: toleranceMappings, steps: steps("red", 0, "orange", 1, "green"), width: 100},
+		column{title: "Fault tolerance", query: faultTolerance(), mappings: toleranceMappings, steps: thresholdSteps("red", 0, "orange", 1, "green"), width: 100},
 		column{title: "Voters up", query: c.gauge(perCluster, "etcd_monitor_cluster_voters_up"), width: 85},
 		column{title: "Voters", query: c.gauge(perCluster, "etcd_monitor_cluster_voters"), width: 45},
-		column{title: "Alarms", query: c.alarms(perCluster), steps: steps("green", 1, "red"), width: 75},
+		column{title: "Alarms", query: c.alarms(perCluster), steps: thresholdSteps("green", 1, "red"), width: 75},
 		column{title: "Read p99", query: slowestRead(alertWindow), unit: "s", width: 90},
 		column{title: "Quota used", query: aggregate("max", perCluster, c.quotaUsedRatio()), unit: "percentunit", width: 100},
 		column{title: "Space", query: aggregate("max", perCluster, c.quotaSeverity()), mappings: spaceMappings, width: 90},
-		column{title: "Time to quota", query: timeToQuota(), mappings: timeToQuotaMappings, steps: steps("orange", fillingHorizon, "text"), unit: "dtdurations", width: 140},
+		column{title: "Time to quota", query: timeToQuota(), mappings: timeToQuotaMappings, steps: thresholdSteps("orange", quotaForecastSeconds, "text"), unit: "dtdurations", width: 140},
 		column{title: "Leader changes (1h)", query: leaderChanges() + " and " + up, noDecimals: true, width: 120},
 		column{title: "Cert expires in", query: ends, unit: "dtdurations", width: 140},
-		column{title: "Alerts", query: alerts, steps: steps("green", 1, "orange"), width: 70},
+		column{title: "Alerts", query: alerts, steps: thresholdSteps("green", 1, "orange"), width: 70},
 	).size(24, 8).sortBy("Fault tolerance")
 }
 
 func fleetTrendPanels() []*panel {
-	c := clusters
+	c := clusterScope
 	return []*panel{
 		timeline("Quorum", "Whether each cluster has a quorum. If it is unknown, the cluster's dashboard shows why.",
-			rangeQuery("{{cluster}}", quorumQuery())).valueMappings(quorumMappings).runbooks("EtcdQuorumLost"),
+			rangeQuery("{{cluster}}", quorumQuery())).valueMappings(quorumMappings).linkRunbooks("EtcdQuorumLost"),
 		graph("Fault tolerance", "How many more voting members can fail without losing the quorum. At 0, the next failure causes an outage. -1 means that the quorum is lost.",
 			rangeQuery("{{cluster}}", "clamp_min("+c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")+", -1)")).unit("short").
-			custom("lineInterpolation", "stepAfter").runbooks("EtcdNoFaultTolerance").size(24, 8).inDetailsRow(),
+			custom("lineInterpolation", "stepAfter").linkRunbooks("EtcdNoFaultTolerance").size(24, 8).inDetailsRow(),
 		graph("Read latency p99 (slowest member)", "Latency of linearizable read probes on the slowest member of each cluster. Dashed line: the strictest alert threshold of the selected clusters.",
-			rangeQuery("{{cluster}}", slowestRead(rateInterval))).unit("s").logarithmic().thresholdLines(threshold("max_latency_seconds")).runbooks("EtcdProbeLatencyHigh").size(12, 8),
+			rangeQuery("{{cluster}}", slowestRead(rateInterval))).unit("s").logarithmic().thresholdLines(thresholdQuery("max_latency_seconds")).linkRunbooks("EtcdProbeLatencyHigh").size(12, 8),
 		graph("Quota used (fullest member)", "At 100%, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			rangeQuery("{{cluster}}", aggregate("max", perCluster, c.quotaUsedRatio()))).unit("percentunit").
-			thresholdLines(quotaWarningThreshold(), threshold("db_quota_ratio_critical")).runbooks("EtcdDatabaseNearQuota").size(12, 8),
+			thresholdLines(quotaWarningThreshold(), thresholdQuery("db_quota_ratio_critical")).linkRunbooks("EtcdDatabaseNearQuota").size(12, 8),
 	}
 }
 
 func exporterAlertsTable() *panel {
 	return firingAlertsTable("Firing alerts from etcd-monitor's rules.", column{title: "Member", label: "member"},
-		allAlerts(listedSeverities)+"\nor on ()\n"+withLabel("severity", "none", watchdog()))
+		allAlerts(listedSeverities)+"\nor on ()\n"+withLabel("severity", "none", watchdogQuery()))
 }
 
-const unreported = "unreported"
+const unreportedSeverity = "unreported"
 
 // orNoneReported extends an alerts query with a "none reported" row, which appears if no alerts are firing
 // and recordedSeries shows that the rules are loaded. The row is not green, because the alerts may merely
 // have been dropped by a metric filter. Only an always-firing watchdog alert could rule that out.
 func orNoneReported(alerts, recordedSeries string) string {
-	return alerts + "\nor on ()\n" + withLabel("severity", unreported, "group("+recordedSeries+")")
+	return alerts + "\nor on ()\n" + withLabel("severity", unreportedSeverity, "group("+recordedSeries+")")
 }
 
 // firingAlertsTable returns a table of firing alerts, each linked to its runbook. It queries Prometheus directly, so it
@@ -116,7 +116,7 @@ func firingAlertsTable(description string, who column, query string) *panel {
 
 // certificatesTable returns a table of certificates, sorted by expiry.
 func certificatesTable() *panel {
-	ends := aggregate("min", "cluster, endpoint, file, kind, subject", clusters.selector("etcd_monitor_certificate_not_after_timestamp_seconds"))
+	ends := aggregate("min", "cluster, endpoint, file, kind, subject", clusterScope.selector("etcd_monitor_certificate_not_after_timestamp_seconds"))
 	left := ends + " - time()"
 	return table("Certificate expiry", "The certificates that endpoints presented in the last TLS handshake, and etcd-monitor's own files.",
 		[]column{
@@ -128,13 +128,13 @@ func certificatesTable() *panel {
 		},
 		column{title: "Expires in", query: left, unit: "dtdurations", width: 140},
 		column{title: "State", query: expirySeverity(left), mappings: expiryMappings, width: 110},
-	).size(12, 8).sortBy("Expires in").noDataHint("only clusters with TLS have certificates").runbooks("EtcdCertificateExpiring")
+	).size(12, 8).sortBy("Expires in").noDataHint("only clusters with TLS have certificates").linkRunbooks("EtcdCertificateExpiring")
 }
 
 // scrapeDuration returns a graph of the exporter's scrape duration, which shows whether the dashboard's data
 // is up to date.
 func scrapeDuration() *panel {
 	return graph("Scrape duration", "How long etcd-monitor takes to check each cluster. A hung member delays the scrape until the timeout, up to five seconds.",
-		rangeQuery("{{cluster}}", clusters.gauge(perCluster, "etcd_monitor_scrape_duration_seconds"))).
-		size(12, 8).unit("s").runbooks("EtcdMonitorScrapeSlow", "EtcdMonitorScrapeErrors")
+		rangeQuery("{{cluster}}", clusterScope.gauge(perCluster, "etcd_monitor_scrape_duration_seconds"))).
+		size(12, 8).unit("s").linkRunbooks("EtcdMonitorScrapeSlow", "EtcdMonitorScrapeErrors")
 }

@@ -1,16 +1,16 @@
 package main
 
-// tag is set on every bundled dashboard, so that the dashboards can link to each other.
-const tag = "etcd-monitor"
+// dashboardTag is set on every bundled dashboard, so that the dashboards can link to each other.
+const dashboardTag = "etcd-monitor"
 
 // newDashboard returns a dashboard with the settings that all dashboards share, and no panels.
 func newDashboard(name, title, description string) *dashboard {
 	return &dashboard{
-		UID: "etcd-monitor-" + name, Title: title, Description: description, Tags: []string{"etcd", tag},
+		UID: "etcd-monitor-" + name, Title: title, Description: description, Tags: []string{"etcd", dashboardTag},
 		SchemaVersion: schemaVersion, Version: 1, GraphTooltip: 1, Refresh: "30s", Timezone: "browser",
 		Time: timeRange{"now-1h", "now"}, Annotations: list[annotation]{List: []annotation{}},
 		Links: []link{
-			{Title: "etcd", Type: "dashboards", Icon: "external link", Tags: []string{tag}, IncludeVars: true, KeepTime: true},
+			{Title: "etcd", Type: "dashboards", Icon: "external link", Tags: []string{dashboardTag}, IncludeVars: true, KeepTime: true},
 			{Title: "Runbooks", Type: "link", Icon: "doc", Tooltip: "What to do about each alert", URL: runbookBaseURL, Tags: []string{}, TargetBlank: true},
 		},
 		Templating: list[variable]{List: []variable{{
@@ -30,9 +30,11 @@ func (d *dashboard) addVariable(name, label, query string) {
 	})
 }
 
-// clustersOf returns a variable query for the clusters that have metric. The query needs its cluster matcher,
+// clusterVariableQuery returns a variable query for the clusters that have metric. The query needs its cluster matcher,
 // because that is where dashboards.Render inserts the matchers for prometheus.keep_labels.
-func clustersOf(metric string) string { return "label_values(" + metric + `{cluster!=""}, cluster)` }
+func clusterVariableQuery(metric string) string {
+	return "label_values(" + metric + `{cluster!=""}, cluster)`
+}
 
 // addClusterOrJobVariable adds the cluster variable. Series without a cluster label use their job as the
 // cluster name, as do the alerts that link to the dashboard. The selector argument must omit its closing
@@ -59,19 +61,19 @@ func (d *dashboard) addAnnotations(all ...annotation) {
 	}
 }
 
-// leaderChanged is the annotation for leader changes. It takes the time of a change from the metric's value,
+// leaderChangeAnnotation is the annotation for leader changes. It takes the time of a change from the metric's value,
 // which is more precise than the scrape time.
-var leaderChanged = annotation{
+var leaderChangeAnnotation = annotation{
 	Name: "Leader changes", IconColor: "purple", TagKeys: "cluster", TitleFormat: "New leader", TextFormat: "{{cluster}}",
-	Expr: clusters.gauge(perCluster, "etcd_monitor_cluster_leader_since_timestamp_seconds") + " * 1000", UseValueForTime: true,
+	Expr: clusterScope.gauge(perCluster, "etcd_monitor_cluster_leader_since_timestamp_seconds") + " * 1000", UseValueForTime: true,
 }
 
-var membershipChanged = annotation{
+var membershipAnnotation = annotation{
 	Name: "Membership changes", IconColor: "blue", TagKeys: "cluster", TitleFormat: "Members added, removed or promoted", TextFormat: "{{cluster}}",
-	Expr: aggregate("max", perCluster, "increase("+clusters.selector("etcd_monitor_cluster_membership_changes_total")+"[$__rate_interval])") + " > 0",
+	Expr: aggregate("max", perCluster, "increase("+clusterScope.selector("etcd_monitor_cluster_membership_changes_total")+"[$__rate_interval])") + " > 0",
 }
 
-var defragmented = annotation{
+var defragAnnotation = annotation{
 	Name: "Defragmentations", IconColor: "orange", TagKeys: "cluster,member", TitleFormat: "Defragmentation", TextFormat: "{{cluster}} {{member}}",
-	Expr: members.gauge(perMember, "etcd_monitor_member_defrag_inflight") + " > 0",
+	Expr: memberScope.gauge(perMember, "etcd_monitor_member_defrag_inflight") + " > 0",
 }

@@ -48,7 +48,7 @@ func (p *panel) logarithmic() *panel {
 
 // legendValues adds the last and the maximum value of each series to the legend.
 func (p *panel) legendValues() *panel {
-	return p.option("legend", legendOf("table", "lastNotNull", "max"))
+	return p.option("legend", legendOptions("table", "lastNotNull", "max"))
 }
 
 // showSeriesNames shows the series name next to the value, even if there is only one series. Showing only the name
@@ -90,9 +90,9 @@ func (p *panel) thresholdLinesWhile(query string, thresholds ...string) *panel {
 
 // fixedThresholdLines draws dashed lines for thresholds that are constants in the alerting rules.
 func (p *panel) fixedThresholdLines(values ...float64) *panel {
-	p.FieldConfig.Defaults.Thresholds = steps("transparent", values[0], "orange")
+	p.FieldConfig.Defaults.Thresholds = thresholdSteps("transparent", values[0], "orange")
 	if len(values) > 1 {
-		p.FieldConfig.Defaults.Thresholds = steps("transparent", values[0], "orange", values[1], "red")
+		p.FieldConfig.Defaults.Thresholds = thresholdSteps("transparent", values[0], "orange", values[1], "red")
 	}
 	return p.custom("thresholdsStyle", map[string]any{"mode": "dashed"})
 }
@@ -100,11 +100,11 @@ func (p *panel) fixedThresholdLines(values ...float64) *panel {
 // colors sets the base colour, followed by pairs of a threshold and the colour that applies from that value
 // upwards: colors("green", 1, "red").
 func (p *panel) colors(first string, from ...any) *panel {
-	p.FieldConfig.Defaults.Thresholds = steps(first, from...)
+	p.FieldConfig.Defaults.Thresholds = thresholdSteps(first, from...)
 	return p
 }
 
-func steps(first string, from ...any) *thresholds {
+func thresholdSteps(first string, from ...any) *thresholds {
 	t := &thresholds{Mode: "absolute", Steps: []step{{nil, first}}}
 	for i := 0; i+1 < len(from); i += 2 {
 		t.Steps = append(t.Steps, step{from[i], from[i+1].(string)})
@@ -117,8 +117,8 @@ func (p *panel) valueMappings(m []mapping) *panel {
 	return p
 }
 
-// runbooks adds links to the runbooks of the given alerts, which are based on the same metric as the panel.
-func (p *panel) runbooks(alerts ...string) *panel {
+// linkRunbooks adds links to the runbooks of the given alerts, which are based on the same metric as the panel.
+func (p *panel) linkRunbooks(alerts ...string) *panel {
 	for _, name := range alerts {
 		p.Links = append(p.Links, link{
 			Title: "Runbook: " + name, Type: "link", Icon: "doc", URL: runbookBaseURL + docs.RunbookName(name) + ".md", Tags: []string{}, TargetBlank: true,

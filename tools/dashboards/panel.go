@@ -35,13 +35,13 @@ func graph(title, description string, targets ...target) *panel {
 		"drawStyle": "line", "lineWidth": 1, "fillOpacity": 8, "showPoints": "never", "axisSoftMin": 0,
 	}
 	p.Options = map[string]any{
-		"legend":  legendOf("list"),
+		"legend":  legendOptions("list"),
 		"tooltip": map[string]any{"mode": "multi", "sort": "desc"},
 	}
 	return p
 }
 
-func legendOf(mode string, calcs ...string) map[string]any {
+func legendOptions(mode string, calcs ...string) map[string]any {
 	return map[string]any{"displayMode": mode, "placement": "bottom", "showLegend": true, "calcs": append([]string{}, calcs...)}
 }
 
@@ -50,7 +50,7 @@ func stat(title, description string, targets ...target) *panel {
 	p := newPanel("stat", title, description, 3, 4, targets).colors("green")
 	p.Options = map[string]any{
 		"graphMode": "none", "colorMode": "background", "justifyMode": "auto", "textMode": "auto", "wideLayout": true,
-		"orientation": "auto", "showPercentChange": false, "percentChangeColorMode": "standard", "reduceOptions": lastValue(),
+		"orientation": "auto", "showPercentChange": false, "percentChangeColorMode": "standard", "reduceOptions": lastValueReducer(),
 	}
 	return p
 }
@@ -60,7 +60,7 @@ const noLeader = "no leader"
 // leaderTile returns a stat panel that shows the name of each cluster's leader. The name comes from the first
 // query that has a result for that cluster.
 func leaderTile(description, label string, queries ...string) *panel {
-	return labelTile("Leader", description, label, firstOf(queries...)).valueMappings(leaderMappings)
+	return labelTile("Leader", description, label, firstPerCluster(queries...)).valueMappings(leaderMappings)
 }
 
 // labelTile returns a stat panel that shows the value of a label. The query uses the table format, because
@@ -78,7 +78,7 @@ func labelTile(title, description, label, query string) *panel {
 	return p
 }
 
-func lastValue() map[string]any {
+func lastValueReducer() map[string]any {
 	return map[string]any{"calcs": []string{"lastNotNull"}, "fields": "", "values": false}
 }
 
@@ -105,7 +105,7 @@ func barGauge(title, description string, targets ...target) *panel {
 		"displayMode": "basic", "orientation": "horizontal", "valueMode": "color", "namePlacement": "auto", "showUnfilled": true,
 		"sizing": "auto", "minVizWidth": 8, "minVizHeight": 16, "maxVizHeight": 40,
 		"legend":        map[string]any{"displayMode": "list", "placement": "bottom", "showLegend": false, "calcs": []string{}},
-		"reduceOptions": lastValue(),
+		"reduceOptions": lastValueReducer(),
 	}
 	return p
 }

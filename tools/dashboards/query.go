@@ -13,8 +13,8 @@ import (
 type scope string
 
 const (
-	clusters scope = `cluster=~"$cluster"`
-	members  scope = `cluster=~"$cluster",member=~"$member"`
+	clusterScope scope = `cluster=~"$cluster"`
+	memberScope  scope = `cluster=~"$cluster",member=~"$member"`
 )
 
 // These are the label lists that most queries aggregate by.
@@ -88,20 +88,20 @@ func orZero(query, base string) string { return fmt.Sprintf("(%s or %s * 0)", qu
 
 // quorumQuery returns a query that is 1 if a cluster has a quorum, 0 if it does not, and -1 if that is unknown.
 func quorumQuery() string {
-	return clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + "\nor\n-" + knownClusters()
+	return clusterScope.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + "\nor\n-" + knownClusters()
 }
 
 // leaderQuery returns a query that is 1 for the leader, provided that it serves linearizable reads.
 func leaderQuery() string {
-	return aggregate("max", perMember, clusters.selector("etcd_monitor_member_is_leader")+" == 1 and on (cluster, member) "+
-		clusters.selector("etcd_monitor_member_confirmed")+" == 1")
+	return aggregate("max", perMember, clusterScope.selector("etcd_monitor_member_is_leader")+" == 1 and on (cluster, member) "+
+		clusterScope.selector("etcd_monitor_member_confirmed")+" == 1")
 }
 
 // memberStateQuery returns a query that encodes each member's state as a sum: 1 if it responds, 2 if it serves
 // linearizable reads, 4 if it is the leader and 8 if it is a learner. As special cases, the value is 2 if the
 // member responds but nothing else is known, and -1 if nothing is known. stateMappings maps the values to text.
 func memberStateQuery() string {
-	of := func(metric string) string { return members.gauge(perMember, metric) }
+	of := func(metric string) string { return memberScope.gauge(perMember, metric) }
 	up := of("etcd_monitor_member_up")
 	return up + " + 8 * (" + of("etcd_monitor_member_is_learner") + " == 1)" +
 		"\nor (" + up + " == 1) + 2 * " + of("etcd_monitor_member_confirmed") + " + 4 * " + of("etcd_monitor_member_is_leader") +
@@ -165,5 +165,5 @@ const listedSeverities, problemSeverities = `severity!="none"`, `severity!~"none
 const noCluster scope = `cluster=""`
 
 func allAlerts(severities string) string {
-	return clusters.alerts(severities) + "\nor\n" + noCluster.alerts(severities)
+	return clusterScope.alerts(severities) + "\nor\n" + noCluster.alerts(severities)
 }

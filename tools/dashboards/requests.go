@@ -7,13 +7,13 @@ const aboutClientLatency = "Latency of all clients' requests on the slowest memb
 // latency can come from several of etcd's histograms, which overlap in time when a member is upgraded. The
 // query does not merge them, because their buckets differ.
 func clientQuantile(quantile string, matchers ...string) string {
-	ofMembers := members.quantile(quantile, "cluster, member, op, source", "etcd_monitor_member_request_duration_seconds", matchers...)
+	ofMembers := memberScope.quantile(quantile, "cluster, member, op, source", "etcd_monitor_member_request_duration_seconds", matchers...)
 	return aggregate("max", "cluster, op", positive(ofMembers))
 }
 
 func clientLatencyP99() *panel {
 	return graph("Client read and write latency p99", aboutClientLatency, rangeQuery("{{cluster}} {{op}}", clientQuantile("0.99"))).
-		unit("s").logarithmic().runbooks("EtcdWritesSlow").noDataHint("requires the digest collector, and etcd 3.6 or --metrics=extensive")
+		unit("s").logarithmic().linkRunbooks("EtcdWritesSlow").noDataHint("requires the digest collector, and etcd 3.6 or --metrics=extensive")
 }
 
 // clientLatency returns a graph of the p50, p95 and p99 latency of the requests that matcher selects. The

@@ -37,7 +37,7 @@ func (d *dashboard) row(title string, panels ...*panel) {
 		}
 	}
 
-	d.arrange(id, title, open)
+	d.layOutRow(id, title, open)
 	d.Panels = append(d.Panels, open...)
 	if len(details) > 0 {
 		d.collapse(detailsRowIDOffset+id, title+": details", details)
@@ -50,7 +50,7 @@ func (d *dashboard) collapsedRow(title string, panels ...*panel) {
 }
 
 func (d *dashboard) collapse(id int, title string, panels []*panel) {
-	heading := d.arrange(id, title, panels)
+	heading := d.layOutRow(id, title, panels)
 	heading.Collapsed, heading.Panels = new(true), panels
 }
 
@@ -68,8 +68,8 @@ func (d *dashboard) assignIDs(panels []*panel) int {
 	return heading
 }
 
-// arrange adds a row heading, positions the panels below it and returns the heading.
-func (d *dashboard) arrange(id int, title string, panels []*panel) *panel {
+// layOutRow adds a row heading, positions the panels below it and returns the heading.
+func (d *dashboard) layOutRow(id int, title string, panels []*panel) *panel {
 	y := 0
 	for _, p := range d.Panels {
 		y = max(y, p.GridPos.Y+p.GridPos.H)

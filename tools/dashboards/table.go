@@ -46,7 +46,7 @@ func table(title, description string, keys []column, columns ...column) *panel {
 		case c.title == "":
 			hidden[value] = true
 		case c.label == "":
-			c.mappings = orMissing(c.mappings, "–")
+			c.mappings = withMissingMapping(c.mappings, "–")
 			place(value, c)
 		default:
 			hidden[value] = true
@@ -115,5 +115,5 @@ var (
 	stateMappings  = mapValues(-1, "unknown", grey, 0, "down", "red", 1, "up, unconfirmed", "orange", 2, "up", "text", 3, "follower", "green",
 		5, "leader, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
 	severityMappings = mapValues("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue", "none", "none firing", "green",
-		unreported, "none reported", "text")
+		unreportedSeverity, "none reported", "text")
 )

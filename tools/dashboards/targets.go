@@ -13,9 +13,9 @@ const (
 	// withClusterLabel and withoutClusterLabel match the selected targets that do and do not have a cluster label.
 	withClusterLabel    scope = `job=~"$job",cluster=~"$cluster",instance=~"$instance"`
 	withoutClusterLabel scope = `job=~"$job",job=~"$cluster",cluster="",instance=~"$instance"`
-	// instances matches the selected targets. It also matches too much: a target without a cluster label is
+	// instanceScope matches the selected targets. It also matches too much: a target without a cluster label is
 	// included even if its job, which serves as its cluster name, is not selected in the cluster variable.
-	instances scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
+	instanceScope scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
 	// withClusterJoin and withoutClusterJoin select the same targets as withClusterLabel and
 	// withoutClusterLabel, but are only for joins with series from the instances scope. Those series are
 	// already filtered by prometheus.keep_labels, so package dashboards does not add that filter here. It
@@ -44,18 +44,18 @@ func presumedEtcdTargets(s scope, known string) string {
 // memberIDs returns a selector for the member ID of each target that is up.
 func memberIDs(s scope) string { return s.selector("etcd_server_id") }
 
-func recentIDs(s scope) string { return s.lastSeen("etcd_server_id") }
+func recentMemberIDs(s scope) string { return s.lastSeen("etcd_server_id") }
 
-// lastIDs returns a query for the last known member ID of each target, whether or not the target is selected.
-func lastIDs() string {
-	return "(" + recentIDs(jobOnly) + " or" + sameTarget + jobOnly.selector("etcd_server:target") + ")"
+// lastKnownMemberIDs returns a query for the last known member ID of each target, whether or not the target is selected.
+func lastKnownMemberIDs() string {
+	return "(" + recentMemberIDs(jobOnly) + " or" + sameTarget + jobOnly.selector("etcd_server:target") + ")"
 }
 
 // downTargetIDs returns a query for the last known member ID of each target that is down. If the ID is unknown,
 // the instance label is used instead.
 func downTargetIDs(s scope) string {
-	return lastIDs() + " and" + sameTarget + s.gauge(perInstance, "up") + " == 0" +
-		"\nor on (cluster, instance) label_join(" + presumedEtcdTargets(s, recentIDs(jobOnly)) + `, "server_id", "", "instance")`
+	return lastKnownMemberIDs() + " and" + sameTarget + s.gauge(perInstance, "up") + " == 0" +
+		"\nor on (cluster, instance) label_join(" + presumedEtcdTargets(s, recentMemberIDs(jobOnly)) + `, "server_id", "", "instance")`
 }
 
 // selectedIDs returns a query for the member ID of each selected target that is up. It must be joined with
@@ -67,5 +67,5 @@ func selectedIDs() string {
 // selectedClusters returns a query that is 1 for each selected cluster, even if all its targets are down.
 func selectedClusters() string {
 	targets := withClusterLabel.selector("up") + " or " + withoutClusterLabel.selector("up") + unlessDuplicateTarget(lastProcessStartTimes)
-	return aggregate("group", perCluster, defaultClusterToJob("("+targets+") and"+sameTarget+lastIDs()))
+	return aggregate("group", perCluster, defaultClusterToJob("("+targets+") and"+sameTarget+lastKnownMemberIDs()))
 }

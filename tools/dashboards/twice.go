@@ -39,9 +39,9 @@ func representativeTargets(of, processOf func(scope) string) string {
 		"\nunless" + sameHost + withHost(of(withClusterLabel)) + unlessDuplicateTarget(processOf) + ")"
 }
 
-// perMemberOnce merges the per-target results of query into one result per member, keeping any additional labels. It
+// dedupeByMember merges the per-target results of query into one result per member, keeping any additional labels. It
 // considers all targets of a member, because one job may drop a metric that another keeps.
-func perMemberOnce(query string, labels ...string) string {
+func dedupeByMember(query string, labels ...string) string {
 	with := func(by string) string { return strings.Join(slices.Concat([]string{by}, labels), ", ") }
 	merged := aggregate("max", with(memberIdentityLabels),
 		"("+query+")\n*"+sameTarget+"group_left (on_host, server_id) "+onePerGroup(perInstance, withIdentityLabels(memberIDs(jobOnly))))
@@ -51,12 +51,12 @@ func perMemberOnce(query string, labels ...string) string {
 
 // memberLines returns a range query that draws each member once, even if it is scraped as several targets.
 func memberLines(legend, query string, labels ...string) target {
-	return rangeQuery(legend, perMemberOnce(query, labels...))
+	return rangeQuery(legend, dedupeByMember(query, labels...))
 }
 
-// twoLines returns a range query that draws two lines per member. Combining them saves space, because most of
+// twoLinesPerMember returns a range query that draws two lines per member. Combining them saves space, because most of
 // the query text is there to deduplicate members.
-func twoLines(name, query, otherName, other string) target {
+func twoLinesPerMember(name, query, otherName, other string) target {
 	return memberLines("{{instance}} {{line}}", withLabel("line", name, query)+"\nor "+withLabel("line", otherName, other), "line")
 }
 
@@ -67,14 +67,14 @@ func unscrapedMembers() string {
 		return "(" + onePerGroup(memberIdentityLabels, recent) + " and" + sameTarget + jobOnly.selector("up") + " == 0" +
 			"\nor on (" + memberIdentityLabels + ") " + onePerGroup(memberIdentityLabels, failing) + ")"
 	}
-	withCluster := down(recentIDs(withClusterLabel), downTargetIDs(withClusterLabel)) + "\nunless on (" + perClusterMemberID + ") " + memberIDs(withClusterLabel)
-	without := down(withHost(recentIDs(withoutClusterLabel)), withHost(downTargetIDs(withoutClusterLabel))) +
+	withCluster := down(recentMemberIDs(withClusterLabel), downTargetIDs(withClusterLabel)) + "\nunless on (" + perClusterMemberID + ") " + memberIDs(withClusterLabel)
+	without := down(withHost(recentMemberIDs(withoutClusterLabel)), withHost(downTargetIDs(withoutClusterLabel))) +
 		"\nunless" + sameHost + withHost(downTargetIDs(withClusterLabel)+" or "+memberIDs(withClusterLabel)) + unlessDuplicateTarget(lastProcessStartTimes)
 
 	// A member also counts as scraped if its only working target has no cluster label.
 	return aggregate("group", perInstance, withHost(withCluster+"\nor "+without)+
 		"\nunless"+sameHost+withHost(memberIDs(withoutClusterLabel))+
-		"\nunless on (cluster, instance) "+memberIDs(instances))
+		"\nunless on (cluster, instance) "+memberIDs(instanceScope))
 }
 
 // unlessDuplicateTarget returns an unless clause that drops a target if another target with a cluster label
@@ -95,7 +95,7 @@ func processStartTimes(s scope) string {
 // up.
 func lastProcessStartTimes(s scope) string {
 	started := aggregate("max", perInstance, jobOnly.lastSeen("process_start_time_seconds"))
-	return recentIDs(s) + " *" + sameTarget + "group_left () (" + started + " + " + jobOnly.gauge(perInstance, "up") + ")"
+	return recentMemberIDs(s) + " *" + sameTarget + "group_left () (" + started + " + " + jobOnly.gauge(perInstance, "up") + ")"
 }
 
 // defaultClusterToJob sets the cluster label to the job for series that have no cluster label, as the native alerts do.
@@ -104,7 +104,7 @@ func defaultClusterToJob(query string) string {
 }
 
 // sumOfMembers returns a query that sums query over the members of a cluster, using one target per member.
-// Unlike perMemberOnce, it works with native histograms.
+// Unlike dedupeByMember, it works with native histograms.
 func sumOfMembers(by, query string) string {
 	reporting := defaultClusterToJob(withIdentityLabels(selectedIDs() + " and" + sameTarget + query))
 	return aggregate("sum", by, defaultClusterToJob(query)+"\nand"+sameTarget+onePerGroup(memberIdentityLabels, reporting))
@@ -116,7 +116,7 @@ func clusterP99(by, metric string, matchers ...string) string {
 	of := func(by, metric string) string {
 		// Two Prometheus replicas may both have stored a target. Merge them with avg, because max does not
 		// support native histograms.
-		rates := aggregate("avg", each, "rate("+instances.selector(metric, matchers...)+"[$__rate_interval])")
+		rates := aggregate("avg", each, "rate("+instanceScope.selector(metric, matchers...)+"[$__rate_interval])")
 		return "histogram_quantile(0.99, " + sumOfMembers(by, rates) + ")"
 	}
 	return positive(of(by+", le", metric+"_bucket") + "\nor\n" + of(by, metric))

@@ -17,9 +17,9 @@ func (p *panel) noDataHint(reason string) *panel {
 	return p
 }
 
-// orMissing adds a value mapping that shows null and NaN as grey text. Grafana would otherwise use the colour
+// withMissingMapping adds a value mapping that shows null and NaN as grey text. Grafana would otherwise use the colour
 // of the lowest threshold.
-func orMissing(words []mapping, text string) []mapping {
+func withMissingMapping(words []mapping, text string) []mapping {
 	missing := mapping{"special", map[string]any{"match": "null+nan", "result": mappingResult{Text: text, Color: grey}}}
 	return append(slices.Clone(words), missing)
 }
@@ -30,7 +30,7 @@ func (p *panel) showMissing() {
 	switch f := &p.FieldConfig.Defaults; {
 	case p.Type == "stat" || p.Type == "bargauge":
 		f.NoValue = cmp.Or(f.NoValue, "unknown")
-		f.Mappings = orMissing(f.Mappings, f.NoValue)
+		f.Mappings = withMissingMapping(f.Mappings, f.NoValue)
 	case f.NoValue != "":
 		// Without this override, Grafana would repeat the "No data" message in every empty cell of a table,
 		// legend or tooltip.
@@ -42,14 +42,14 @@ func (p *panel) showMissing() {
 // cluster remains in the result for one hour, during which EtcdClusterNoLongerObserved may fire, and for as
 // long as the recording rule etcd_monitor:unobserved lists it.
 func knownClusters() string {
-	return aggregate("group", perCluster, clusters.lastSeen("etcd_monitor_cluster_up")+" or "+clusters.selector("etcd_monitor:unobserved"))
+	return aggregate("group", perCluster, clusterScope.lastSeen("etcd_monitor_cluster_up")+" or "+clusterScope.selector("etcd_monitor:unobserved"))
 }
 
 // knownMembers returns a query that is 1 for each member, including the last known members of a cluster whose
 // exporter has disappeared.
 func knownMembers() string {
 	const metric = "etcd_monitor_member_configured"
-	return aggregate("group", perMember, members.selector(metric)+" or "+members.lastSeen(metric)+" unless on (cluster) "+clusters.selector(metric))
+	return aggregate("group", perMember, memberScope.selector(metric)+" or "+memberScope.lastSeen(metric)+" unless on (cluster) "+clusterScope.selector(metric))
 }
 
 func (s scope) lastSeen(metric string) string {
@@ -58,20 +58,20 @@ func (s scope) lastSeen(metric string) string {
 
 // membersInUnknownState returns a query for the configured members whose up or down state is unknown.
 func membersInUnknownState() string {
-	return clusters.gauge(perMember, "etcd_monitor_member_configured") + " unless " + clusters.gauge(perMember, "etcd_monitor_member_up")
+	return clusterScope.gauge(perMember, "etcd_monitor_member_configured") + " unless " + clusterScope.gauge(perMember, "etcd_monitor_member_up")
 }
 
-// firstOf combines queries so that each cluster gets the results of the first query that has any for it.
-func firstOf(queries ...string) string { return strings.Join(queries, "\nor on (cluster)\n") }
+// firstPerCluster combines queries so that each cluster gets the results of the first query that has any for it.
+func firstPerCluster(queries ...string) string { return strings.Join(queries, "\nor on (cluster)\n") }
 
-// eachCluster is like firstOf, but adds NaN for known clusters without a result. Otherwise their tiles would
+// orNaNPerCluster is like firstPerCluster, but adds NaN for known clusters without a result. Otherwise their tiles would
 // vanish, and one healthy cluster could appear to represent them all.
-func eachCluster(queries ...string) string {
-	return firstOf(append(queries, knownClusters()+" * NaN")...)
+func orNaNPerCluster(queries ...string) string {
+	return firstPerCluster(append(queries, knownClusters()+" * NaN")...)
 }
 
-// eachMember extends query with NaN for each known member that has no result.
-func eachMember(query string) string { return query + "\nor\n" + knownMembers() + " * NaN" }
+// orNaNPerMember extends query with NaN for each known member that has no result.
+func orNaNPerMember(query string) string { return query + "\nor\n" + knownMembers() + " * NaN" }
 
 // countMatching returns a query for the number of values that meet condition. If there are no values at all, the
 // query has no result instead of 0.
@@ -84,12 +84,12 @@ func countInFleet(values, condition string) string {
 	return countMatching(values, condition) + "\nunless on () (" + knownClusters() + " unless on (cluster) " + values + ")"
 }
 
-// watchdog returns a query that is 1 if the ALERTS series of the bundled rules are available in Prometheus.
+// watchdogQuery returns a query that is 1 if the ALERTS series of the bundled rules are available in Prometheus.
 // It looks for EtcdMonitorWatchdog, which always fires. That alert has a cluster label only if cluster is an
 // external label, so the query accepts both forms.
-func watchdog() string {
+func watchdogQuery() string {
 	const name = `alertname="EtcdMonitorWatchdog"`
-	return "group(" + noCluster.selector("ALERTS", name) + " or " + clusters.selector("ALERTS", name) + ")"
+	return "group(" + noCluster.selector("ALERTS", name) + " or " + clusterScope.selector("ALERTS", name) + ")"
 }
 
 // withLabel adds a label with a fixed text to the results of query, for display in a text column. The text must

@@ -6,8 +6,8 @@ import "fmt"
 // queries in this file therefore make the same comparisons as the alerts, and value mappings turn the results
 // into text and colours.
 
-func threshold(name string) string {
-	return clusters.gauge(perCluster, "etcd_monitor_threshold", fmt.Sprintf("name=%q", name))
+func thresholdQuery(name string) string {
+	return clusterScope.gauge(perCluster, "etcd_monitor_threshold", fmt.Sprintf("name=%q", name))
 }
 
 // compareToLimit returns a query that compares values with their cluster's limit, and is 1 if the comparison holds and 0 if not.
@@ -15,9 +15,9 @@ func compareToLimit(values, operator, limit string) string {
 	return fmt.Sprintf("(%s %s bool on (cluster) group_left () %s)", values, operator, limit)
 }
 
-// severity combines two condition queries into a severity level: 2 if the critical query is 1, otherwise 1 if
+// severityQuery combines two condition queries into a severity level: 2 if the critical query is 1, otherwise 1 if
 // the warning query is positive, and otherwise 0.
-func severity(warning, critical string) string {
+func severityQuery(warning, critical string) string {
 	return "2 * " + critical + " > 0\nor\nclamp_max(" + warning + ", 1)"
 }
 
@@ -25,10 +25,10 @@ func severity(warning, critical string) string {
 // for warning or 2 for critical.
 func (s scope) quotaSeverity() string {
 	used, size := s.quotaUsedRatio(), s.gauge(perMember, "etcd_monitor_member_db_size_bytes")
-	warning := compareToLimit(used, ">", threshold("db_quota_ratio_warning")) +
-		"\n+ " + compareToLimit("1 - "+used, "<", threshold("min_free_quota_ratio")) +
-		"\n+ " + compareToLimit(size, ">", threshold("max_db_size_bytes"))
-	return severity(warning, compareToLimit(used, ">", threshold("db_quota_ratio_critical")))
+	warning := compareToLimit(used, ">", thresholdQuery("db_quota_ratio_warning")) +
+		"\n+ " + compareToLimit("1 - "+used, "<", thresholdQuery("min_free_quota_ratio")) +
+		"\n+ " + compareToLimit(size, ">", thresholdQuery("max_db_size_bytes"))
+	return severityQuery(warning, compareToLimit(used, ">", thresholdQuery("db_quota_ratio_critical")))
 }
 
 var spaceMappings = mapValues(0, "ok", "green", 1, "low", "orange", 2, "CRITICAL", "red")
@@ -36,7 +36,7 @@ var spaceMappings = mapValues(0, "ok", "green", 1, "low", "orange", 2, "CRITICAL
 // expirySeverity returns a query for the severity that EtcdCertificateExpiring would have, given a query for the
 // seconds until expiry.
 func expirySeverity(left string) string {
-	return severity(compareToLimit(left, "<", threshold("certificate_warning_seconds")), compareToLimit(left, "<", threshold("certificate_critical_seconds")))
+	return severityQuery(compareToLimit(left, "<", thresholdQuery("certificate_warning_seconds")), compareToLimit(left, "<", thresholdQuery("certificate_critical_seconds")))
 }
 
 var expiryMappings = mapValues(0, "ok", "green", 1, "renew", "orange", 2, "RENEW NOW", "red")
@@ -46,8 +46,8 @@ var expiryMappings = mapValues(0, "ok", "green", 1, "renew", "orange", 2, "RENEW
 // EtcdNoFaultTolerance does not fire either. -1 means that the quorum is lost. Lower values are clamped to
 // -1, so that they are not mistaken for the number of members that must recover.
 func faultTolerance() string {
-	spare := clusters.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")
-	return firstOf("("+spare+" == 0) + 0.5 and "+clusters.gauge(perCluster, "etcd_monitor_cluster_voters")+" < 3", "clamp_min("+spare+", -1)")
+	spare := clusterScope.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")
+	return firstPerCluster("("+spare+" == 0) + 0.5 and "+clusterScope.gauge(perCluster, "etcd_monitor_cluster_voters")+" < 3", "clamp_min("+spare+", -1)")
 }
 
 var toleranceMappings = mapValues(-1, "no quorum", "red", 0.5, "0 by design", "blue")
@@ -57,15 +57,15 @@ var toleranceMappings = mapValues(-1, "no quorum", "red", 0.5, "0 by design", "b
 // grow either, and etcd may raise the alarm slightly below the quota. The estimates are then tried in the
 // same order as in EtcdDatabaseFillingUp.
 func timeToQuota() string {
-	left := aggregate("min", perCluster, clusters.selector("etcd_monitor_member_db_seconds_to_quota"))
-	full := clusters.gauge(perCluster, "etcd_monitor_member_alarm_active", `alarm="NOSPACE"`)
-	alerted := aggregate("min", perCluster, clusters.selector("etcd_monitor:db_filling_seconds"))
-	soon := fmt.Sprintf("%s < %d", left, fillingHorizon)
+	left := aggregate("min", perCluster, clusterScope.selector("etcd_monitor_member_db_seconds_to_quota"))
+	full := clusterScope.gauge(perCluster, "etcd_monitor_member_alarm_active", `alarm="NOSPACE"`)
+	alerted := aggregate("min", perCluster, clusterScope.selector("etcd_monitor:db_filling_seconds"))
+	soon := fmt.Sprintf("%s < %d", left, quotaForecastSeconds)
 
-	return firstOf("0 * ("+full+" == 1)", soon, alerted, left+" < +Inf", "-("+left+" == bool +Inf)")
+	return firstPerCluster("0 * ("+full+" == 1)", soon, alerted, left+" < +Inf", "-("+left+" == bool +Inf)")
 }
 
 var timeToQuotaMappings = mapValues(-1, "not growing", "blue", 0, "FULL", "red")
 
-// fillingHorizon is how far ahead EtcdDatabaseFillingUp predicts that a database will reach its quota, in seconds.
-const fillingHorizon = 2 * 86400
+// quotaForecastSeconds is how far ahead EtcdDatabaseFillingUp predicts that a database will reach its quota, in seconds.
+const quotaForecastSeconds = 2 * 86400

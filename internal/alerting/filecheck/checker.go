@@ -108,9 +108,9 @@ func (c *checker) parseDocuments() []*yaml.Node {
 		return nil
 	}
 
-	all, err := config.Documents(data, math.MaxInt)
+	all, err := config.ParseYAMLDocuments(data, math.MaxInt)
 	if err != nil {
-		line, column, why := config.InvalidYAML(data, err)
+		line, column, why := config.DescribeYAMLError(data, err)
 		c.addProblem(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
 		return nil
 	}

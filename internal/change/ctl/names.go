@@ -52,7 +52,7 @@ func checkCommandName(words []string) error {
 		return nil
 	}
 
-	if best := config.Nearest(more[0], subcommands); best != "" {
+	if best := config.ClosestMatch(more[0], subcommands); best != "" {
 		return fmt.Errorf("unknown command %q (did you mean %s?)", group+more[0], group+best)
 	}
 	return fmt.Errorf("unknown command %q: after %q, use one of %s", group+more[0], strings.TrimSpace(group), strings.Join(subcommands, ", "))

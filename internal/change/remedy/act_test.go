@@ -51,7 +51,7 @@ func newExporter(t *testing.T, c *etcdtest.Cluster, alter ...func(*Settings)) *e
 	gone := silentDatabase(t)
 	e := &exporter{t: t, events: store.NewEvents(0, time.Now(), gone), audit: store.NewAudit(time.Now(), gone)}
 	e.s = Settings{Remediation: config.Remediation{Enabled: true, Cooldown: time.Minute}, Interval: time.Second, File: "monitor.yml"}
-	for _, p := range config.Bundled() {
+	for _, p := range config.BundledPolicies() {
 		if p.Trigger != "learner" {
 			p.Mode = config.Act
 		}

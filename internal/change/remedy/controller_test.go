@@ -66,7 +66,7 @@ func TestProposalEventRepeatsOnlyWhenUnblocked(t *testing.T) {
 	events := store.NewEvents(0, noon, nil)
 	view := healthy(3, fragmented, down(3))
 	w := New(Options{Logger: slog.New(slog.DiscardHandler), Views: func() []fleet.View { return []fleet.View{view} }, Events: events})
-	s := Settings{Remediation: config.Remediation{Enabled: true, Policies: config.Bundled()}, Interval: time.Minute, File: "my file.yml"}
+	s := Settings{Remediation: config.Remediation{Enabled: true, Policies: config.BundledPolicies()}, Interval: time.Minute, File: "my file.yml"}
 	for minute := range 40 {
 		if minute == 35 {
 			view = healthy(3, fragmented)

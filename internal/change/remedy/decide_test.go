@@ -111,7 +111,7 @@ func in(p Proposal) string {
 // bundled returns the bundled policy for a problem.
 func bundled(t *testing.T, trigger string) config.Policy {
 	t.Helper()
-	r := config.Remediation{Enabled: true, Policies: config.Bundled()}
+	r := config.Remediation{Enabled: true, Policies: config.BundledPolicies()}
 	for _, p := range r.For("east", nil) {
 		if p.Trigger == trigger {
 			return p

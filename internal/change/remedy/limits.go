@@ -95,14 +95,14 @@ func dailyLimit(c *Case) []blocker {
 			today = append(today, a.Begun)
 		}
 	}
-	if c.Policy.PerDay == 0 || len(today) < c.Policy.PerDay {
+	if c.Policy.MaxPerDay == 0 || len(today) < c.Policy.MaxPerDay {
 		return nil
 	}
 
 	slices.SortFunc(today, time.Time.Compare)
-	until := today[len(today)-c.Policy.PerDay].Add(day)
+	until := today[len(today)-c.Policy.MaxPerDay].Add(day)
 	why := fmt.Sprintf("the policy has acted %d times within 24 hours (max_per_day: %d), and may act again at %s",
-		len(today), c.Policy.PerDay, timestamp(until))
+		len(today), c.Policy.MaxPerDay, timestamp(until))
 	return []blocker{{why: why, until: until}}
 }
 

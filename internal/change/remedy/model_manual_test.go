@@ -188,12 +188,12 @@ func (w *simWorld) limitsOf(e *simExporter, p *simPolicy) []simBlocker {
 			today = append(today, r.Begun)
 		}
 	}
-	if len(today) >= p.PerDay {
+	if len(today) >= p.MaxPerDay {
 		kind := "daily limit"
-		if p.PerDay > 10 {
+		if p.MaxPerDay > 10 {
 			kind = "daily limit above 10"
 		}
-		found = append(found, simBlocker{kind, today[len(today)-p.PerDay].Add(24 * time.Hour)})
+		found = append(found, simBlocker{kind, today[len(today)-p.MaxPerDay].Add(24 * time.Hour)})
 	}
 	if w.givenUp(p.index) {
 		found = append(found, simBlocker{kind: "given up"})

@@ -19,7 +19,7 @@ func TestReplayProposesRemediesFromHistory(t *testing.T) {
 	}
 	nospace := map[string]any{"alarm": "NOSPACE"}
 	r := Replay{
-		Settings: Settings{Remediation: config.Remediation{Enabled: true, Policies: config.Bundled()}, Interval: time.Minute},
+		Settings: Settings{Remediation: config.Remediation{Enabled: true, Policies: config.BundledPolicies()}, Interval: time.Minute},
 		Now:      healthy(3),
 		Events: []store.Event{
 			event(-600, store.ClusterConnected, "", map[string]any{"leader": "m1"}),

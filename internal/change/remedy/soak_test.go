@@ -74,7 +74,7 @@ func (e *exporter) hurry() {
 	s.Cooldown = time.Second
 	s.Policies = append(s.Policies[:0:0], s.Policies...)
 	for i := range s.Policies {
-		s.Policies[i].PerDay = 0
+		s.Policies[i].MaxPerDay = 0
 	}
 	e.w.Follow(s)
 }

@@ -117,7 +117,7 @@ var interdependentFlags = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|
 func (in *inspection) wouldMisleadChecks(s host.Setting) bool {
 	meant := s.Name
 	if host.KindOf(meant) == "" {
-		meant = config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minorVersion()))
+		meant = config.ClosestMatch(strings.ToLower(s.Name), host.FlagsOf(in.minorVersion()))
 	}
 	return s.Form == host.Operand || meant == "" || interdependentFlags.MatchString(meant)
 }
@@ -176,7 +176,7 @@ func (in *inspection) unknownSettingHint(s host.Setting) string {
 	spell := func(flag string) string { return s.Form.Write(flag, "") }
 
 	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.VersionsWithFlag(s.Name)
-	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minorVersion())); {
+	switch near := config.ClosestMatch(strings.ToLower(s.Name), host.FlagsOf(in.minorVersion())); {
 	case stable != s.Name && in.hasFlag(stable):
 		return "; it is now called " + spell(stable)
 	case len(minors) > 0 && stable != s.Name && in.newerThan(minors[0]):

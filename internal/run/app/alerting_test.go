@@ -121,7 +121,7 @@ func (a *alerting) startExporter() {
 			MetricsInterval: max(10*time.Second/time.Duration(a.pace.factor), time.Second),
 			Probe:           fleet.Probe{Enabled: true, Samples: max(10/a.pace.factor, 2)},
 		}, Remedies: remedy.Settings{
-			Remediation: config.Remediation{Enabled: true, DryRun: true, Policies: config.Bundled()}, Interval: 10 * time.Second,
+			Remediation: config.Remediation{Enabled: true, DryRun: true, Policies: config.BundledPolicies()}, Interval: 10 * time.Second,
 		}}},
 		Alerts: Alerts{TokenFile: filepath.Join(a.sinks.SecretsDir, "webhook_token"), Log: true},
 		Web:    httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},

@@ -60,7 +60,7 @@ func TestAPIStartsAndCancelsBenchmarks(t *testing.T) {
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, os.WriteFile(file, []byte(line), 0o600))
 	s := start(t, e.Endpoints(), func(o *Options) {
-		o.API, o.Identity = config.API{Admin: true, MaxBenchmark: 1e6}, config.Identity{TokensFile: file}
+		o.API, o.Identity = config.API{Admin: true, MaxBenchmarkOps: 1e6}, config.Identity{TokensFile: file}
 		o.Clusters[0].Operations.Enabled = true
 		o.Access.Bindings = []config.Binding{{Role: config.Operator, Users: []string{"token:ann"}}}
 	})

@@ -167,7 +167,7 @@ func TestBrowserLoginEnforcesRolesAndSessionExpiry(t *testing.T) {
 		o.Clusters = []config.Cluster{lab, clusterAt("hidden", []string{"http://127.0.0.1:1"})}
 		o.Web.ListenAddresses = []string{address}
 		o.Identity = p.identity(t, base, "hush")
-		o.API = config.API{Admin: true, MaxBenchmark: 1e6}
+		o.API = config.API{Admin: true, MaxBenchmarkOps: 1e6}
 		o.Access = config.Access{Reading: config.Bound, Bindings: []config.Binding{
 			{Role: config.Operator, Groups: []string{"oidc:sre"}, Clusters: []string{"lab"}},
 			{Role: config.Viewer, Groups: []string{"oidc:dev"}, Clusters: []string{"lab"}},

@@ -28,7 +28,7 @@ type storage struct {
 // openStorage opens the configured storage. A file that is not writable is an error.
 func openStorage(c config.Storage, naming *config.Naming, log *slog.Logger) (storage, error) {
 	var s storage
-	if c.Writes() {
+	if c.HasDatabase() {
 		history, err := sql.New(c, log)
 		if err != nil {
 			return storage{}, fmt.Errorf("storage: %w", err)

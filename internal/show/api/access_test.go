@@ -148,7 +148,7 @@ func closed(t *testing.T, alter ...func(*Options)) (http.Handler, *Options) {
 	h := serve(t, &stub{views: []fleet.View{seen("hidden"), seen("lab")}}, append([]func(*Options){func(o *Options) {
 		o.Access, o.Events, o.Benchmarks, o.Alertmanager, o.Login = closedAccess, events, bothRuns{}, bothSilenced{}, login
 		o.Operations = bothChanged{}
-		o.Settings.Admin, o.Settings.MaxBenchmark, o.Dashboards = true, 1e6, true
+		o.Settings.Admin, o.Settings.MaxBenchmarkOps, o.Dashboards = true, 1e6, true
 		used = o
 	}}, alter...)...)
 	return h, used

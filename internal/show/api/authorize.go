@@ -141,7 +141,7 @@ func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) e
 	if err := httpserver.Authorize(ctx); err != nil {
 		return err
 	}
-	if may.hasBindings && may.caller.Method != httpserver.Anonymous && !may.caller.ForPath {
+	if may.hasBindings && may.caller.Method != httpserver.Anonymous && !may.caller.HasPathToken {
 		return newProblem(http.StatusForbidden, "", "this request requires the %s role on all clusters (api.auth.bindings)", role)
 	}
 	return nil

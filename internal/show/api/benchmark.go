@@ -118,7 +118,7 @@ func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	c, err := b.config(a.Benchmarks.Defaults(), a.Settings.MaxBenchmark)
+	c, err := b.config(a.Benchmarks.Defaults(), a.Settings.MaxBenchmarkOps)
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func TestBenchmarkRequestsAreValidated(t *testing.T) {
 	t.Parallel()
 	r := &runs{ended: make(chan struct{})}
 	h := serve(t, &stub{views: []fleet.View{seen("prod")}}, func(o *Options) {
-		o.Benchmarks, o.Settings.Admin, o.Settings.MaxBenchmark = r, true, 1000
+		o.Benchmarks, o.Settings.Admin, o.Settings.MaxBenchmarkOps = r, true, 1000
 	})
 	const path = "/api/v1/performance/benchmark"
 	if w := ask(h, http.MethodPost, path, here, "{}"); w.Code != 401 {

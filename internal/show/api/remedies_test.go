@@ -30,7 +30,7 @@ func (p *proposing) Report(name string) remedy.Report {
 	if name != "lab" {
 		return remedy.Report{}
 	}
-	policy := config.Bundled()[1]
+	policy := config.BundledPolicies()[1]
 	policy.Mode = config.Approve
 	failed := []remedy.Outcome{{Attempt: ops.Attempt{Policy: policy.Name, Begun: time.Unix(2, 0), Ended: time.Unix(3, 0), Failure: "no root", Host: "other-host"}, Result: remedy.Failed}}
 	locks := []ops.Holder{{ID: "1", Operation: "compact", By: "ann", Host: "gone", Since: time.Unix(4, 0)}}

@@ -44,7 +44,7 @@ func walkRoutes(t *testing.T, computing time.Duration, more func(sent int) bool)
 	var all []route
 	h := serve(t, &stub{views: []fleet.View{seen("prod"), seen("lab")}, metrics: io.NopCloser(strings.NewReader(""))}, func(o *Options) {
 		o.Benchmarks, o.Operations = &runs{ended: make(chan struct{})}, bothChanged{}
-		o.Settings.Admin, o.Settings.MaxBenchmark, o.Settings.Timeout, o.Dashboards = true, 1000, timeout, true
+		o.Settings.Admin, o.Settings.MaxBenchmarkOps, o.Settings.Timeout, o.Dashboards = true, 1000, timeout, true
 		all = newAPI(*o).routes()
 	})
 	codes, sent := map[int]int{}, 0

@@ -106,7 +106,7 @@ func monitoringFlag(word string) (name, value string, ok bool) {
 	if i < 0 {
 		return name, value, strings.HasPrefix(name, "collector.")
 	}
-	return name, value, strings.HasPrefix(flags[i].Key, "monitoring.") && (hasValue || flags[i].Switch)
+	return name, value, strings.HasPrefix(flags[i].Key, "monitoring.") && (hasValue || flags[i].IsBool)
 }
 
 func repositoryRoot(t testing.TB) string {
