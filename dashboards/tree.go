@@ -13,7 +13,8 @@ type jsonNode struct {
 	parent   *jsonNode
 	children []*jsonNode
 
-	// These are byte offsets in the source text. valueEnd is just past the last byte of the value.
+	// These are byte offsets in the source text: "from" is where the key begins, "start" is where the value
+	// begins, and "to" is just past the end of the value.
 	from, start, to int
 }
 

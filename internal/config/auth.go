@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// These are the values of Access.ReadAccess. They give read access to everybody, to any authenticated user,
-// or only to users who have a role binding.
+// These are the values of Access.Reading. They give read access to everybody, to any authenticated user, or
+// only to users who have a role binding.
 const (
 	Everybody     = "everybody"
 	Authenticated = "authenticated"
