@@ -72,8 +72,8 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	return top, nil
 }
 
-// DescribeYAMLError returns the position and a description of err, an error that Documents returned for data. The
-// line is 0 if it is unknown.
+// DescribeYAMLError returns the position and a description of err, an error that ParseYAMLDocuments returned
+// for data. The line is 0 if it is unknown.
 func DescribeYAMLError(data []byte, err error) (line, column int, message string) {
 	bad, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {

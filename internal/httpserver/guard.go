@@ -38,8 +38,8 @@ type webConfigGuard struct {
 	verifiedPasswords map[[sha256.Size]byte]struct{}
 }
 
-// maxCachedPasswords is the maximum number of entries in guard.verified. Additional users can still log in, but
-// cause more bcrypt hashing.
+// maxCachedPasswords is the maximum number of entries in webConfigGuard.verifiedPasswords. Additional users
+// can still log in, but cause more bcrypt hashing.
 const maxCachedPasswords = 256
 
 // clientRequirements is what a web configuration requires of clients.

@@ -17,9 +17,9 @@ const (
 	// included even if its job, which serves as its cluster name, is not selected in the cluster variable.
 	instanceScope scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
 	// withClusterJoin and withoutClusterJoin select the same targets as withClusterLabel and
-	// withoutClusterLabel, but are only for joins with series from the instances scope. Those series are
-	// already filtered by prometheus.keep_labels, so package dashboards does not add that filter here. It
-	// recognises these two scopes by the order of their matchers.
+	// withoutClusterLabel, but are only for joins with series from instanceScope. Those series are already
+	// filtered by prometheus.keep_labels, so package dashboards does not add that filter here. It recognises
+	// these two scopes by the order of their matchers.
 	withClusterJoin    scope = `job=~"$job",instance=~"$instance",cluster=~"$cluster"`
 	withoutClusterJoin scope = `job=~"$job",job=~"$cluster",instance=~"$instance",cluster=""`
 	// jobOnly matches only the job, which keeps queries short. It is for series that are joined to an already
@@ -59,7 +59,7 @@ func downTargetIDs(s scope) string {
 }
 
 // selectedIDs returns a query for the member ID of each selected target that is up. It must be joined with
-// series from the instances scope.
+// series from instanceScope.
 func selectedIDs() string {
 	return "(" + memberIDs(withClusterJoin) + " or " + memberIDs(withoutClusterJoin) + unlessDuplicateTarget(processStartTimes) + ")"
 }

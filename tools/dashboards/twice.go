@@ -32,8 +32,8 @@ func withIdentityLabels(query string) string {
 // that it stored first, unless an operator in the query has reordered the series.
 func onePerGroup(by, query string) string { return "topk by (" + by + ") (1, " + query + ")" }
 
-// representativeTargets returns a query for the one target that represents each selected member, preferring a target with
-// a cluster label. It must be joined with series from the instances scope.
+// representativeTargets returns a query for the one target that represents each selected member, preferring a
+// target with a cluster label. It must be joined with series from instanceScope.
 func representativeTargets(of, processOf func(scope) string) string {
 	return "(" + onePerGroup(perClusterMemberID, of(withClusterJoin)) + "\nor " + onePerGroup(memberIdentityLabels, withHost(of(withoutClusterJoin))) +
 		"\nunless" + sameHost + withHost(of(withClusterLabel)) + unlessDuplicateTarget(processOf) + ")"
