@@ -15,7 +15,7 @@ import (
 // A push fails if a metric has a label of its grouping key.
 func TestPushedMetricLabelsAreReservedInConfig(t *testing.T) {
 	for _, m := range slices.Concat(outcomeMetrics(OutcomePassed, time.Time{}, 0), resultMetrics(Report{})) {
-		if m.label != "" && !slices.Contains(config.LabelsInUse, m.label) {
+		if m.label != "" && !slices.Contains(config.TakenLabels, m.label) {
 			t.Errorf("config.TakenLabels lacks %s, a label of %s", m.label, m.name)
 		}
 	}

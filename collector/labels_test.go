@@ -23,7 +23,7 @@ import (
 func TestExportedLabelsAreReserved(t *testing.T) {
 	for _, f := range allFamilies() {
 		for _, label := range f.labels {
-			if label != promql.Cluster && !slices.Contains(config.LabelsInUse, label) {
+			if label != promql.Cluster && !slices.Contains(config.TakenLabels, label) {
 				t.Errorf("config.TakenLabels lacks %s, a label of %s", label, f.name)
 			}
 		}

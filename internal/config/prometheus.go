@@ -127,10 +127,10 @@ func (f *File) WatchdogHasReceiver() bool {
 	return a.WatchdogFile != "" || a.Webhook.Enabled || get[string](f.c.doc, helperAlertsKey) == "watchdog"
 }
 
-// LabelsInUse lists the label names that are already used by etcd-monitor's metrics, by its rules or by the
+// TakenLabels lists the label names that are already used by etcd-monitor's metrics, by its rules or by the
 // series that the rules read. If one of them were configured as an identifying label, joins on it would match
 // nothing and their alerts would never fire.
-var LabelsInUse = strings.Fields(`
+var TakenLabels = strings.Fields(`
 	alarm alarm_type alertname alertstate benchmark branch bucket cause client_version cluster_id code collector
 	dry_run either endpoint exported_cluster exported_endpoint exported_service fault_severity field file goarch goos
 	goversion group grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method
@@ -143,7 +143,7 @@ func unreservedLabel(v any) error {
 	switch name := v.(string); {
 	case !labelNamePattern.MatchString(name) || strings.HasPrefix(name, "__"):
 		return errors.New("is not a valid label name")
-	case slices.Contains(LabelsInUse, name):
+	case slices.Contains(TakenLabels, name):
 		return errors.New("is already used as a label by the metrics or rules: copy your label to another name with relabel_configs")
 	}
 	if _, err := promql.Metrics("sum by (" + v.(string) + ") (up)"); err != nil {

@@ -68,7 +68,7 @@ func TestHelmSchemaCoversAllConfigKeys(t *testing.T) {
 // limitLabels lets Helm check the names of labels, because it writes them into queries before any
 // exporter has seen them.
 func limitLabels(section object) {
-	label := object{"type": "string", "pattern": "^_?[a-zA-Z][a-zA-Z0-9_]*$", "not": object{"enum": config.LabelsInUse}}
+	label := object{"type": "string", "pattern": "^_?[a-zA-Z][a-zA-Z0-9_]*$", "not": object{"enum": config.TakenLabels}}
 	section["cluster_label"] = label
 	section["keep_labels"] = object{"type": "array", "items": label, "uniqueItems": true}
 }
