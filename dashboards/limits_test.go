@@ -40,7 +40,7 @@ func TestQueriesStayWithinSizeLimit(t *testing.T) {
 		d, _ := rendered(t, name, largestSite)
 		fleet, one := grafanatest.Values{}, grafanatest.Values{}
 		for _, v := range d.Templating.List {
-			fleet[v.Name] = limits.Names(v.Name, limits.Clusters*limits.Members)
+			fleet[v.Name] = limits.LongNames(v.Name, limits.WorstCaseClusters*limits.WorstCaseMembers)
 			one[v.Name] = fleet[v.Name][:1]
 		}
 
@@ -70,7 +70,7 @@ func TestDashboardsFitIntoConfigMaps(t *testing.T) {
 	}
 }
 
-func TestOpenRowsSendAtMost30Queries(t *testing.T) {
+func TestExpandedRowsSendAtMost30Queries(t *testing.T) {
 	const most = 30
 	for name, d := range bundled(t) {
 		sent := 0

@@ -5,28 +5,30 @@ import (
 	"strings"
 )
 
-// node is a value of a JSON text, with its place. A form is no valid JSON, so no encoder can write it.
-type node struct {
-	key      string // in the parent object, or "" in a list
-	value    any    // a string, a number or the like, or the opening bracket
-	parent   *node
-	children []*node
+// jsonNode is a JSON value together with its position in the source text. The positions let Form edit the text in
+// place, because text with placeholders is not valid JSON and an encoder could not produce it.
+type jsonNode struct {
+	key      string // key in the parent object, or "" for an array element
+	value    any    // a scalar, or the opening json.Delim of an object or array
+	parent   *jsonNode
+	children []*jsonNode
 
-	// In the text, the key begins at from and the value at start. Both end before to.
+	// These are byte offsets in the source text: "from" is where the key begins, "start" is where the value
+	// begins, and "to" is just past the end of the value.
 	from, start, to int
 }
 
-// readNode reads the next value of the text that dec decodes.
-func readNode(dec *json.Decoder, text string, parent *node) (*node, error) {
+// readNode reads the next JSON value and its children from dec. The text argument must be the complete input of dec.
+func readNode(dec *json.Decoder, text string, parent *jsonNode) (*jsonNode, error) {
 	next := func() int { return len(text) - len(strings.TrimLeft(text[dec.InputOffset():], ",: \n")) }
 
-	n := &node{parent: parent, from: next()}
+	n := &jsonNode{parent: parent, from: next()}
 	if parent != nil && parent.value == json.Delim('{') {
 		key, err := dec.Token()
 		if err != nil {
 			return nil, err
 		}
-		n.key, _ = key.(string) // The decoder accepts no other key.
+		n.key, _ = key.(string) // JSON object keys are always strings.
 	}
 
 	var err error
@@ -49,8 +51,8 @@ func readNode(dec *json.Decoder, text string, parent *node) (*node, error) {
 	return n, err
 }
 
-// get returns the string that an object has under a key, or "".
-func (n *node) get(key string) string {
+// stringField returns the string value of key in the JSON object n, or "" if there is none.
+func (n *jsonNode) stringField(key string) string {
 	for _, child := range n.children {
 		if text, ok := child.value.(string); ok && child.key == key {
 			return text
@@ -59,19 +61,20 @@ func (n *node) get(key string) string {
 	return ""
 }
 
-// title returns the title of the panel that a node is part of.
-func (n *node) title() string {
-	for n.parent != nil && n.get("title") == "" {
+// panelTitle returns the title of the panel that a node is part of.
+func (n *jsonNode) panelTitle() string {
+	for n.parent != nil && n.stringField("title") == "" {
 		n = n.parent
 	}
-	return n.get("title")
+	return n.stringField("title")
 }
 
-// escaped returns a text as it stands inside a JSON string of the bundled files.
-func escaped(text string) string {
+// escapeJSON escapes text for use inside a JSON string, without adding quotes. As in the bundled dashboards,
+// HTML characters are not escaped.
+func escapeJSON(text string) string {
 	var quoted strings.Builder
 	enc := json.NewEncoder(&quoted)
 	enc.SetEscapeHTML(false)
-	_ = enc.Encode(text) // Every string can be encoded.
+	_ = enc.Encode(text) // Encoding a string cannot fail.
 	return quoted.String()[1 : quoted.Len()-len("\"\n")]
 }

@@ -91,8 +91,8 @@ func TestScheduledBenchmarksRunSequentially(t *testing.T) {
 	<-done
 }
 
-// TestScheduledBenchmarkOnEtcd runs a scheduled benchmark on a real etcd, as serve does.
-func TestScheduledBenchmarkOnEtcd(t *testing.T) {
+// TestScheduledBenchmarkRunsAgainstRealEtcd runs a scheduled benchmark on a real etcd, as serve does.
+func TestScheduledBenchmarkRunsAgainstRealEtcd(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	url, seen := pushTarget(t)
@@ -108,7 +108,7 @@ func TestScheduledBenchmarkOnEtcd(t *testing.T) {
 		!strings.Contains(got.body, "etcd_monitor_benchmark_expected_interval_seconds") {
 		t.Errorf("%s %s", got.method, got.path)
 	}
-	if n := c.Handled(t, "Put"); n < 100 {
+	if n := c.HandledCalls(t, "Put"); n < 100 {
 		t.Errorf("%v keys were written", n)
 	}
 }

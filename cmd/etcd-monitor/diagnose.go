@@ -178,9 +178,9 @@ func (s *settings) ctlPrefix(c config.Cluster) string {
 }
 
 // unusedThresholds returns the threshold flags that have no effect on the diagnose and top commands.
-func unusedThresholds() []cli.NoEffect {
-	return []cli.NoEffect{
-		{When: true, Flags: strings.Join(config.RuleFlags(), " "), Why: "only the alerting rules use this threshold, so set it on the serve command"},
+func unusedThresholds() []cli.NoEffectRule {
+	return []cli.NoEffectRule{
+		{When: true, Flags: strings.Join(config.RuleOnlyThresholdFlags(), " "), Why: "only the alerting rules use this threshold, so set it on the serve command"},
 		{When: true, Flags: "threshold.keys-fall-ratio threshold.keys-fall-min", Why: "only the serve command tracks the number of keys"},
 	}
 }
@@ -281,7 +281,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 	reports := make([]diagnose.Report, len(views))
 	for i, v := range views {
 		name := v.Verdict.Cluster
-		printable := host.Printable(configs[name])
+		printable := host.PrintableConfig(configs[name])
 		in := diagnose.Input{
 			View: v, Config: printable, Ctl: r.settings.ctlPrefix(printable), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
 		}

@@ -64,7 +64,7 @@ var jsonCommands = []jsonCommand{
 	{name: "lease revoke", args: "$LEASE"},
 	{name: "lock", args: "/lock", endless: true},
 	{name: "elect", args: "/election me", endless: true},
-	{name: "cas", args: "--absent /a/c 1", ours: ops.Swapped{}},
+	{name: "cas", args: "--absent /a/c 1", ours: ops.SwapResult{}},
 	{name: "batch", stdin: "get /a/c\n", ours: ctl.BatchLine{}},
 
 	{name: "role add", args: "r"},
@@ -101,7 +101,7 @@ var jsonCommands = []jsonCommand{
 	{name: "defrag", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair nospace", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair quorum", ours: recovery.Recovery{}, code: cli.ExitFailed}, // the cluster has one
-	{name: "unlock", ours: ctl.Unlocked{}},
+	{name: "unlock", ours: ctl.UnlockResult{}},
 
 	{name: "member list"},
 	{name: "member update", args: "$M1 --peer-urls=$PEER1,http://127.0.0.1:1", ours: ctl.Outcome{}},
@@ -199,7 +199,7 @@ func TestPromiseJSONFieldsStayCompatible(t *testing.T) {
 			command.checkType(t, text)
 			printed.AddJSON(name, command.ours)
 		}
-		etcdtest.OK(t, printed.AddPrinted(name, text))
+		etcdtest.OK(t, printed.AddJSONDocument(name, text))
 		maps.Copy(fields, printed)
 	}
 	fields.AddJSON("explain", logs.Report{})
@@ -238,7 +238,7 @@ func (c jsonCommand) checkType(t *testing.T, text []byte) {
 	again, err := json.Marshal(value)
 	etcdtest.OK(t, err)
 
-	if err := promise.Kept(again, text); err != nil {
+	if err := promise.CheckJSONPreserved(again, text); err != nil {
 		t.Errorf("ctl %s does not print a %T: %v", c.name, c.ours, err)
 	}
 }

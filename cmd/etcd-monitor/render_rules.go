@@ -72,7 +72,7 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 		"and apiserver uses only the Kubernetes API server's metrics.").Default(rules.Exporter).Enum(rules.Names...)
 
 	return printCommand(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
-		s.Warn(stderr, cli.NoEffect{
+		s.Warn(stderr, cli.NoEffectRule{
 			When: *name != rules.Native, Flags: "prometheus.etcd-selector native-limit.*", Why: "it applies only to the native rule set",
 		})
 		c, err := s.loadAndWarn(ctx, stderr, "prometheus")
@@ -142,7 +142,7 @@ func addRenderRunbook(render *kingpin.CmdClause) command {
 		if !errors.Is(err, fs.ErrNotExist) {
 			return withoutAnchors(page), err
 		}
-		if best := config.Nearest(*name, docs.Runbooks()); best != "" {
+		if best := config.ClosestMatch(*name, docs.Runbooks()); best != "" {
 			return nil, cli.UsageError(fmt.Errorf("there is no runbook %q (did you mean %s?)", *name, best))
 		}
 		return nil, cli.UsageError(fmt.Errorf("there is no runbook %q: `render runbook` lists all runbooks", *name))

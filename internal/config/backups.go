@@ -13,20 +13,20 @@ type Backups struct {
 	Store ObjectStore // connection settings, used if Place is in an object store
 	// Watched is true if the serve command monitors the backups.
 	Watched bool
-	// Proven enables the warning that no backup has passed a test restore recently.
+	// Proven is true if a warning should be raised when no backup has recently passed a test restore.
 	Proven bool
 }
 
 var backupKeys = []key{
 	{path: "backup", kind: kindSection, doc: "Backup monitoring for all clusters."},
 	{
-		path: "backup.directory", kind: kindLocation, needs: requireInheritedBackups,
+		path: "backup.directory", kind: kindLocation, precondition: requireInheritedBackups,
 		doc: "Directory containing the backups, or an address like `s3://bucket/prefix`. " +
 			"With several clusters, each has a subdirectory named after it. A cluster can override this with `backups`.",
 	},
-	{path: "backup.max_age", kind: kindSeconds, derivedDefault: "the threshold", check: positive, doc: "Maximum age of the latest backup. Use instead of `monitoring.thresholds.snapshot_max_age_seconds`."},
+	{path: "backup.max_age", kind: kindSeconds, derivedDefault: "the threshold", check: checkPositive, doc: "Maximum age of the latest backup. Use instead of `monitoring.thresholds.snapshot_max_age_seconds`."},
 	{
-		path: "backup.verify", kind: kindBool, def: "true", needs: requireAll(requireBackupLocation, requireTrue("features.backup_monitoring")),
+		path: "backup.verify", kind: kindBool, def: "true", precondition: requireAll(requireBackupLocation, requireTrue("features.backup_monitoring")),
 		doc: "Warn if no recent backup has passed a test restore.",
 	},
 }
@@ -37,7 +37,7 @@ func (d *document) backups(path string) Backups {
 	switch {
 	case location != "":
 	case all == "":
-		return Backups{Store: d.objectStore()} // ctl needs Store for addresses on its command line
+		return Backups{Store: d.objectStore()} // the ctl command needs Store for s3:// addresses in its arguments
 	case d.hasClusterList() && IsObjectAddress(all):
 		location = strings.TrimSuffix(all, "/") + "/" + get[string](d, path+".name")
 	case d.hasClusterList():

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// precondition is a precondition for a key to have an effect. It returns "" if the precondition is met, and otherwise
-// the reason, phrased to follow "has no effect: ". The path argument is the key that the user set, so a
-// section's precondition is evaluated once for each of its keys.
+// precondition checks a condition that must hold for a configuration key to have an effect. It returns "" if
+// the condition holds, and otherwise the reason, such as "tls.enabled is false". The path argument is the key
+// that the user set, so a section's precondition is evaluated once for each of its keys.
 type precondition func(d *document, path string) (lack string)
 
 // warnNoEffect records a warning about a setting that has no effect.
@@ -20,8 +20,8 @@ func (d *document) warnNoEffect(o Origin, path, format string, args ...any) {
 // Ignored returns the warnings from [Load] about settings that have no effect.
 func (f *File) Ignored() []Warning { return slices.Clone(f.c.doc.ignored) }
 
-// warnUnusable records a warning about a value that can never work. It is not an error, because released
-// versions accept the value at startup.
+// warnUnusable records a warning about a value that can never work. It is not an error, because earlier
+// releases start with such a value and an upgrade must not break them.
 func (d *document) warnUnusable(o Origin, path, format string, args ...any) {
 	d.warnNoEffect(o, path, format, args...)
 	d.unusable = append(d.unusable, Problem(d.ignored[len(d.ignored)-1]))
@@ -33,10 +33,10 @@ func (f *File) Unusable() Problems { return slices.Clone(f.c.doc.unusable) }
 // warnUnmetPreconditions warns about each customised key under n that has an unmet precondition, including the
 // preconditions of its enclosing sections.
 func (d *document) warnUnmetPreconditions(n *node, path string, needs []precondition) {
-	if n.key != nil && n.key.needs != nil {
-		needs = append(slices.Clip(needs), n.key.needs)
+	if n.key != nil && n.key.precondition != nil {
+		needs = append(slices.Clip(needs), n.key.precondition)
 	}
-	if n.leaf() {
+	if n.isLeaf() {
 		if !d.customized(n.key, path) {
 			return
 		}
@@ -47,18 +47,19 @@ func (d *document) warnUnmetPreconditions(n *node, path string, needs []precondi
 	}
 
 	sections := []string{path}
-	if n.repeated() {
+	if n.isSectionList() {
 		sections = d.elementPaths(path)
 	}
 	for _, section := range sections {
-		for _, name := range n.order {
-			d.warnUnmetPreconditions(n.children[name], join(section, name), needs)
+		for _, name := range n.childNames {
+			d.warnUnmetPreconditions(n.children[name], joinPath(section, name), needs)
 		}
 	}
 }
 
 // customized reports whether the user has set a key and expects it to have an effect. Empty values do not
-// count. Neither does repeating the default other than in a flag, as the example file does for every key.
+// count. A value equal to the default counts only if it comes from a flag, because the example configuration
+// file sets every key to its default.
 func (d *document) customized(k *key, path string) bool {
 	s := d.settings[path]
 	switch {
@@ -127,7 +128,7 @@ func unlessSetInFile(name string, n precondition) precondition {
 // requireAnyOf requires at least one of the named keys to be set.
 func requireAnyOf(names ...string) precondition {
 	return func(d *document, path string) string {
-		keys := mapped(names, func(name string) string { return siblingPath(path, name) })
+		keys := mapSlice(names, func(name string) string { return siblingPath(path, name) })
 		if slices.Contains(keys, path) || slices.ContainsFunc(keys, d.hasValue) {
 			return ""
 		}
@@ -167,7 +168,8 @@ func requireSchemeNot(name, scheme string) precondition {
 	}
 }
 
-// requireAtMost requires an interval to be no longer than the named interval, because the shorter of the two takes effect.
+// requireAtMost requires the duration being checked not to exceed the duration in the named key, because the
+// shorter of the two takes effect.
 func requireAtMost(name string) precondition {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
@@ -234,8 +236,9 @@ func requireBackupLocation(d *document, _ string) string {
 	return "no cluster has a backup location"
 }
 
-// requireObjectStore requires at least one cluster to keep its backups in an object store. It is also met if no
-// cluster has a backup location, because the section must then be intended for addresses passed to ctl.
+// requireObjectStore requires at least one cluster to keep its backups in an object store. It is also met if
+// no cluster has a backup location, because the object store settings are then meant for s3:// arguments of
+// the ctl command.
 func requireObjectStore(d *document, _ string) string {
 	onDisk := false
 	for _, c := range d.clusters {
@@ -275,15 +278,15 @@ var ruleOnlyThresholds = []string{"max_leader_changes_per_hour", "max_error_rate
 // withExportPreconditions makes the thresholds in ruleOnlyThresholds require the Prometheus export and the thresholds
 // collector, because the rules read them from /metrics.
 func withExportPreconditions(thresholds []key) []key {
-	return mapped(thresholds, func(k key) key {
+	return mapSlice(thresholds, func(k key) key {
 		if slices.Contains(ruleOnlyThresholds, k.path) {
-			k.needs = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
+			k.precondition = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
 		}
 		return k
 	})
 }
 
-// RuleFlags lists the flags of the thresholds that only the alerting rules use.
-func RuleFlags() []string {
-	return mapped(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
+// RuleOnlyThresholdFlags lists the flags of the thresholds that only the alerting rules use.
+func RuleOnlyThresholdFlags() []string {
+	return mapSlice(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
 }

@@ -35,7 +35,7 @@ func (d *document) resolve(o Overrides) {
 	}
 	d.dropDisabledTLS()
 	d.merge(o)
-	d.derive()
+	d.deriveDefaults()
 }
 
 // dropDisabledTLS discards the file's TLS settings for each cluster that has tls.enabled set to false.
@@ -64,13 +64,13 @@ func (d *document) merge(o Overrides) {
 	}
 }
 
-// derive resolves alternative keys and computes the defaults that depend on other keys. It runs after merge.
-func (d *document) derive() {
+// deriveDefaults resolves alternative keys and computes the defaults that depend on other keys. It runs after merge.
+func (d *document) deriveDefaults() {
 	for _, c := range d.clusterPaths() {
 		d.resolveAlternatives(c+".endpoints", c+".dns_srv", c+".file")
 		d.enableImpliedTLS(c + ".tls.")
 	}
-	for path := range d.settings { // secrets that are set both directly and as a file
+	for path := range d.settings { // a secret and its *_file key are mutually exclusive
 		if base, ok := strings.CutSuffix(path, "_file"); ok {
 			d.resolveAlternatives(base, path)
 		}
@@ -118,7 +118,8 @@ func (d *document) etcdctlValue(k *key, o Overrides) (text, name string) {
 	return text, k.etcdctl
 }
 
-// set parses text and stores it for every path of k, except where the file's value takes precedence.
+// set parses text and stores it as the value of key k, in every list element if k is inside a list. It keeps
+// values from the file that take precedence over origin.
 func (d *document) set(k *key, text string, origin Origin) {
 	v, err := k.kind.read(text, k.check)
 	if err != nil {
@@ -126,7 +127,7 @@ func (d *document) set(k *key, text string, origin Origin) {
 		delete(d.settings, k.path) // do not fall back to the file's value
 		return
 	}
-	for _, path := range d.expand(k.path) {
+	for _, path := range d.expandPath(k.path) {
 		if s, ok := d.settings[path]; !ok || s.origin.Source < origin.Source {
 			d.settings[path] = setting{value: v, origin: origin}
 		}
@@ -212,8 +213,8 @@ func (d *document) elementPaths(list string) []string {
 	return paths
 }
 
-// expand returns the concrete paths for a path in the key table, replacing "[]" with each list index.
-func (d *document) expand(path string) []string {
+// expandPath returns the concrete paths for a path in the key table, replacing "[]" with each list index.
+func (d *document) expandPath(path string) []string {
 	if d.hasClusterList() && strings.HasPrefix(path, "etcd.") {
 		return nil
 	}

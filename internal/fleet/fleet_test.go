@@ -117,9 +117,9 @@ func TestFleetAddsAndRemovesClusters(t *testing.T) {
 	})
 }
 
-// TestApplyIsAtomic: if one cluster cannot be created, the others stay as
+// TestInvalidConfigIsNotPartiallyApplied: if one cluster cannot be created, the others stay as
 // they were.
-func TestApplyIsAtomic(t *testing.T) {
+func TestInvalidConfigIsNotPartiallyApplied(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		f := New(Options{})
@@ -147,7 +147,7 @@ func TestStopWaitsForOpenMetricsReaders(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 1)
 		exposition := strings.Repeat("# HELP x y\n", 100_000)
-		c.Expose(exposition)
+		c.SetMetricsText(exposition)
 		f := New(Options{})
 		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": c})))
 		f.Views(t.Context())

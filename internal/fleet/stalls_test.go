@@ -182,7 +182,7 @@ func (r *stallRig) neverDown(member *etcdtest.Member) (late bool) {
 func TestSoakSlowMemberIsNotDown(t *testing.T) {
 	suite.Soak(t, "takes long")
 	r := newStallRig(t, 3, true)
-	defer r.c.Load(t, 8, 1024)()
+	defer r.c.StartWriters(t, 8, 1024)()
 	etcdtest.OK(t, r.leader.SlowDisk(1300*time.Millisecond))
 
 	// Only a round in which Status was late could have called the member down.
@@ -222,7 +222,7 @@ func TestSoakQuietClusterNeverStalls(t *testing.T) {
 	}
 }
 
-func TestOnlyUninterruptedTimeoutsCountAsWait(t *testing.T) {
+func TestOnlyConsecutiveTimeoutsCountAsStall(t *testing.T) {
 	const read = observe.OpReadSerializable
 	members, options := map[cluster.ID]string{1: "m1"}, &Options{}
 	for name, c := range map[string]struct {

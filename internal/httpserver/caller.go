@@ -22,8 +22,8 @@ type Caller struct {
 	// client certificate if no client CA is configured, because public CAs issue certificates to anyone.
 	Known bool
 	Local bool // the request comes from this host, and not through a proxy
-	// ForPath is true if the caller presented the Token that is configured for the request's path.
-	ForPath bool
+	// HasPathToken is true if the caller presented the Token that is configured for the request's path.
+	HasPathToken bool
 }
 
 // Method is an authentication method.
@@ -42,8 +42,8 @@ const (
 
 // Token is a bearer token that gives access to a single path.
 type Token struct {
-	Name string // becomes Caller.Name
-	File string // contains the token on one line; read for each request to allow rotation
+	Name string // name given to callers that present the token
+	File string // file that holds the token; read on each request so that it can be rotated
 	Path string // URL path that the token grants access to, including the prefix
 }
 
@@ -54,11 +54,11 @@ type requestInfo struct {
 	authorizeErr *Error // reason why the caller may not make changes; nil if changes are allowed
 }
 
-type infoKey struct{}
+type requestInfoKey struct{}
 
 // CallerOf returns the caller that is stored in a request's context.
 func CallerOf(ctx context.Context) Caller {
-	info, _ := ctx.Value(infoKey{}).(requestInfo)
+	info, _ := ctx.Value(requestInfoKey{}).(requestInfo)
 	return info.caller
 }
 
@@ -70,7 +70,7 @@ func CallerOf(ctx context.Context) Caller {
 //
 // Errors are of type *Error, with status 401, 403 or 503.
 func Authorize(ctx context.Context) error {
-	info, ok := ctx.Value(infoKey{}).(requestInfo)
+	info, ok := ctx.Value(requestInfoKey{}).(requestInfo)
 	switch {
 	case !ok:
 		return errNotLocal
@@ -108,8 +108,8 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	}
 
 	token, err := s.checkToken(r)
-	info.caller.ForPath = token != nil && err == nil
-	if info.caller.ForPath && !trusted {
+	info.caller.HasPathToken = token != nil && err == nil
+	if info.caller.HasPathToken && !trusted {
 		info.caller.Name, info.caller.Method, info.caller.Known = token.Name, ByToken, true
 		return info, nil
 	}
@@ -129,7 +129,7 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	case token != nil:
 		info.authorizeErr = err
 		if refusal != nil && err.Status == http.StatusServiceUnavailable {
-			return info, err // so that the sender retries
+			return info, err // a 503, unlike a 401, makes the client retry
 		}
 	case s.behindProxy(r):
 		info.authorizeErr = errBehindProxy
@@ -169,9 +169,9 @@ var proxyHeaders = []string{
 	"X-Originating-Ip", "X-Envoy-External-Address", "True-Client-Ip", "Cf-Connecting-Ip", "Fastly-Client-Ip",
 }
 
-// mayBeProxied reports whether r may have come through a proxy. Some proxies add a header. By default, HAProxy
-// adds none but preserves the client's Host header, and nginx does neither but uses HTTP/1.0. Checking Host
-// also protects against DNS rebinding.
+// mayBeProxied reports whether r may have come through a proxy. It checks for three signs: a forwarding
+// header, which many proxies add; a non-local Host header, which HAProxy preserves by default; and HTTP/1.0,
+// which nginx uses by default. Checking Host also protects against DNS rebinding.
 func mayBeProxied(r *http.Request) bool {
 	if !r.ProtoAtLeast(1, 1) || !isLoopback(r.Host) {
 		return true
@@ -189,7 +189,8 @@ func mayBeProxied(r *http.Request) bool {
 func (s *Server) checkToken(r *http.Request) (*Token, *Error) {
 	for i := range s.opts.Tokens {
 		token := &s.opts.Tokens[i]
-		// http.ServeMux may interpret a path with unusual escapes differently.
+		// Never match a path with non-default escaping, because http.ServeMux may route it to a different
+		// handler than URL.Path suggests.
 		if token.Path != r.URL.Path || r.URL.RawPath != "" {
 			continue
 		}

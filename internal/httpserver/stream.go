@@ -13,8 +13,9 @@ import (
 
 type streamConditionKey struct{}
 
-// StreamWhile returns a request context that makes Stream periodically call while and recheck the request's
-// credentials. The stream ends when while returns false or the credentials are invalid.
+// StreamWhile attaches a condition to a request context. Stream periodically checks the condition and the
+// request's credentials, and ends the stream if the condition is false or the credentials have become
+// invalid.
 func StreamWhile(ctx context.Context, while func() bool) context.Context {
 	return context.WithValue(ctx, streamConditionKey{}, while)
 }
@@ -30,7 +31,7 @@ const recheckInterval = 5 * time.Second
 // The function must then return, or the response is aborted after the grace period.
 func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Context, w io.Writer) error) error {
 	timeout := defaultWriteTimeout
-	info, served := r.Context().Value(infoKey{}).(requestInfo)
+	info, served := r.Context().Value(requestInfoKey{}).(requestInfo)
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	if served {
@@ -65,7 +66,7 @@ func UntilShutdown(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
-		if info, served := ctx.Value(infoKey{}).(requestInfo); served {
+		if info, served := ctx.Value(requestInfoKey{}).(requestInfo); served {
 			defer context.AfterFunc(info.server.stopping, cancel)()
 		}
 

@@ -19,8 +19,8 @@ const (
 	exemptAdvice  = "add the target matcher `origin !~ \"exporter|native|apiserver\"`"
 )
 
-// judgeMuting reports inhibition rules that mute alerts for reasons unrelated to their cluster. It skips the
-// indexes in reported, which are the rules already known to mute critical alerts.
+// judgeMuting reports inhibition rules that mute alerts for reasons unrelated to their cluster. reported
+// holds the indexes of the rules already reported for muting critical alerts, which are skipped.
 func (j *judgement) judgeMuting(reported []int) {
 	sources := filter(j.alerts, func(a possibleAlert) bool { return a.identifiesCluster && !a.dropped })
 	constant := j.alwaysFiring()
@@ -38,7 +38,7 @@ func (j *judgement) judgeMuting(reported []int) {
 			j.addFinding(Finding{
 				Code: codeAlertsAlwaysMuted, Severity: highestSeverity(muted), Advice: "In each rule, " + exemptAdvice + ".",
 				Text: "These alerts reach nobody, because an always-firing alert mutes them.",
-			}, i.findingItem(n, namesOf(muted)))
+			}, i.findingItem(n, alertNames(muted)))
 			continue
 		}
 
@@ -50,7 +50,7 @@ func (j *judgement) judgeMuting(reported []int) {
 			j.addFinding(Finding{
 				Code: codeInhibitionsCrossClusters, Severity: criticalIf(highestSeverity(crossed) == cluster.Critical), Advice: separate,
 				Text: "Inhibition rules let an alert about one cluster mute alerts about another.",
-			}, i.findingItem(n, namesOf(crossed)))
+			}, i.findingItem(n, alertNames(crossed)))
 			continue
 		}
 
@@ -62,13 +62,13 @@ func (j *judgement) judgeMuting(reported []int) {
 			j.addFinding(Finding{
 				Code: codeInhibitionsCrossClusters, Severity: Info, Advice: separate,
 				Text: "If you add a second cluster, one cluster's alerts could mute the other's.",
-			}, i.findingItem(n, namesOf(muted)))
+			}, i.findingItem(n, alertNames(muted)))
 		}
 	}
 }
 
-// mutedBy returns the targets that the rule lets any of the sources mute. It considers only pairs for which
-// counts returns true.
+// mutedBy returns the target alerts that a source alert can mute under this inhibition rule. The counts
+// function selects which source and target pairs are considered.
 func (i inhibition) mutedBy(sources, targets []possibleAlert, counts func(source, target possibleAlert) bool) []possibleAlert {
 	key := func(a possibleAlert) string {
 		values := make([]string, len(i.Equal))
@@ -99,7 +99,9 @@ func (i inhibition) crossesClusters(source, target possibleAlert) bool {
 		return false
 	}
 
-	// A problem with an exporter affects all its clusters, and API servers do not report which etcd cluster they use.
+	// Two cases do not count. Alerts from the same exporter may mute each other, because its problems affect
+	// all its clusters. An API server alert cannot be compared with an etcd alert, because API servers do not
+	// report which etcd cluster they use.
 	sameExporter := slices.Contains(i.Equal, "instance") && target.labels["instance"] != ""
 	return !sameExporter && (source.rule.Labels["origin"] == rules.APIServer) == (target.rule.Labels["origin"] == rules.APIServer)
 }
@@ -165,7 +167,7 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	case deliberate:
 		f.Severity = Info
 	}
-	j.addFinding(f, i.findingItem(n, namesOf(muted)))
+	j.addFinding(f, i.findingItem(n, alertNames(muted)))
 	return true
 }
 
@@ -216,6 +218,6 @@ func (j *judgement) judgeSilences() {
 		if highestSeverity(silenced) == cluster.Critical && s.EndsAt.Sub(j.now) > 2*day {
 			f.Severity, f.Text = cluster.Warning, "Critical alerts are silenced for more than two days."
 		}
-		j.addFinding(f, fmt.Sprintf("%s, until %s: %s", sanitize(s.ID), s.EndsAt.UTC().Format(time.RFC3339), joinTruncated(namesOf(silenced))))
+		j.addFinding(f, fmt.Sprintf("%s, until %s: %s", sanitize(s.ID), s.EndsAt.UTC().Format(time.RFC3339), joinTruncated(alertNames(silenced))))
 	}
 }

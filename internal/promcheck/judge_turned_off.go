@@ -6,10 +6,11 @@ import "slices"
 // of these is firing, so turning one off can hide an outage.
 var outageKinds = []string{"alarm_active", "cluster_unreachable", "monitor_down", "quorum_lost", "quorum_unknown", "split_brain"}
 
-// judgeTurnedOff examines undelivered alerts of one severity. It reports those that the site has deliberately
+// judgeDisabledAlerts examines undelivered alerts of one severity. It reports those that the site has deliberately
 // turned off by name, and returns the rest.
-func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possibleAlert) {
-	// Turning off every alert of a severity by name is treated the same as discarding that severity.
+func (j *judgement) judgeDisabledAlerts(undelivered []possibleAlert) (lost []possibleAlert) {
+	// Find the clusters for which some alert of this severity is still delivered. If none is, the alerts
+	// count as lost, even if each was turned off by name.
 	notified := map[string]bool{}
 	for _, a := range j.alerts {
 		sameSeverity := a.rule.severity() == undelivered[0].rule.severity()
@@ -32,12 +33,13 @@ func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possible
 		j.addFinding(Finding{
 			Code: codeAlertsTurnedOff, Severity: Info, Text: "Some alerts are turned off by name.",
 			Advice: "If that is not intended, route them to a receiver with a channel.",
-		}, namesOf(off)...)
+		}, alertNames(off)...)
 	}
 	return lost
 }
 
-// withUnmatchedName returns an alert as it would be sent under a name that no route or relabelling mentions.
+// withUnmatchedName returns the alert as it would be sent if it had a name that no route or relabelling rule
+// mentions. This shows whether it is dropped because of its name.
 func (j *judgement) withUnmatchedName(a possibleAlert) possibleAlert {
 	a.labels, a.dropped = j.outgoingLabels(mergeLabels(a.promLabels, labels{"alertname": unmatchedValue}))
 	return a

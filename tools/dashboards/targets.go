@@ -13,12 +13,13 @@ const (
 	// withClusterLabel and withoutClusterLabel match the selected targets that do and do not have a cluster label.
 	withClusterLabel    scope = `job=~"$job",cluster=~"$cluster",instance=~"$instance"`
 	withoutClusterLabel scope = `job=~"$job",job=~"$cluster",cluster="",instance=~"$instance"`
-	// instances matches all selected targets, and also targets without a cluster label whose job is not
-	// selected as a cluster.
-	instances scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
-	// withClusterJoin and withoutClusterJoin are variants for joins with series from the instances scope, which are
-	// already filtered by the kept labels. Package dashboards recognises these variants by the order of their
-	// matchers, and does not add the matchers for kept labels again.
+	// instanceScope matches the selected targets. It also matches too much: a target without a cluster label is
+	// included even if its job, which serves as its cluster name, is not selected in the cluster variable.
+	instanceScope scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
+	// withClusterJoin and withoutClusterJoin select the same targets as withClusterLabel and
+	// withoutClusterLabel, but are only for joins with series from instanceScope. Those series are already
+	// filtered by prometheus.keep_labels, so package dashboards does not add that filter here. It recognises
+	// these two scopes by the order of their matchers.
 	withClusterJoin    scope = `job=~"$job",instance=~"$instance",cluster=~"$cluster"`
 	withoutClusterJoin scope = `job=~"$job",job=~"$cluster",instance=~"$instance",cluster=""`
 	// jobOnly matches only the job, which keeps queries short. It is for series that are joined to an already
@@ -43,22 +44,22 @@ func presumedEtcdTargets(s scope, known string) string {
 // memberIDs returns a selector for the member ID of each target that is up.
 func memberIDs(s scope) string { return s.selector("etcd_server_id") }
 
-func recentIDs(s scope) string { return s.lastSeen("etcd_server_id") }
+func recentMemberIDs(s scope) string { return s.lastSeen("etcd_server_id") }
 
-// lastIDs returns a query for the last known member ID of each target, whether or not the target is selected.
-func lastIDs() string {
-	return "(" + recentIDs(jobOnly) + " or" + sameTarget + jobOnly.selector("etcd_server:target") + ")"
+// lastKnownMemberIDs returns a query for the last known member ID of each target, whether or not the target is selected.
+func lastKnownMemberIDs() string {
+	return "(" + recentMemberIDs(jobOnly) + " or" + sameTarget + jobOnly.selector("etcd_server:target") + ")"
 }
 
 // downTargetIDs returns a query for the last known member ID of each target that is down. If the ID is unknown,
 // the instance label is used instead.
 func downTargetIDs(s scope) string {
-	return lastIDs() + " and" + sameTarget + s.gauge(perInstance, "up") + " == 0" +
-		"\nor on (cluster, instance) label_join(" + presumedEtcdTargets(s, recentIDs(jobOnly)) + `, "server_id", "", "instance")`
+	return lastKnownMemberIDs() + " and" + sameTarget + s.gauge(perInstance, "up") + " == 0" +
+		"\nor on (cluster, instance) label_join(" + presumedEtcdTargets(s, recentMemberIDs(jobOnly)) + `, "server_id", "", "instance")`
 }
 
 // selectedIDs returns a query for the member ID of each selected target that is up. It must be joined with
-// series from the instances scope.
+// series from instanceScope.
 func selectedIDs() string {
 	return "(" + memberIDs(withClusterJoin) + " or " + memberIDs(withoutClusterJoin) + unlessDuplicateTarget(processStartTimes) + ")"
 }
@@ -66,5 +67,5 @@ func selectedIDs() string {
 // selectedClusters returns a query that is 1 for each selected cluster, even if all its targets are down.
 func selectedClusters() string {
 	targets := withClusterLabel.selector("up") + " or " + withoutClusterLabel.selector("up") + unlessDuplicateTarget(lastProcessStartTimes)
-	return aggregate("group", perCluster, defaultClusterToJob("("+targets+") and"+sameTarget+lastIDs()))
+	return aggregate("group", perCluster, defaultClusterToJob("("+targets+") and"+sameTarget+lastKnownMemberIDs()))
 }

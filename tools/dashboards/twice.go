@@ -16,8 +16,8 @@ const (
 	sameHost             = " on (on_host, server_id) "
 )
 
-// withHost adds an on_host label, which is the instance without its port. It appears in almost every query,
-// so to save space it omits spaces and uses single quotes, which JSON does not escape.
+// withHost adds an on_host label, which is the instance without its port. The expression appears in almost
+// every query, so to keep the JSON small it omits spaces and uses single quotes, which need no escaping.
 func withHost(query string) string {
 	return "label_replace(" + query + `,'on_host','${1}','instance','(.*?)(:[0-9]+)?')`
 }
@@ -32,16 +32,16 @@ func withIdentityLabels(query string) string {
 // that it stored first, unless an operator in the query has reordered the series.
 func onePerGroup(by, query string) string { return "topk by (" + by + ") (1, " + query + ")" }
 
-// representativeTargets returns a query for the one target that represents each selected member, preferring a target with
-// a cluster label. It must be joined with series from the instances scope.
+// representativeTargets returns a query for the one target that represents each selected member, preferring a
+// target with a cluster label. It must be joined with series from instanceScope.
 func representativeTargets(of, processOf func(scope) string) string {
 	return "(" + onePerGroup(perClusterMemberID, of(withClusterJoin)) + "\nor " + onePerGroup(memberIdentityLabels, withHost(of(withoutClusterJoin))) +
 		"\nunless" + sameHost + withHost(of(withClusterLabel)) + unlessDuplicateTarget(processOf) + ")"
 }
 
-// perMemberOnce merges the per-target results of query into one result per member, keeping any additional labels. It
+// dedupeByMember merges the per-target results of query into one result per member, keeping any additional labels. It
 // considers all targets of a member, because one job may drop a metric that another keeps.
-func perMemberOnce(query string, labels ...string) string {
+func dedupeByMember(query string, labels ...string) string {
 	with := func(by string) string { return strings.Join(slices.Concat([]string{by}, labels), ", ") }
 	merged := aggregate("max", with(memberIdentityLabels),
 		"("+query+")\n*"+sameTarget+"group_left (on_host, server_id) "+onePerGroup(perInstance, withIdentityLabels(memberIDs(jobOnly))))
@@ -51,30 +51,30 @@ func perMemberOnce(query string, labels ...string) string {
 
 // memberLines returns a range query that draws each member once, even if it is scraped as several targets.
 func memberLines(legend, query string, labels ...string) target {
-	return rangeQuery(legend, perMemberOnce(query, labels...))
+	return rangeQuery(legend, dedupeByMember(query, labels...))
 }
 
-// twoLines returns a range query that draws two lines per member. Combining them saves space, because most of
+// twoLinesPerMember returns a range query that draws two lines per member. Combining them saves space, because most of
 // the query text is there to deduplicate members.
-func twoLines(name, query, otherName, other string) target {
+func twoLinesPerMember(name, query, otherName, other string) target {
 	return memberLines("{{instance}} {{line}}", withLabel("line", name, query)+"\nor "+withLabel("line", otherName, other), "line")
 }
 
-// unscrapedMembers returns a query that is 1 for each member whose targets are all down. If possible, the result
-// keeps the instance that represented the member while it was up.
+// unscrapedMembers returns a query that is 1 for each member whose scrape targets are all down. If possible,
+// the result has the same instance label that the member was shown with while it was up.
 func unscrapedMembers() string {
 	down := func(recent, failing string) string {
 		return "(" + onePerGroup(memberIdentityLabels, recent) + " and" + sameTarget + jobOnly.selector("up") + " == 0" +
 			"\nor on (" + memberIdentityLabels + ") " + onePerGroup(memberIdentityLabels, failing) + ")"
 	}
-	withCluster := down(recentIDs(withClusterLabel), downTargetIDs(withClusterLabel)) + "\nunless on (" + perClusterMemberID + ") " + memberIDs(withClusterLabel)
-	without := down(withHost(recentIDs(withoutClusterLabel)), withHost(downTargetIDs(withoutClusterLabel))) +
+	withCluster := down(recentMemberIDs(withClusterLabel), downTargetIDs(withClusterLabel)) + "\nunless on (" + perClusterMemberID + ") " + memberIDs(withClusterLabel)
+	without := down(withHost(recentMemberIDs(withoutClusterLabel)), withHost(downTargetIDs(withoutClusterLabel))) +
 		"\nunless" + sameHost + withHost(downTargetIDs(withClusterLabel)+" or "+memberIDs(withClusterLabel)) + unlessDuplicateTarget(lastProcessStartTimes)
 
 	// A member also counts as scraped if its only working target has no cluster label.
 	return aggregate("group", perInstance, withHost(withCluster+"\nor "+without)+
 		"\nunless"+sameHost+withHost(memberIDs(withoutClusterLabel))+
-		"\nunless on (cluster, instance) "+memberIDs(instances))
+		"\nunless on (cluster, instance) "+memberIDs(instanceScope))
 }
 
 // unlessDuplicateTarget returns an unless clause that drops a target if another target with a cluster label
@@ -90,11 +90,12 @@ func processStartTimes(s scope) string {
 	return memberIDs(s) + " * ignoring (server_id) group_left " + jobOnly.selector("process_start_time_seconds")
 }
 
-// lastProcessStartTimes is like processStartTimes, but includes targets that are down. It adds the up metric to the
-// start time, so a target that is down never matches one that is up.
+// lastProcessStartTimes is like processStartTimes, but includes targets that are down. It adds the value of
+// up (0 or 1) to the start time, so that a target that is down is never taken for a duplicate of one that is
+// up.
 func lastProcessStartTimes(s scope) string {
 	started := aggregate("max", perInstance, jobOnly.lastSeen("process_start_time_seconds"))
-	return recentIDs(s) + " *" + sameTarget + "group_left () (" + started + " + " + jobOnly.gauge(perInstance, "up") + ")"
+	return recentMemberIDs(s) + " *" + sameTarget + "group_left () (" + started + " + " + jobOnly.gauge(perInstance, "up") + ")"
 }
 
 // defaultClusterToJob sets the cluster label to the job for series that have no cluster label, as the native alerts do.
@@ -103,7 +104,7 @@ func defaultClusterToJob(query string) string {
 }
 
 // sumOfMembers returns a query that sums query over the members of a cluster, using one target per member.
-// Unlike perMemberOnce, it works with native histograms.
+// Unlike dedupeByMember, it works with native histograms.
 func sumOfMembers(by, query string) string {
 	reporting := defaultClusterToJob(withIdentityLabels(selectedIDs() + " and" + sameTarget + query))
 	return aggregate("sum", by, defaultClusterToJob(query)+"\nand"+sameTarget+onePerGroup(memberIdentityLabels, reporting))
@@ -115,7 +116,7 @@ func clusterP99(by, metric string, matchers ...string) string {
 	of := func(by, metric string) string {
 		// Two Prometheus replicas may both have stored a target. Merge them with avg, because max does not
 		// support native histograms.
-		rates := aggregate("avg", each, "rate("+instances.selector(metric, matchers...)+"[$__rate_interval])")
+		rates := aggregate("avg", each, "rate("+instanceScope.selector(metric, matchers...)+"[$__rate_interval])")
 		return "histogram_quantile(0.99, " + sumOfMembers(by, rates) + ")"
 	}
 	return positive(of(by+", le", metric+"_bucket") + "\nor\n" + of(by, metric))

@@ -47,15 +47,15 @@ func newHarness(o options, s *source) (*harness, error) {
 		return nil, fmt.Errorf("%s: no file in %s loads it", s.path, dir)
 	}
 	for _, r := range s.rules {
-		if b.only.MatchString(r.name) {
+		if b.ruleFilter.MatchString(r.name) {
 			b.plans[r] = b.plan(r)
 		}
 	}
 	return b, nil
 }
 
-// topicFilesPattern matches, in a test's rule_files, a list of the per-topic files from which one bundled rule file is
-// generated.
+// topicFilesPattern matches a list of per-topic rule files in a test's rule_files setting. The files in such
+// a list are concatenated to generate one bundled rule file.
 var topicFilesPattern = regexp.MustCompile(`(\.\./exporter/\w+\.yml, )*\.\./exporter/\w+\.yml|(\.\./native/\w+\.yml, )*\.\./native/\w+\.yml`)
 
 // bundledFile returns the path of the bundled rule file that is generated from the listed per-topic files.
@@ -82,7 +82,7 @@ func (b *harness) load(file string) error {
 	if err := yaml.Unmarshal(raw, &content); err != nil {
 		return err
 	}
-	if !slices.Contains(content.RuleFiles, "../"+b.source.base()) {
+	if !slices.Contains(content.RuleFiles, "../"+b.source.fileName()) {
 		return nil
 	}
 	t := &testFile{name: filepath.Base(file)}

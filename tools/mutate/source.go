@@ -20,7 +20,7 @@ type source struct {
 // rule is an alerting or recording rule, with the positions of the parts that can be mutated.
 type rule struct {
 	name, query                string
-	labels                     map[string]string // labels that a recording rule sets, as several may share a name; nil for alerts
+	labels                     map[string]string // labels set by a recording rule, to tell apart rules with the same name; nil for alerts
 	expr                       span              // position of the query
 	forDuration, keepFiringFor span              // positions of the for and keep_firing_for values; empty if absent
 	severity                   span
@@ -74,7 +74,7 @@ func (s *source) keepOnly(text string, needed map[*rule]bool) string {
 	return strings.Join(lines, "\n")
 }
 
-func (s *source) base() string { return filepath.Base(s.path) }
+func (s *source) fileName() string { return filepath.Base(s.path) }
 
 // line returns the 1-based line number of a byte offset.
 func (s *source) line(at int) int { return 1 + strings.Count(s.text[:at], "\n") }

@@ -134,7 +134,7 @@ func TestDialFailsIfTLSDoesNotNegotiateHTTP2(t *testing.T) {
 	s.StartTLS()
 	defer s.Close()
 	trusting := s.Client().Transport.(*http.Transport).TLSClientConfig
-	silent := fake.TCP(t, func(c net.Conn) {
+	silent := fake.StartTCPServer(t, func(c net.Conn) {
 		_ = tls.Server(c, &tls.Config{Certificates: s.TLS.Certificates}).HandshakeContext(t.Context())
 	})
 	for url, want := range map[string]string{
@@ -149,7 +149,7 @@ func TestDialFailsIfTLSDoesNotNegotiateHTTP2(t *testing.T) {
 }
 
 // Connections survive a freeze of their member, and end when it is stopped or killed.
-func TestConnectionSurvivesFreezeButNotExit(t *testing.T) {
+func TestConnectionSurvivesEtcdPauseButNotExit(t *testing.T) {
 	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	m := cl.Member(0)

@@ -18,7 +18,8 @@ var prometheusFuncNames = strings.Fields(`args title toUpper toLower match reRep
 const templatePreamble = `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}` +
 	`{{$externalURL := .ExternalURL}}{{$value := .Value}}`
 
-// templateData is the data passed to a rule's template. The stub for the query function also returns it.
+// templateData is the data passed to a rule's template. The stub for Prometheus's query function uses the
+// same type for its results.
 type templateData struct {
 	Labels, ExternalLabels map[string]string
 	ExternalURL            string
@@ -59,7 +60,7 @@ func (c *ruleChecker) checkTemplate(n *yaml.Node, path string) bool {
 	}
 
 	if _, err := template.New("").Funcs(c.stubFuncs).Parse(templatePreamble + n.Value); err != nil {
-		c.fail(n, path, "%s", strings.TrimPrefix(err.Error(), "template: "))
+		c.addProblem(n, path, "%s", strings.TrimPrefix(err.Error(), "template: "))
 		return false
 	}
 	return c.runInSandbox(n, path, templatePreamble+n.Value, templateData{Labels: map[string]string{"cluster": "prod"}, Value: 1})

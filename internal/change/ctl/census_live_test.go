@@ -44,7 +44,7 @@ func liveCensus(ctx context.Context, t *testing.T, c *etcdtest.Cluster, duration
 	return code, l
 }
 
-func TestLiveCensus(t *testing.T) {
+func TestLiveCensusCountsClusterWrites(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, ExtraFlags: []string{"--max-request-bytes=10485760"}})
 	client, err := clientv3.New(clientv3.Config{Endpoints: c.Endpoints(), MaxCallSendMsgSize: 10 << 20})
@@ -87,7 +87,7 @@ func TestLiveCensus(t *testing.T) {
 // TestLiveCensusFailsOnLeaderLoss covers a watch whose duration ends before the follower reports the loss of its leader.
 func TestLiveCensusFailsOnLeaderLoss(t *testing.T) {
 	suite.Integration(t)
-	c := etcdtest.New(t, etcdtest.Options{Members: 2, Election: 500 * time.Millisecond, Heartbeat: 50 * time.Millisecond})
+	c := etcdtest.New(t, etcdtest.Options{Members: 2, ElectionTimeout: 500 * time.Millisecond, HeartbeatInterval: 50 * time.Millisecond})
 	leader, err := c.WaitLeader(t.Context())
 	etcdtest.OK(t, err)
 

@@ -26,7 +26,7 @@ type command struct {
 	// causes a warning.
 	formats       []string // supported --write-out formats besides simple and json
 	hasTimeout    bool     // honours --command-timeout
-	printsMembers bool     // prints etcdctl's member list, which --hex affects
+	printsMembers bool     // prints a member list as etcdctl does, so --hex has an effect
 	offline       bool     // only reads a backup and does not connect to etcd
 	printsScript  bool     // prints shell commands, so warnings must be shell comments
 }
@@ -43,17 +43,17 @@ func commands() []command {
 			name: "compaction", help: compactionHelp, add: addCompaction,
 			example: "etcd-monitor ctl compaction --keep=5m",
 		},
-		{name: "downgrade enable", help: downgradeHelp, add: plannedCommand(enableDowngrade), formats: []string{"protobuf"}},
+		{name: "downgrade enable", help: downgradeHelp, add: plannedCommand(declareDowngradeArgs), formats: []string{"protobuf"}},
 		{
-			name: "member add", help: memberAddHelp, add: withTrust(plannedCommand(addMember)), formats: []string{"protobuf"}, printsMembers: true,
+			name: "member add", help: memberAddHelp, add: withTrustFlag(plannedCommand(declareMemberAddArgs)), formats: []string{"protobuf"}, printsMembers: true,
 			example: "etcd-monitor ctl member add m4 --peer-urls=https://10.0.0.4:2380 --promote",
 		},
-		{name: "member promote", help: memberPromoteHelp, add: plannedCommand(promoteMember), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "member remove", help: memberRemoveHelp, add: withTrust(plannedCommand(removeMember)), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "member replace", help: memberReplaceHelp, add: withTrust(plannedCommand(replaceMember))},
-		{name: "member update", help: memberUpdateHelp, add: plannedCommand(updateMember), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "repair corrupt", help: repairCorruptHelp, add: withTrust(plannedCommand(repairCorrupt))},
-		{name: "repair nospace", help: repairNoSpaceHelp, add: withQuota(addRepairNoSpace)},
+		{name: "member promote", help: memberPromoteHelp, add: plannedCommand(declareMemberPromoteArgs), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "member remove", help: memberRemoveHelp, add: withTrustFlag(plannedCommand(declareMemberRemoveArgs)), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "member replace", help: memberReplaceHelp, add: withTrustFlag(plannedCommand(declareMemberReplaceArgs))},
+		{name: "member update", help: memberUpdateHelp, add: plannedCommand(declareMemberUpdateArgs), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "repair corrupt", help: repairCorruptHelp, add: withTrustFlag(plannedCommand(declareRepairCorruptArgs))},
+		{name: "repair nospace", help: repairNoSpaceHelp, add: withQuotaFlag(addRepairNoSpace)},
 		{name: "repair quorum", help: repairQuorumHelp, add: addRepairQuorum, printsScript: true},
 		{name: "unlock", help: unlockHelp, add: addUnlock},
 		{
@@ -142,7 +142,7 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 			a = normalizeFlag(cmd, a)
 		}
 		if a == "--cluster" && c.name == "defrag" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
-			continue // etcdctl's bare --cluster selects all members, which is our default
+			continue // In etcdctl, --cluster without a value selects all members, which our defrag does by default.
 		}
 		line = append(line, a)
 	}

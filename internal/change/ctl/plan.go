@@ -47,12 +47,12 @@ func plannedCommand[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(
 	}
 }
 
-// withTrust adds the --trust flag to a command that compares the members' data.
-func withTrust(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
+// withTrustFlag adds the --trust flag to a command that compares the members' data.
+func withTrustFlag(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
 	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
 		cmd.Flag("trust", "Treat this member's data as correct if no majority of members has identical data. "+
 			"Data that exists only on other members will be lost.").
-			PlaceHolder("MEMBER").StringVar(&t.trust)
+			PlaceHolder("MEMBER").StringVar(&t.trustedMember)
 		return add(cmd, t)
 	}
 }
@@ -89,7 +89,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		}
 	}
 	ask := p.Allowed() && !f.dryRun && !f.yes
-	if ask && asJSON && f.target.canPrompt() { // the JSON plan is not printed until after the prompt
+	if ask && asJSON && f.target.canPrompt() { // The JSON comes only after the prompt, so first show the plan as text.
 		if err := printPlan(stderr, &p); err != nil {
 			return fmt.Errorf("cannot write to standard error: %w", err)
 		}
@@ -135,7 +135,7 @@ func (f *changeFlags) runPlan(
 ) (*ops.Result, error) {
 	asJSON := f.target.output == "json"
 	if asJSON && p.Keys != nil {
-		printResumeCommand(stderr, p.Keys) // A process that is killed prints no JSON.
+		printResumeCommand(stderr, p.Keys) // Print it now, because the final JSON never appears if we are killed.
 	}
 
 	printSteps, printProgress := stepPrinter(text), progressPrinter(stderr)

@@ -25,9 +25,9 @@ type snapshotCheck struct {
 	files    []string
 	noRecord bool
 
-	stdout, stderr io.Writer
-	warned         []string // warnings already printed; backups in one directory would repeat them
-	moved          int      // number of records that were moved
+	stdout, stderr   io.Writer
+	printedWarnings  []string // warnings already printed, so that each is shown only once
+	movedRecordCount int      // number of record files that moveUnsafeRecords has moved
 }
 
 func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -51,7 +51,7 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 			return errors.Join(append(errs, cli.Interrupted(ctx, errors.New("interrupted")))...)
 		}
 
-		// A shell glob such as etcd-snapshot-* also matches the record files.
+		// A shell glob such as etcd-snapshot-* matches the backups' record files too, so map a record to its backup.
 		described, isRecord := backup.DescribedBackup(file)
 		backend, name, err := s.target.backendOf(ctx, described)
 		if err != nil {
@@ -67,22 +67,22 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 		checked++
 	}
 
-	if err := errors.Join(errs...); err != nil || checked+s.moved > 0 {
+	if err := errors.Join(errs...); err != nil || checked+s.movedRecordCount > 0 {
 		return err
 	}
 	return errors.New("no backup was checked")
 }
 
 func (s *snapshotCheck) warn(text string) {
-	if !slices.Contains(s.warned, text) {
-		s.warned = append(s.warned, text)
+	if !slices.Contains(s.printedWarnings, text) {
+		s.printedWarnings = append(s.printedWarnings, text)
 		fmt.Fprintln(s.stderr, "etcd-monitor: "+textfile.Visible(text))
 	}
 }
 
-// moveUnsafeRecords moves record files written by earlier etcd-monitor versions to a place where the tool that owns
-// the backup does not see them. Failing to move a record is an error, because it could cause backups to be
-// lost.
+// moveUnsafeRecords moves record files that earlier etcd-monitor versions left among another tool's backups
+// to a place where that tool does not see them. Failing to move a record is an error, because the tool could
+// count it as a backup and prune a real one.
 func (s *snapshotCheck) moveUnsafeRecords(ctx context.Context, backend backup.Backend, name string) error {
 	hazards, err := backup.HazardsNear(ctx, backend, name)
 	if err != nil {
@@ -96,7 +96,7 @@ func (s *snapshotCheck) moveUnsafeRecords(ctx context.Context, backend backup.Ba
 			continue
 		}
 		moved, err := h.Move(ctx, backend)
-		s.moved += moved
+		s.movedRecordCount += moved
 		s.warn(fmt.Sprintf("%s: %d of them were moved to a safe place", h.Text, moved))
 		errs = append(errs, err)
 	}
@@ -144,7 +144,7 @@ func (s *snapshotCheck) testRestore(ctx context.Context, file string) (backup.Re
 	defer done()
 
 	r, err := snapshot.Check(ctx, local, cmp.Or(s.workDir, backup.WorkDirectory(ctx, local)), s.minFree)
-	if err != nil && local != file { // the error names only the temporary copy, or no file at all
+	if err != nil && local != file { // Add the backup's address, as the error names at most its temporary copy.
 		err = fmt.Errorf("%s: %w", file, err)
 	}
 	return r, err

@@ -40,13 +40,13 @@ func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Flag("prefix", "Compare only the keys with this prefix.").PlaceHolder("PREFIX").StringVar(&s.prefix)
 	s.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy of one backup at a time, if it is compressed, "+
 		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
-	s.readsSeveral = true
+	s.readsSeveralBackups = true
 	return s.run
 }
 
 func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error {
 	s.target.Warn(stderr, unusedConfigFlags(s.files[:]...))
-	if file := s.files[1]; !config.IsObjectAddress(file) { // check NEW first, because reading OLD can take minutes
+	if file := s.files[1]; !config.IsObjectAddress(file) { // Detect a missing second file before spending minutes on the first.
 		if _, err := os.Stat(file); err != nil {
 			return fmt.Errorf("%s: %w", file, textfile.Reason(err))
 		}
@@ -58,7 +58,7 @@ func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error 
 			return cli.Interrupted(ctx, err)
 		}
 	}
-	s.target.Warn(stderr, cli.NoEffect{
+	s.target.Warn(stderr, cli.NoEffectRule{
 		When:  !s.madeCopy,
 		Flags: "work-dir min-free",
 		Why:   "local, uncompressed backups need no temporary copy",
@@ -78,16 +78,16 @@ func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error 
 func (s *snapshotDiff) readInto(ctx context.Context, differ *census.Differ, file string, stderr io.Writer) error {
 	return s.read(ctx, file, stderr, func(local, database string) error {
 		s.madeCopy = s.madeCopy || database != file
-		if err := differ.Read(ctx, database, s.describe(ctx, file, local)); err != nil {
+		if err := differ.Read(ctx, database, s.backupOrigin(ctx, file, local)); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 		return nil
 	})
 }
 
-// describe returns a backup's cluster and creation time, as stored in its record. The record is ignored if
+// backupOrigin returns a backup's cluster and creation time, as stored in its record. The record is ignored if
 // the backup file has since been overwritten, because it may then name the wrong cluster.
-func (s *snapshotDiff) describe(ctx context.Context, file, local string) census.DiffBackup {
+func (s *snapshotDiff) backupOrigin(ctx context.Context, file, local string) census.DiffBackup {
 	var r backup.Record
 	info, err := os.Stat(local)
 	if err == nil {

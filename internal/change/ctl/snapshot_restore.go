@@ -35,8 +35,8 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotRestore{target: t}
 	cmd.Arg("FILE", "Backup file. A backup in an object store (s3://bucket/name) is downloaded to the "+
 		"current directory.").Required().StringVar(&s.file)
-	dataDir := addDataDir(cmd, "data-dir", "Path to etcd's data directory on the members.")
-	addInitialCluster(cmd, &s.initialCluster)
+	dataDir := addDataDirFlag(cmd, "data-dir", "Path to etcd's data directory on the members.")
+	addInitialClusterFlag(cmd, &s.initialCluster)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
 	cmd.Flag("kubernetes", "Whether Kubernetes uses the cluster: yes, no, or auto to detect this from the keys. "+
 		"Kubernetes clients must be made aware of the restore.").
@@ -61,8 +61,9 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return err
 	}
 
-	// Warn on stderr, because scripts written for etcdutl discard stdout and released versions guarantee exit
-	// code 0. The warning is a shell comment in case both streams are piped to a shell.
+	// A script written for etcdutl would assume that the restore has happened. It may discard stdout, and the
+	// exit code must stay 0 for compatibility, so warn on stderr. The warning is a shell comment in case both
+	// streams are piped to a shell.
 	defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
 
 	if s.target.output == "json" {
@@ -73,8 +74,8 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		byMember := map[string]string{}
 		for i, m := range r.Members {
 			command := commands[i]
-			if r.Unpack != "" {
-				command = r.Unpack + " && " + command
+			if r.UnpackCommand != "" {
+				command = r.UnpackCommand + " && " + command
 			}
 			byMember[m.Name] = display.OneLine(command)
 		}
@@ -102,7 +103,7 @@ func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
 	}
 
 	c, err := t.configuredCluster(ctx)
-	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
+	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A broken configuration must not block a restore.
 		return ""
 	}
 	return CommandLine(t.file, c)
@@ -153,15 +154,15 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	s.token = cmp.Or(s.token, "etcd-cluster-"+time.Now().UTC().Format("20060102T150405Z"))
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
-		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
+		BumpRevision: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.DirOutsideMember()
 	}
 
-	// Every attempt to start etcd modifies the database in its data directory. Skip the checksum for a single
-	// member, which has no peer to diverge from, so that such a change does not block the restore.
+	// A database inside a data directory changes whenever etcd tries to start, which would fail the checksum
+	// and block the restore. The checksum is skipped for a single member, which has no peer to diverge from.
 	mayChange := contents.Copied && restore.CopyTo != ""
 	if mayChange && len(r.Members) == 1 {
 		restore.SHA256 = ""

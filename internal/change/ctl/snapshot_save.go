@@ -64,7 +64,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		ctx, cancel = context.WithTimeout(ctx, s.target.commandTimeout)
 		defer cancel()
 	}
-	o := s.options(c, s.skipTest, stderr)
+	o := s.snapshotOptions(c, s.skipTest, stderr)
 
 	if s.file == "-" && s.keep != 0 {
 		return cli.UsageError(errors.New("--keep requires FILE to be a directory"))
@@ -77,7 +77,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	var counted *census.Census
 	var failure error
 	if s.census {
-		o.Saved = func(file string) { counted, failure = census.Count(file) }
+		o.OnSaved = func(file string) { counted, failure = census.Count(file) }
 	}
 
 	if s.file == "-" {
@@ -119,8 +119,8 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 }
 
 // noEffectRules returns the rules for flags that have no effect given the destination of c's backup.
-func (s *snapshotSave) noEffectRules(c config.Cluster) []cli.NoEffect {
-	return []cli.NoEffect{
+func (s *snapshotSave) noEffectRules(c config.Cluster) []cli.NoEffectRule {
+	return []cli.NoEffectRule{
 		{When: s.file == "-", Flags: "work-dir min-free no-proof", Why: "a backup on standard output is neither stored nor tested"},
 		{When: s.skipTest && !config.IsObjectAddress(cmp.Or(s.file, c.Backups.Place)), Flags: "work-dir", Why: "--no-proof skips the test restore"},
 	}

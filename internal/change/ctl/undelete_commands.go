@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
 )
 
-// command returns a shell-quoted undelete command line for the same cluster and key selection. from, revision
+// commandLine returns a shell-quoted undelete command line for the same cluster and key selection. from, revision
 // and deletion are omitted if they have their zero values.
-func (u *undeleteCommand) command(from string, revision int64, deletion undelete.Span, flags ...string) string {
+func (u *undeleteCommand) commandLine(from string, revision int64, deletion undelete.Span, flags ...string) string {
 	words := []string{u.request.Ctl, "undelete"}
 	for _, f := range []struct {
 		text   string
@@ -39,9 +39,9 @@ func (u *undeleteCommand) command(from string, revision int64, deletion undelete
 // the current command has --yes and is not a dry run.
 func (u *undeleteCommand) commandForDeletion(deletion undelete.Span) string {
 	if u.change.yes && !u.change.dryRun {
-		return u.command(u.from, u.request.Revision, deletion, "--yes")
+		return u.commandLine(u.from, u.request.Revision, deletion, "--yes")
 	}
-	return u.command(u.from, u.request.Revision, deletion)
+	return u.commandLine(u.from, u.request.Revision, deletion)
 }
 
 // repeatableBoolFlag is a boolean flag that may be repeated, so that a script can append --yes to a printed
@@ -54,9 +54,9 @@ func (repeatableBoolFlag) IsBoolFlag() bool { return true }
 // IsCumulative returns true so that kingpin allows the flag to be repeated.
 func (repeatableBoolFlag) IsCumulative() bool { return true }
 
-// addCommands adds to p the command line that runs the plan and one command line for each alternative. If it
-// is unclear which deletion is meant, the plan is refused when --yes was given or there is nothing to
-// restore. Otherwise the ambiguity is noted in the plan's advice.
+// addCommands adds to p the command line that runs the plan, and one command line for each alternative. If
+// several deletions could be meant, it refuses the plan when --yes was given or there is nothing to restore,
+// and otherwise mentions the ambiguity in the plan's advice.
 func (u *undeleteCommand) addCommands(p *undelete.Prepared) {
 	for _, o := range p.Options {
 		p.Keys.Choices = append(p.Keys.Choices, ops.KeyChoice{Text: o.Text, Command: u.commandForDeletion(o.Span)})

@@ -43,7 +43,7 @@ func needsComparison(o Operation) bool {
 // compare implements clusterClient.
 func (c *Cluster) compare(ctx context.Context, f *Facts) {
 	if f.checkOperable() != nil {
-		return // Every operation is refused anyway.
+		return // Hashing is pointless, because the operation will be refused.
 	}
 
 	// Hashing puts load on a member, so the members are hashed one at a time, with the leader last.
@@ -57,14 +57,14 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 
 	written := false
 	for range maxCompareAttempts {
-		f.Data = &Comparison{Fingerprints: map[cluster.ID]cluster.Fingerprint{}, Failed: map[cluster.ID]error{}, Alarm: f.corrupt()}
-		steady := c.fingerprints(ctx, f.Data, order, written && !f.corrupt())
+		f.Data = &Comparison{Fingerprints: map[cluster.ID]cluster.Fingerprint{}, Failed: map[cluster.ID]error{}, Alarm: f.hasCorruptAlarm()}
+		steady := c.hashMembers(ctx, f.Data, order, written && !f.hasCorruptAlarm())
 		if steady {
 			break
 		}
 
-		// Only errConcurrentWrite indicates writes. Differing compaction revisions do not, because they persist
-		// between members that have diverged.
+		// Treat the cluster as receiving writes only after errConcurrentWrite. Differing compaction revisions
+		// are no evidence of writes, because diverged members show them permanently.
 		for _, err := range f.Data.Failed {
 			written = written || errors.Is(err, errConcurrentWrite)
 		}
@@ -78,11 +78,11 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 // errConcurrentWrite means that a member's revision changed between reading the revision and hashing the data.
 var errConcurrentWrite = errors.New("the member received a write during the comparison")
 
-// fingerprints hashes the members at the same point in their history and stores the results in d. It returns
+// hashMembers hashes the members at the same point in their history and stores the results in d. It returns
 // false if a write or a compaction may have interfered. busy means that concurrent writes are expected.
-func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []cluster.ID, busy bool) (steady bool) {
-	first := c.revisions(ctx, d, order)
-	second := c.revisions(ctx, d, order)
+func (c *Cluster) hashMembers(ctx context.Context, d *Comparison, order []cluster.ID, busy bool) (steady bool) {
+	first := c.readRevisions(ctx, d, order)
+	second := c.readRevisions(ctx, d, order)
 	if len(second) == 0 {
 		return true
 	}
@@ -131,16 +131,17 @@ func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []clust
 	return steady && len(compacted) <= 1
 }
 
-// majorityRevisions returns the highest revision that a majority had reached in the first pass, and the
-// lowest revision that a majority had not exceeded in the second. Neither map may be empty.
+// majorityRevisions takes two consecutive readings of the members' revisions. It returns the highest revision
+// that a majority had reached in the first reading, and the lowest revision that a majority had not exceeded
+// in the second. Neither map may be empty.
 func majorityRevisions(first, second map[cluster.ID]int64) (reached, notPassed int64) {
 	before, after := slices.Sorted(maps.Values(first)), slices.Sorted(maps.Values(second))
 	return before[len(before)-cluster.QuorumSize(len(before))], after[cluster.QuorumSize(len(after))-1]
 }
 
-// revisions returns each member's revision according to a linearizable read. It skips members that are
+// readRevisions returns each member's revision according to a linearizable read. It skips members that are
 // already in d.Failed, and adds members whose read fails to d.Failed.
-func (c *Cluster) revisions(ctx context.Context, d *Comparison, order []cluster.ID) map[cluster.ID]int64 {
+func (c *Cluster) readRevisions(ctx context.Context, d *Comparison, order []cluster.ID) map[cluster.ID]int64 {
 	found := map[cluster.ID]int64{}
 	for _, id := range order {
 		if d.Failed[id] != nil {

@@ -35,10 +35,10 @@ const (
 
 // keyCreation is the state of a step that creates keys.
 type keyCreation struct {
-	waiting      []NewKey
-	space        int64 // bytes that the waiting keys need; see spaceOf
+	pendingKeys  []NewKey
+	neededBytes  int64 // bytes that the waiting keys need; see estimateSpace
 	withoutLease bool
-	pause        time.Duration // the remainder of [KeyStage.Pause]
+	pause        time.Duration // time left to wait before the first key is written
 	// maxKeys and maxBytes limit the size of a transaction. etcd does not report its own limits, so these are
 	// lowered whenever it rejects a transaction as too large.
 	maxKeys, maxBytes int
@@ -68,8 +68,8 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	s.Keys = &counts
 	w := keyWriter{client: c, keyCreation: &s.creation, counts: &counts, compareCommand: f.quotedCommand("endpoint hashkv --cluster")}
 
-	end, floor := time.Now().Add(maxRoundTime), w.space-maxRoundBytes
-	for len(w.waiting) > 0 && w.space > floor && time.Now().Before(end) {
+	end, floor := time.Now().Add(maxRoundTime), w.neededBytes-maxRoundBytes
+	for len(w.pendingKeys) > 0 && w.neededBytes > floor && time.Now().Before(end) {
 		batch, err := w.nextBatch()
 		if err != nil {
 			return err
@@ -79,9 +79,9 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 		}
 	}
 
-	if len(w.waiting) == 0 && counts.TooLarge > 0 {
+	if len(w.pendingKeys) == 0 && counts.TooLarge > 0 {
 		return fmt.Errorf("etcd rejected %s as too large (for example %s): raise etcd's %s",
-			display.Count(counts.TooLarge, "key"), FormatKey(w.firstTooLarge), f.style().Mention("max-request-bytes", ""))
+			display.Count(counts.TooLarge, "key"), FormatKey(w.firstTooLarge), f.settingsStyle().Mention("max-request-bytes", ""))
 	}
 	return nil
 }
@@ -92,14 +92,14 @@ type keyWriter struct {
 
 	client         clusterClient
 	counts         *KeyCounts
-	compareCommand string // the command that compares the members
+	compareCommand string // ctl command line that compares the members' data, for error messages
 }
 
 // nextBatch dequeues the keys for the next transaction and loads their values.
 func (w *keyWriter) nextBatch() ([]keyValue, error) {
 	var batch []keyValue
 	size := 0
-	for _, k := range w.waiting {
+	for _, k := range w.pendingKeys {
 		size += requestSize(len(k.Key), k.Size)
 		if len(batch) == w.maxKeys || len(batch) > 0 && size > w.maxBytes {
 			break
@@ -111,8 +111,8 @@ func (w *keyWriter) nextBatch() ([]keyValue, error) {
 		batch = append(batch, keyValue{key: []byte(k.Key), value: value, lease: k.Lease})
 	}
 
-	w.space -= spaceOf(w.waiting[:len(batch)])
-	w.waiting = w.waiting[len(batch):]
+	w.neededBytes -= estimateSpace(w.pendingKeys[:len(batch)])
+	w.pendingKeys = w.pendingKeys[len(batch):]
 	return batch, nil
 }
 
@@ -201,8 +201,9 @@ func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64
 	return nil
 }
 
-// create implements clusterClient. One nested transaction per key would avoid a retry when some keys exist,
-// but etcd checks nested writes against neither the quota nor the NOSPACE alarm.
+// create implements clusterClient. It uses a flat transaction, which must be retried if some of the keys
+// exist. One nested transaction per key would avoid the retry, but etcd checks nested writes against neither
+// the quota nor the NOSPACE alarm.
 func (c *Cluster) create(ctx context.Context, batch []keyValue) (revision int64, existing map[string]bool, err error) {
 	txn := &pb.TxnRequest{}
 	for _, kv := range batch {

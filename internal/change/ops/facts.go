@@ -31,16 +31,17 @@ type Facts struct {
 	// AddedNames maps members that have never started to the names they were added with. etcd does not store
 	// these names, so they are unknown for members that were added with etcdctl.
 	AddedNames map[cluster.ID]string
-	// KeyGroups and Prefixes are as in [Plan]. Only some operations need them.
+	// KeyGroups and Prefixes summarise which keys use the most space; see [Plan]. They are filled in only for
+	// operations that need them.
 	KeyGroups, Prefixes []Prefix
 	// Data is the last comparison of the members' data, or nil. Only some operations need one.
 	Data *Comparison
-	// Findings are the findings about revisions. The diagnose command uses the same findings to report
-	// members with different data.
+	// Findings lists the detected anomalies in the members' revisions. The diagnose command uses the same
+	// findings to report members with different data.
 	Findings []cluster.RevisionFinding
-	// Trust names the member whose data is taken to be correct if no majority of members has the same data.
+	// TrustedMember names the member whose data is taken to be correct if no majority of members has the same data.
 	// It is empty if the operator named no member.
-	Trust string
+	TrustedMember string
 	// Endpoints maps each member to the URL at which it was reached.
 	Endpoints map[cluster.ID]string
 	// Connection holds the connection settings, which are needed to generate the advice for findings.
@@ -128,7 +129,7 @@ func (f *Facts) NoSpace() bool { return len(f.alarms("NOSPACE")) > 0 }
 // out every change that does not help to repair the data.
 func (f *Facts) checkChangeable() error {
 	err := f.checkOperable()
-	if err == nil && f.corrupt() {
+	if err == nil && f.hasCorruptAlarm() {
 		return f.refusedFor(check.AlarmActive, "the CORRUPT alarm is active: at least one member may have wrong data")
 	}
 	return err
@@ -166,12 +167,12 @@ func (f *Facts) checkOperable() error {
 	return nil
 }
 
-// voters returns the number of voting members, or 0 if it is unknown. No decision depends on that 0, because
-// checkOperable refuses every plan and step in that case.
-func (f *Facts) voters() int { return f.Voters.Or(0) }
+// voterCount returns the number of voting members, or 0 if it is unknown. Callers need not handle the unknown
+// case, because checkOperable then refuses every plan and step.
+func (f *Facts) voterCount() int { return f.Voters.Or(0) }
 
-// quorum returns the quorum size, or 0 if it is unknown; see [Facts.voters].
-func (f *Facts) quorum() int { return f.QuorumSize.Or(0) }
+// quorumSize returns the quorum size, or 0 if it is unknown; see [Facts.voterCount].
+func (f *Facts) quorumSize() int { return f.QuorumSize.Or(0) }
 
 // CannotConnect reports whether the state of the cluster is unknown because connections or logins failed.
 // Every operation is then refused.
@@ -180,8 +181,8 @@ func (f *Facts) CannotConnect() bool {
 	return !f.Up || !f.HasQuorum.OK && rejected
 }
 
-// PrependFailures prefixes the message consequence with the connection and login failures. The failures come
-// first because they are what the user has to fix.
+// PrependFailures returns the connection and login failures, followed by the given message about their
+// consequence. The failures come first because they are what the user has to fix.
 func (f *Facts) PrependFailures(consequence string) string {
 	return strings.Join(append(cluster.DescribeFailures(&f.Verdict), consequence), "; ")
 }
@@ -206,16 +207,16 @@ func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
 	if defragmentingMember := f.defragmentingMember(); defragmentingMember != "" && defragmentingMember != f.LabelOf(id) {
 		return fmt.Errorf("%s is being defragmented", defragmentingMember)
 	}
-	if len(f.healthyVoters(id)) >= f.quorum() || outage && f.NoSpace() && len(f.healthyVoters()) >= f.quorum() {
+	if len(f.healthyVoters(id)) >= f.quorumSize() || outage && f.NoSpace() && len(f.healthyVoters()) >= f.quorumSize() {
 		return nil
 	}
-	if f.voters() > 2 {
+	if f.voterCount() > 2 {
 		return fmt.Errorf("the cluster would lose its quorum without %s: %s", f.LabelOf(id), f.describeUnhealthy(id))
 	}
 	if !outage {
-		return fmt.Errorf("with only %s, all clients have to wait while %s is being defragmented", display.Count(f.voters(), "voting member"), f.LabelOf(id))
+		return fmt.Errorf("with only %s, all clients have to wait while %s is being defragmented", display.Count(f.voterCount(), "voting member"), f.LabelOf(id))
 	}
-	if len(f.healthyVoters()) < f.voters() {
+	if len(f.healthyVoters()) < f.voterCount() {
 		return errors.New(f.describeUnhealthy(id))
 	}
 	return nil

@@ -23,19 +23,19 @@ import (
 //
 // While CORRUPT is active, a key cannot even be deleted. A role whose name contains the hash of the key's
 // value then serves as a tombstone until the key can be deleted.
-const tombstoneRole = "etcd-monitor-void "
+const tombstoneRolePrefix = "etcd-monitor-void "
 
 // tombstone returns the name of the role that marks a key with this text as deleted.
 func tombstone(key, text string) string {
-	return fmt.Sprintf("%s%s %x", tombstoneRole, key, sha256.Sum256([]byte(text)))
+	return fmt.Sprintf("%s%s %x", tombstoneRolePrefix, key, sha256.Sum256([]byte(text)))
 }
 
 // nearQuota reports whether a write might raise the NOSPACE alarm, according to the last observation.
 func (c *Cluster) nearQuota() bool {
 	c.mu.Lock()
-	f := c.last
+	f := c.lastFacts
 	c.mu.Unlock()
-	return f.survey().MayBeNearQuota()
+	return f.spaceSurvey().MayBeNearQuota()
 }
 
 // storeNote stores a note as a key by calling put. If the cluster is near its quota or an alarm blocks the
@@ -58,8 +58,8 @@ func putKey(key, text string) func(context.Context, *etcd.Conn) error {
 	}
 }
 
-// readNotes returns the notes stored in the given key and in the roles whose names have the prefix role. It
-// ignores a key that has a tombstone.
+// readNotes returns the notes stored in the given key and in the roles whose names start with the given
+// prefix. It ignores a key that has a tombstone.
 func (c *Cluster) readNotes(ctx context.Context, key, role string) (texts []string, err error) {
 	err = c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		texts = nil
@@ -92,7 +92,7 @@ func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string
 
 	same := clientv3.Compare(clientv3.Value(key), "=", text)
 	_, err := conn.Txn(ctx).If(same).Then(clientv3.OpDelete(key)).Commit()
-	if errors.Is(err, rpctypes.ErrNoSpace) { // The real quota is lower than the configured one.
+	if errors.Is(err, rpctypes.ErrNoSpace) { // The cluster is full after all, so its configured quota is too high.
 		return dropKeyAtQuota(ctx, conn, key, text)
 	}
 	if !errors.Is(err, rpctypes.ErrCorrupt) {
@@ -124,7 +124,7 @@ func dropKeyAtQuota(ctx context.Context, conn *etcd.Conn, key, text string) erro
 func sweepTombstones(ctx context.Context, conn *etcd.Conn, key string) error {
 	// Read the roles before the key, so that the tombstone of a key written later is never deleted.
 	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
-	marks := slices.DeleteFunc(roles.GetRoles(), func(name string) bool { return !strings.HasPrefix(name, tombstoneRole+key+" ") })
+	marks := slices.DeleteFunc(roles.GetRoles(), func(name string) bool { return !strings.HasPrefix(name, tombstoneRolePrefix+key+" ") })
 	if len(marks) == 0 {
 		return err
 	}
@@ -156,7 +156,7 @@ func addRole(name string) func(context.Context, *etcd.Conn) error {
 	}
 }
 
-// dropRoles deletes every role for whose name ours returns true.
+// dropRoles deletes every role whose name satisfies the given predicate.
 func dropRoles(ctx context.Context, conn *etcd.Conn, ours func(name string) bool) error {
 	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
 	for _, name := range roles.GetRoles() {

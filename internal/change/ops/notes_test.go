@@ -51,9 +51,9 @@ func overfill(t *testing.T, e *etcdtest.Cluster, client *clientv3.Client) {
 	etcdtest.OK(t, err)
 }
 
-// TestLockAndHistoryAvoidRaisingNoSpace: no note raises NOSPACE. If the configured quota is wrong, so that the lock
+// TestLockAndRemedyHistoryDoNotRaiseNoSpace: no note raises NOSPACE. If the configured quota is wrong, so that the lock
 // does, an operation either ends the alarm or fails.
-func TestLockAndHistoryAvoidRaisingNoSpace(t *testing.T) {
+func TestLockAndRemedyHistoryDoNotRaiseNoSpace(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestLockAndHistoryAvoidRaisingNoSpace(t *testing.T) {
 			overfill(t, e, client)
 			writeAllNotes(t, e, client)
 			alarms(0, "the notes")
-			if !etcdtest.Older(release, "3.6") {
+			if !etcdtest.IsOlderRelease(release, "3.6") {
 				return // These report their quota with their status, so it cannot be wrong.
 			}
 

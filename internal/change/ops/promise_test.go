@@ -15,11 +15,11 @@ import (
 func TestPromiseLockAndHistoryFormatIsStable(t *testing.T) {
 	notes := promise.Offer{}
 	notes.Add("key of the lock", lockKey)
-	notes.Add("role of the lock", lockRole+"JSON")
+	notes.Add("role of the lock", lockRolePrefix+"JSON")
 	notes.AddJSON("lock", storedHolder{})
 
 	notes.Add("key of the remedies", attemptsKey)
-	notes.Add("role of the remedies", attemptsRole+"JSON")
+	notes.Add("role of the remedies", attemptsRolePrefix+"JSON")
 	promise.Check(t, "notes", notes)
 }
 
@@ -46,7 +46,7 @@ func TestPromiseOldRemedyHistoryIsReadable(t *testing.T) {
 
 		again, err := json.Marshal(attempts)
 		etcdtest.OK(t, err)
-		if err := promise.Kept(stored, again); err != nil {
+		if err := promise.CheckJSONPreserved(stored, again); err != nil {
 			t.Errorf("%s: a released version stored this record, and %v", file, err)
 		}
 	}

@@ -38,7 +38,7 @@ func (r Replace) Plan(f Facts) Plan {
 	}
 
 	gone := cluster.ID(0)
-	if unhealthyReason(old) != "" || old.Learner || f.dataDiffers() { // its name and addresses become available
+	if unhealthyReason(old) != "" || old.Learner || f.dataDiffers() { // Remove the old member first, freeing its name and URLs.
 		gone = old.ID
 		f.planRemoval(&p, old)
 	} else {
@@ -51,7 +51,7 @@ func (r Replace) Plan(f Facts) Plan {
 	advice, err := r.By.validate(&f, gone)
 	if err != nil {
 		p.Steps, p.Advice = []Step{}, []string{}
-		p.refuse(fmt.Errorf("%s cannot be replaced because %s would be unable to join: %w", f.describe(old), r.By.Member, err))
+		p.refuse(fmt.Errorf("%s cannot be replaced because %s would be unable to join: %w", f.describeMember(old), r.By.Member, err))
 		return p
 	}
 
@@ -62,18 +62,18 @@ func (r Replace) Plan(f Facts) Plan {
 	}
 
 	if old.ID == f.Leader.Leader {
-		p.step(MoveLeader, old, old.Label+" transfers leadership so that writes continue")
+		p.addStep(MoveLeader, old, old.Label+" transfers leadership so that writes continue")
 	}
-	p.step(RemoveMember, old, "remove "+old.Label+" from the cluster")
+	p.addStep(RemoveMember, old, "remove "+old.Label+" from the cluster")
 	return p
 }
 
-// planAfterRemoval plans the rest of a replacement whose old member is not in the member list. The name could
-// simply be a typo, so the plan is refused unless the CORRUPT alarm is active and either the alarm names the
-// old member or the new member has the same name.
+// planAfterRemoval plans the rest of a replacement whose old member is no longer in the member list. The name
+// could simply be a typo, so the plan is allowed only during a CORRUPT alarm, and only if the alarm names the
+// old member or the new member reuses its name.
 func (r Replace) planAfterRemoval(f Facts, p Plan, missing error) Plan {
 	named := slices.ContainsFunc(f.alarms(cluster.Corrupt), func(a cluster.Alarm) bool { return a.Member.String() == r.Member })
-	if meant := named || f.corrupt() && r.Member == r.By.Member; !meant {
+	if meant := named || f.hasCorruptAlarm() && r.Member == r.By.Member; !meant {
 		p.refuse(missing)
 		p.advise("If it was already removed, add the new member with " + f.memberCommand("add", r.By.Member, peerURLsFlag(r.By.PeerURLs), "--promote") + ".")
 		return p

@@ -54,9 +54,9 @@ type Result struct {
 
 // Timeouts set how long an operation waits for the cluster.
 type Timeouts struct {
-	Check  time.Duration // until a step is allowed; an election takes seconds
-	Settle time.Duration // until the cluster has recovered after a step
-	Start  time.Duration // until the operator has started a new member
+	Check  time.Duration // wait for a step's checks to pass; must allow for an election
+	Settle time.Duration // wait for the cluster to recover after a step
+	Start  time.Duration // wait for the operator to start a new member
 }
 
 // DefaultTimeouts suit clusters of any size.
@@ -157,7 +157,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 		if _, blocked := errors.AsType[blockedError](err); blocked {
 			return // keep the lock while the member may still be blocked
 		}
-		released := r.lock.release(context.WithoutCancel(ctx))
+		released := r.lock.targetRelease(context.WithoutCancel(ctx))
 		err = errors.Join(err, released)
 	}()
 
@@ -195,7 +195,7 @@ func (r *runner) runPlan(ctx context.Context, p Plan) error {
 
 // runSteps runs the plan's steps in order and stops at the first error.
 func (r *runner) runSteps(ctx context.Context, p Plan) error {
-	var added Step // the AddLearner step, which has the ID that the plan could not know
+	var added Step // the completed AddLearner step, which gives later steps the new member's ID
 	for i, s := range p.Steps {
 		if i > 0 && p.Steps[i-1].Action == Defrag && s.Action != Disarm {
 			if !background.Sleep(ctx, p.pause) {
@@ -206,7 +206,7 @@ func (r *runner) runSteps(ctx context.Context, p Plan) error {
 		if s.member == 0 && s.Member == added.Member {
 			s.member, s.ID = added.member, added.ID
 		}
-		if err := r.step(ctx, s); err != nil {
+		if err := r.runStep(ctx, s); err != nil {
 			return err
 		}
 
@@ -226,7 +226,7 @@ func (r *runner) runSteps(ctx context.Context, p Plan) error {
 // hash counts towards the majority.
 func (r *runner) compareAgain(ctx context.Context) error {
 	f, err := r.waitFor(ctx, r.timeouts.Check, func(f *Facts) error {
-		return errorIf(f.dataDiffers() && len(f.healthyVoters()) < f.voters(), "not all voting members can be compared")
+		return errorIf(f.dataDiffers() && len(f.healthyVoters()) < f.voterCount(), "not all voting members can be compared")
 	})
 	if ctx.Err() != nil {
 		return err
@@ -240,13 +240,13 @@ func (r *runner) compareAgain(ctx context.Context) error {
 	return nil
 }
 
-// step runs one step. Once started, the step is completed even if ctx is cancelled. A step that runs in
+// runStep runs one step. Once started, the step is completed even if ctx is cancelled. A step that runs in
 // rounds completes only its current round.
-func (r *runner) step(ctx context.Context, s Step) error {
+func (r *runner) runStep(ctx context.Context, s Step) error {
 	handler := stepHandlers[s.Action]
 	f, err := r.awaitAllowed(ctx, handler, &s)
 	if _, final := errors.AsType[finalError](err); final {
-		return err // The message needs no context.
+		return err // The message is complete, so do not prefix it with the step.
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Text, err)
@@ -286,7 +286,7 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	}
 
 	result.State = Done
-	if gained, known := f.gained(&s).Get(); known {
+	if gained, known := f.freedBytes(&s).Get(); known {
 		result.Gained = &gained
 		r.result.Gained += gained
 	}
@@ -294,9 +294,9 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	return nil
 }
 
-// gained returns the number of bytes that a defragmentation freed. The result is unknown for other kinds of
+// freedBytes returns the number of bytes that a defragmentation freed. The result is unknown for other kinds of
 // step, or if the size before or after is unknown.
-func (f *Facts) gained(s *Step) cluster.Opt[int64] {
+func (f *Facts) freedBytes(s *Step) cluster.Opt[int64] {
 	m := f.Member(s.member)
 	if s.Gain == nil || m == nil || s.sizeBefore == 0 {
 		return cluster.Opt[int64]{}
@@ -369,7 +369,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 		return handler.do(ctx, r.client, f, s)
 	}
 
-	if f.Leader.Leader == s.member && f.voters() > 1 && f.bestTransferee(s.member) != nil && r.expectedDowntime(s) >= transferThreshold {
+	if f.Leader.Leader == s.member && f.voterCount() > 1 && f.bestTransferee(s.member) != nil && r.expectedDowntime(s) >= leaderTransferSeconds {
 		move := Step{Action: MoveLeader, Member: s.Member, member: s.member}
 		if err := transferLeadership(ctx, r.client, f, &move); err != nil {
 			return fmt.Errorf("transfer leadership: %w", err)
@@ -425,7 +425,7 @@ func (r *runner) awaitUnblocked(ctx context.Context, s *Step, cause error) error
 		} else {
 			unblockedPolls = 0
 		}
-		if unblockedPolls == 5 { // poll several times, as the request may still have been queued
+		if unblockedPolls == 5 { // Poll several times, as the defragmentation may have been queued and start late.
 			return cause
 		}
 	}

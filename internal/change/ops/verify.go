@@ -14,25 +14,25 @@ import (
 // the operation's earlier error, so that the operation counts as failed even if it was cancelled or refused.
 // The exception is a blockedError, which is wrapped because it causes the lock to be kept.
 type regressionError struct {
-	blocked     error  // the earlier blockedError, if there was one
-	earlier     string // why the operation had already failed; "" if it had not
-	regressions string
+	blocked      error  // the earlier blockedError, if there was one
+	earlierError string // why the operation had already failed; "" if it had not
+	regressions  string
 }
 
 func (e regressionError) Error() string {
 	text := "the cluster is in a worse state than before the operation: " + e.regressions
-	if e.earlier == "" {
+	if e.earlierError == "" {
 		return text
 	}
-	return text + ". Earlier error: " + e.earlier
+	return text + ". Earlier error: " + e.earlierError
 }
 
 func (e regressionError) Unwrap() error { return e.blocked }
 
-// disarmNewNoSpace disarms a NOSPACE alarm that was raised during the operation, provided that the steps have freed
-// enough space. Writing our own notes can raise the alarm despite the precautions, because a file may grow
-// after the last observation or the configured quota may be wrong. If the alarm stays active, verify reports
-// it.
+// disarmNewNoSpace disarms a NOSPACE alarm that was raised during the operation, provided that the steps have
+// freed enough space. Writing the lock or the remedy history can itself raise the alarm, because a database
+// may grow after the last observation or the configured quota may be wrong. If the alarm stays active, verify
+// reports it.
 func (r *runner) disarmNewNoSpace(ctx context.Context) error {
 	defragmented := func(s StepResult) bool { return s.Action == Defrag && s.State == Done }
 	if r.before.NoSpace() || !slices.ContainsFunc(r.result.Steps, defragmented) {
@@ -45,7 +45,7 @@ func (r *runner) disarmNewNoSpace(ctx context.Context) error {
 		return err
 	}
 	if f.NoSpace() && f.checkChangeable() == nil && f.checkSpaceFreed(&r.before) == nil {
-		return r.step(ctx, Step{Action: Disarm, Text: "disarm the NOSPACE alarm, which was raised during the operation", initialFacts: &r.before})
+		return r.runStep(ctx, Step{Action: Disarm, Text: "disarm the NOSPACE alarm, which was raised during the operation", initialFacts: &r.before})
 	}
 	return nil
 }
@@ -57,10 +57,10 @@ func (r *runner) verify(ctx context.Context, released heldLock, err error) error
 	var worse regressionError
 	timeout := r.timeouts.Check
 	if err != nil && !errors.Is(err, context.Canceled) {
-		timeout /= 3 // The failed step has already waited, so report the failure promptly.
+		timeout /= 3 // Shorten the wait, because the failed step has already waited for the cluster.
 	}
 	if blocked, ok := errors.AsType[blockedError](err); ok {
-		worse.blocked, released, timeout = blocked, nil, 0 // The step has already waited for the member.
+		worse.blocked, released, timeout = blocked, nil, 0 // Do not wait for the blocked member again.
 	}
 
 	previous, verified := errors.AsType[regressionError](err)
@@ -73,9 +73,9 @@ func (r *runner) verify(ctx context.Context, released heldLock, err error) error
 	case worse.regressions == "" || worse.regressions == previous.regressions:
 		return err
 	case errors.Is(err, context.Canceled):
-		worse.earlier = describeCancellation(err)
+		worse.earlierError = describeCancellation(err)
 	case err != nil:
-		worse.earlier = err.Error()
+		worse.earlierError = err.Error()
 	}
 	return worse
 }

@@ -16,9 +16,9 @@ import (
 //   - If the member itself repeatedly reports that it has no leader, the step continues.
 //   - Otherwise the state is unknown, and the operator must confirm the step.
 
-// guard returns the commands that abort a restore step, or a platform's native recovery step, if it might
+// guardCommands returns the commands that abort a restore step, or a platform's native recovery step, if it might
 // stop a working majority.
-func (p *planner) guard(site platform.Site) []string {
+func (p *planner) guardCommands(site platform.Site) []string {
 	if platform.RecoversRemotely(site) {
 		return p.clusterGuard(site)
 	}
@@ -76,7 +76,7 @@ func (p *planner) defineStatusAt() string {
 func (p *planner) defineOwnState() string {
 	var lines []string
 	for _, m := range p.knownMembers() {
-		lines = append(lines, display.If(platform.BelongsTo(p.DataDir, uint64(m.ID)), p.memberStateCommand(m), "return")...)
+		lines = append(lines, display.If(platform.BelongsToCondition(p.DataDir, uint64(m.ID)), p.memberStateCommand(m), "return")...)
 	}
 	return display.Function("own_state", append(lines, "echo unknown")...)
 }
@@ -116,7 +116,7 @@ func (p *planner) knownMembers() (members []cluster.ListedMember) {
 func (p *planner) memberStateCommand(m cluster.ListedMember) string {
 	urls := slices.Clone(m.ClientURLs)
 	for _, endpoint := range p.Facts.Connection.Endpoints {
-		if !slices.ContainsFunc(p.knownMembers(), func(other cluster.ListedMember) bool { return advertises(other, endpoint) }) {
+		if !slices.ContainsFunc(p.knownMembers(), func(other cluster.ListedMember) bool { return advertisesEndpoint(other, endpoint) }) {
 			urls = append(urls, endpoint)
 		}
 	}

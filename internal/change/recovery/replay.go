@@ -19,13 +19,13 @@ func (f *Files) findRepair(s *Source) error {
 		return nil
 	}
 
-	after, replay, err := s.dir.Repaired()
+	after, replay, err := s.dir.PlanRepair()
 	for _, b := range f.Sources {
 		if err != nil || replay != nil || b.dir != nil || b.database == nil || b.Doubt != "" {
 			continue
 		}
 
-		after, replay, err = s.dir.RepairedWith(b.database)
+		after, replay, err = s.dir.PlanRepairWithBackup(b.database)
 		if replay != nil && b.database.File != b.file {
 			s.packedBackup, replay = b, nil
 		}
@@ -41,10 +41,10 @@ func (f *Files) findRepair(s *Source) error {
 	return nil
 }
 
-// assumeRepairs replaces each repairable voter directory with its state after a log replay, so that it is
+// useRepairedStates replaces each repairable voter directory with its state after a log replay, so that it is
 // ranked by the data it can recover. Directories of running members are skipped, because their logs are still
 // changing.
-func (p *planner) assumeRepairs() {
+func (p *planner) useRepairedStates() {
 	for i, s := range p.Sources {
 		r := s.repaired
 		if r == nil || r.Role != Voter || r.method > forceNew && r.replay.DropsDatabase {
@@ -64,7 +64,8 @@ func (p *planner) preferNormalStart() {
 		return
 	}
 
-	// The log contains the names of only the cluster's initial members.
+	// Use the log's member list only if every voter in it has a name. The log has names only for the
+	// cluster's initial members.
 	unnamed := func(m cluster.ListedMember) bool { return m.Name == "" && !m.IsLearner }
 	if p.members() == nil && !slices.ContainsFunc(s.dir.Log.Members, unnamed) {
 		s.members = s.dir.Log.Members
@@ -80,7 +81,7 @@ func (p *planner) replaysRestoreQuorum() bool {
 	switch voters := len(intact) + len(others); {
 	case p.Use != "", len(p.Members) > 0, len(p.sourcesToReplay()) == 0:
 		return false
-	case voters == 1 && (p.chosenIsOutsideDataDir() || p.chosen.replay == nil): // The regular recovery steps move a copy into place.
+	case voters == 1 && (p.chosenIsOutsideDataDir() || p.chosen.replay == nil): // The regular steps handle this, as they can move a copy into place.
 		return false
 	default:
 		return len(intact) >= cluster.QuorumSize(voters) && p.votersAreCurrent()
@@ -122,7 +123,7 @@ func (p *planner) replayInPlace() {
 			"run this command again with --use="+display.ShellQuote(p.useFlagValue(p.chosen)))
 
 	endpoints, note := p.endpointsOf(cluster.FindMember(p.members(), p.chosen.id))
-	count := platform.ReadBack(p.Facts.Ctl(endpoints))
+	count := platform.VerifyDataStep(p.Facts.Ctl(endpoints))
 	count.Text += note
 	p.Steps = append(p.Steps, count)
 

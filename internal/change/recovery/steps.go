@@ -43,7 +43,7 @@ func (p *planner) addSteps() {
 
 	warnings := len(p.Steps)
 	if p.chosen.method == restoreOnAllVoters {
-		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guard, Ctl: p.ctlAfterRestore()}
+		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guardCommands, Ctl: p.ctlAfterRestore()}
 	} else {
 		p.rebuildFromSurvivor()
 	}
@@ -51,14 +51,14 @@ func (p *planner) addSteps() {
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
-	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.guard(p.Site)); ok && p.Restore == nil {
+	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.guardCommands(p.Site)); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]
 		if p.chosen.replay != nil {
 			p.SiteSteps = append(p.SiteSteps, p.replayStep(p.chosen).At(p.Site))
 		}
-		p.SiteSteps = append(p.SiteSteps, own, platform.ReadBack(p.ctlAfterRestore()).At(p.Site))
+		p.SiteSteps = append(p.SiteSteps, own, platform.VerifyDataStep(p.ctlAfterRestore()).At(p.Site))
 	}
 }
 
@@ -152,12 +152,12 @@ func (p *planner) rebuildFromSurvivor() {
 	default:
 		self.Name = cmp.Or(self.Name, s.Member)
 		p.restoreNewCluster(self, check)
-		member = display.ShellQuote(self.Name) // A restore changes the ID.
+		member = display.ShellQuote(self.Name) // Identify the member by name, because a restore changes its ID.
 	}
 
 	p.updatePeerURLs(ctl, member, self)
 	p.rejoinOtherVoters(ctl, members)
-	p.Steps = append(p.Steps, platform.ReadBack(ctl))
+	p.Steps = append(p.Steps, platform.VerifyDataStep(ctl))
 }
 
 // endpointsOf returns the endpoints at which the printed commands reach the survivor, or nil to keep the
@@ -168,10 +168,10 @@ func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string
 	}
 
 	for _, e := range p.Endpoints {
-		if advertises(survivor, e) {
+		if advertisesEndpoint(survivor, e) {
 			return []string{e}, ""
 		}
-		if !slices.ContainsFunc(p.members(), func(m cluster.ListedMember) bool { return advertises(m, e) }) {
+		if !slices.ContainsFunc(p.members(), func(m cluster.ListedMember) bool { return advertisesEndpoint(m, e) }) {
 			endpoints = append(endpoints, e)
 		}
 	}

@@ -51,7 +51,7 @@ func newExporter(t *testing.T, c *etcdtest.Cluster, alter ...func(*Settings)) *e
 	gone := silentDatabase(t)
 	e := &exporter{t: t, events: store.NewEvents(0, time.Now(), gone), audit: store.NewAudit(time.Now(), gone)}
 	e.s = Settings{Remediation: config.Remediation{Enabled: true, Cooldown: time.Minute}, Interval: time.Second, File: "monitor.yml"}
-	for _, p := range config.Bundled() {
+	for _, p := range config.BundledPolicies() {
 		if p.Trigger != "learner" {
 			p.Mode = config.Act
 		}
@@ -138,16 +138,16 @@ func fullOfHistory(t *testing.T, client *clientv3.Client) {
 	}
 }
 
-// TestActRepairsNoSpaceOnceWithTwoExporters checks, on every etcd release and under load, that a policy repairs a NOSPACE alarm unattended, and
+// TestTwoExportersRepairNoSpaceOnlyOnce checks, on every etcd release and under load, that a policy repairs a NOSPACE alarm unattended, and
 // that two exporters run the remedy only once between them.
-func TestActRepairsNoSpaceOnceWithTwoExporters(t *testing.T) {
+func TestTwoExportersRepairNoSpaceOnlyOnce(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {
 			t.Parallel()
 			c := clusterOf(t, release, 48<<20)
 			client := c.Client(t)
-			stop := c.Load(t, 2, 100)
+			stop := c.StartWriters(t, 2, 100)
 			fullOfHistory(t, client)
 			one, two := newExporter(t, c), newExporter(t, c)
 			etcdtest.Eventually(t, 3*time.Minute, "the cluster accepts writes", func() bool {
@@ -196,9 +196,9 @@ func attemptsIn(t *testing.T, client *clientv3.Client) []ops.Attempt {
 	return list
 }
 
-// TestActDefragmentsAndMovesSlowLeader: on clusters of every release, under load, a fragmented database is defragmented,
+// TestRemediesDefragmentAndMoveSlowLeader: on clusters of every release, under load, a fragmented database is defragmented,
 // and the leadership moves off a slow disk.
-func TestActDefragmentsAndMovesSlowLeader(t *testing.T) {
+func TestRemediesDefragmentAndMoveSlowLeader(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {

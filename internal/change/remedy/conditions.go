@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Conditions returns the figures that a policy compares, and reports whether its conditions currently hold.
-// An unknown figure never satisfies a condition.
+// Conditions returns the measurements that a policy compares with its thresholds, and reports whether the
+// policy's conditions currently hold. An unknown measurement never satisfies a condition.
 func Conditions(view *fleet.View, p config.Policy) ([]Figure, bool) {
 	list, holds := evaluate(view, p)
 	return list, cluster.IsTrue(holds)
@@ -22,7 +22,7 @@ func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	parts := []cluster.Opt[bool]{triggered(view, p.Trigger)}
 	list := make([]Figure, 0, len(p.When.All))
 	for _, c := range p.When.All {
-		highest := figures[c.Figure](view)
+		highest := figureReaders[c.Figure](view)
 		figure := Figure{Comparison: c, Value: highest.value, Member: highest.member}
 		list, parts = append(list, figure), append(parts, figure.holds(highest.complete))
 	}
@@ -36,7 +36,7 @@ func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	return list, cluster.Known(true)
 }
 
-// triggered reports whether the cluster has the problem that a trigger detects, ignoring the policy's figures.
+// triggered reports whether the cluster has the problem that a trigger detects, ignoring the policy's thresholds.
 func triggered(view *fleet.View, trigger string) cluster.Opt[bool] {
 	f := ops.Facts{Verdict: view.Verdict, Now: view.Verdict.Start} // No trigger needs other facts.
 	found := detectors[trigger](view, &f) != noMember

@@ -111,7 +111,7 @@ func in(p Proposal) string {
 // bundled returns the bundled policy for a problem.
 func bundled(t *testing.T, trigger string) config.Policy {
 	t.Helper()
-	r := config.Remediation{Enabled: true, Policies: config.Bundled()}
+	r := config.Remediation{Enabled: true, Policies: config.BundledPolicies()}
 	for _, p := range r.For("east", nil) {
 		if p.Trigger == trigger {
 			return p
@@ -121,7 +121,7 @@ func bundled(t *testing.T, trigger string) config.Policy {
 	return config.Policy{}
 }
 
-func TestDecide(t *testing.T) {
+func TestDecideProposesOrBlocksRemedies(t *testing.T) {
 	const whole = "defragment m2, defragment m3, move_leader m1, defragment m1"
 	for _, c := range []struct {
 		name, trigger string
@@ -189,7 +189,7 @@ func TestTriggersActionsAndFiguresMatchConfig(t *testing.T) {
 	for name, same := range map[string]bool{
 		"triggers": equal(triggers, slices.Collect(maps.Keys(detectors))),
 		"actions":  equal(slices.Compact(doing), slices.Collect(maps.Keys(actions))),
-		"figures":  equal(slices.Clone(config.Figures), slices.Collect(maps.Keys(figures))),
+		"figures":  equal(slices.Clone(config.Figures), slices.Collect(maps.Keys(figureReaders))),
 	} {
 		if !same {
 			t.Errorf("%s differ from those in internal/config", name)

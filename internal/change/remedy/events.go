@@ -59,7 +59,7 @@ func (p *Proposal) event() store.Event {
 	}
 }
 
-// triggerReasons holds the text that Summary uses for triggers that need no figure.
+// triggerReasons maps each trigger that has no numeric condition to the reason that Summary gives for it.
 var triggerReasons = map[string]string{"nospace": "the NOSPACE alarm is active", "learner": "a learner has caught up"}
 
 // Summary describes the proposal in one line.
@@ -80,21 +80,21 @@ func (p *Proposal) Summary() string {
 }
 
 // outcome returns the event and the audit log entry for a finished remedy. failure is "" if the remedy succeeded.
-func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change) {
+func (r *remedyRun) outcome(failure string, now time.Time) (store.Event, store.Change) {
 	p := &r.proposal
 	e := store.Event{
 		Time: now.UTC(), Type: store.RemedySucceeded, Severity: store.Info, Cluster: p.Cluster,
 		Message: "Policy " + p.Policy.Name + " succeeded: " + strings.ReplaceAll(p.Policy.Action, "_", " "),
-		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.by, "before": r.before, "after": r.after},
+		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.requestedBy, "before": r.before, "after": r.after},
 	}
 	c := store.Change{
-		Time: e.Time, User: r.by, Way: "remediation", Action: p.Policy.Action, Cluster: p.Cluster, Outcome: store.Done,
+		Time: e.Time, User: r.requestedBy, Way: "remediation", Action: p.Policy.Action, Cluster: p.Cluster, Outcome: store.Done,
 		Reason: "before: " + formatFigures(r.before) + "; after: " + formatFigures(r.after),
 	}
 
 	if failure != "" {
 		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" failed: "+failure
-		e.Data["command"] = p.Command // Running this command finishes the remaining steps.
+		e.Data["command"] = p.Command // The user can run this command to finish the remedy.
 		c.Outcome, c.Reason = store.Failed, failure+"; "+c.Reason
 	}
 	return e, c

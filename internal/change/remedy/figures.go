@@ -18,8 +18,8 @@ type Figure struct {
 	Member string // label of the member on which Value was measured
 }
 
-// holds reports whether the comparison is true. If complete is false, a member without a value might have the
-// highest one, so the result is known only if Value exceeds the limit.
+// holds reports whether the comparison is true. complete is false if some members reported no value. One of
+// them might have the highest value, so the result is then known only if Value already exceeds the limit.
 func (f Figure) holds(complete bool) cluster.Opt[bool] {
 	value, known := f.Value.Get()
 	switch {
@@ -52,8 +52,8 @@ type reading struct {
 	complete bool   // every relevant member reported a value
 }
 
-// figures maps each of config.Figures to the function that measures it.
-var figures = map[string]func(*fleet.View) reading{
+// figureReaders maps each of config.Figures to the function that measures it.
+var figureReaders = map[string]func(*fleet.View) reading{
 	"database": fractionOfQuota(func(st *cluster.Status) (int64, bool) { return st.DBSize.Get() }),
 	"in_use":   fractionOfQuota(func(st *cluster.Status) (int64, bool) { return st.DBInUse.Get() }),
 	"reclaimable": fractionOfQuota(func(st *cluster.Status) (int64, bool) {
@@ -100,7 +100,7 @@ func fractionOfQuota(size func(*cluster.Status) (bytes int64, ok bool)) func(*fl
 // values are reported before and after every remedy, regardless of which figures its policy compares.
 func measure(view *fleet.View) map[string]float64 {
 	values := map[string]float64{}
-	for name, read := range figures {
+	for name, read := range figureReaders {
 		if value, known := read(view).value.Get(); known {
 			values[name] = value
 		}

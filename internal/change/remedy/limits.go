@@ -15,9 +15,9 @@ const (
 	clockSkew = time.Minute
 )
 
-// limits returns the blockers that do not depend on the cluster's health: the policy's hours, the lock, and
+// scheduleBlockers returns the blockers that do not depend on the cluster's health: the policy's hours, the lock, and
 // the limits that follow from earlier remedies.
-func limits(c *Case) []blocker {
+func scheduleBlockers(c *Case) []blocker {
 	var list []blocker
 	if hours := c.Policy.Hours; !hours.Contains(c.Now) {
 		why := fmt.Sprintf("the current time, %s, is outside the policy's hours (%s)", c.Now.Format("15:04"), hours)
@@ -30,7 +30,7 @@ func limits(c *Case) []blocker {
 		return list
 	}
 	switch {
-	case c.Record.noLogin:
+	case c.Record.noCredentials:
 		return append(list, blocker{why: ops.ErrNoOperations.Error()})
 	case c.Record.Err != nil:
 		return append(list, blocker{why: "the remedy history and the lock cannot be read: " + c.Record.Err.Error()})
@@ -95,14 +95,14 @@ func dailyLimit(c *Case) []blocker {
 			today = append(today, a.Begun)
 		}
 	}
-	if c.Policy.PerDay == 0 || len(today) < c.Policy.PerDay {
+	if c.Policy.MaxPerDay == 0 || len(today) < c.Policy.MaxPerDay {
 		return nil
 	}
 
 	slices.SortFunc(today, time.Time.Compare)
-	until := today[len(today)-c.Policy.PerDay].Add(day)
+	until := today[len(today)-c.Policy.MaxPerDay].Add(day)
 	why := fmt.Sprintf("the policy has acted %d times within 24 hours (max_per_day: %d), and may act again at %s",
-		len(today), c.Policy.PerDay, timestamp(until))
+		len(today), c.Policy.MaxPerDay, timestamp(until))
 	return []blocker{{why: why, until: until}}
 }
 

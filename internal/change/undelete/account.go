@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// accountForKeys lists, by reason, the missing keys for which the chooser returned no entry. A key of a chosen
-// deletion that matches no other reason is listed as unavailable, so that no key is dropped silently.
+// accountForKeys returns the missing keys that will not be restored, in one list per reason. A key from a
+// chosen deletion that fits no other reason is listed as unavailable, so that no key is omitted silently.
 func (p *Prepared) accountForKeys(r Request, c *Choice) []ops.KeyList {
 	handled := map[string]bool{}
 	for _, stage := range c.Stages {
@@ -65,7 +65,8 @@ func keyList(name, title string, keys []string) ops.KeyList {
 	return list
 }
 
-// CountUnavailableIn returns how many of the keys that p creates cannot be restored from the source that other uses.
+// CountUnavailableIn returns how many keys p can restore that other cannot, because other's source lacks
+// their values.
 func (p Prepared) CountUnavailableIn(other Prepared) (n int) {
 	for _, stage := range p.Stages {
 		for _, k := range stage.Keys {
@@ -80,12 +81,12 @@ func (p Prepared) CountUnavailableIn(other Prepared) (n int) {
 // compactionAdvice returns advice about the parts of the chosen deletions that compaction may have hidden.
 func (c *Choice) compactionAdvice(r Request) (advice []string) {
 	chosen := c.chosen()
-	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.pending > 0 }) {
+	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.pendingKeys > 0 }) {
 		advice = append(advice, "The history does not show when this deletion began. "+
 			"Keys in the backup that were deleted on purpose earlier will be restored too, and values from the backup lack later changes.")
 	}
 
-	gap, start := r.gap(), r.timelineStart()
+	gap, start := r.compactedGap(), r.timelineStart()
 	adjoinsGap := !slices.ContainsFunc(c.deletions, func(d deletion) bool { return gap.Last < d.First && d.First < c.Span.First })
 	switch {
 	case !gap.IsZero() && r.Origin.Foreign == "" && adjoinsGap:

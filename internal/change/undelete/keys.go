@@ -79,7 +79,8 @@ func (b ByKey) choose(ctx context.Context, r Request) (Choice, error) {
 	return c, nil
 }
 
-// chooseAmong chooses among the selected keys of the cluster and of the backup.
+// chooseAmong decides which deletions to undo and which versions to restore, given the selected keys in the
+// cluster (now) and in the backup (saved).
 func (b ByKey) chooseAmong(r Request, now liveState, saved Keys) Choice {
 	state := r.Revision
 	switch {
@@ -140,7 +141,8 @@ func (b ByKey) explainNoDeletion(r Request, live Keys) Choice {
 	return Choice{Refusals: []string{"the history has no deletion of " + b.describe()}}
 }
 
-// deletionsOf returns one deletion for each revision at which the timeline keys contains tombstones, latest first.
+// deletionsOf returns one deletion for each revision that deleted any of the keys, latest first. keys holds
+// the combined history of the backup and the cluster.
 func (b ByKey) deletionsOf(r Request, now liveState, keys, saved Keys) []deletion {
 	byRevision := map[int64]*deletion{}
 	var creations []int64
@@ -172,7 +174,7 @@ func (b ByKey) deletionsOf(r Request, now liveState, keys, saved Keys) []deletio
 	var deletions []deletion
 	for _, d := range byRevision {
 		d.placeInTimeline(r, keys)
-		d.oneOfMany = b.Prefix && d.keys == 1 && !d.undated
+		d.oneOfMany = b.Prefix && d.keyCount == 1 && !d.undated
 		deletions = append(deletions, *d)
 	}
 	slices.SortFunc(deletions, func(a, b deletion) int { return cmp.Compare(b.First, a.First) })
@@ -192,15 +194,15 @@ func markDeletedAll(deletions []deletion, keys Keys) {
 
 	for i := range deletions {
 		d := &deletions[i]
-		d.deletedAll = d.keys > 1 && oldest >= d.First
+		d.deletedAll = d.keyCount > 1 && oldest >= d.First
 		oldest = min(oldest, d.firstCreateRev)
 	}
 }
 
-// placeInTimeline marks d as compacted, undated or suspect, depending on where it lies relative to the
-// compacted revisions. keys is the timeline of the selected keys.
+// placeInTimeline marks d as compacted, undated or ambiguous, depending on where it lies relative to the
+// compacted revisions. keys holds the combined history of the selected keys.
 func (d *deletion) placeInTimeline(r Request, keys Keys) {
-	switch gap := r.gap(); {
+	switch gap := r.compactedGap(); {
 	case d.First <= r.timelineStart():
 		d.compacted = true
 	case d.First == gap.First:
@@ -208,15 +210,16 @@ func (d *deletion) placeInTimeline(r Request, keys Keys) {
 		if !r.Force && earlierRunSkippedKeys(keys, gap) {
 			d.ambiguity = partlyRestoredMessage
 		}
-	case d.First < gap.First && d.pending > 0:
+	case d.First < gap.First && d.pendingKeys > 0:
 		d.ambiguity = fmt.Sprintf("the latest known deletion, at %s, came before the backup, and the cluster has compacted %s",
 			d.describe(), gap.describe())
 	}
 }
 
-// earlierRunSkippedKeys reports whether an earlier undelete appears to have deliberately skipped keys whose deletion has
-// since been compacted. A run writes keys in sorted order, so an interrupted run leaves only the last keys
-// missing. Missing keys at the end therefore count as skipped only if the compaction came after the run.
+// earlierRunSkippedKeys reports whether an earlier undelete appears to have skipped some keys on purpose,
+// rather than being interrupted. Only keys deleted in the compacted gap are considered. A run writes keys in
+// sorted order, so a missing key that sorts before a restored one was skipped. Missing keys after the last
+// restored one count as skipped only if the run itself has been compacted.
 func earlierRunSkippedKeys(keys Keys, gap Span) bool {
 	var undated, skipped int
 	var lastCreated int64

@@ -67,7 +67,7 @@ type Changes struct {
 	Rewritten Amount `json:"rewritten"`
 }
 
-// Amount is a number of keys, with their size in each backup.
+// Amount holds a count of keys and their total size in the old and the new backup.
 type Amount struct {
 	Keys     int64 `json:"keys"`
 	OldBytes int64 `json:"old_bytes"`
@@ -146,7 +146,7 @@ func (a *Amount) add(o Amount) {
 func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 	r := &Diff{Format: diffFormat, Old: d.backups[0], New: d.backups[1], Warnings: []string{}}
 	r.Prefix, _ = jsonName(prefix)
-	r.compareClusters(d.diverged())
+	r.compareClusters(d.historiesDiverged())
 
 	var differing []namedStates
 	if listKeys {
@@ -168,7 +168,7 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 
 		buffer = append(buffer[:0], name...)
-		at := d.tree.directory(buffer)
+		at := d.directoryIndex.directory(buffer)
 		if byDirectory[at] == nil {
 			byDirectory[at] = &Changes{}
 		}
@@ -183,14 +183,14 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 	}
 
-	r.groupChanges(d.tree.directories, byDirectory)
+	r.groupChanges(d.directoryIndex.directories, byDirectory)
 	if prefix != "" && r.Old.Keys+r.New.Keys == 0 {
 		r.warn("neither backup has a key with the prefix %s", quoteIfNeeded(prefix))
 	}
 	if listKeys {
 		r.Keys = keyDiffs(differing, r.ValuesOnly)
-		// Free the states first. Otherwise the GC would let the garbage from printing grow as large as the
-		// list and the states combined.
+		// Free the key states before the caller prints the list. The GC lets garbage grow in proportion to
+		// the live heap, so keeping them would raise peak memory use.
 		d.states = nil
 		runtime.GC()
 	}
@@ -212,7 +212,7 @@ func (k *keyStates) change(valuesOnly bool) string {
 		return keyAdded
 	case !after.exists():
 		return keyDeleted
-	case !valuesOnly && before.created != after.created:
+	case !valuesOnly && before.createRevision != after.createRevision:
 		return keyRecreated
 	case !k.sameValue():
 		return keyChanged
@@ -222,7 +222,9 @@ func (k *keyStates) change(valuesOnly bool) string {
 	return ""
 }
 
-func (k *keyStates) sameValue() bool { return k[0].size == k[1].size && k[0].hash == k[1].hash }
+func (k *keyStates) sameValue() bool {
+	return k[0].size == k[1].size && k[0].valueHash == k[1].valueHash
+}
 
 type namedStates struct {
 	name   string
@@ -257,18 +259,18 @@ func jsonName(name string) (text, encoded string) {
 	return strconv.Quote(name), base64.StdEncoding.EncodeToString([]byte(name))
 }
 
-// diverged reports whether the keys prove that neither backup continues the history of the other. In a shared
+// historiesDiverged reports whether the keys prove that neither backup continues the history of the other. In a shared
 // history, every creation or write in the newer backup at a revision that the older backup has reached must
 // also be in the older one. The check uses only current keys, so compactions do not affect it.
-func (d *Differ) diverged() bool {
+func (d *Differ) historiesDiverged() bool {
 	for _, k := range d.states {
 		for i := range k {
 			own, other, reached := &k[i], &k[1-i], d.backups[1-i].Revision
-			if d.backups[i].Revision < reached || !own.exists() || own.created > reached {
+			if d.backups[i].Revision < reached || !own.exists() || own.createRevision > reached {
 				continue
 			}
 
-			if !other.exists() || own.created != other.created {
+			if !other.exists() || own.createRevision != other.createRevision {
 				return true
 			}
 			if own.revision <= reached && (own.revision != other.revision || !k.sameValue()) {
@@ -305,8 +307,9 @@ func (r *Diff) compareClusters(diverged bool) {
 	}
 	r.ValuesOnly = diverged || r.Clusters == clustersDifferent
 
-	// Without a cluster ID, the date may only be when the file was copied. If the histories differ, only the
-	// dates can order the backups.
+	// A backup without a cluster ID has no metadata record, so its date may only be when the file was copied.
+	// Revisions are therefore the better way to order the backups, but they are comparable only within one
+	// history.
 	const swapped = "if the arguments are swapped, the keys shown as added were actually deleted"
 	higher := before.Revision > after.Revision
 	switch {

@@ -15,22 +15,22 @@ import (
 // These limit the memory of a live census, together with maxHotKeys.
 const (
 	maxLiveDirectories = 1 << 15
-	maxLiveWriters     = 1 << 15 // pairs of a directory and a writer
+	maxLiveWriters     = 1 << 15 // distinct (directory, writer) pairs that are tracked
 	maxNameLength      = 512     // longest key name that is stored, in bytes
 )
 
-// minSeconds keeps rates finite if a watch ends at once.
-const minSeconds = 0.001
+// minWatchSeconds keeps rates finite if a watch ends at once.
+const minWatchSeconds = 0.001
 
 // defaultPageSize is the page size of etcd's database on most machines. The API does not expose the real value.
 const defaultPageSize = 4096
 
 // LiveCounter counts changes as they happen, in bounded memory. It keeps no values.
 type LiveCounter struct {
-	total     Traffic
-	encrypted int64
-	packer    pageEstimator
-	hot       hotKeys
+	total           Traffic
+	encryptedWrites int64
+	pageEstimate    pageEstimator
+	hotKeys         hotKeys
 
 	directories []directory
 	traffic     []Traffic // parallel to directories
@@ -47,7 +47,7 @@ type directoryWriter struct {
 // NewLiveCounter returns an empty LiveCounter.
 func NewLiveCounter() *LiveCounter {
 	return &LiveCounter{
-		packer: pageEstimator{pageSize: defaultPageSize}, hot: hotKeys{byName: map[string]*HotKey{}},
+		pageEstimate: pageEstimator{pageSize: defaultPageSize}, hotKeys: hotKeys{byName: map[string]*HotKey{}},
 		byPath: map[string]int{}, writers: map[directoryWriter]Traffic{},
 	}
 }
@@ -60,17 +60,17 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 		change.Writes, change.Deletions = 0, 1
 	}
 	c.total.add(change)
-	c.packer.add(change.Bytes)
+	c.pageEstimate.add(change.Bytes)
 	at := c.directory(key)
 	c.traffic[at].add(change)
 
 	writer := ""
-	if o := kubernetes.Parse(value); kubernetes.WroteRevision(key, o) {
+	if o := kubernetes.Parse(value); kubernetes.WroteValue(key, o) {
 		writer = kubernetes.Writer(value)
 		c.recordObject(at, key, o)
 	}
 	c.countWriter(directoryWriter{at, writer}, change)
-	c.hot.count(truncateKey(key), change, writer)
+	c.hotKeys.count(truncateKey(key), change, writer)
 }
 
 // recordObject records an object's type and whether it is encrypted, from which the Kubernetes key layout is
@@ -78,10 +78,10 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 func (c *LiveCounter) recordObject(at int, key []byte, o kubernetes.Object) {
 	d := &c.directories[at]
 	if o.Encrypted {
-		c.encrypted++
+		c.encryptedWrites++
 	}
 	if len(d.path) != bytes.LastIndexByte(key, '/')+1 {
-		return // the key was merged into a parent directory, whose type it does not indicate
+		return // the key is counted under an ancestor directory, which may hold other types
 	}
 
 	if o.Encrypted {
@@ -105,8 +105,9 @@ func (c *LiveCounter) countWriter(w directoryWriter, change Traffic) {
 	c.writers[w] = sum
 }
 
-// directory returns the index of a key's directory. If there are too many directories, it uses a shorter
-// prefix. Each depth has some reserved capacity, so that new resources can still be tracked separately.
+// directory returns the index of a key's directory, and adds the directory if it is new. Once
+// maxLiveDirectories is reached, the key is counted under an ancestor directory instead. Shallow directories
+// may exceed that limit by a margin, so that a new Kubernetes resource still gets its own entry.
 func (c *LiveCounter) directory(key []byte) int {
 	path := key[:bytes.LastIndexByte(key[:min(len(key), maxNameLength)], '/')+1]
 	room := maxLiveDirectories
@@ -141,12 +142,12 @@ func truncateKey(key []byte) string {
 
 // Result builds the live census for window w. members is used for the quota forecast.
 func (c *LiveCounter) Result(w Window, members []Space) *Live {
-	seconds := max(w.Seconds, minSeconds)
+	seconds := max(w.Seconds, minWatchSeconds)
 	l := &Live{
-		Format: liveFormat, Window: w, Traffic: c.total.withRates(seconds), Truncated: c.truncated, Encrypted: c.encrypted,
-		MostChanged: c.hot.top(Traffic.changes, seconds), MostBytes: c.hot.top(func(t Traffic) int64 { return t.Bytes }, seconds),
-		KeysEstimated: c.hot.maxEvicted.changes > 0,
-		Quota:         forecast(members, c.packer.pages*c.packer.pageSize+c.packer.bytes, seconds),
+		Format: liveFormat, Window: w, Traffic: c.total.withRates(seconds), Truncated: c.truncated, Encrypted: c.encryptedWrites,
+		MostChanged: c.hotKeys.top(Traffic.changes, seconds), MostBytes: c.hotKeys.top(func(t Traffic) int64 { return t.Bytes }, seconds),
+		KeysEstimated: c.hotKeys.maxEvicted.changes > 0,
+		Quota:         forecast(members, c.pageEstimate.pages*c.pageEstimate.pageSize+c.pageEstimate.bytes, seconds),
 	}
 
 	all := writerTally{}
@@ -175,7 +176,7 @@ func (c *LiveCounter) weight(t Traffic) float64 {
 // resourceTally sums up the directories of a resource.
 type resourceTally struct {
 	Traffic
-	location
+	keyLocation
 	objectGroup string
 	namespaces  map[string]int64 // number of changes in each namespace
 	writers     writerTally
@@ -196,7 +197,7 @@ func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map
 		}
 
 		if byPrefix[p.prefix] == nil {
-			byPrefix[p.prefix] = &resourceTally{location: p, namespaces: map[string]int64{}, writers: writerTally{}}
+			byPrefix[p.prefix] = &resourceTally{keyLocation: p, namespaces: map[string]int64{}, writers: writerTally{}}
 		}
 		r := byPrefix[p.prefix]
 		r.add(c.traffic[i])
@@ -238,7 +239,7 @@ func (c *LiveCounter) busyPrefixes(directories map[string]Traffic) (groups []Liv
 				continue
 			}
 
-			above, _ := cutLast(path)
+			above, _ := cutLastSegment(path)
 			sum, known := directories[above]
 			if !known {
 				byLength[len(above)] = append(byLength[len(above)], above)

@@ -8,27 +8,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// minSamples is the number of entries that must be read from a range before the rest of it is extrapolated.
-const minSamples = 50
+// minEntriesToExtrapolate is the number of entries that must be read from a range before the rest of it is extrapolated.
+const minEntriesToExtrapolate = 50
 
 // Sample estimates a census of the current keys from a subset of them, which must be added in key order. It
 // stores no values.
 type Sample struct {
 	counter *LiveCounter     // tracks the directories and groups them
-	sums    map[int]Estimate // by directory index
-	stems   map[int]string   // the stem of the first key in each directory
-	mixed   map[int]bool     // directories with several stems, or skipped together with other directories
-	last    string
-	// runs holds one range for each ancestor directory of the last key: the entries whose first byte matches
-	// that of the key's path segment. Skipping these ranges rather than whole directories avoids hiding other
-	// kinds of keys.
+	sums    map[int]Estimate // estimated totals, keyed by directory index
+	stems   map[int]string   // each directory's first key name, up to its first digit
+	mixed   map[int]bool     // directories that may hold several kinds of key; see Estimate.Mixed
+	lastKey string
+	// runs holds the key ranges that contain the last key added, one per path segment. For "jobs/run-17",
+	// they are the prefixes "j" and "jobs/r". Skipping such a range, and not a whole directory, leaves
+	// differently named keys to be read.
 	runs []keyRun
 }
 
 // keyRun holds the totals for a range of keys, up to the last key that was added.
 type keyRun struct {
 	Estimate
-	entries int // keys and subdirectories
+	entries int // number of keys and immediate subdirectories seen in the range
 }
 
 // Estimate holds the estimated totals for all keys under a prefix.
@@ -60,7 +60,7 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	key := string(name)
 	one := Estimate{Keys: 1, Bytes: int64(len(key) + len(value)), Writes: version}
 	at := s.count(key, one)
-	if o := kubernetes.Parse(value); kubernetes.WroteRevision(name, o) {
+	if o := kubernetes.Parse(value); kubernetes.WroteValue(name, o) {
 		s.counter.recordObject(at, name, o)
 	}
 	s.noteStem(at, key)
@@ -74,11 +74,11 @@ func (s *Sample) Add(name, value []byte, version int64) {
 		start += len(entry) + 1
 
 		s.runs[depth].add(one)
-		if !isDirectory || !strings.HasPrefix(s.last, key[:start]) {
+		if !isDirectory || !strings.HasPrefix(s.lastKey, key[:start]) {
 			s.runs[depth].entries++
 		}
 	}
-	s.last = key
+	s.lastKey = key
 }
 
 // noteStem marks a directory as mixed if key has a different stem from the directory's first key. A stem is a
@@ -112,27 +112,27 @@ func (s *Sample) count(key string, e Estimate) int {
 // key. read holds the range's totals so far. The range ends just before end or, if end is "", after the last
 // key under read.Prefix.
 func (s *Sample) SkippableRange() (read Estimate, end string, ok bool) {
-	path := s.last[:strings.LastIndexByte(s.last, '/')+1]
+	path := s.lastKey[:strings.LastIndexByte(s.lastKey, '/')+1]
 	if resource := layoutOf(s.counter.directories).locate(path).prefix; resource != "" {
 		read = s.sumUnder(resource)
-		return read, "", read.Keys >= minSamples
+		return read, "", read.Keys >= minEntriesToExtrapolate
 	}
 
 	for _, r := range s.runs {
-		if r.entries >= minSamples {
+		if r.entries >= minEntriesToExtrapolate {
 			return r.Estimate, s.endOfStem(r), true
 		}
 	}
 	return Estimate{}, "", false
 }
 
-// endOfStem returns the end of a run's numbered keys if their directory has had only one stem so far, and
-// otherwise "". The keys after that point must still be read, or the directory could wrongly appear to hold
-// only one kind of key.
+// endOfStem returns the end of the range of numbered keys in r, such as "run-:" for "run-17" (":" sorts just
+// after "9"). It returns "" unless all keys seen in their directory share that stem. Skipping must stop at
+// this point, or keys of another kind that sort later would go unnoticed.
 func (s *Sample) endOfStem(r keyRun) string {
 	const afterDigits = string('9' + 1)
 
-	at := s.counter.directory([]byte(s.last))
+	at := s.counter.directory([]byte(s.lastKey))
 	path, stem := s.counter.directories[at].path, s.stems[at]
 	if s.mixed[at] || stem == "" || r.Prefix != path+stem[:1] {
 		return ""
@@ -140,13 +140,14 @@ func (s *Sample) endOfStem(r keyRun) string {
 	return path + stem + afterDigits
 }
 
-// Skip extrapolates from read to the given number of unread keys, for a range that [Sample.SkippableRange] has returned.
+// Skip accounts for the unread keys of a range that [Sample.SkippableRange] has returned. keys is their
+// number, and they are assumed to have the same average size and write count as the keys in read.
 func (s *Sample) Skip(read Estimate, keys int64) {
 	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
 	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
 	s.runs = slices.DeleteFunc(s.runs, func(r keyRun) bool { return strings.HasPrefix(r.Prefix, read.Prefix) })
 
-	if partlyRead := s.counter.directory([]byte(s.last)); partlyRead != at {
+	if partlyRead := s.counter.directory([]byte(s.lastKey)); partlyRead != at {
 		s.mixed[partlyRead] = true
 	}
 }
@@ -163,9 +164,9 @@ func (s *Sample) sumUnder(prefix string) Estimate {
 	return sum
 }
 
-// Result returns the Kubernetes resources and the largest other prefixes, largest first. Users may delete the
-// listed prefixes, so it omits any prefix that contains Kubernetes resources or gets most of its size from a
-// longer prefix.
+// Result returns estimates for the Kubernetes resources and the largest other prefixes, largest first. A user
+// may decide to delete a listed prefix, so a prefix is omitted if it contains Kubernetes resources or if most
+// of its size belongs to a longer prefix.
 func (s *Sample) Result() []Estimate {
 	var list []Estimate
 	var ofKubernetes []string
@@ -179,7 +180,7 @@ func (s *Sample) Result() []Estimate {
 	for _, g := range s.counter.busyPrefixes(others) {
 		e := s.sumUnder(g.Name)
 		isRoot := g.Name == restGroupName || g.Name == "/"
-		if !isRoot && !overlaps(g.Name, ofKubernetes) && 2*g.Bytes > e.Bytes {
+		if !isRoot && !overlapsAnyPrefix(g.Name, ofKubernetes) && 2*g.Bytes > e.Bytes {
 			list = append(list, e)
 		}
 	}

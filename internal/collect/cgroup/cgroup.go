@@ -18,13 +18,14 @@ import (
 
 // Throttling reads the counters of this process's control group. It is not safe for concurrent use.
 type Throttling struct {
-	root fs.FS
-	last map[string]time.Duration // the last reading of each file; empty until a file is found
-	skip int                      // the number of calls before the next search for files
+	root             fs.FS
+	lastReadings     map[string]time.Duration // the last reading of each file; empty until a file is found
+	callsUntilSearch int                      // calls left until the cpu.stat files are searched for again
 }
 
-// callsPerSearch is the number of calls between two searches for the files. The search is repeated because a
-// process can be moved, and because its group may get the CPU controller only together with a limit.
+// callsPerSearch is the number of SinceLastCall calls between two searches for the cpu.stat files. The search
+// is repeated because the process can move to another cgroup, and because the CPU controller may be enabled
+// only when a limit is set.
 const callsPerSearch = 30
 
 // NewThrottling returns a reader for the file system at root, which is normally os.DirFS("/").
@@ -34,21 +35,21 @@ func NewThrottling(root fs.FS) *Throttling { return &Throttling{root: root} }
 // time of all CPUs, so this is an upper bound for the delay of any one request. It is unknown on the first
 // call, if the files are unreadable, and on systems other than Linux.
 func (t *Throttling) SinceLastCall() (throttled time.Duration, known bool) {
-	known = len(t.last) > 0
-	for file, before := range t.last {
+	known = len(t.lastReadings) > 0
+	for file, before := range t.lastReadings {
 		total, readable := t.read(file)
 		if !readable || total < before {
-			throttled, known, t.skip = 0, false, 0
+			throttled, known, t.callsUntilSearch = 0, false, 0
 			break
 		}
 		throttled += total - before
-		t.last[file] = total
+		t.lastReadings[file] = total
 	}
 
-	if t.skip == 0 {
-		t.last, t.skip = t.findCounters(), callsPerSearch
+	if t.callsUntilSearch == 0 {
+		t.lastReadings, t.callsUntilSearch = t.findCounters(), callsPerSearch
 	}
-	t.skip--
+	t.callsUntilSearch--
 	return throttled, known
 }
 
@@ -57,7 +58,8 @@ func (t *Throttling) SinceLastCall() (throttled time.Duration, known bool) {
 func (t *Throttling) findCounters() map[string]time.Duration {
 	counters := map[string]time.Duration{}
 	for _, dir := range groupDirectories(t.readFile("proc/self/cgroup"), t.readFile("proc/self/mountinfo")) {
-		// This file also covers the ancestors that a container cannot see. Older kernels do not have it.
+		// cpu.stat.local includes throttling by ancestor cgroups, which a container cannot see. Older kernels
+		// lack this file.
 		local := path.Join(dir, "cpu.stat.local")
 		if total, readable := t.read(local); readable {
 			counters[local] = total
@@ -105,8 +107,8 @@ func parseThrottled(stat string) (time.Duration, bool) {
 	return 0, false
 }
 
-// unescape undoes the escaping of paths in mountinfo. The names of systemd's units often contain backslashes.
-var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
+// unescapeMountPath undoes the escaping of paths in mountinfo. The names of systemd's units often contain backslashes.
+var unescapeMountPath = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
 
 // groupDirectories returns the directory of the process's group, followed by those of its visible ancestors.
 // The arguments are the contents of /proc/self/cgroup and /proc/self/mountinfo.
@@ -162,7 +164,7 @@ func cpuMount(line, fsType string) (top, mountPoint string, isCPU bool) {
 	if len(mount) < 5 || len(system) < 3 || system[0] != fsType {
 		return "", "", false
 	}
-	return unescape(mount[3]), unescape(mount[4]), fsType == "cgroup2" || listsCPU(system[2])
+	return unescapeMountPath(mount[3]), unescapeMountPath(mount[4]), fsType == "cgroup2" || listsCPU(system[2])
 }
 
 func listsCPU(list string) bool { return slices.Contains(strings.Split(list, ","), "cpu") }

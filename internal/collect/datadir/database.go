@@ -44,13 +44,13 @@ func revisionOf(stored []byte) int64 { return int64(binary.BigEndian.Uint64(stor
 // running member has locked the file, it reads a copy, which it leaves in the directory work.
 func ReadDatabase(file, work string) (Database, error) {
 	d := Database{File: file, Revision: 1} // An empty database is at revision 1, but does not store that.
-	err := view(d.File, d.read)
+	err := viewDatabase(d.File, d.read)
 
 	if errors.Is(err, errLocked) {
 		if d.File, err = copyTo(work, file); err != nil {
 			return Database{}, fmt.Errorf("the database is locked by a running member, and copying it failed: %w", err)
 		}
-		err = view(d.File, d.read)
+		err = viewDatabase(d.File, d.read)
 	}
 	return d, err
 }
@@ -116,7 +116,8 @@ func (d *Database) recordMeta(key string, value []byte) {
 	case "consistent_index":
 		d.Applied = binary.BigEndian.Uint64(value)
 	case "scheduledCompactRev", "finishedCompactRev":
-		// A compaction can remove the last change, if that is a deletion.
+		// If the last change was a deletion, a compaction can remove it. The compacted revision is then
+		// higher than any stored one, so it is also a lower bound for Revision.
 		d.Compacted = max(d.Compacted, revisionOf(value))
 		d.Revision = max(d.Revision, d.Compacted)
 	}
@@ -125,7 +126,7 @@ func (d *Database) recordMeta(key string, value []byte) {
 // Members returns the member list in a database, without reading the rest.
 func Members(file string) ([]cluster.ListedMember, error) {
 	var d Database
-	if err := view(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "members", d.recordMember) }); err != nil {
+	if err := viewDatabase(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "members", d.recordMember) }); err != nil {
 		return nil, fmt.Errorf("read the members in %s: %w", file, err)
 	}
 	return d.Members, nil
@@ -136,10 +137,10 @@ var errFound = errors.New("found")
 
 // StoresKubernetes reports whether Kubernetes has written to the database in a file.
 func StoresKubernetes(file string) (bool, error) {
-	err := view(file, func(tx *bbolt.Tx) error {
+	err := viewDatabase(file, func(tx *bbolt.Tx) error {
 		return forEachInBucket(tx, "key", func(_, change []byte) error {
 			key, value := wire.Find(change, keyField).Bytes, wire.Find(change, valueField).Bytes
-			if kubernetes.WroteRevision(key, kubernetes.Parse(value)) {
+			if kubernetes.WroteValue(key, kubernetes.Parse(value)) {
 				return errFound
 			}
 			return nil

@@ -28,7 +28,7 @@ const (
 	recordChecksum = 4 // the checksum at the end of the previous file
 	recordSnapshot = 5 // index and term of a snapshot
 	maxRecordSize  = 64 << 20
-	lengthBits     = 56 // the upper bits give the padding
+	lengthBits     = 56 // low bits of the length field that hold the length; the rest encode padding
 	sectorSize     = 512
 )
 
@@ -65,11 +65,11 @@ type wal struct {
 	checksum    uint32
 	snapshots   []raftSnapshot
 	terms       []raftTerm
-	replayFloor uint64 // Entries up to this one cannot be replayed.
+	replayFloor uint64 // highest raft index whose entry cannot be replayed from this log
 
-	names     []string
-	fileIndex int   // index in names of the file that was read last
-	end       int64 // offset after the last intact record in that file
+	fileNames []string
+	fileIndex int   // index in fileNames of the file that was read last
+	endOffset int64 // offset after the last intact record in that file
 
 	visit func(request []byte) // called for each entry; may be nil
 }
@@ -108,7 +108,7 @@ func logFiles(dir string) (names []string, err error) {
 
 // readFiles reads the files of a log, oldest first, until it finds damage.
 func (w *wal) readFiles(names []string) error {
-	w.names = names
+	w.fileNames = names
 	for i, name := range names {
 		var sequence, index uint64
 		if _, err := fmt.Sscanf(filepath.Base(name), "%16x-%16x.wal", &sequence, &index); err != nil {
@@ -122,7 +122,7 @@ func (w *wal) readFiles(names []string) error {
 		if err != nil {
 			return err
 		}
-		w.fileIndex, w.end = i, 0
+		w.fileIndex, w.endOffset = i, 0
 		err = w.read(bufio.NewReader(f))
 		_ = f.Close()
 
@@ -170,7 +170,7 @@ func (w *wal) read(r io.Reader) error {
 			return err
 		}
 		offset += size + padding
-		w.end = int64(offset)
+		w.endOffset = int64(offset)
 	}
 }
 
@@ -202,7 +202,7 @@ func (w *wal) apply(record []byte) error {
 		return errors.New("unknown record type")
 	}
 
-	oldest := kind == recordChecksum && w.checksum == 0 // etcd has purged the earlier files
+	oldest := kind == recordChecksum && w.checksum == 0 // first record of the oldest file; its checksum covers purged files and cannot be verified
 	if !oldest && checksum != crc32.Update(w.checksum, castagnoli, data) {
 		return errChecksum
 	}

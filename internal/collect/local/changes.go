@@ -16,10 +16,10 @@ import (
 // exitGracePeriod is how long a process that is no longer listed may take to release its sockets and locks.
 const exitGracePeriod = 200 * time.Millisecond
 
-// recheck lists the processes again, and discards sockets and locks that are inconsistent with the first
+// recheckProcesses lists the processes again, and discards sockets and locks that are inconsistent with the first
 // listing. It reports whether an etcd process has started or exited in the meantime.
-func (m *machine) recheck(ctx context.Context) (changed bool) {
-	contested := slices.ContainsFunc(m.Members, m.isContested)
+func (m *machine) recheckProcesses(ctx context.Context) (changed bool) {
+	contested := slices.ContainsFunc(m.Members, m.hasPortOrLockConflict)
 	if contested {
 		background.Sleep(ctx, exitGracePeriod)
 	}
@@ -32,8 +32,8 @@ func (m *machine) recheck(ctx context.Context) (changed bool) {
 	return len(started) > 0 || len(now) != len(m.processes)
 }
 
-// isContested reports whether another process seems to hold the database or a port of a member.
-func (m *machine) isContested(member *host.Member) bool {
+// hasPortOrLockConflict reports whether another process seems to hold the database or a port of a member.
+func (m *machine) hasPortOrLockConflict(member *host.Member) bool {
 	for _, l := range m.sockets {
 		mayBeItsOwn := member.Process != nil && (l.PID == 0 || l.PID == member.Process.PID)
 		if !mayBeItsOwn && member.Wants(l.Address) {
@@ -46,7 +46,7 @@ func (m *machine) isContested(member *host.Member) bool {
 // dropTransientHolders drops the sockets and locks that have been released, or whose process has just started or is exiting.
 func (m *machine) dropTransientHolders(started []*process) {
 	passing := func(pid int) bool {
-		if pid == 0 { // The unknown holder may be one of the new processes.
+		if pid == 0 { // The holder's PID is unknown, so it could be any process that has just started.
 			return len(started) > 0
 		}
 		holder := &process{pid: pid}

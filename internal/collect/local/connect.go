@@ -33,7 +33,8 @@ func (m *machine) findConnection(c *candidate, r networkInfo) {
 		certFile = c.resolvePath(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
 	}
 
-	// A process running as root has already opened these files, so it does not matter who wrote its arguments.
+	// If the member runs as root, it has already opened the TLS files named in its arguments. Reading them
+	// gives nothing away, so the permissions of the users who wrote those arguments are not checked.
 	authors := c.authors
 	if _, fromFile := s.ConfigFile(); c.process != nil && c.process.user.ID == 0 && !fromFile {
 		authors = nil
@@ -65,10 +66,10 @@ func (m *machine) findConnection(c *candidate, r networkInfo) {
 	if authority == "" && len(chain) > 0 {
 		authority = certFile
 	}
-	c.Connection.CA = c.pin(authority)
+	c.Connection.CA = c.pinFile(authority)
 	if trusted := c.resolvePath(s.Value("trusted-ca-file")); trusted != "" || s.On("client-cert-auth") {
 		p, accepted := c.clientPair(certFile, c.certificates(trusted))
-		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pin(p.cert), c.pin(p.key), !accepted
+		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pinFile(p.cert), c.pinFile(p.key), !accepted
 	}
 }
 
@@ -83,9 +84,9 @@ func (c *candidate) findTLSFilesForPeers(certFile string, chain []*x509.Certific
 	authority := c.findCAFile(certFile, chain)
 	trusted := cmp.Or(c.resolvePath(c.InUse().Value("trusted-ca-file")), authority)
 	if p, accepted := c.clientPair(certFile, c.certificates(trusted)); accepted {
-		c.Connection.Cert, c.Connection.Key = c.pin(p.cert), c.pin(p.key)
+		c.Connection.Cert, c.Connection.Key = c.pinFile(p.cert), c.pinFile(p.key)
 	}
-	c.Connection.CA, c.Connection.Denied = c.pin(authority), "" // The member itself needs none of these files.
+	c.Connection.CA, c.Connection.Denied = c.pinFile(authority), "" // Clear Denied, because this member is reachable without TLS files.
 }
 
 // resolvePath translates a path in the member's settings into a path that this process can open. It returns "" if
@@ -94,7 +95,7 @@ func (c *candidate) resolvePath(name string) string {
 	if name == "" {
 		return ""
 	}
-	path, _ := c.locate(name)
+	path, _ := c.toHostPath(name)
 	return path
 }
 
@@ -137,9 +138,9 @@ func (m *machine) endpoint(c *candidate, r networkInfo, chain []*x509.Certificat
 		}
 	}
 
-	// The certificate may cover only an advertised name. Connecting to that name avoids a server name
-	// override, which would also apply to the other members. But if an untrusted user chose the name, it
-	// could point anywhere, so it is then used only for verification.
+	// The certificate may be valid only for an advertised host name. Prefer to connect to that name, because
+	// overriding the TLS server name would affect the other members too. A name chosen by an untrusted user
+	// could point anywhere, however, so it is used only as the TLS server name.
 	for _, u := range s.URLs("advertise-client-urls") {
 		if _, isAddress := u.Socket(); u.TLS() && covered(u) && (!isAddress || c.OwnNetwork) {
 			if c.isSandboxed() || c.Author != "" {
@@ -177,7 +178,7 @@ func (m *machine) dialURLs(c *candidate, r networkInfo, listen []host.URL) (urls
 		}
 
 		socket, ok := u.Socket()
-		holds := slices.ContainsFunc(r.sockets, func(held netip.AddrPort) bool { return host.Overlap(held, socket) })
+		holds := slices.ContainsFunc(r.sockets, func(held netip.AddrPort) bool { return host.AddressesOverlap(held, socket) })
 		if !ok || !holds && (c.Foreign || c.Process != nil && c.Process.FileChanged && len(r.sockets) > 0) {
 			continue
 		}
@@ -273,16 +274,16 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 	return fallback, false
 }
 
-// pinned holds the files that were opened by pin, so that they stay open until the program exits.
-var pinned struct {
+// pinnedFiles holds the files that were opened by pinFile, so that they stay open until the program exits.
+var pinnedFiles struct {
 	sync.Mutex
 	files []*os.File
 }
 
-// pin returns a safe path for opening a file later. For a sandboxed member, it opens the file and returns the
-// descriptor's path: the member's paths may not be valid on the host, and its user could later redirect them
-// to one of root's keys.
-func (c *candidate) pin(path string) string {
+// pinFile returns a path at which the same file can safely be opened later. For a sandboxed member, it opens the
+// file now and returns its /proc/self/fd path, because the original path may not be valid on the host, and
+// because the member's user could later replace it with a symlink to one of root's keys.
+func (c *candidate) pinFile(path string) string {
 	if !c.isSandboxed() || path == "" {
 		return path
 	}
@@ -291,8 +292,8 @@ func (c *candidate) pin(path string) string {
 	if err != nil {
 		return ""
 	}
-	pinned.Lock()
-	defer pinned.Unlock()
-	pinned.files = append(pinned.files, f)
+	pinnedFiles.Lock()
+	defer pinnedFiles.Unlock()
+	pinnedFiles.files = append(pinnedFiles.files, f)
 	return host.OwnFDPrefix + strconv.Itoa(int(f.Fd()))
 }

@@ -90,7 +90,7 @@ func (p *process) readStatus(a accounts) (ok bool) {
 func (p *process) isNotSetuid() bool {
 	info, err := os.Stat(p.path("exe"))
 	if err != nil {
-		return os.Geteuid() != 0 // Unprivileged callers cannot check, but have no privileges to abuse.
+		return os.Geteuid() != 0 // If the file cannot be checked, fail only as root; otherwise we have no privileges to abuse.
 	}
 	return info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) == 0
 }
@@ -103,13 +103,13 @@ func (p *process) sharesNamespace(namespace string) bool {
 	return err != nil || its == ours
 }
 
-// systemUnit matches the cgroup of a system service. It is anchored at the root, because users can create
+// systemCgroupPattern matches the cgroup of a system service. It is anchored at the root, because users can create
 // cgroups of any name under their own.
-var systemUnit = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
+var systemCgroupPattern = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
 
 // unit returns the name of the systemd service in which the process runs, or "" if there is none.
 func (p *process) unit() string {
-	if match := systemUnit.FindStringSubmatch(p.readProcFile("cgroup")); match != nil {
+	if match := systemCgroupPattern.FindStringSubmatch(p.readProcFile("cgroup")); match != nil {
 		return match[1]
 	}
 	return ""
@@ -154,17 +154,17 @@ func (c *candidate) fillFromProcess() {
 	copied := *c.Process
 	c.Process = &copied
 
-	if c.Generated || c.Settings.Presumed { // Differences at the next start cannot be detected.
+	if c.Generated || c.Settings.Presumed { // The next start's settings are not reliably known, so assume that they stay the same.
 		c.Settings = c.Process.Settings
 	}
-	if dir, err := os.Readlink(c.process.path("cwd")); err == nil && c.dir == unresolved && c.volumes == nil {
-		c.dir = dir
+	if dir, err := os.Readlink(c.process.path("cwd")); err == nil && c.workingDir == unresolved && c.volumes == nil {
+		c.workingDir = dir
 	}
 }
 
-// noteUnknown adds a note about the settings that cannot be checked because their values are only known when
+// noteUnknownSettings adds a note about the settings that cannot be checked because their values are only known when
 // etcd starts.
-func (c *candidate) noteUnknown() {
+func (c *candidate) noteUnknownSettings() {
 	var names []string
 	for _, s := range c.Settings.Unknown() {
 		names = append(names, "--"+s.Name)
@@ -188,7 +188,7 @@ func (m *machine) findProcesses() {
 	}
 
 	for least := matchUnit; least >= matchUserOnly; least-- {
-		for _, c := range m.found {
+		for _, c := range m.candidates {
 			for _, p := range members {
 				if c.process == nil && !p.matched && c.matchLevel(p) >= least {
 					c.attachProcess(p, p.settings())
@@ -215,7 +215,7 @@ func (m *machine) findProcesses() {
 				continue
 			}
 		}
-		m.found = append(m.found, c)
+		m.candidates = append(m.candidates, c)
 	}
 }
 
@@ -281,12 +281,13 @@ func candidateFromProcess(p *process) *candidate {
 	c.Foreign, c.OwnNetwork = p.user.ID != 0 && p.user.ID != os.Geteuid(), !p.sharesNamespace("net")
 	c.InContainer = !p.sharesNamespace("mnt")
 
-	// Any other platform would have been found by its definition.
+	// Only RKE1 must be inferred from the process. Members of the other platforms are found by their unit or
+	// manifest.
 	if !c.Foreign && c.InContainer && platform.Infer(c.Settings.Value("cert-file")) == platform.RKE1 {
 		c.Site.Name = platform.RKE1
 	}
 	if !c.isSandboxed() {
-		c.dir, _ = os.Readlink(p.path("cwd")) // On error, relative paths are resolved against "/".
+		c.workingDir, _ = os.Readlink(p.path("cwd")) // On error, relative paths are resolved against "/".
 	}
 	return c
 }

@@ -26,13 +26,14 @@ type Backups struct {
 	Hazards []Hazard
 }
 
-// Hazard is a warning that another tool would delete backups because etcd-monitor's records are stored next to them.
+// Hazard is a warning that another tool would delete backups because etcd-monitor's metadata files (records)
+// are stored next to them.
 type Hazard struct {
 	Text    string
 	Backups []string // the affected backups; `ctl snapshot check` moves their records
 }
 
-var backups = subject{name: Backup, detectors: []func(*search){findMissingBackups}, checks: []Check{
+var backups = subject{name: Backup, detectors: []func(*detectorRun){findMissingBackups}, checks: []Check{
 	{
 		ID: BackupsUnreadable, Meaning: "The backup location cannot be read.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
 	},
@@ -54,7 +55,7 @@ var backups = subject{name: Backup, detectors: []func(*search){findMissingBackup
 	ruleOnlyCheck("snapshot_unproven", "EtcdSnapshotUnproven", "No recent backup has passed a test restore."),
 }}
 
-func findMissingBackups(s *search) {
+func findMissingBackups(s *detectorRun) {
 	b, configured := s.Backups.Get()
 	switch age := s.Now.Sub(b.Newest); {
 	case !configured:
@@ -73,7 +74,7 @@ func findMissingBackups(s *search) {
 }
 
 func moveRecords(s *Situation, _ Finding) []display.Step {
-	b, _ := s.Backups.Get() // The finding exists only if Backups is known.
+	b, _ := s.Backups.Get() // Backups is always known here, because this finding is derived from it.
 	step := display.Do("Move the records that endanger the backups:")
 	for _, h := range b.Hazards {
 		for _, file := range h.Backups {

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// CautionFor returns a caveat to show next to the cluster's state, or "" if there is none. Only some findings
-// affect the state, so "healthy" is shown without a caveat only if the rest of the evidence agrees.
+// CautionFor returns a caveat to show next to the cluster's health state, or "" if there is none. Only some
+// findings affect that state, so the caveat points out any other evidence that casts doubt on "healthy".
 func CautionFor(h Health, e *Evidence) string {
 	if h.State != cluster.Healthy {
 		return h.Caution()
@@ -35,7 +35,7 @@ func firstWarning(findings []Finding, now time.Time) string {
 // few seconds can easily fall between two incidents.
 func recentIncident(findings []Finding, now time.Time) string {
 	for _, f := range findings {
-		disturbed := f.ID.Check().Subject == Causes || f.ID.Has(Stops)
+		disturbed := f.ID.Check().Subject == Causes || f.ID.Has(StopsMember)
 		if f.ID == DiskWasSlow || (disturbed && now.Sub(f.Ended) < maxLogAge) {
 			return f.Sentence(now)
 		}
@@ -43,8 +43,8 @@ func recentIncident(findings []Finding, now time.Time) string {
 	return ""
 }
 
-// crashLoopTerm is the lowest raft term after the four outages that page as a crash loop: a new
-// cluster begins at term 2, and each outage ends with an election.
+// crashLoopTerm is the lowest raft term at which a cluster may be in a crash loop. The crash loop alert fires
+// after four outages, each outage ends with an election, and a new cluster begins at term 2.
 const crashLoopTerm = 6
 
 // recentRestarts returns a warning if so many members started recently that the quorum may have been lost,
@@ -105,7 +105,7 @@ func (e *Evidence) slownessHint(m *cluster.Member) string {
 
 // longSyncsSinceStart returns a sentence if a member has had enough long syncs to raise the alert about stalls.
 func (e *Evidence) longSyncsSinceStart(m *cluster.Member) string {
-	if long := cluster.LongSyncs(e.Digests[m.ID]); long >= repeatedStalls {
+	if long := cluster.LongSyncs(e.Digests[m.ID]); long >= minRepeatedStalls {
 		return DescribeLongSyncs(m.Label, long)
 	}
 	return ""

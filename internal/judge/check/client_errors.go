@@ -2,8 +2,8 @@ package check
 
 import "github.com/etcd-monitor/etcd-monitor/internal/base/display"
 
-// ClientErrors groups the errors that other programs log about etcd. Such a log line proves no more than what
-// the error means, so each check's Meaning is also the text of its findings.
+// ClientErrors groups the errors that other programs log about etcd. Nothing can be added to the general
+// meaning of such an error, so each check's Meaning is also the text of its findings.
 const ClientErrors Subject = "Errors of clients"
 
 // IDs of the client errors.
@@ -359,7 +359,7 @@ func logOnlyChecks(checks []Check) []Check {
 // that something is wrong between a client and etcd.
 func queryFromClientHost(s *Situation, _ Finding) []display.Step {
 	if len(s.Logs.Members) == 0 {
-		return do("Run explain on etcd's own log, or query the members from the client's host, using the client's certificates:", diagnoseCommand)
+		return singleStep("Run explain on etcd's own log, or query the members from the client's host, using the client's certificates:", diagnoseCommand)
 	}
-	return do("Query the members from the client's host, using the client's certificates:", diagnoseCommand)
+	return singleStep("Query the members from the client's host, using the client's certificates:", diagnoseCommand)
 }

@@ -47,9 +47,10 @@ func Condense(concluded []Finding) []Finding {
 	for _, r := range restatements {
 		findings = r.apply(findings)
 	}
-	findings = Folded(findings)
+	findings = FoldByMember(findings)
 
-	// A cause quotes the symptom that it explains, and several findings may quote the same error.
+	// Track what has been stated, so that it is not repeated: a cause quotes the symptom that it explains,
+	// and several findings may quote the same error.
 	stated := map[string]bool{}
 	for _, f := range concluded {
 		stated[f.Text] = true
@@ -65,7 +66,7 @@ func Condense(concluded []Finding) []Finding {
 		if stated[f.symptom] {
 			f.Text = strings.TrimPrefix(f.Text, f.symptom+" ")
 		}
-		if f.Source != Log { // The figures from a log include notes that apply to their own finding only.
+		if f.Source != Log { // Keep repeated figures in log findings, where a note applies only to its own finding.
 			f.Figures = slices.DeleteFunc(slices.Clone(f.Figures), repeated)
 		}
 	}
@@ -79,7 +80,7 @@ func (r restatement) apply(findings []Finding) []Finding {
 	for i := range findings {
 		targets := r.targetsOf(&findings[i], findings)
 		for _, target := range targets {
-			findings[target].absorb(findings[i])
+			findings[target].mergeRestatement(findings[i])
 		}
 
 		if len(targets) == 0 {
@@ -111,8 +112,8 @@ func (r restatement) targetsOf(f *Finding, findings []Finding) (targets []int) {
 	return targets
 }
 
-// absorb merges a finding that restates f into f, keeping everything except the other finding's text.
-func (f *Finding) absorb(other Finding) {
+// mergeRestatement merges a finding that restates f into f, keeping everything except the other finding's text.
+func (f *Finding) mergeRestatement(other Finding) {
 	if f.ExplainedBy == other.ID {
 		f.ExplainedBy = other.ExplainedBy
 	}
@@ -121,15 +122,16 @@ func (f *Finding) absorb(other Finding) {
 	}
 	f.Remark = f.Remark && other.Remark
 
-	// The measurement comes first, because diagnose omits the last figures if the screen is full.
+	// Put the measurement first among the figures, because the diagnose command omits the last ones if the
+	// screen is full.
 	if other.measurement != "" && !strings.Contains(f.Text, other.measurement) {
 		f.Figures = slices.Concat([]string{other.Member + ": " + other.measurement}, f.Figures)
 	}
-	f.include(other)
+	f.addDetailsOf(other)
 }
 
-// include adds the figures, steps and IDs of another finding to f.
-func (f *Finding) include(other Finding) {
+// addDetailsOf adds the figures, steps and IDs of another finding to f.
+func (f *Finding) addDetailsOf(other Finding) {
 	f.Figures = slices.Concat(f.Figures, other.Figures)
 	f.Steps = withSteps(f.Steps, other.Steps)
 
@@ -181,8 +183,8 @@ func WorstEffect(h Health, condensed []Finding) int {
 	})
 }
 
-// Folded merges findings that differ only in their member, so that the same sentence is not repeated for each member.
-func Folded(findings []Finding) []Finding {
+// FoldByMember merges findings that differ only in their member, so that the same sentence is not repeated for each member.
+func FoldByMember(findings []Finding) []Finding {
 	var folded []Finding
 	likewise := map[int][]string{} // the other members, keyed by index in folded
 	for _, f := range findings {
@@ -192,7 +194,7 @@ func Folded(findings []Finding) []Finding {
 			continue
 		}
 		likewise[i] = append(likewise[i], f.Member)
-		folded[i].include(f)
+		folded[i].addDetailsOf(f)
 	}
 
 	for i, others := range likewise {

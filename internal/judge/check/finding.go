@@ -31,13 +31,13 @@ type Finding struct {
 	// Ended is when the problem was last seen. It is zero while the problem is ongoing.
 	Ended time.Time `json:"ended,omitzero"`
 
-	// Conclude sets ExplainedBy and Remark.
-	ExplainedBy ID   `json:"explained_by,omitempty"` // empty for a root cause
+	// The next two fields are set by Conclude.
+	ExplainedBy ID   `json:"explained_by,omitempty"` // the ID of this finding's cause; empty for a root cause
 	Remark      bool `json:"remark"`                 // true if the finding is unrelated to any ongoing fault
 
 	// Advise sets Steps and Runbook, but keeps a Runbook that the detector has set.
 	Steps   []display.Step `json:"steps"`
-	Runbook string         `json:"runbook,omitempty"` // a URL
+	Runbook string         `json:"runbook,omitempty"` // the URL of the runbook
 
 	// Detail is extra information that the check's steps need, such as the type of an alarm.
 	Detail string `json:"-"`
@@ -45,9 +45,9 @@ type Finding struct {
 	// to the address or host name in the error, or to "" if the error contains neither.
 	Peers map[string]string `json:"-"`
 
-	// briefs are short statements for alerts, most specific first. They contain neither measurements nor the
+	// alertTexts are short statements for alerts, most specific first. They contain neither measurements nor the
 	// member's name, so that one statement can apply to several members.
-	briefs []string
+	alertTexts []string
 
 	// These fields rule out cause-and-effect links that Check.Explains would allow.
 	notRunning      bool // no process is listening, and only the member's log can show why
@@ -61,20 +61,20 @@ type Finding struct {
 	unreachablePeers  []string // the labels of the peers that we cannot reach either
 
 	// Condense uses these to recognise and merge findings that restate each other.
-	measurement    string // the part of the text that remains as a figure after a merge
-	symptom        string // the sentence with which the text of an unknown cause begins
+	measurement    string // the part of Text that is kept as a figure if the finding is merged into another
+	symptom        string // for an unknown cause, the opening sentence of Text, which states the symptom
 	fromLeaderLoss bool   // the network is blamed only because a member has lost its leader
 	diskStall      bool   // the finding is about a stall that the member's disk caused
 	mergedIDs      []ID
 
 	latentFailure bool // the member works now, but may fail at its next restart or connection
 
-	slowRegardless []string // the members whose slow probes our own throttling does not explain
+	slowBeyondThrottling []string // the members whose slow probes our own throttling does not explain
 
-	presenter       string // the member that presents the certificate, if known
-	forClients      bool   // the certificate was seen at a client URL, which peers do not use
+	certMember      string // the member that presents the certificate, if known
+	isServerCert    bool   // the certificate was seen at a client URL, which peers do not use
 	peersUnaffected bool   // peer connections use a different certificate
-	onlyPeers       bool   // the certificate was seen at a peer URL, which clients do not use
+	isPeerCert      bool   // the certificate was seen at a peer URL, which clients do not use
 
 	mayCause         []ID           // the findings that a known defect can cause
 	fixSteps         []display.Step // host-specific steps that replace the check's steps
@@ -95,7 +95,7 @@ func (f Finding) showsWhyItStopped() bool {
 	if f.Source == Host {
 		return f.ID == MemberStopped || f.Severity == cluster.Critical
 	}
-	return f.Source == Log && !f.hasEnded() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
+	return f.Source == Log && !f.hasEnded() && (f.ID.Has(StopsMember) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
 }
 
 // affectsClients reports whether the finding affects clients, now or after the next restart, even though it
@@ -115,13 +115,13 @@ func (f Finding) affectsClients() bool {
 // canAffect reports whether the finding can affect the given member. An empty member means the whole cluster.
 func (f Finding) canAffect(member string) bool {
 	own := f.Member
-	if f.forClients {
-		own = f.presenter
+	if f.isServerCert {
+		own = f.certMember
 	}
 	return own == "" || member == "" || own == member
 }
 
-// About reports whether the finding names that member.
+// About reports whether the finding names the given member.
 func (f Finding) About(member string) bool {
 	return f.Member == member || slices.Contains(f.Members, member)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// On a member's host, the findings are the same as from elsewhere, but they can also show where the relevant
-// setting is configured.
+// This file adds to a finding the file and line in which the relevant setting is configured, if the member is
+// on this host.
 
 // relevantFlags maps findings from sources other than the host to the etcd flags that are relevant to them.
 var relevantFlags = map[ID][]string{
@@ -30,7 +30,7 @@ func (in *inspection) withSettings(findings []Finding) []Finding {
 			continue
 		}
 
-		// Several sources may show the same fault.
+		// Several sources may report the same fault, so add the settings only to the first such finding.
 		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canAffect(in.label()) }) {
 			continue
 		}
@@ -65,7 +65,7 @@ func (in *inspection) localClientURLs(e *Evidence) []Finding {
 		return nil
 	}
 
-	s := search{Evidence: e}
+	s := detectorRun{Evidence: e}
 	eachMember(findLocalClientURL)(&s)
 	return s.found
 }
@@ -82,7 +82,7 @@ func (s *Situation) joinExistingCluster(label string) []display.Step {
 	if state.Value.Unknown() || state.Value.Is("existing") {
 		return nil
 	}
-	return do(fmt.Sprintf("If %s was just added with `member add` and has never served requests, "+
+	return singleStep(fmt.Sprintf("If %s was just added with `member add` and has never served requests, "+
 		"it has bootstrapped another cluster because %v is not \"existing\". "+
 		"Only in that case, stop it, correct that setting, move its data directory aside, and start it.", label, state))
 }

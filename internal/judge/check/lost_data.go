@@ -89,10 +89,10 @@ func recoverData(s *Situation, f Finding) []display.Step {
 	switch {
 	case platformReplaces && cluster.IsTrue(s.Verdict.HasQuorum):
 		s.usedSite = true
-		return do("The other members have a quorum. "+own.Text, own.Commands...)
+		return singleStep("The other members have a quorum. "+own.Text, own.Commands...)
 	case cluster.IsTrue(s.Verdict.HasQuorum):
-		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
-	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The member may have stopped before reading the whole member list.
+		return singleStep("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
+	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The log may undercount the voters if the member stopped early.
 		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
 			"replace this one as the runbook describes. Otherwise no quorum is left.")
 	case s.tooManyWithoutData():
@@ -107,18 +107,18 @@ func recoverData(s *Situation, f Finding) []display.Step {
 			"and continue once they have a quorum. "+own.Text, own.Commands...)
 		return append([]display.Step{replace}, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
-		return do("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
+		return singleStep("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
 			"Then move this member's data aside and replace it:", replace)
 	}
 
 	text, repair := s.repairQuorum()
-	return do("Keep a copy of its data directory. If the other members have a quorum, replace this one with the first command. "+
+	return singleStep("Keep a copy of its data directory. If the other members have a quorum, replace this one with the first command. "+
 		"If there are no others, or they cannot be started, use the second. "+text, replace, repair)
 }
 
 func (s *Situation) recoverCluster(why string) []display.Step {
 	text, repair := s.repairQuorum()
-	return do(why+" Copy each member's data directory and pass every copy to this command. "+text, repair)
+	return singleStep(why+" Copy each member's data directory and pass every copy to this command. "+text, repair)
 }
 
 // repairQuorum returns the `repair quorum` command, which finds the latest data, and a description of it. A
@@ -126,7 +126,7 @@ func (s *Situation) recoverCluster(why string) []display.Step {
 func (s *Situation) repairQuorum() (text, command string) {
 	const does = "It changes nothing and prints how to recreate the cluster from the latest data"
 	command = s.ctl("repair quorum --data-dir=COPY")
-	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // The command only reads the directory.
+	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // No copy is needed, because the command only reads the directory.
 		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
 	} else if dir := s.Config.Site.DataDir; dir != "" && dir != platform.DefaultDataDir {
 		command += " --member-data-dir=" + display.ShellQuote(dir)
@@ -193,8 +193,8 @@ func (s *Situation) moveDataAside(label, add string) []string {
 
 	s.usedSite = true
 	checks := platform.RequireNoExternalWAL(m.Site)
-	if m.Process == nil { // If etcd is running there, it is the wrong machine or the member was already replaced.
-		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir),
+	if m.Process == nil { // Guard the script: a running etcd would mean the wrong host or a replaced member.
+		checks = append(checks, display.Require(platform.UnlockedCondition(m.Site.DataDir),
 			"etcd is running here. If this is the member to replace, stop it first."))
 	}
 

@@ -13,8 +13,9 @@ import (
 // MonitorThrottled is the ID of the check for probes that the exporter's own CPU limit may have delayed.
 const MonitorThrottled ID = "monitor_throttled"
 
-// Throttling must explain slow probes in this many intervals, spread over this long. A single burst of work,
-// such as a reload, does not call for a higher limit.
+// Throttling is reported only if it explains slow probes in at least minThrottledIntervals intervals that
+// span at least minThrottledSpan. A single burst of work, such as a reload, does not call for a higher CPU
+// limit.
 const (
 	minThrottledIntervals = 3
 	minThrottledSpan      = 30 * time.Second
@@ -42,9 +43,9 @@ type SlowProbes struct {
 	Throttled time.Duration
 }
 
-// explained reports whether throttling can account for at least half of the time that the probes took.
-// They run one after another, so one pause of the process cannot have delayed them all.
-func (p SlowProbes) explained() bool { return p.Throttled >= p.Took/2 }
+// explainedByThrottling reports whether throttling can account for at least half of the total time that the probes took.
+// The total is used because the probes run one after another, so a single pause cannot have delayed them all.
+func (p SlowProbes) explainedByThrottling() bool { return p.Throttled >= p.Took/2 }
 
 // ThrottlingFindings returns a finding if throttling explains recent slow probes, which must be sorted oldest first.
 func ThrottlingFindings(slow []SlowProbes) []Finding {
@@ -54,7 +55,7 @@ func ThrottlingFindings(slow []SlowProbes) []Finding {
 	var explained, total int
 	for _, p := range slow {
 		total += p.Count
-		if p.explained() && !slices.Contains(slowAnyway, p.Member) {
+		if p.explainedByThrottling() && !slices.Contains(slowAnyway, p.Member) {
 			explained += p.Count
 			intervals = append(intervals, p.At)
 		}
@@ -67,7 +68,7 @@ func ThrottlingFindings(slow []SlowProbes) []Finding {
 	}
 
 	return []Finding{{
-		ID: MonitorThrottled, Severity: cluster.Warning, slowRegardless: slowAnyway,
+		ID: MonitorThrottled, Severity: cluster.Warning, slowBeyondThrottling: slowAnyway,
 		Text:    "etcd-monitor is being throttled by its own CPU limit, so etcd may be faster than the probes suggest.",
 		Figures: []string{fmt.Sprintf("The throttling was long enough to explain %d of the last %d slow probes.", explained, total)},
 	}}
@@ -78,7 +79,7 @@ func slowBeyondThrottling(slow []SlowProbes) (members []string) {
 	explained, total := map[string]int{}, map[string]int{}
 	for _, p := range slow {
 		total[p.Member] += p.Count
-		if p.explained() {
+		if p.explainedByThrottling() {
 			explained[p.Member] += p.Count
 		}
 	}
@@ -96,7 +97,7 @@ func slowBeyondThrottling(slow []SlowProbes) (members []string) {
 // it must do so for most members.
 func (f Finding) throttlingExplains(s *Situation, member string) bool {
 	if member == "" {
-		return 2*len(f.slowRegardless) < len(s.Verdict.Members)
+		return 2*len(f.slowBeyondThrottling) < len(s.Verdict.Members)
 	}
-	return !slices.Contains(f.slowRegardless, member)
+	return !slices.Contains(f.slowBeyondThrottling, member)
 }

@@ -14,32 +14,32 @@ import (
 
 const (
 	maxGroups       = 2048
-	maxCallers      = 16 // per group
-	maxAddressBytes = 64 // bytes
+	maxCallers      = 16 // the maximum number of client addresses tracked per group
+	maxAddressBytes = 64 // the maximum length of a client address
 
 	othersLabel = "(others)"
 	binaryKeys  = "(binary keys)"
 	noKey       = "(no key)"
 )
 
-// group counts the slow requests of one kind for one prefix or resource.
-type group struct {
+// requestGroup counts the slow requests of one kind for one prefix or resource.
+type requestGroup struct {
 	name      string
 	op        operation
 	expensive bool
 
 	took        tally
-	bytes, keys int64 // the maximum in any one request
+	bytes, keys int64 // the largest size and key count of any one request
 	callers     map[string]int64
 }
 
-// groups holds the request groups that took the most time. The remaining requests are totalled under "(others)".
-type groups struct {
-	byName map[string]*group // by outcome, operation and prefix
+// requestGroups holds the request groups that took the most time. The remaining requests are totalled under "(others)".
+type requestGroups struct {
+	byName map[string]*requestGroup // keyed by whether it is expensive, its operation and its key prefix
 	buffer []byte
 }
 
-func (gs *groups) add(r *request) *group {
+func (gs *requestGroups) add(r *request) *requestGroup {
 	if len(gs.byName) >= maxGroups {
 		gs.mergeMinorGroups()
 	}
@@ -53,7 +53,7 @@ func (gs *groups) add(r *request) *group {
 	return g
 }
 
-func (gs *groups) get(worked bool, op operation, prefix []byte) *group {
+func (gs *requestGroups) get(worked bool, op operation, prefix []byte) *requestGroup {
 	outcome := byte('-')
 	if worked {
 		outcome = '+'
@@ -62,7 +62,7 @@ func (gs *groups) get(worked bool, op operation, prefix []byte) *group {
 
 	g := gs.byName[string(gs.buffer)]
 	if g == nil {
-		g = &group{name: resourceName(string(prefix)), op: op, expensive: worked}
+		g = &requestGroup{name: resourceName(string(prefix)), op: op, expensive: worked}
 		if isBinary(prefix) {
 			g.name = binaryKeys
 		}
@@ -78,7 +78,7 @@ func isBinary(prefix []byte) bool {
 		len(prefix) < 64 && bytes.ContainsRune(prefix, utf8.RuneError)
 }
 
-func (g *group) addCaller(host string, requests int64) {
+func (g *requestGroup) addCaller(host string, requests int64) {
 	if g.callers == nil {
 		g.callers = map[string]int64{}
 	}
@@ -90,7 +90,7 @@ func (g *group) addCaller(host string, requests int64) {
 
 // mergeMinorGroups merges the less significant half of the groups into "(others)". That makes room for new groups, so an
 // expensive one is found however late in the log it first appears.
-func (gs *groups) mergeMinorGroups() {
+func (gs *requestGroups) mergeMinorGroups() {
 	keys := slices.SortedFunc(maps.Keys(gs.byName), func(a, b string) int {
 		return cmp.Or(compareByCost(gs.byName[a], gs.byName[b]), cmp.Compare(a, b))
 	})
@@ -103,7 +103,7 @@ func (gs *groups) mergeMinorGroups() {
 	}
 }
 
-func (g *group) merge(other *group) {
+func (g *requestGroup) merge(other *requestGroup) {
 	g.took.merge(other.took)
 	g.bytes, g.keys = max(g.bytes, other.bytes), max(g.keys, other.keys)
 	for host, requests := range other.callers {
@@ -112,7 +112,7 @@ func (g *group) merge(other *group) {
 }
 
 // compareByCost sorts expensive groups before those that only waited, and then by descending total time.
-func compareByCost(a, b *group) int {
+func compareByCost(a, b *requestGroup) int {
 	switch {
 	case a.expensive && !b.expensive:
 		return -1
@@ -179,7 +179,7 @@ func resourceName(prefix string) string {
 // tally holds the count, sum and maximum of a set of durations.
 type tally struct {
 	n       int64
-	sum     float64 // seconds, because a Duration can overflow
+	sum     float64 // in seconds, because a time.Duration could overflow
 	longest time.Duration
 }
 

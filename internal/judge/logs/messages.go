@@ -25,10 +25,10 @@ const (
 
 // Warning is an etcd warning or error that belongs to no finding.
 type Warning struct {
-	ID       check.ID `json:"id,omitempty"` // empty if its meaning is unknown
+	ID       check.ID `json:"id,omitempty"` // the matching check, or empty if the warning is not recognised
 	Text     string   `json:"text"`         // the text of the first matching line
 	Count    int64    `json:"count"`
-	Meaning  string   `json:"meaning,omitempty"` // empty if it is unknown
+	Meaning  string   `json:"meaning,omitempty"` // an explanation, or empty if the warning is not recognised
 	Harmless bool     `json:"harmless"`
 }
 
@@ -37,7 +37,7 @@ type repeatedLine struct {
 	rule       *messageRule
 	quote      string
 	count      int64
-	recurrence            // zero for the lines of other programs
+	recurrence            // when the line recurs; zero for lines from programs other than etcd
 	caller     netip.Addr // the remote address in the last line, if any
 
 	variants map[string]*repeatedLine // the distinct lines, if the rule is a generic one
@@ -104,7 +104,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 	for name := range e.Names() {
 		telling := slices.ContainsFunc(quotedFieldSuffixes, func(end string) bool { return strings.HasSuffix(name, end) })
 		if value := e.Text(name); telling && len(fields) < maxQuoted && !slices.Contains([]string{"", "[]", "null"}, string(value)) {
-			fields = append(fields, clip([]byte(name))+"="+masked(value))
+			fields = append(fields, truncateText([]byte(name))+"="+masked(value))
 		}
 	}
 	if len(fields) == 0 {
@@ -114,7 +114,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 }
 
 // masked returns log text with recognisable secrets masked, truncated to maxTextBytes bytes.
-func masked(text []byte) string { return clip([]byte(logging.MaskExternal(string(text)))) }
+func masked(text []byte) string { return truncateText([]byte(logging.MaskExternal(string(text)))) }
 
 func hasPrefix(line []byte, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return bytes.HasPrefix(line, []byte(prefix)) })
@@ -178,7 +178,7 @@ func (a *Analysis) reportClientErrors() (all []Finding) {
 	return all
 }
 
-var numbers = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
+var numberPattern = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
 
 // addWarning records a line that matches no problem type, unless the timeline and the cause analysis already
 // cover it.
@@ -195,7 +195,7 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 		return
 	}
 
-	key := numbers.ReplaceAllString(clip(e.Message), "0")
+	key := numberPattern.ReplaceAllString(truncateText(e.Message), "0")
 	if m != nil {
 		key = m.explanation()
 	} else if len(a.warnings) >= maxWarnings && a.warnings[key] == nil {

@@ -35,7 +35,7 @@ var hostProblems = []problemType{
 		id: check.OutOfMemory, level: etcdlog.Error, text: "ran out of memory",
 		phrases: []string{"out of memory", "Out of memory", "Killed process", "oom-kill"},
 	},
-	{ // etcd maps 10 GiB of address space for its database, however small that is.
+	{ // The text mentions ulimit -v because etcd maps 10 GiB of address space, however small its database is.
 		id: check.OutOfMemory, level: etcdlog.Error, phrases: []string{"cannot allocate memory"},
 		text: "could not allocate memory: its host has too little, or its address space (ulimit -v) or locked memory is limited",
 	},
@@ -56,7 +56,7 @@ var hostProblems = []problemType{
 		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart, text: "another process is using its data directory",
 		phrases: []string{"file already locked"},
 	},
-	{ // etcd logs these after ten seconds of waiting, whatever the reason.
+	{ // etcd logs these phrases whenever opening the database takes ten seconds, even if it is not locked.
 		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart,
 		text:    "its database is slow to open, or another process is using its data directory",
 		phrases: []string{"db file is flocked by another process", "another etcd process is using"},
@@ -92,7 +92,7 @@ var dataProblems = []problemType{
 			"failed to find database snapshot file", "of the backend is missing", "does not match with snapshot", "is older than snapshot index",
 		},
 	},
-	{ // Later releases word this error differently.
+	{ // Only old releases use this wording, so the text can suggest an upgrade.
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, phrases: []string{"wal: max entry size limit exceeded"},
 		text: "its write-ahead log is damaged, or has an entry that is truncated or larger than 10 MB; from 3.5.7 onwards, etcd starts despite such an entry",
 	},
@@ -333,12 +333,12 @@ var runtimeProblems = []problemType{
 	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot load its certificate or key",
 		phrases: []string{"self-signed c", "could not get certs", "failed to find any PEM", "private key does not match"},
-		// Data directory errors name the directory as such. Only certificate and key errors are logged
-		// without context.
+		// A bare "open" error must concern a certificate or a key, because etcd's errors about the data
+		// directory say so explicitly.
 		pattern: regexp.MustCompile(`^((listener|discovery) failed: )?open \S+: no such file`),
 	},
 	{
-		id: check.CertificateFiles, level: etcdlog.Fatal, broad: true, verb: doesNotStart, text: "it cannot load its certificate or key",
+		id: check.CertificateFiles, level: etcdlog.Fatal, mayMatchHarmless: true, verb: doesNotStart, text: "it cannot load its certificate or key",
 		phrases: []string{".crt", ".pem", ".key", "tls: ", "x509: ", "TLS", "cert-file", "key-file"},
 	},
 	{
@@ -383,12 +383,12 @@ var runtimeProblems = []problemType{
 		phrases: []string{"certificate authentication failed", "CommonName authentication failed"},
 	},
 	{
-		id: check.CertificateRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true, vague: true,
+		id: check.CertificateRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true, namesNoCause: true,
 		text:    "has connections that are failing because a certificate is missing or rejected",
 		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
 	},
 	{ // Any program can connect to a peer port, so only outgoing connections are certain to involve a peer.
-		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true, vague: true,
+		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true, namesNoCause: true,
 		text:    "is rejecting connections without TLS on its peer port, either from a peer that has an http URL for it or from another program",
 		pattern: regexp.MustCompile(`^rejected connection.*does not look like a TLS handshake`),
 	},
@@ -442,8 +442,8 @@ var fallbackProblems = []problemType{
 			"cannot create bucket", "failed to delete a ", "failed to write to a bucket", "key into bucket", "key from bucket",
 		},
 	},
-	{ // etcd closes its listeners itself when it shuts down.
-		id: check.Crashed, level: etcdlog.Fatal, vague: true, verb: hasStopped,
+	{ // These errors result from etcd closing its own listeners during a shutdown.
+		id: check.Crashed, level: etcdlog.Fatal, namesNoCause: true, verb: hasStopped,
 		text: "it was already shutting down, and the log does not show why",
 		phrases: []string{
 			"server is stopping", "http: Server closed", "mux: server closed", "mux: listener closed", "the server has been stopped",
@@ -463,8 +463,8 @@ var fallbackProblems = []problemType{
 		phrases: []string{"status=203/EXEC"},
 		pattern: regexp.MustCompile(`code=exited, status=2[0-4]\d/[A-Z]`), // systemd's own exit codes; see systemd.exec(5).
 	},
-	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, vague: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
+	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, namesNoCause: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGQUIT", phrases: []string{"SIGQUIT: quit"}},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGABRT", phrases: []string{"SIGABRT: abort"}},
-	{id: check.Crashed, level: etcdlog.Fatal, vague: true, broad: true, phrases: []string{""}},
+	{id: check.Crashed, level: etcdlog.Fatal, namesNoCause: true, mayMatchHarmless: true, phrases: []string{""}},
 }

@@ -60,11 +60,11 @@ type Database struct {
 	// for a plain database.
 	Packing []Layer
 
-	limits      *limits
+	limits      *unpackLimits
 	closers     []func()
 	nextBackup  func() string // returns the name of another database in the archive, or ""
 	skippedCopy bool          // a copied database file in an archive was skipped
-	sealed      *SealedError  // set if an unreadable archive entry may be a database
+	sealedErr   *SealedError  // set if an unreadable archive entry may be a database
 }
 
 // Layer is one layer of compression or archiving around a database.
@@ -99,7 +99,7 @@ func (d *Database) CheckUnique() error {
 
 // isAnotherBackup reports whether an archive entry contains a database. It ignores the temporary files of a
 // data directory.
-func (l *limits) isAnotherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
+func (l *unpackLimits) isAnotherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
 	if strings.HasSuffix(name, ".snap.db") || strings.Contains(name, "db.tmp") {
 		return false
 	}
@@ -120,10 +120,10 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		err = d.find(io.NewSectionReader(c, 0, size), maxLayers, true)
 	}
 
-	if errors.Is(err, ErrNoDatabase) && d.sealed != nil {
-		err = d.sealed
+	if errors.Is(err, ErrNoDatabase) && d.sealedErr != nil {
+		err = d.sealedErr
 	}
-	if errors.Is(err, ErrNoDatabase) { // The search ignores errors in archive entries.
+	if errors.Is(err, ErrNoDatabase) { // An exceeded limit may be the real cause, as errors in archive entries are ignored.
 		err = cmp.Or(d.limits.unpacked.err(), d.limits.searchErr, err)
 	}
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
@@ -137,7 +137,7 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		return nil, err
 	}
 
-	own := &byteBudget{left: d.Size + maxUnusedBytes, exceeded: errTooLong}
+	own := &byteBudget{left: d.Size + maxUnusedBytes, exceededErr: errTooLong}
 	d.Reader = own.limit(d.Reader)
 	d.limits.unpacked.left += maxUnpackRatio * size
 	return d, nil
@@ -198,7 +198,7 @@ func (d *Database) find(r io.Reader, layers int, copies bool) error {
 }
 
 func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
-	search := &byteBudget{left: maxSearchBytes, exceeded: errSearchLimit}
+	search := &byteBudget{left: maxSearchBytes, exceededErr: errSearchLimit}
 	for t := tar.NewReader(search.limit(r)); ; {
 		h, err := t.Next()
 		d.limits.searchErr = cmp.Or(d.limits.searchErr, search.err())
@@ -211,10 +211,10 @@ func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
 
 		found := d.findInEntry(t, h.Name, h.Size, layers, copies)
 		if found {
-			search.left = math.MaxInt64 // the database has its own limit
+			search.left = math.MaxInt64 // lift the search limit; reads of the database are limited separately
 			d.nextBackup = func() string {
 				search.left = maxSearchBytes
-				// Damage after the database does not affect it and only ends the search.
+				// Ignore errors: damage later in the archive does not affect the database that was found.
 				for h, err := t.Next(); err == nil; h, err = t.Next() {
 					if d.limits.isAnotherBackup(t, h.Name, h.Size, layers, copies) {
 						return h.Name
@@ -255,14 +255,14 @@ func (d *Database) noteSealedZip(f *zip.File, encrypted bool) {
 	switch {
 	case notBackupReason(File{Name: f.Name, Size: int64(f.UncompressedSize64)}) != "":
 	case encrypted:
-		d.sealed = &SealedError{"a password-protected zip archive", "unzip"}
+		d.sealedErr = &SealedError{"a password-protected zip archive", "unzip"}
 	default:
-		d.sealed = &SealedError{"a zip archive that is damaged, or compressed in an unusual way", "7z x"}
+		d.sealedErr = &SealedError{"a zip archive that is damaged, or compressed in an unusual way", "7z x"}
 	}
 }
 
 // nextBackupInZip returns the name of the first zip entry that contains a database, or "".
-func (l *limits) nextBackupInZip(files []*zip.File, layers int, copies bool) string {
+func (l *unpackLimits) nextBackupInZip(files []*zip.File, layers int, copies bool) string {
 	for _, f := range files {
 		c, err := f.Open()
 		if err != nil {
@@ -281,12 +281,12 @@ func (l *limits) nextBackupInZip(files []*zip.File, layers int, copies bool) str
 // findInEntry looks for the database in an archive entry of size bytes and reports whether it was found.
 func (d *Database) findInEntry(r io.Reader, name string, size int64, layers int, copies bool) (found bool) {
 	inner := &Database{limits: d.limits}
-	err := inner.find(r, layers, copies) // damage to the archive itself shows up at the next entry
+	err := inner.find(r, layers, copies) // if the archive itself is damaged, reading its next entry fails
 	if err == nil && !copies && len(inner.Packing) == 0 && size%sectorSize != HashSize {
 		d.skippedCopy, err = true, ErrNoDatabase
 	}
 	if sealed, is := errors.AsType[*SealedError](err); is && notBackupReason(File{Name: name, Size: size}) == "" {
-		d.sealed = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " after extracting it"}
+		d.sealedErr = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " after extracting it"}
 	}
 
 	if err != nil {

@@ -26,14 +26,14 @@ func TestPromise(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := promise.Kept(before, written(t, r)); err != nil {
+		if err := promise.CheckJSONPreserved(before, written(t, r)); err != nil {
 			t.Errorf("%s: a released version wrote this record, and %v", file, err)
 		}
 	}
 }
 
-// TestPromiseCountedBackupsStillCount: what a release counted as a backup, or as a tested one, still counts.
-func TestPromiseCountedBackupsStillCount(t *testing.T) {
+// TestPromiseScanStillRecognisesOldBackups: what a release counted as a backup, or as a tested one, still counts.
+func TestPromiseScanStillRecognisesOldBackups(t *testing.T) {
 	root := usualDirectories(t)
 	kinds, err := os.ReadDir(root)
 	if err != nil {

@@ -26,7 +26,7 @@ func ReadRecord(ctx context.Context, backend Backend, file File) (Record, error)
 	if r.Tail != "" {
 		tail, _ = readTail(ctx, backend, file) // if the file is unreadable, only sizes are compared
 	}
-	return r.matching(file, tail)
+	return r.recordFor(file, tail)
 }
 
 // RecordPath returns the path of a backup's record, for use in messages.
@@ -109,16 +109,17 @@ func readAt(ctx context.Context, l location) (Record, error) {
 // contentError means that a record file was read but is invalid or has an unsupported format.
 type contentError struct{ error }
 
-// Store saves a backup by calling put and writes its record. The two files cannot be replaced atomically, so
-// Store first writes a record that contains both the new and the old one. Whether or not put succeeds, one of
-// the two then describes the file. If only writing the record fails, the backup is still saved.
+// Store saves a backup by calling put and writes its record. The two files cannot be replaced together
+// atomically, so when overwriting a backup, Store first writes the new record with the old one embedded in
+// Replaces. Whether or not put succeeds, one of the two then describes the file. If only writing the record
+// fails, the backup is still saved.
 func Store(ctx context.Context, backend Backend, name string, r Record, put func() error) error {
 	old, from, err := readFirst(ctx, locations(backend, name))
 	replaces := err == nil
 	if replaces {
 		both := r
 		both.Replaces = &old
-		_ = writeAt(ctx, from, both, "") // if this fails, so does the last step, which reports it
+		_ = writeAt(ctx, from, both, "") // an error would recur, and be reported, when the final record is written
 	}
 
 	if err := put(); err != nil {
@@ -141,15 +142,16 @@ func WriteRecord(ctx context.Context, backend Backend, name string, r Record) er
 	return writeAt(ctx, ownLocation(ctx, backend, name), r, "")
 }
 
-// UpdateRecord writes the record of an existing backup, which may belong to any tool. The record is written
-// as a visible file only if it already was one and no other tool is misled by it.
+// UpdateRecord writes the record of an existing backup, which may belong to any tool. It writes to NAME.json
+// beside the backup only if the record is already there and misleads no other tool. Otherwise it uses a
+// location that other tools ignore.
 func UpdateRecord(ctx context.Context, backend Backend, name string, r Record) error {
 	t := toolOf(ctx, backend, name)
 	to := safeLocation(backend, name, t)
 	if _, from, err := readFirst(ctx, locations(backend, name)); err == nil && t == nil {
 		to = from
 	}
-	if to.String() == beside(backend, name).String() {
+	if to.String() == besideLocation(backend, name).String() {
 		return writeAt(ctx, to, r, "")
 	}
 	return writeAt(ctx, to, r, backend.Path(name))
@@ -167,7 +169,7 @@ func CopyRecord(ctx context.Context, from Backend, name, file string) error {
 	}
 
 	to, local := Of(file)
-	if l.name == beside(from, name).name {
+	if l.name == besideLocation(from, name).name {
 		return WriteRecord(ctx, to, local, r)
 	}
 	return UpdateRecord(ctx, to, local, r)
@@ -189,7 +191,7 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 		return put()
 	}
 	if directory := filepath.Dir(l.String()); filepath.Base(filepath.Dir(directory)) == outsideDirectory {
-		if err := os.MkdirAll(directory, 0o755); err != nil { // serve may run as another user
+		if err := os.MkdirAll(directory, 0o755); err != nil { // `etcd-monitor serve` reads records, and may run as another user
 			return err
 		}
 	}
@@ -207,9 +209,9 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 	return os.Chtimes(l.String(), time.Time{}, taken)
 }
 
-// matching returns the record that matches the file's size and tail: either r or the record that r was
+// recordFor returns the record that matches the file's size and tail: either r or the record that r was
 // about to replace. An empty tail means unknown.
-func (r Record) matching(file File, tail string) (Record, error) {
+func (r Record) recordFor(file File, tail string) (Record, error) {
 	for c := &r; c != nil; c = c.Replaces {
 		if c.Size == file.Size && (c.Tail == "" || tail == "" || c.Tail == tail) {
 			found := *c

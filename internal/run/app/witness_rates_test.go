@@ -24,7 +24,7 @@ type steadyLoad struct {
 func startSteadyLoad(t *testing.T, random *rand.Rand, metricsInterval, pageDelay time.Duration) steadyLoad {
 	members, began := fake.New(t, 1), time.Now()
 	members.Server(0).SetScript(fake.Script{BeforeMetrics: func(ctx context.Context) {
-		members.Expose(fmt.Sprintln("process_cpu_seconds_total", time.Since(began).Seconds()))
+		members.SetMetricsText(fmt.Sprintln("process_cpu_seconds_total", time.Since(began).Seconds()))
 		background.Sleep(ctx, pageDelay)
 	}})
 
@@ -60,7 +60,7 @@ func (l steadyLoad) wantSteadyRate(scrapeInterval time.Duration, warmUp int, bet
 
 func (l steadyLoad) fetches() float64 { return float64(l.member.Calls()["GET /metrics"]) }
 
-func TestSteadyLoadHasASteadyRate(t *testing.T) {
+func TestConstantLoadReportsConstantRate(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	for _, c := range []struct{ scrape, metrics, pageDelay time.Duration }{

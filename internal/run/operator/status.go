@@ -44,16 +44,16 @@ func (a *clusterReport) message() string {
 	}
 
 	text := a.Summary + " Findings: " + strings.Join(ids, ", ") + "."
-	faults, _ := check.Split(a.Findings)
+	faults, _ := check.SplitFaultsAndRemarks(a.Findings)
 	if steps := check.Plan(faults); len(steps) > 0 {
 		text += " Next: " + steps[0].String()
 	}
 	return text
 }
 
-// status builds an EtcdCluster's status from the exporter's report a, or from err if there is no report. The
-// previous status only supplies the conditions' transition times, and messages that differ in nothing but
-// their measurements.
+// status builds an EtcdCluster's status from the exporter's report a, or from err if there is no report. From
+// the previous status it keeps only the conditions' transition times, and any message whose only change is a
+// measured value; see setCondition.
 func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus {
 	s := v1alpha1.EtcdClusterStatus{Phase: v1alpha1.PhaseUnknown, Conditions: slices.Clone(t.Status.Conditions)}
 	set := func(kind string, is metav1.ConditionStatus, reason, message string) {
@@ -61,9 +61,9 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 	}
 	t.setSecretCondition(&s.Conditions)
 	switch {
-	case t.fault != nil:
-		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "Invalid", t.fault.Error())
-		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NotMonitored", t.fault.Error())
+	case t.invalidErr != nil:
+		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "Invalid", t.invalidErr.Error())
+		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NotMonitored", t.invalidErr.Error())
 		return s
 	case errors.Is(err, errNotLoaded), errors.Is(err, errNotObserved):
 		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "NotLoaded", err.Error())
@@ -78,7 +78,7 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 		return s
 	}
 
-	sentences := slices.Concat([]string{"The cluster is monitored under the name " + t.label() + "."}, t.ignoredSettings(), t.warnings)
+	sentences := slices.Concat([]string{"The cluster is monitored under the name " + t.clusterName() + "."}, t.ignoredSettings(), t.warnings)
 	set(v1alpha1.ConditionMonitored, metav1.ConditionTrue, "Valid", strings.Join(sentences, " "))
 	s.Phase = cmp.Or(phases[a.State], v1alpha1.PhaseUnknown)
 	reason := s.Phase

@@ -69,11 +69,11 @@ type Options struct {
 
 	Settings       config.API
 	Site           promql.Site                 // label settings for discovery targets and dashboards
-	DefaultCluster func() string               // for requests that name no cluster
-	Ctl            func(cluster string) string // returns the ctl command prefix for a cluster; nil for one without flags
+	DefaultCluster func() string               // returns the cluster to use if a request names none
+	Ctl            func(cluster string) string // returns a cluster's ctl command prefix; nil means "etcd-monitor ctl"
 	Configuration  func() *config.File         // returns the active configuration, or nil if there is none
 	Reload         func() error                // reloads the configuration
-	ScrapeCap      func() time.Duration        // caps the scrape timeout requested in the header
+	ScrapeCap      func() time.Duration        // returns the upper limit for the scrape timeout that Prometheus requests
 
 	NoExport    bool     // serve no metrics
 	Dashboards  bool     // serve the Grafana dashboards
@@ -90,7 +90,7 @@ type api struct {
 	cache         responseCache
 	eventStreams  *concurrencyLimiter // limits event streams
 	pageStreams   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
-	scopes        *scopes
+	scopes        *scopedHandlerCache
 }
 
 // New returns the handler for all routes.
@@ -98,21 +98,20 @@ func New(o Options) http.Handler { return newAPI(o).handler() }
 
 func newAPI(o Options) *api {
 	o.Settings.Timeout = cmp.Or(max(o.Settings.Timeout, 0), defaultTimeout)
-	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultConcurrent)
+	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultMaxConcurrent)
 	if o.Ctl == nil {
 		o.Ctl = func(string) string { return "etcd-monitor ctl" }
 	}
 
 	return &api{
-		Options: o, startTime: time.Now(), proxySlots: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
-		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopes{},
+		Options: o, startTime: time.Now(), proxySlots: make(chan struct{}, maxConcurrentProxyReads), limits: newLimits(o.Settings),
+		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopedHandlerCache{},
 	}
 }
 
-// UnauthenticatedPaths returns the paths that need no authentication even if the server requires a password for all
-// others, because they only show the state of etcd-monitor itself. The unprefixed paths are included too:
-// they respond with an error that gives the correct path, which a probe without a password must be able to
-// see.
+// UnauthenticatedPaths returns the paths that never need authentication, because they only show the state of
+// etcd-monitor itself. Each path is listed with and without the prefix, so that a health probe that omits the
+// prefix gets the error that names the correct path.
 func UnauthenticatedPaths(prefix string) []string {
 	var paths []string
 	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
@@ -126,10 +125,10 @@ func ScrapeAndHealthPaths(prefix string) []string {
 	return append(UnauthenticatedPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
 }
 
-// ExemptFromHostCheck returns a function that reports whether a request is exempt from the Host header check on a
-// loopback listener. The exemption covers etcd-monitor's original routes and the files that the status page
-// loads, because programs read them through proxies that forward their own host name. All other routes are
-// protected against DNS rebinding.
+// ExemptFromHostCheck returns a function that reports whether a request is exempt from the Host header check
+// on a loopback listener. Reads of the scrape, discovery and health routes, the dashboards, and the start
+// page with its files are exempt, because programs fetch them through proxies that forward their own host
+// name. All other routes are protected against DNS rebinding.
 func ExemptFromHostCheck(prefix string) func(*http.Request) bool {
 	paths := []string{"/", "/metrics", "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
 	return func(r *http.Request) bool {
@@ -139,9 +138,9 @@ func ExemptFromHostCheck(prefix string) func(*http.Request) bool {
 }
 
 const (
-	defaultTimeout    = 30 * time.Second
-	defaultConcurrent = 256
-	apiRoot           = "/api/v1"
+	defaultTimeout       = 30 * time.Second
+	defaultMaxConcurrent = 256
+	apiRoot              = "/api/v1"
 )
 
 // route is an HTTP route with its handler and the permission that it requires.
@@ -151,12 +150,12 @@ type route struct {
 	permission permission
 	// perCluster is true if the route is about one cluster and is also served under /api/v1/clusters/{cluster}.
 	perCluster bool
-	// page is true if the route is for browsers and is not listed in openapi.yaml.
-	page bool
+	// isPage is true if the route is for browsers and is not listed in openapi.yaml.
+	isPage bool
 }
 
 func (a *api) routes() []route {
-	// Both wrappers apply the API's rate and concurrency limits.
+	// Both of the following handler wrappers apply the API's rate and concurrency limits.
 	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.withLimits(a.cachedHandler(f)) }
 	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler {
 		return a.withLimits(a.jsonErrors(f))
@@ -175,7 +174,7 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/alerts", permission: permRead, handler: read(a.activeAlerts), perCluster: true},
 		{pattern: "GET /api/v1/alerts/history", permission: permRead, handler: read(a.alertHistory), perCluster: true},
 		{pattern: "GET /api/v1/events", permission: permRead, handler: read(a.events), perCluster: true},
-		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // it has its own limits
+		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // streams are limited separately
 		{pattern: "GET /api/v1/clusters", permission: permRead, handler: read(a.clusters)},
 		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.getCluster))},
 		{pattern: "GET /api/v1/silences", permission: permRead, handler: read(a.silences)},
@@ -196,7 +195,7 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/openapi.yaml", permission: permRead, handler: read(a.serveOpenAPI)},
 		{pattern: "POST " + WebhookPath, permission: permSendAlerts, handler: a.Alerts},
 
-		{pattern: "GET /-/healthy", permission: permNone, handler: http.HandlerFunc(healthy)},
+		{pattern: "GET /-/healthy", permission: permNone, handler: http.HandlerFunc(serveHealthy)},
 		{pattern: "GET /-/ready", permission: permNone, handler: http.HandlerFunc(a.ready)},
 		{pattern: "POST /-/reload", permission: permReload, handler: httpserver.Handler(a.Logger, a.reload)},
 	}
@@ -215,7 +214,7 @@ func (a *api) exportRoutes() []route {
 	if a.NoExport {
 		var table []route
 		for _, path := range []string{"/metrics", "/probe", "/sd", "/proxy"} {
-			table = append(table, route{pattern: "GET " + path, handler: http.HandlerFunc(notExported)})
+			table = append(table, route{pattern: "GET " + path, handler: http.HandlerFunc(serveExportDisabled)})
 		}
 		return table
 	}
@@ -230,7 +229,7 @@ func (a *api) exportRoutes() []route {
 	}
 }
 
-func notExported(w http.ResponseWriter, _ *http.Request) {
+func serveExportDisabled(w http.ResponseWriter, _ *http.Request) {
 	http.Error(w, "Metrics are not served: features.prometheus_export is false in the configuration.", http.StatusNotFound)
 }
 
@@ -283,7 +282,7 @@ func (a *api) handler() http.Handler {
 	}
 	csrf.SetDenyHandler(a.errorsByPath(deny))
 
-	everything := csrf.Handler(a.forCaller(a.newMux()))
+	everything := csrf.Handler(a.withCallerScope(a.newMux()))
 	shared := withRequestID(withCORS(a.Settings.CORS, everything))
 	return a.withPrefix(splitByAPI(shared, everything))
 }
@@ -307,7 +306,7 @@ func splitByAPI(apiHandler, others http.Handler) http.Handler {
 // isAPIPath reports whether a path belongs to the API, where every error is JSON.
 func isAPIPath(path string) bool { return strings.HasPrefix(path, "/api/") || path == "/health" }
 
-func healthy(w http.ResponseWriter, _ *http.Request) {
+func serveHealthy(w http.ResponseWriter, _ *http.Request) {
 	_, _ = fmt.Fprintln(w, "etcd-monitor is healthy.")
 }
 

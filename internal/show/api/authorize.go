@@ -24,7 +24,7 @@ type permission int
 const (
 	permReadAll    permission = iota // read every cluster, for data that cannot be filtered
 	permRead                         // read at least one cluster; the handler sees only readable clusters
-	permNone                         // for probes and the login
+	permNone                         // no permission; for health probes and the login
 	permChange                       // change at least one cluster; the handler checks the specific one
 	permAudit                        // read the audit log
 	permReload                       // reload the configuration; also allowed from this host without credentials
@@ -118,7 +118,7 @@ func (a *api) authorize(r *http.Request, n permission) error {
 	case permRead:
 		return may.require(may.canReadAll || len(may.bindings) > 0, "read access must be granted in the configuration (api.auth)")
 	case permChange:
-		return a.checkChangeAny(may)
+		return a.requireOperatorOnAny(may)
 	case permAudit:
 		return may.require(may.hasRoleOnAny(config.Admin), "this request requires the admin role (api.auth.bindings)")
 	case permProfile:
@@ -132,8 +132,8 @@ func (a *api) authorize(r *http.Request, n permission) error {
 	return may.require(may.canReadAll, "this path shows all clusters, so it requires read access to all of them (api.auth)") // permReadAll
 }
 
-// requireRoleOrTrusted allows callers with the role, and callers that httpserver.Authorize allows.
-// If there are bindings, authentication alone is not sufficient, not even on this host.
+// requireRoleOrTrusted returns nil if the caller has the role on all clusters or passes httpserver.Authorize.
+// If role bindings are configured, an authenticated user always needs the role, even on this host.
 func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) error {
 	if may.hasRoleOnAll(role) {
 		return nil
@@ -141,15 +141,15 @@ func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) e
 	if err := httpserver.Authorize(ctx); err != nil {
 		return err
 	}
-	if may.hasBindings && may.caller.Method != httpserver.Anonymous && !may.caller.ForPath {
+	if may.hasBindings && may.caller.Method != httpserver.Anonymous && !may.caller.HasPathToken {
 		return newProblem(http.StatusForbidden, "", "this request requires the %s role on all clusters (api.auth.bindings)", role)
 	}
 	return nil
 }
 
-// checkChangeAny returns nil if the caller may change at least one cluster. Requests from this host get no special
+// requireOperatorOnAny returns nil if the caller may change at least one cluster. Requests from this host get no special
 // permission.
-func (a *api) checkChangeAny(may *rights) error {
+func (a *api) requireOperatorOnAny(may *rights) error {
 	if !a.Settings.Admin {
 		return newProblem(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
 	}
@@ -161,13 +161,13 @@ func (a *api) authorizeChange(r *http.Request, name string) error {
 	if slices.Contains(a.Fleet.Names(), name) {
 		auditRecordOf(r).Cluster = name
 	}
-	return a.checkChangeCluster(rightsOf(r), name)
+	return a.requireOperatorOn(rightsOf(r), name)
 }
 
-// checkChangeCluster returns nil if the caller may change the named cluster. It assumes that the caller has
+// requireOperatorOn returns nil if the caller may change the named cluster. It assumes that the caller has
 // read access to the cluster.
-func (a *api) checkChangeCluster(may *rights, name string) error {
-	if err := a.checkChangeAny(may); err != nil {
+func (a *api) requireOperatorOn(may *rights, name string) error {
+	if err := a.requireOperatorOnAny(may); err != nil {
 		return err
 	}
 	c, ok := a.configOf(name)
@@ -198,7 +198,7 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 			return nil
 		}
 
-		if rt.page && a.Login != nil && strings.Contains(r.Header.Get("Accept"), "text/html") {
+		if rt.isPage && a.Login != nil && strings.Contains(r.Header.Get("Accept"), "text/html") {
 			switch caller := rightsOf(r).caller; {
 			case caller.Method == httpserver.ByOIDC:
 				return a.Login.ShowForbidden(w, caller.Name)

@@ -16,7 +16,7 @@ import (
 type Benchmarks interface {
 	// Defaults returns the default settings of a run, with no cluster set.
 	Defaults() benchmark.Config
-	// Start begins a run on a cluster for the user named by. It fails with jobs.ErrRunning,
+	// Start begins a run on a cluster; by is the requesting user. It fails with jobs.ErrRunning,
 	// fleet.ErrUnknownCluster or an error from benchmark.Config.Validate.
 	Start(cluster, by string, c benchmark.Config) (jobs.Run, error)
 	// Runs lists current and recent runs, newest first.
@@ -30,8 +30,8 @@ type Benchmarks interface {
 
 const (
 	// These limits apply to benchmarks started through the API, in addition to the limit on the number of operations.
-	maxBenchmarkClients = 1000 // concurrent requests
-	maxBenchmarkValue   = 64 << 10
+	maxBenchmarkClients    = 1000 // concurrent requests
+	maxBenchmarkValueBytes = 64 << 10
 )
 
 // benchmarkRequest is the body of a request to start a benchmark. Omitted settings take their defaults from
@@ -74,7 +74,7 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 		}
 	}
 
-	if c.Ops == 0 { // the configuration limits the duration instead
+	if c.Ops == 0 { // the configured run is time-based, but API runs use an operation count
 		c.Ops, c.Duration = benchmark.Default().Ops, 0
 	}
 	c.Ops = min(c.Ops, maxOps)
@@ -90,17 +90,17 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 	case int64(c.Connections)*int64(c.Clients) > maxBenchmarkClients:
 		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
 			"connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients).withDetail("param", "clients")
-	case c.ValueSize > maxBenchmarkValue:
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValue).withDetail("param", "value_size")
+	case c.ValueSize > maxBenchmarkValueBytes:
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValueBytes).withDetail("param", "value_size")
 	}
 	if err := c.Validate(); err != nil {
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "%s", fieldNames.Replace("\n" + err.Error())[1:])
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "%s", fieldNameReplacer.Replace("\n" + err.Error())[1:])
 	}
 	return c, nil
 }
 
-// fieldNames rewrites the setting names in benchmark.Config errors to the field names of the request.
-var fieldNames = strings.NewReplacer(
+// fieldNameReplacer rewrites the setting names in benchmark.Config errors to the field names of the request.
+var fieldNameReplacer = strings.NewReplacer(
 	"\nrate: ", "\nrate_limit: ",
 	"\nkey size: ", "\nkey_size: ",
 	"\nvalue size: ", "\nvalue_size: ",
@@ -118,7 +118,7 @@ func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	c, err := b.config(a.Benchmarks.Defaults(), a.Settings.MaxBenchmark)
+	c, err := b.config(a.Benchmarks.Defaults(), a.Settings.MaxBenchmarkOps)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (a *api) runOf(id string, fallback jobs.Run) jobs.Run {
 
 func (a *api) benchmarks(q *apiRequest) (any, error) {
 	list := a.Benchmarks.Runs()
-	if len(list) == 0 && a.Archive != nil { // an empty list may mean that loading stored runs failed at startup
+	if len(list) == 0 && a.Archive != nil { // return an error, not an empty list, if the archive of past runs is down
 		if _, err := a.Archive.Records(q.Context(), store.RecordFilter{Kind: store.BenchmarkKind, Limit: 1}); err != nil {
 			return nil, storageUnavailable(err)
 		}

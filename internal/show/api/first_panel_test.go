@@ -24,13 +24,13 @@ import (
 )
 
 // For each example of the catalogue, the dashboards begin with the same finding as diagnose.
-func TestFirstPanelsAgreeWithDiagnose(t *testing.T) {
+func TestDashboardsLeadWithSameFindingAsDiagnose(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	var views []fleet.View
 	want := map[string]string{}
 	for i, e := range checktest.Examples {
-		view := e.Cluster.Judged()
+		view := e.Cluster.CheckedView()
 		view.Verdict.Cluster = string(e.ID) + strconv.Itoa(i)
 		views = append(views, view)
 

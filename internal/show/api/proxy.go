@@ -13,17 +13,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// maxProxied is the maximum number of members whose metrics are read concurrently for
+// maxConcurrentProxyReads is the maximum number of members whose metrics are read concurrently for
 // /proxy.
-const maxProxied = 16
+const maxConcurrentProxyReads = 16
 
 // proxy forwards the metrics of a member. It uses the credentials of etcd-monitor, so
 // Prometheus needs no credentials for etcd. Member and cluster must be known;
 // etcd-monitor never connects to an address from the URL.
 func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	name, err := parameter(q, "cluster")
-	id, idErr := parameter(q, "member")
+	name, err := requiredParam(q, "cluster")
+	id, idErr := requiredParam(q, "member")
 	err = errors.Join(err, idErr)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -40,7 +40,7 @@ func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 	body, err := a.memberMetrics(r.WithContext(ctx), name, cluster.ID(member))
 	switch {
 	case errors.Is(err, fleet.ErrUnknownCluster):
-		a.unknownCluster(w)
+		a.sendUnknownCluster(w)
 	case errors.Is(err, fleet.ErrUnknownMember):
 		http.Error(w, err.Error(), http.StatusNotFound)
 	case errors.Is(err, errBusy):
@@ -57,8 +57,8 @@ func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 
 var errBusy = errors.New("too many concurrent requests for member metrics")
 
-// memberMetrics reads the metrics of a member, up to a maximum size, as soon as a slot is
-// free. A slow client does not occupy the slot.
+// memberMetrics waits for a free proxy slot, then reads a member's metrics into a buffer of limited size.
+// Buffering releases the slot before the response is sent, so a slow client cannot hold it.
 func (a *api) memberMetrics(r *http.Request, name string, member cluster.ID) (*httpserver.Body, error) {
 	select {
 	case a.proxySlots <- struct{}{}:

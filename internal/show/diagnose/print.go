@@ -44,14 +44,14 @@ func Write(w io.Writer, format string, colours bool, reports ...Report) error {
 // displayReport lays out the report for text and Markdown output. The state, its cause and the next steps come
 // first, followed by the supporting details.
 func (r Report) displayReport() display.Report {
-	allFaults, allRemarks := check.Split(r.Findings)
-	faults, remarks := check.Split(check.Condense(r.Findings))
+	allFaults, allRemarks := check.SplitFaultsAndRemarks(r.Findings)
+	faults, remarks := check.SplitFaultsAndRemarks(check.Condense(r.Findings))
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.cautionSection(), r.hostSummarySection(), r.whySection(faults), r.nextSteps(allFaults), r.exporterSection(),
+			r.cautionSection(), r.hostSummarySection(), r.faultSection(faults), r.nextSteps(allFaults), r.exporterSection(),
 			r.memberSection(), blindSpotSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r), requestSection(r),
-			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
+			r.dataComparisonSection(), r.certificateSection(), backupSection(r), r.knownIssuesSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
 	}
 }
@@ -65,17 +65,18 @@ func (r Report) cautionSection() display.Section {
 	return display.Section{Items: []display.Item{{Text: "Caution: " + r.Caution}}}
 }
 
-// firstScreenLines is the maximum number of lines for the findings and their figures, so that the first step
-// is still visible on a 24-line screen. Figures that do not fit appear only in the JSON.
-const firstScreenLines = 12
+// maxFindingLines is the maximum number of lines for the findings and their supporting measurements, so that
+// the first recommended step is visible on a 24-line screen. Measurements that do not fit appear only in the
+// JSON.
+const maxFindingLines = 12
 
-func (r Report) whySection(faults []check.Finding) display.Section {
+func (r Report) faultSection(faults []check.Finding) display.Section {
 	s := display.Section{Title: "Why"}
 	if len(r.Reasons) == 0 {
 		s.Items = []display.Item{{Text: r.Summary}}
 	}
 
-	room := firstScreenLines - len(faults)
+	room := maxFindingLines - len(faults)
 	for _, f := range faults {
 		// Do not repeat the caution printed a few lines above, unless the finding is part of a chain of
 		// causes and effects.
@@ -106,7 +107,7 @@ func (r Report) nextSteps(faults []check.Finding) display.Section {
 
 // withEnvironment inserts a step that sets etcdctl's environment variables before the first step that uses etcdctl.
 func (r Report) withEnvironment(steps []display.Step) []display.Step {
-	i := slices.IndexFunc(steps, func(s display.Step) bool { return check.Uses([]display.Step{s}, "etcdctl") })
+	i := slices.IndexFunc(steps, func(s display.Step) bool { return check.StepsUseProgram([]display.Step{s}, "etcdctl") })
 	if i < 0 {
 		return steps
 	}
@@ -147,7 +148,7 @@ func (r Report) failingEndpoints() display.Section {
 	return s
 }
 
-func (r Report) dataSection() display.Section {
+func (r Report) dataComparisonSection() display.Section {
 	s := display.Section{Title: "Data"}
 	switch {
 	case r.Data == nil:
@@ -186,15 +187,15 @@ func (r Report) hasUrgentFault() bool {
 	})
 }
 
-// shouldHideSteps reports whether a remark's steps should be hidden because they would distract from an urgent fault.
-// Steps about the members, their addresses and etcd-monitor's access are always shown, because they may be
-// related to the fault in ways that no check detects.
+// shouldHideSteps reports whether the recommended steps of an informational finding should be hidden because
+// they would distract from an urgent fault. Steps about the members, their addresses and etcd-monitor's
+// access are always shown, because they may be related to the fault in ways that no check detects.
 func (r Report) shouldHideSteps(remark check.Finding) bool {
 	mayBear := slices.Contains([]check.Subject{check.Members, check.Peers, check.Access}, remark.ID.Check().Subject)
 	return r.hasUrgentFault() && remark.Severity == cluster.Info && !mayBear
 }
 
-func (r Report) defectSection(remarks []check.Finding) display.Section {
+func (r Report) knownIssuesSection(remarks []check.Finding) display.Section {
 	s := display.Section{Title: "Known issues in these versions (as of " + r.VersionsAsOf + ")"}
 	all := filterFindings(remarks, IsVersionFinding)
 	var steps []display.Step

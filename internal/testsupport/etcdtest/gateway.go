@@ -13,17 +13,16 @@ import (
 // Gateway starts etcd's TCP gateway in front of all members and returns its
 // address, as host:port. Each connection may reach a different member.
 func (c *Cluster) Gateway(ctx context.Context) (string, error) {
-	// The gateway ignores a member that was down until it retries it, by
-	// default a minute later. After a few restarts there would be no members
-	// left.
+	// Shorten the retry delay. By default, the gateway ignores a member for a minute after finding it down,
+	// so a few restarts would leave it with no members to use.
 	return c.startSubcommand(ctx, "gateway", []string{"--retry-delay=500ms"})
 }
 
-// GRPCProxy starts etcd's gRPC proxy in front of all members and returns its
-// address, as host:port and without TLS. It returns its own member list.
+// GRPCProxy starts etcd's gRPC proxy in front of all members and returns its address as host:port. The proxy
+// does not use TLS for its clients, and answers MemberList with its own list instead of the cluster's.
 func (c *Cluster) GRPCProxy(ctx context.Context) (string, error) {
 	var flags []string
-	if c.o.TLS.Client {
+	if c.opts.TLS.Client {
 		flags = []string{
 			"--cacert=" + c.certs.ca.File,
 			"--cert=" + c.certs.client.CertFile, "--key=" + c.certs.client.KeyFile,
@@ -44,7 +43,7 @@ func (c *Cluster) startSubcommand(ctx context.Context, kind string, flags []stri
 	}
 	args := append([]string{kind, "start", "--listen-addr=" + addr, "--endpoints=" + strings.Join(members, ",")}, flags...)
 	log := filepath.Join(c.dir, kind+".log")
-	p, err := c.launch(c.o.Binary, args, log)
+	p, err := c.launch(c.opts.Binary, args, log)
 	if err != nil {
 		return "", err
 	}

@@ -37,7 +37,7 @@ func (s start) stops(version string) bool {
 		}
 		m.Settings.All, m.Files = append(m.Settings.All, keys...), map[string]host.File{"config-file": file}
 	}
-	return check.StopsOnHost(&host.Host{}, m, time.Now()) != ""
+	return check.StartBlocker(&host.Host{}, m, time.Now()) != ""
 }
 
 // inEachForm returns settings, written as name=value, as flags, as variables and as keys.
@@ -125,7 +125,7 @@ func TestSoakEtcdRejectsSettingsReportedAsFatal(t *testing.T) {
 }
 
 func whatCannotStart(t *testing.T, starts []start) {
-	for _, minor := range host.Minors {
+	for _, minor := range host.KnownMinorVersions {
 		t.Run(minor, func(t *testing.T) {
 			t.Parallel()
 			etcd := binaryOf(t, minor)

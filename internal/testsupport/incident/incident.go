@@ -2,7 +2,7 @@
 // and with loads that match no known cause.
 //
 //	c := incident.NewCluster(t, "") // or etcdtest.Binary(t, "3.5")
-//	stop := incident.Stage(t, c, cause.Disk, 1)
+//	stop := incident.Inject(t, c, cause.Disk, 1)
 //
 // The members log at level info, so their logs show the incident too.
 package incident
@@ -26,14 +26,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// Kinds lists the causes that Stage can inject.
+// Kinds lists the causes of slowness that [Inject] supports.
 var Kinds = []cause.Kind{cause.Disk, cause.CPU, cause.Network, cause.LargeReads, cause.Writes, cause.Maintenance}
 
 // The prefixes of the keys that the clients use.
 const (
 	BackgroundPrefix = "/app/leases/"  // continuous small reads and writes
 	LargeReadPrefix  = "/app/reports/" // read in a single range request, for cause.LargeReads
-	FloodPrefix      = "/app/status/"  // for cause.Writes
+	FloodPrefix      = "/app/status/"  // keys written by the flood of writes, for cause.Writes
 )
 
 // NewCluster starts three members with the given binary, or with the linked etcd if binary is "". Each member
@@ -63,8 +63,8 @@ func start(t testing.TB, o etcdtest.Options) *etcdtest.Cluster {
 	return c
 }
 
-// Prepare writes the data that a cause needs. Call it before injecting any cause or measuring anything,
-// because it is itself a flood of writes.
+// Prepare writes the keys that are needed to inject the given cause of slowness. Call it before injecting any
+// cause or measuring anything, because its writes slow the cluster down too.
 func Prepare(t testing.TB, c *etcdtest.Cluster, kind cause.Kind) {
 	t.Helper()
 	if kind != cause.LargeReads && kind != cause.Maintenance {
@@ -85,9 +85,9 @@ func Prepare(t testing.TB, c *etcdtest.Cluster, kind cause.Kind) {
 	}
 }
 
-// Stage injects a cause of slowness into a member until stop is called or the test ends. A slow network and a
+// Inject injects a cause of slowness into a member until stop is called or the test ends. A slow network and a
 // flood of writes affect all members.
-func Stage(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop func()) {
+func Inject(t testing.TB, c *etcdtest.Cluster, kind cause.Kind, member int) (stop func()) {
 	t.Helper()
 	m := c.Member(member)
 	client := c.Client(t, m.Endpoint())

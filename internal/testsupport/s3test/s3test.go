@@ -43,13 +43,13 @@ func Start(t testing.TB, buckets ...string) *Server {
 	address := freeport.For(t)
 	dir, meta := t.TempDir(), t.TempDir()
 	s := &Server{URL: "http://" + address, Dir: dir, t: t, binary: buildtest.Tool(t, "versitygw"), args: []string{
-		"--access=" + AccessKey, "--secret=" + SecretKey, "--port=" + address, "--quiet", "--iam-dir=" + t.TempDir(), // needed for the right error code on an unknown access key
-		"posix", "--sidecar=" + meta, dir, // not every file system has extended attributes
+		"--access=" + AccessKey, "--secret=" + SecretKey, "--port=" + address, "--quiet", "--iam-dir=" + t.TempDir(), // without --iam-dir, an unknown access key gets the wrong error code
+		"posix", "--sidecar=" + meta, dir, // keep metadata in files, as not every file system has extended attributes
 	}}
 	for _, b := range buckets {
 		etcdtest.OK(t, os.Mkdir(filepath.Join(dir, b), 0o700))
 	}
-	Environment(t, s.URL)
+	SetAWSEnv(t, s.URL)
 	t.Cleanup(func() {
 		s.Kill()
 		if t.Failed() {
@@ -60,9 +60,9 @@ func Start(t testing.TB, buckets ...string) *Server {
 	return s
 }
 
-// Environment clears the user's AWS_ environment variables. Unless url is empty, it then points them at that
+// SetAWSEnv clears the user's AWS_ environment variables. Unless url is empty, it then points them at that
 // URL, with the access keys of a [Server].
-func Environment(t testing.TB, url string) {
+func SetAWSEnv(t testing.TB, url string) {
 	t.Helper()
 	for _, kv := range os.Environ() {
 		if name, _, _ := strings.Cut(kv, "="); strings.HasPrefix(name, "AWS_") {

@@ -12,11 +12,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// runTimeout is the timeout for a run that hangs. It is long enough for every retry of a request to stall.
+// runTimeout limits one run of the operation under test, in case it hangs. It is long enough for a request
+// and all its retries to stall and time out.
 const runTimeout = 10 * time.Minute
 
-// A Sweep records the requests of a successful run, and then injects every fault into each request, both once
-// and permanently. Each run must terminate, and must either succeed or report the correct reason. A single
+// A Sweep tests how an operation handles object store failures. It records the requests of a successful run,
+// and then repeats the operation for every combination of request and fault, injecting the fault once or
+// permanently. Each run must terminate, and must either succeed or report the correct reason. A single
 // transient fault must not fail the run.
 type Sweep struct {
 	Objects map[string][]byte // initial contents of the store for each run
@@ -46,7 +48,7 @@ func (s Sweep) Do(t *testing.T) {
 				all.Go(func() {
 					defer func() { <-turns }()
 					name := fmt.Sprintf("%s/%s %d/lasting=%t", f.name, target.kind, target.number, lasting)
-					t.Run(name, func(t *testing.T) { s.try(t, &faultInjector{target: target, fault: f, permanent: lasting}) })
+					t.Run(name, func(t *testing.T) { s.checkFault(t, &faultInjector{target: target, fault: f, permanent: lasting}) })
 				})
 			}
 		}
@@ -54,10 +56,10 @@ func (s Sweep) Do(t *testing.T) {
 	all.Wait()
 }
 
-func (s Sweep) try(t *testing.T, b *faultInjector) {
+func (s Sweep) checkFault(t *testing.T, b *faultInjector) {
 	err := s.run(t, b)
 	switch {
-	case !b.hit:
+	case !b.targetSeen:
 		t.Errorf("the request was not sent: %v", err)
 	case err == nil:
 	case b.fault.transient && !b.permanent:
@@ -82,7 +84,7 @@ func (s Sweep) run(t *testing.T, b *faultInjector) (err error) {
 func (s Sweep) runAgainst(t *testing.T, b *faultInjector) error {
 	b.store = NewMemory(s.Objects)
 	ended, end := context.WithCancel(t.Context())
-	b.ended = ended
+	b.runCtx = ended
 	url := simulated.WebServer(t, b)
 	defer end()
 
@@ -95,7 +97,8 @@ func (s Sweep) runAgainst(t *testing.T, b *faultInjector) error {
 	return err
 }
 
-// request identifies the same request across runs, even if other requests are sent concurrently.
+// request identifies an HTTP request by its kind and its position among requests of that kind. This is stable
+// across runs, even if requests of other kinds are sent concurrently.
 type request struct {
 	kind   string
 	number int // position among requests of the same kind, from 1
@@ -108,14 +111,14 @@ var variableParts = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z|uploadId=\d+|continu
 // faultInjector is a handler that wraps a store and injects a fault into one request.
 type faultInjector struct {
 	store     *Memory
-	ended     context.Context
+	runCtx    context.Context
 	target    request
 	fault     fault
 	permanent bool // later requests of the kind fail too
 
-	mu   sync.Mutex
-	seen []request
-	hit  bool
+	mu         sync.Mutex
+	seen       []request
+	targetSeen bool
 }
 
 func (b *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -124,10 +127,11 @@ func (b *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	// A server notices that the client has left only after it has read the request.
+	// Also cancel the request when the run ends. The server detects a client's disconnect only after reading
+	// the request body, so a fault that stalls could otherwise block forever.
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	defer context.AfterFunc(b.ended, cancel)()
+	defer context.AfterFunc(b.runCtx, cancel)()
 	b.fault.answer(w, r.WithContext(ctx), b.store)
 }
 
@@ -143,6 +147,6 @@ func (b *faultInjector) shouldFail(kind string) bool {
 	}
 	b.seen = append(b.seen, r)
 
-	b.hit = b.hit || r == b.target
-	return r == b.target || b.permanent && b.hit && kind == b.target.kind
+	b.targetSeen = b.targetSeen || r == b.target
+	return r == b.target || b.permanent && b.targetSeen && kind == b.target.kind
 }

@@ -30,7 +30,7 @@ const (
 	TierVariable = "ETCDTEST_TIER"
 
 	// Soaking names the environment variable that enables the soak tests and all tiers. If its value is a
-	// duration, it overrides the length of soak tests that run for a fixed time.
+	// duration, soak tests that run for a set time use that duration instead of their default.
 	Soaking = "ETCD_MONITOR_SOAK"
 
 	// OtherTier, followed by a tier name, is the skip message for a test whose tier is not selected.
@@ -85,24 +85,26 @@ func wantedTier() string {
 	return os.Getenv(TierVariable)
 }
 
-// mainJobs is the set of tests that have called MainJob.
-var mainJobs sync.Map
+// mainJobTests is the set of tests that have called MainJob.
+var mainJobTests sync.Map
 
-// MainJob allows a test to start the etcd version in go.mod under plain go test, and skips the test with
-// -short. Any other test may run concurrently, so the test must pass however slow etcd is.
+// MainJob marks a test that starts a real etcd (the version in go.mod) but still runs under plain go test. It
+// skips the test with -short. Any other test may run concurrently, so the test must pass however slow etcd
+// is.
 func MainJob(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts etcd: make test runs it")
 	}
-	mainJobs.Store(t, true)
+	mainJobTests.Store(t, true)
 }
 
-// Starts fails the test if it is about to start program without a suitable tier. Every helper that starts a
-// program calls it, which ensures that plain go test needs only Go.
+// Starts declares that the test is about to start program, and fails the test unless it has declared a tier
+// that allows this. Every helper that starts a program calls Starts, which ensures that plain go test needs
+// only Go.
 func Starts(t testing.TB, program string) {
 	t.Helper()
-	_, isMainJob := mainJobs.Load(t)
+	_, isMainJob := mainJobTests.Load(t)
 	_, isBenchmark := t.(*testing.B)
 
 	switch tier := wantedTier(); {

@@ -23,13 +23,13 @@ type Contents struct {
 	// file has no hash, so damage may go unnoticed.
 	Copied bool
 
-	tail           string // see [backup.Record]
-	unpacked       int64  // size of the database with its hash
+	tail           string // the last 32 bytes of the file, in hexadecimal
+	unpackedSize   int64  // size of the database with its hash
 	unpackedSHA256 string
 }
 
 // UnpackedSize returns the size of the database with its hash, in bytes.
-func (c Contents) UnpackedSize() int64 { return c.unpacked }
+func (c Contents) UnpackedSize() int64 { return c.unpackedSize }
 
 // UnpackedSHA256 returns what sha256sum prints for the file once it is unpacked.
 func (c Contents) UnpackedSHA256() string { return c.unpackedSHA256 }
@@ -91,7 +91,7 @@ func read(file string, w io.Writer) (Contents, error) {
 	switch {
 	case d.size < database.Size:
 		return c, fmt.Errorf("the file was truncated: it contains only %d of the database's %d bytes", d.size, database.Size)
-	case errors.Is(err, ErrNoHash) && d.size%sectorSize != 0: // a copied database would consist of whole pages
+	case errors.Is(err, ErrNoHash) && d.size%sectorSize != 0: // Not a copied database, which has only whole pages.
 		whole := database.Size + backup.HashSize
 		if d.size < whole {
 			return c, fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)
@@ -115,7 +115,7 @@ func read(file string, w io.Writer) (Contents, error) {
 		c.SHA256 = hex.EncodeToString(h.Sum(nil))
 	}
 
-	c.unpacked = d.size
+	c.unpackedSize = d.size
 	if err == nil {
 		c.tail, err = backup.Tail(f, c.Size)
 	}
@@ -129,7 +129,7 @@ func (c Contents) unpack(file, work string, minFree int64) (unpacked string, don
 		return file, func() {}, nil
 	}
 
-	if err := checkFreeSpace(work, c.unpacked, minFree); err != nil {
+	if err := checkFreeSpace(work, c.unpackedSize, minFree); err != nil {
 		return "", nil, err
 	}
 	directory, done, err := backup.TempDir(work, "unpacked")

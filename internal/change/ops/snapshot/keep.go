@@ -21,12 +21,12 @@ const Extension = ".db"
 // chronologically. They include milliseconds, so that two backups started together do not overwrite each
 // other.
 func Name(cluster string, now time.Time) string {
-	return prefix(cluster) + now.UTC().Format("20060102T150405.000Z") + Extension
+	return fileNamePrefix(cluster) + now.UTC().Format("20060102T150405.000Z") + Extension
 }
 
-// prefix returns the file name prefix of a cluster's backups. It replaces any slashes and backslashes in the
+// fileNamePrefix returns the file name prefix of a cluster's backups. It replaces any slashes and backslashes in the
 // cluster name.
-func prefix(cluster string) string {
+func fileNamePrefix(cluster string) string {
 	return strings.NewReplacer("/", "-", `\`, "-").Replace(cluster) + "-"
 }
 
@@ -52,7 +52,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 	var ours []backup.Found
 	others := 0
 	for _, f := range files {
-		if !strings.HasPrefix(f.Name, prefix(latest.Cluster)) || !strings.HasSuffix(f.Name, Extension) || strings.Contains(f.Name, "/") {
+		if !strings.HasPrefix(f.Name, fileNamePrefix(latest.Cluster)) || !strings.HasSuffix(f.Name, Extension) || strings.Contains(f.Name, "/") {
 			continue
 		}
 
@@ -62,7 +62,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 			return nil, fmt.Errorf("no old backup was removed: %w", err)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			notice(f.Name + " was neither counted nor removed, because its record cannot be read: " + err.Error())
-		case err != nil || r.Cluster != latest.Cluster: // not ours, or changed since
+		case err != nil || r.Cluster != latest.Cluster: // The record is missing or belongs to another cluster.
 		case r.ClusterID == "" || r.ClusterID != latest.ClusterID:
 			others++
 		case r.Doubt != "":
@@ -76,7 +76,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 			others, latest.Cluster))
 	}
 
-	slices.SortFunc(ours, func(a, b backup.Found) int { // newest first; names have milliseconds
+	slices.SortFunc(ours, func(a, b backup.Found) int { // newest first; ties are broken by the milliseconds in the names
 		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(b.Name, a.Name))
 	})
 	if doubt := historyConflict(ours); doubt != "" {

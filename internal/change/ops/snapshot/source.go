@@ -42,7 +42,7 @@ func findSources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (
 	errs := make([]error, len(endpoints))
 	var all sync.WaitGroup
 	for i, url := range endpoints {
-		all.Go(func() { found[i], errs[i] = probe(ctx, dialer, url) })
+		all.Go(func() { found[i], errs[i] = probeSource(ctx, dialer, url) })
 	}
 	all.Wait()
 
@@ -56,7 +56,7 @@ func findSources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (
 	return found, nil
 }
 
-func probe(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
+func probeSource(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
 	conn, err := dialer.Dial(etcd.Address{URL: url})
 	if err != nil {
 		return source{}, err
@@ -67,7 +67,7 @@ func probe(ctx context.Context, dialer *etcd.Dialer, url string) (source, error)
 	read := make(chan cluster.Read, 1)
 	go func() { read <- conn.ConfirmingRead(reading) }()
 	status, failure := conn.Status(ctx)
-	if failure != nil { // a member that hangs would not answer the read either
+	if failure != nil { // Do not wait for the read, which a hung member would not answer either.
 		cancel()
 	}
 
@@ -146,7 +146,8 @@ func (s source) download(ctx context.Context, w io.Writer) error {
 				return err
 			}
 
-			// A slow destination, such as a pipe, is not the member's fault.
+			// Pause the stall timer while writing, because a slow destination, such as a pipe, is not the
+			// member's fault.
 			stalled.Stop()
 			if _, err := w.Write(part.GetBlob()); err != nil {
 				return writeError{err}

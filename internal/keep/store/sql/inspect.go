@@ -21,7 +21,7 @@ func Inspect(ctx context.Context, path string) error {
 	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil
 	}
-	if !exists(path+"-shm") && exists(path+"-wal") { // copied from a running system: SQLite would create FILE-shm
+	if !exists(path+"-shm") && exists(path+"-wal") { // a copy of a live database; skip it, as opening it would create FILE-shm
 		return nil
 	}
 	db, err := openReadOnly(path)
@@ -50,7 +50,7 @@ func openReadOnly(path string) (*sql.DB, error) {
 
 // reopenReadOnly reopens the SQLite file read-only, for a file that is not writable.
 func (h *History) reopenReadOnly(ctx context.Context) error {
-	path, err := filepath.Abs(h.c.Path)
+	path, err := filepath.Abs(h.config.Path)
 	if err != nil {
 		return err
 	}

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Activity records what a member has done since it started. Pass the result of Metrics to [Cluster.Expose].
+// Activity records what a member has done since it started. Pass the result of Metrics to [Cluster.SetMetricsText].
 type Activity struct {
 	Fsyncs, Commits, Defragmentations []time.Duration
 	Keys, Revision, LeasesExpired     int
 }
 
-// Sync adds n WAL fsyncs and n backend commits of these durations.
-func (a *Activity) Sync(n int, fsync, commit time.Duration) {
+// AddSyncs adds n WAL fsyncs and n backend commits of these durations.
+func (a *Activity) AddSyncs(n int, fsync, commit time.Duration) {
 	for range n {
 		a.Fsyncs, a.Commits = append(a.Fsyncs, fsync), append(a.Commits, commit)
 	}

@@ -10,13 +10,13 @@ import (
 // A WebFault is a way in which an HTTP request fails.
 type WebFault struct {
 	Name string
-	// Says is a regular expression that an accurate client error message must match.
+	// Says is a regular expression that the client's error message must match if it describes the fault correctly.
 	Says string
 	// Body is true if the status is 200, so that only a client that reads the body can detect the fault.
 	Body bool
-	// JSON is true if the body is valid JSON but not the expected response.
-	JSON  bool
-	Serve http.HandlerFunc
+	// ValidJSON is true if the body is valid JSON but not the expected response.
+	ValidJSON bool
+	Serve     http.HandlerFunc
 }
 
 // WebFaults are the ways in which a request to any HTTP server fails.
@@ -63,5 +63,5 @@ func withStatus(code int) WebFault {
 
 func withBody(name, body string) WebFault {
 	isJSON := body == "null" || strings.HasPrefix(body, "{")
-	return WebFault{Name: name, Body: true, JSON: isJSON, Serve: func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }}
+	return WebFault{Name: name, Body: true, ValidJSON: isJSON, Serve: func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }}
 }

@@ -27,8 +27,9 @@ func (p *profiles) store() (Store, error) {
 	}
 	store := Store{Endpoint: endpoint, PathStyle: p.storeConfig.PathStyle}
 
-	// A profile's region is only the user's usual region, and the AWS CLI follows Amazon S3's redirect from
-	// there to the bucket's region. Our client only finds the bucket's region if it is given none.
+	// For Amazon S3, ignore a region that comes from a profile: it is only the user's default, and the bucket
+	// may be elsewhere. The AWS CLI would follow a redirect to the bucket's region, but our client looks that
+	// region up only if it is given none.
 	region := p.region()
 	if region.at == "" || endpoint.String() != amazonS3 || otherPartitionRegion.MatchString(region.value) {
 		store.Region = region.value
@@ -42,7 +43,7 @@ func (p *profiles) store() (Store, error) {
 		store.PathStyle = pathStyle
 	}
 
-	ca := cmp.Or(option("backup.s3.ca_file", p.storeConfig.CAFile), envSetting("AWS_CA_BUNDLE"), p.selected.section["ca_bundle"])
+	ca := cmp.Or(newSetting("backup.s3.ca_file", p.storeConfig.CAFile), envSetting("AWS_CA_BUNDLE"), p.selected.section["ca_bundle"])
 	store.CAFile = expandHome(ca.value)
 	if ca.at != "" && ca.value != "" {
 		if _, err := textfile.ReadPool(store.CAFile); err != nil {
@@ -54,12 +55,12 @@ func (p *profiles) store() (Store, error) {
 
 // region returns the region that is configured, if any.
 func (p *profiles) region() setting {
-	return cmp.Or(option("backup.s3.region", p.storeConfig.Region), envSetting("AWS_REGION"), envSetting("AWS_DEFAULT_REGION"), p.selected.section["region"])
+	return cmp.Or(newSetting("backup.s3.region", p.storeConfig.Region), envSetting("AWS_REGION"), envSetting("AWS_DEFAULT_REGION"), p.selected.section["region"])
 }
 
 // storeEndpoint returns the URL of the store.
 func (p *profiles) storeEndpoint() (*url.URL, error) {
-	s := option("backup.s3.endpoint", p.storeConfig.Endpoint)
+	s := newSetting("backup.s3.endpoint", p.storeConfig.Endpoint)
 	if !s.isSet() {
 		var err error
 		if s, err = p.endpoint("s3"); err != nil {
@@ -95,7 +96,8 @@ func (p *profiles) endpoint(service string) (setting, error) {
 	if err != nil {
 		return setting{}, err
 	}
-	// The nested form within a profile comes from a plugin that the manuals of several stores use.
+	// Also accept endpoint_url nested under the service name in a profile. That syntax comes from an AWS CLI
+	// plugin that the manuals of several stores use.
 	nested := service + ".endpoint_url"
 	if s := cmp.Or(services[nested], settings[nested], settings[service+"api.endpoint_url"], settings["endpoint_url"]); s.isSet() {
 		return s, nil
@@ -119,7 +121,7 @@ func (p *profiles) services() (section, error) {
 	}
 
 	title := "services " + name.value
-	services := merge(p.config.section(title), p.credentials.section(title))
+	services := mergeSections(p.config.section(title), p.credentials.section(title))
 	switch {
 	case len(services) == 0:
 		return nil, name.errorf("refers to a [services NAME] section that is empty or missing in %s", p.config.path)
