@@ -20,21 +20,20 @@ import (
 const (
 	// keysPerSample is how many keys one request reads.
 	keysPerSample = 50
-	// maxSamples and prefixTimeout limit the number of requests and the time spent on finding the largest key groups.
-	maxSamples    = 1000
-	prefixTimeout = 20 * time.Second
+	// maxSamples and keyGroupsTimeout limit the number of requests and the time spent on finding the largest key groups.
+	maxSamples       = 1000
+	keyGroupsTimeout = 10 * time.Second
 )
 
 // keyGroups returns the largest groups of keys, largest first, grouped as in package census. The prefix * stands
 // for all other keys. It reads a bounded number of keys, regardless of the database size. If it returns an error,
 // the list is incomplete.
 func (c *Cluster) keyGroups(ctx context.Context) ([]Prefix, error) {
-	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
+	ctx, cancel := context.WithTimeout(ctx, keyGroupsTimeout)
 	defer cancel()
 
 	sample := census.NewSample()
 	err := takeSample(ctx, c.read, sample)
-
 	list := groupsOf(sample)
 
 	// If Kubernetes uses a custom --etcd-prefix and has not compacted yet, its objects are the only evidence

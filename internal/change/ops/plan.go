@@ -43,7 +43,7 @@ type Plan struct {
 	// KeyGroups lists the largest groups of keys for people to read, largest first. A group can be a whole
 	// directory with several kinds of keys. It is empty for operations that do not need it.
 	KeyGroups []Prefix `json:"-"`
-	// Prefixes lists the same keys for scripts, under prefixes that are at least as narrow; see [narrowPrefixes].
+	// Prefixes lists the largest prefixes for scripts, which are at least as narrow as the groups; see [narrowPrefixes].
 	Prefixes []Prefix `json:"prefixes,omitempty"`
 	// Keys describes the keys to create. It is nil for operations that create no keys.
 	Keys *KeyPlan `json:"keys,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -18,6 +19,9 @@ const (
 	maxPrefixes = 200
 	// prefixDepth is the number of path elements in a prefix such as /registry/pods/.
 	prefixDepth = 2
+	// prefixTimeout limits the whole search. Together with keyGroupsTimeout, it must stay below the time that
+	// the API has for a response.
+	prefixTimeout = 20 * time.Second
 )
 
 // Prefix summarises the keys that share a prefix. Its size is estimated from a sample.
