@@ -156,7 +156,8 @@ func (c *changingCluster) loseQuorum() {
 func (c *changingCluster) renewPeer() { c.peers.Server(2).EnableTLS(c.certificate("127.0.0.1", 500)) }
 
 func (c *changingCluster) misnamePeer() { c.peers.Server(2).EnableTLS(c.certificate("127.0.0.9", 500)) }
-func (c *changingCluster) expirePeer()  { c.peers.Server(2).EnableTLS(c.certificate("127.0.0.1", -1)) }
+
+func (c *changingCluster) expirePeer() { c.peers.Server(2).EnableTLS(c.certificate("127.0.0.1", -1)) }
 
 func (c *changingCluster) exporter() *Fleet {
 	f := New(Options{})

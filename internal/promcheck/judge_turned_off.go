@@ -2,8 +2,8 @@ package promcheck
 
 import "slices"
 
-// outageKinds lists the kinds of critical alert that must be delivered. Other alerts are suppressed while one
-// of these is firing, so turning one off can hide an outage.
+// outageKinds lists the kinds of critical alert that must be delivered. These alerts inhibit others even if
+// they are routed to no receiver, so routing one of them nowhere can hide an outage.
 var outageKinds = []string{"alarm_active", "cluster_unreachable", "monitor_down", "quorum_lost", "quorum_unknown", "split_brain"}
 
 // judgeDisabledAlerts examines undelivered alerts of one severity. It reports those that the site has deliberately

@@ -66,7 +66,7 @@ type clusterClient interface {
 type heldLock interface {
 	// checkHeld returns an error if we no longer hold the lock.
 	checkHeld(context.Context) error
-	targetRelease(context.Context) error
+	release(context.Context) error
 	// leftovers describes the bookkeeping keys and roles (see notes.go) that are still in the cluster after
 	// the lock was released, and how to delete them.
 	leftovers(context.Context) ([]string, error)

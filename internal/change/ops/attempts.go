@@ -110,7 +110,7 @@ func (c *Cluster) Forget(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, lock.targetRelease(context.WithoutCancel(ctx))) }()
+	defer func() { err = errors.Join(err, lock.release(context.WithoutCancel(ctx))) }()
 
 	return c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		if _, err := conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(attemptsKey)}); err != nil {

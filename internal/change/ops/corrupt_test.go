@@ -169,7 +169,7 @@ func TestHashingAndLockingWorkDuringCorruptAlarm(t *testing.T) {
 	before, err := ours.lock(ctx, "defragment")
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, c.RaiseAlarm(ctx, pb.AlarmType_CORRUPT, 0))
-	etcdtest.OK(t, before.targetRelease(ctx))
+	etcdtest.OK(t, before.release(ctx))
 	done(t, ours, RepairCorrupt{}, compared(t, ours, RepairCorrupt{}))
 	etcdtest.OK(t, clean(ctx, ours))
 

@@ -126,7 +126,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 		err = fmt.Errorf("acquire the cluster lock: %w", err)
 	}
 	// Release the lock, because the write may have succeeded despite the error.
-	return nil, errors.Join(err, l.targetRelease(context.WithoutCancel(ctx)))
+	return nil, errors.Join(err, l.release(context.WithoutCancel(ctx)))
 }
 
 // unlockKilledUndelete releases a lock left by an undelete whose process on this host has exited. Unlike
@@ -178,7 +178,7 @@ func (l *lock) checkHeld(ctx context.Context) error {
 }
 
 // release implements heldLock. It never removes another operation's lock.
-func (l *lock) targetRelease(ctx context.Context) error {
+func (l *lock) release(ctx context.Context) error {
 	if err := l.c.unlock(ctx, l.text); err != nil {
 		return releaseError{fmt.Errorf("release the cluster lock: %w; the lock may still be held: "+
 			"once the cluster has a quorum, release it with %s",

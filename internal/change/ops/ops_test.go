@@ -207,9 +207,9 @@ func testLock(t *testing.T, one, two *Cluster) {
 	}
 	again, err := two.lock(t.Context(), "compact")
 	etcdtest.OK(t, err)
-	etcdtest.OK(t, first.targetRelease(t.Context())) // this must not release another operation's lock
+	etcdtest.OK(t, first.release(t.Context())) // this must not release another operation's lock
 	etcdtest.OK(t, again.checkHeld(t.Context()))
-	etcdtest.OK(t, again.targetRelease(t.Context()))
+	etcdtest.OK(t, again.release(t.Context()))
 	etcdtest.OK(t, clean(t.Context(), one))
 }
 

@@ -157,7 +157,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 		if _, blocked := errors.AsType[blockedError](err); blocked {
 			return // keep the lock while the member may still be blocked
 		}
-		released := r.lock.targetRelease(context.WithoutCancel(ctx))
+		released := r.lock.release(context.WithoutCancel(ctx))
 		err = errors.Join(err, released)
 	}()
 

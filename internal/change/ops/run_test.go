@@ -59,7 +59,7 @@ func (s *scripted) checkHeld(context.Context) error {
 	return nil
 }
 
-func (s *scripted) targetRelease(context.Context) error {
+func (s *scripted) release(context.Context) error {
 	if s.stuck {
 		return releaseError{errors.New("no quorum")}
 	}

@@ -28,7 +28,7 @@ const (
 	Failed  = "failed"
 )
 
-// Outcome is a remedy that was started by any etcd-monitor process, together with its result.
+// Outcome records a remedy and its result. The remedy may have been started by another etcd-monitor process.
 type Outcome struct {
 	ops.Attempt
 

@@ -20,7 +20,7 @@ const (
 	assumedSafeSize = 1 << 20
 )
 
-// Database is the database of a member that reports its size. Sizes are in bytes.
+// Database holds the sizes and the quota that one member reports for its database, in bytes.
 type Database struct {
 	*cluster.Member
 

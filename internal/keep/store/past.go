@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Row summarises the values of a cluster, or of one of its members, over a period.
+// Row summarises the metrics of a cluster, or of one of its members, over a period.
 type Row struct {
 	At     time.Time  // start of the period
 	Member cluster.ID // 0 for the cluster itself

@@ -20,12 +20,12 @@ type Lease struct {
 // renewDeadline is how long the leader keeps trying to renew the lease before it gives up leadership.
 const renewDeadline = 10 * time.Second
 
-// exporterGrace is how long an instance stays out of the leader election while its exporter is not responding.
-const exporterGrace = 2 * time.Minute
+// exporterDownGrace is how long an instance stays out of the leader election while its exporter is not responding.
+const exporterDownGrace = 2 * time.Minute
 
 // lead takes part in the leader election until ctx is cancelled, and writes the status of all objects while
 // it holds the lease. An instance whose exporter is down stays out of the election, except for one attempt
-// after exporterGrace. If no other instance has taken over by then, it wins and marks the clusters' health as
+// after exporterDownGrace. If no other instance has taken over by then, it wins and marks the clusters' health as
 // unknown, so that their statuses do not stay healthy forever.
 func (o *operator) lead(ctx context.Context) {
 	reported, silentSince, toldSilence := "", time.Now(), false
@@ -33,7 +33,7 @@ func (o *operator) lead(ctx context.Context) {
 		pause(ctx, retryInterval, nil) // The first pause gives the exporter time to start.
 
 		_, err := o.exporter.configurationHash(ctx)
-		if err == nil || !toldSilence && time.Since(silentSince) > exporterGrace {
+		if err == nil || !toldSilence && time.Since(silentSince) > exporterDownGrace {
 			toldSilence = err != nil
 			err = errors.Join(err, o.runLeaderTerm(ctx))
 			silentSince = time.Now()

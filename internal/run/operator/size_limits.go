@@ -37,19 +37,19 @@ func (s *secret) size() (size int) {
 	return size + len(s.Username)
 }
 
-// smallSecretSize is the size in bytes up to which a Secret is always kept in memory, regardless of the total.
-const smallSecretSize = 8 * pageSize
+// maxSmallSecretBytes is the size in bytes up to which a Secret is always kept in memory, regardless of the total.
+const maxSmallSecretBytes = 8 * pageSize
 
 // secretFits reports whether the target's Secret can be kept in memory without large Secrets exceeding
 // maxCredentialBytes in total. The caller must hold o.mu.
 func (o *operator) secretFits(t *target) bool {
 	total := t.secret.size()
-	if total <= smallSecretSize {
+	if total <= maxSmallSecretBytes {
 		return true
 	}
 
 	for label, other := range o.loaded {
-		if label != t.clusterName() && other.secret.size() > smallSecretSize {
+		if label != t.clusterName() && other.secret.size() > maxSmallSecretBytes {
 			total += other.secret.size()
 		}
 	}

@@ -213,7 +213,9 @@ type scopedAlerts scoped[Alerts]
 func clusterOfAlert(a *alert.Alert) string { return a.Cluster }
 
 func (s scopedAlerts) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.all.ServeHTTP(w, r) }
-func (s scopedAlerts) HasReceived() bool                                { return s.all.HasReceived() }
+
+func (s scopedAlerts) HasReceived() bool { return s.all.HasReceived() }
+
 func (s scopedAlerts) Firing() []alert.Alert {
 	return filterVisible(s.visible, s.all.Firing(), clusterOfAlert)
 }

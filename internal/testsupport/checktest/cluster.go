@@ -217,13 +217,13 @@ func (c Cluster) WithCertificates(certificates ...cluster.Certificate) Cluster {
 // WithPeerPorts sets the result of connecting to the peer ports of m1, m2 and so on. Each argument is a failure
 // reason, or "" for success.
 func (c Cluster) WithPeerPorts(reasons ...cluster.Reason) Cluster {
-	c.View.PeerPorts = nil
+	c.PeerPorts = nil
 	for i, why := range reasons {
 		port := cluster.PeerPort{Member: cluster.ID(i + 1), URL: fmt.Sprintf("http://m%d:2380", i+1)}
 		if why != "" {
 			port.Failure = &cluster.Failure{Reason: why, Text: "dial tcp: " + string(why)}
 		}
-		c.View.PeerPorts = append(c.View.PeerPorts, port)
+		c.PeerPorts = append(c.PeerPorts, port)
 	}
 	return c
 }

@@ -33,7 +33,7 @@ const (
 	// duration, soak tests that run for a set time use that duration instead of their default.
 	Soaking = "ETCD_MONITOR_SOAK"
 
-	// OtherTier, followed by a tier name, is the skip message for a test whose tier is not selected.
+	// OtherTier begins the skip message of a test whose tier is not selected. The name of the tier follows.
 	OtherTier = "it runs with " + TierVariable + "="
 )
 
