@@ -45,7 +45,7 @@ func (s *system) start(ctx context.Context) error {
 		"Alertmanager": &s.opts.alertmanagerAddr, "Pushgateway": &s.opts.pushgatewayAddr,
 	} {
 		var err error
-		if *addr, err = local.Addr(name, *addr, local.CheckAddrFree, s.stdout); err != nil {
+		if *addr, err = local.Addr(name, *addr, local.Free, s.stdout); err != nil {
 			return err
 		}
 	}

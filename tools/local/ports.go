@@ -60,8 +60,8 @@ func Addr(what, want string, free func(addr string) error, stdout io.Writer) (st
 	return "", fmt.Errorf("find a port for %s on %q: %w", what, host, taken)
 }
 
-// CheckAddrFree returns an error if addr is in use or cannot be listened on.
-func CheckAddrFree(addr string) error {
+// Free returns an error if addr is in use or cannot be listened on.
+func Free(addr string) error {
 	ln, err := net.Listen("tcp", addr)
 	if err != nil {
 		return err

@@ -64,12 +64,12 @@ func TestAddressInUseIsReportedAsNotFree(t *testing.T) {
 	etcdtest.OK(t, err)
 	port := ln.Addr().(*net.TCPAddr).Port
 	for _, addr := range []string{ln.Addr().String(), fmt.Sprintf(":%d", port)} {
-		if CheckAddrFree(addr) == nil {
+		if Free(addr) == nil {
 			t.Errorf("%s is reported as free, but is in use", addr)
 		}
 	}
 	etcdtest.OK(t, ln.Close())
-	etcdtest.OK(t, CheckAddrFree(ln.Addr().String()))
+	etcdtest.OK(t, Free(ln.Addr().String()))
 }
 
 func TestURLUsesLocalhostForWildcardHosts(t *testing.T) {

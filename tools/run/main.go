@@ -125,11 +125,11 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 	ports := make([]int, len(o.ports))
 	for i, port := range o.ports {
-		if ports[i], err = local.MemberPort(port, local.CheckAddrFree, stdout); err != nil {
+		if ports[i], err = local.MemberPort(port, local.Free, stdout); err != nil {
 			return err
 		}
 	}
-	listen, err := local.Addr("the exporter", o.listen, local.CheckAddrFree, stdout)
+	listen, err := local.Addr("the exporter", o.listen, local.Free, stdout)
 	if err != nil {
 		return err
 	}

@@ -157,7 +157,7 @@ func TestRunAvoidsBusyPortsAndCleansUp(t *testing.T) {
 		t.Log(out)
 	}
 	for _, url := range urls {
-		if err := local.CheckAddrFree(url[1]); err != nil {
+		if err := local.Free(url[1]); err != nil {
 			t.Errorf("%s is still in use: %v", url[1], err)
 		}
 	}
