@@ -63,7 +63,9 @@ func TestMakeRunReportsNoErrorOnCtrlC(t *testing.T) {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 		t.Error("make is still running")
 	}
-	if strings.Contains(out.String(), "Error") {
+
+	// The bracket follows the name of the target. Without it, the name of the temporary directory would match.
+	if strings.Contains(out.String(), "] Error") {
 		t.Errorf("make reports an error:\n%s", out)
 	}
 }
