@@ -106,7 +106,9 @@ var ownLabels = regexp.MustCompile(`([{,])(endpoint|service)="([^"]+)"`)
 func replaced(text string) (out string, changed int) {
 	var lines []string
 	for line := range strings.Lines(text) {
-		if strings.Contains(line, "{series: '") && ownLabels.MatchString(line) {
+		// Prometheus writes ALERTS itself, so no target's labels apply to it.
+		isScraped := strings.Contains(line, "{series: '") && !strings.Contains(line, "{series: 'ALERTS")
+		if isScraped && ownLabels.MatchString(line) {
 			changed++
 			line = ownLabels.ReplaceAllString(line, `${1}exported_$2="$3"`)
 			line = strings.Replace(line, scraped, scraped+`,namespace="monitoring",pod="etcd-monitor-1",container="etcd-monitor",service="etcd-monitor",endpoint="http"`, 1)
