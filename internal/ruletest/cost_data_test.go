@@ -126,10 +126,10 @@ func startFilledPrometheus(t *testing.T, depth map[string]time.Duration) *filled
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "config.yml"), "global: {}\n")
 
-	// Prometheus accepts samples that are up to half a block old.
+	// Prometheus accepts samples that are up to half a block old, and the rules on watcher leaks read several days.
 	address, pid := serveUntilEnd(t, "/-/ready", "Ready", buildtest.Tool(t, "prometheus"),
 		"--config.file="+filepath.Join(dir, "config.yml"), "--storage.tsdb.path="+dir,
-		"--storage.tsdb.min-block-duration=4d", "--storage.tsdb.max-block-duration=4d", "--web.enable-remote-write-receiver")
+		"--storage.tsdb.min-block-duration=16d", "--storage.tsdb.max-block-duration=16d", "--web.enable-remote-write-receiver")
 	return &filledPrometheus{t: t, address: address, pid: pid, now: time.Now().Truncate(time.Minute), depth: depth}
 }
 

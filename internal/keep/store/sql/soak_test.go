@@ -42,7 +42,7 @@ func documentedSizes(t *testing.T, h *History) []float64 {
 	ok(t, err)
 
 	var sizes []float64
-	row := regexp.MustCompile(`(?m)^\| (?:each measurement|summaries of \w+) \| (\S+) (kB|MB) \| (\S+) (kB|MB) \|$`)
+	row := regexp.MustCompile(`(?m)^\| (?:Every sample|[\w-]+ summaries) \| (\S+) (kB|MB) \| (\S+) (kB|MB) \|$`)
 	for _, cells := range row.FindAllStringSubmatch(string(manual), -1) {
 		figure, unit := cells[1], cells[2]
 		if h.engine.name() != "sqlite" {
