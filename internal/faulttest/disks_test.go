@@ -27,8 +27,9 @@ func disks() []*scenario {
 			name: "slow disk of the leader", fault: "each disk sync of the leader takes 700 ms", cluster: durable,
 			inject: func(r *rig) { r.slowDisk(r.leader(), 700*time.Millisecond) }, heal: fastDisks,
 			must: []string{"EtcdWALFsyncSlow/critical", "EtcdServerWALFsyncSlow/critical"},
-			// A leader that waits for its disk sends its heartbeats too late.
-			may:      with(slow, outage, "EtcdServerHeartbeatSendFailures/warning", "EtcdServerSlowReadIndex/warning"),
+			// A leader that waits for its disk sends its heartbeats too late, and delays every write.
+			may: with(slow, outage, "EtcdServerHeartbeatSendFailures/warning", "EtcdServerSlowReadIndex/warning",
+				"EtcdWritesSlow/warning", "EtcdServerWritesSlow/warning"),
 			remedies: []string{"slow_leader"},
 		},
 	}

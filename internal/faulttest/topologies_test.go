@@ -82,6 +82,7 @@ func topologies() []*scenario {
 			repair:  func(r *rig) { r.Heal() },
 			cluster: etcdtest.Options{Proxied: true, HeartbeatInterval: 500 * time.Millisecond, ElectionTimeout: 5 * time.Second},
 			inject:  func(r *rig) { etcdtest.OK(r, r.Delay(250*time.Millisecond)) },
+			unsent:  2 * time.Minute, // `for` of EtcdLatencySLOBurn
 			// Requests are slow, but nothing else is wrong.
 			must: []string{"EtcdProbeLatencyHigh/warning"},
 			may: with(outage, "EtcdPeerRoundTripSlow/warning", "EtcdServerPeerRoundTripSlow/warning",
