@@ -31,7 +31,7 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"repair quorum":    {"", "data-dir snapshot use member-data-dir initial-cluster"},
 	"repair nospace":   {"--dry-run", "dry-run yes keep-revisions allow-outage ignore-watchers db-quota-bytes"},
 	"unlock":           {"--dry-run", "dry-run yes"},
-	"snapshot save":    {"b.db --no-proof", "keep work-dir min-free no-proof census command-timeout"},
+	"snapshot save":    {"b.db --no-proof", "keep work-dir min-free leave-room no-proof census command-timeout"},
 	"snapshot check":   {"a.db", "work-dir min-free no-record"},
 	"snapshot status":  {"a.db", "work-dir min-free"},
 	"snapshot diff":    {"a.db a.db", "work-dir min-free keys prefix"},
@@ -176,6 +176,7 @@ func TestIneffectiveFlagCombinationsWarn(t *testing.T) {
 	suite.Integration(t)
 	ctlLab(t)
 	for line, want := range map[string]string{
+		"snapshot save - --leave-room":               "--leave-room: has no effect",
 		"snapshot save - --no-proof":                 "--no-proof: has no effect",
 		"snapshot save - --min-free=1GiB":            "--min-free: has no effect",
 		"snapshot save b.db --no-proof --work-dir=.": "--work-dir: has no effect",

@@ -32,10 +32,13 @@ const snapshotSaveHelp = "Save a backup and verify it with a test restore. " +
 
 type snapshotSave struct {
 	*backupFlags
-	file     string
-	keep     int
-	skipTest bool
-	census   bool
+	file      string
+	keep      int
+	skipTest  bool
+	census    bool
+	leaveRoom bool
+
+	newDirectory string // the directory that was created for the backup, if any
 }
 
 func addSnapshotSave(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -48,6 +51,8 @@ func addSnapshotSave(cmd *kingpin.CmdClause, t *target) cli.Action {
 		"Only backups created by ctl are deleted.").PlaceHolder("N").IntVar(&s.keep)
 	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore, which needs as much space as the backup. "+
 		"Default: the backup's directory, or the system's temporary directory if the backup is in an object store.")
+	cmd.Flag("leave-room", "Save nothing unless the disk still has room afterwards for etcd's log and for a defragmentation of the largest database.").
+		BoolVar(&s.leaveRoom)
 	cmd.Flag("no-proof", "Skip the test restore.").BoolVar(&s.skipTest)
 	cmd.Flag("census", "After saving, summarise the backup's contents as ctl census does. "+
 		"If a Pushgateway is configured (benchmark.pushgateway), also push the result.").BoolVar(&s.census)
@@ -65,6 +70,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		defer cancel()
 	}
 	o := s.snapshotOptions(c, s.skipTest, stderr)
+	o.LeaveRoom = s.leaveRoom
 
 	if s.file == "-" && s.keep != 0 {
 		return cli.UsageError(errors.New("--keep requires FILE to be a directory"))
@@ -120,9 +126,11 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 
 // noEffectRules returns the rules for flags that have no effect given the destination of c's backup.
 func (s *snapshotSave) noEffectRules(c config.Cluster) []cli.NoEffectRule {
+	uploaded := config.IsObjectAddress(cmp.Or(s.file, c.Backups.Place))
 	return []cli.NoEffectRule{
-		{When: s.file == "-", Flags: "work-dir min-free no-proof", Why: "a backup on standard output is neither stored nor tested"},
-		{When: s.skipTest && !config.IsObjectAddress(cmp.Or(s.file, c.Backups.Place)), Flags: "work-dir", Why: "--no-proof skips the test restore"},
+		{When: s.file == "-", Flags: "work-dir min-free leave-room no-proof", Why: "a backup on standard output is neither stored nor tested"},
+		{When: uploaded, Flags: "leave-room", Why: "a backup in an object store does not stay on this machine"},
+		{When: s.skipTest && !uploaded, Flags: "work-dir", Why: "--no-proof skips the test restore"},
 	}
 }
 
@@ -144,6 +152,9 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 		r, err = snapshot.Save(ctx, o, s.file)
 	}
 	if err != nil {
+		if s.leaveRoom && s.newDirectory != "" {
+			_ = os.Remove(s.newDirectory) // This fails, as it should, if another run has put a file there.
+		}
 		return r, snapshotError("snapshot save", err)
 	}
 
@@ -177,7 +188,10 @@ func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, na
 	}
 
 	if strings.HasSuffix(filepath.ToSlash(s.file), "/") {
-		if err := os.Mkdir(s.file, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+		err := os.Mkdir(s.file, 0o755)
+		if err == nil {
+			s.newDirectory = s.file
+		} else if !errors.Is(err, fs.ErrExist) {
 			return nil, "", false, err
 		}
 	}

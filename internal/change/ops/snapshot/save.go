@@ -31,6 +31,8 @@ type Options struct {
 	// MinFree is the number of bytes that must stay free on each disk. 0 means 5% of the disk, but at least
 	// 192 MiB and at most 1 GiB. A negative value disables the check.
 	MinFree int64
+	// LeaveRoom makes [Save] fail unless the backup leaves room on its disk for a defragmentation and etcd's log.
+	LeaveRoom bool
 	// SkipTestRestore skips the test restore.
 	SkipTestRestore bool
 	// OnSaved, if not nil, is called with the backup's path after a successful save. With [Upload], the file is
@@ -65,7 +67,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 
 	r, err := o.trySources(ctx, func(s source) (backup.Record, error) {
 		size := s.status.DBSize.Or(0) // The free space is checked again while the file is written.
-		if err := checkFreeSpace(filepath.Dir(file), size, o.MinFree); err != nil {
+		if err := o.checkRoom(filepath.Dir(file), size, s.largestDatabase); err != nil {
 			return backup.Record{}, writeError{err}
 		}
 

@@ -270,6 +270,7 @@ func fullDisk(t *testing.T, o Options) {
 		t.Errorf("a disk with enough space for the backup, but not for its test: %+v, %v", r, err)
 	}
 	etcdtest.OK(t, os.Remove(filepath.Join(dir, "a.db")))
+	leaveRoom(t, o, dir)
 	elsewhere := greedy
 	elsewhere.WorkDir = dir
 	for _, size := range []string{"1m", "4m", "8m", "40m"} { // the disk is full at different stages of the restore
@@ -277,6 +278,34 @@ func fullDisk(t *testing.T, o Options) {
 		r, err := Save(t.Context(), elsewhere, filepath.Join(t.TempDir(), "a.db"))
 		if err != nil || !r.ProvenAt.IsZero() || r.Size == 0 {
 			t.Errorf("with %s for the test restore: %+v, %v", size, r, err)
+		}
+	}
+}
+
+// leaveRoom saves to a small disk, which is mounted on dir.
+func leaveRoom(t *testing.T, o Options, dir string) {
+	o.SkipTestRestore = true
+	wal, file := filepath.Join(dir, "wal"), filepath.Join(dir, "b.db")
+	defer os.Remove(wal)
+
+	for _, c := range []struct {
+		size           string
+		used           int
+		leave, refused bool
+	}{
+		{size: "256m", leave: true},
+		{size: "386m", used: walFileSize},
+		{size: "387m", used: walFileSize, leave: true, refused: true},
+		{size: "400m", used: walFileSize, leave: true},
+	} {
+		etcdtest.OK(t, exec.Command("mount", "-o", "remount,size="+c.size, dir).Run())
+		etcdtest.OK(t, os.WriteFile(wal, make([]byte, c.used), 0o600))
+		o.LeaveRoom = c.leave
+
+		_, err := Save(t.Context(), o, file)
+		saved := os.Remove(file) == nil
+		if saved == c.refused || strings.Contains(fmt.Sprint(err), "another disk") != c.refused {
+			t.Errorf("%+v: saved: %t, %v", c, saved, err)
 		}
 	}
 }

@@ -33,6 +33,8 @@ type source struct {
 	// doubt explains why the member's data may be wrong, and suspicion ranks how likely that is; see assessSources.
 	doubt     string
 	suspicion suspicion
+	// largestDatabase is the size of the largest database among all members that answered, in bytes.
+	largestDatabase int64
 }
 
 // findSources queries all endpoints concurrently and returns the members that answer,
@@ -49,6 +51,14 @@ func findSources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (
 	found = slices.DeleteFunc(found, func(s source) bool { return s.conn == nil })
 	if len(found) == 0 {
 		return nil, NoSourceError{errors.Join(errs...)}
+	}
+
+	var largest int64
+	for _, s := range found {
+		largest = max(largest, s.status.DBSize.Or(largest))
+	}
+	for i := range found {
+		found[i].largestDatabase = largest
 	}
 
 	assessSources(ctx, found)

@@ -28,6 +28,38 @@ func checkFreeSpace(dir string, n, minFree int64) error {
 		syscall.ENOSPC, dir, formatBytes(space.Free), formatBytes(n), formatBytes(minFree))
 }
 
+// logRoom is the room for the five WAL files that etcd keeps by default, in bytes.
+const logRoom = 5 * walFileSize
+
+// checkRoom returns an error if a backup of size bytes must not be saved in dir. largestDatabase is in bytes too.
+func (o Options) checkRoom(dir string, size, largestDatabase int64) error {
+	err := checkFreeSpace(dir, size, o.MinFree)
+	if !o.LeaveRoom {
+		return err
+	}
+
+	space, known := disk.Of(dir)
+	switch room := roomForEtcd(space, largestDatabase); {
+	case !known:
+		err = fmt.Errorf("the free space in %s is unknown (--leave-room)", dir)
+	case room > 0 && space.Free-size < room:
+		err = fmt.Errorf("%s has %s free, but the backup needs %s, and etcd may need another %s on this disk "+
+			"for a defragmentation and its log (--leave-room)", dir, formatBytes(space.Free), formatBytes(size), formatBytes(room))
+	case err == nil:
+		return nil
+	}
+	return fmt.Errorf("%w\nno backup was saved: save it on another disk or another machine, or use - as FILE and pipe it elsewhere", err)
+}
+
+// roomForEtcd returns how many bytes a member may need on a disk to defragment its database and go on writing.
+func roomForEtcd(space disk.Space, database int64) int64 {
+	// A disk that holds less than one WAL file, such as a pod's empty /tmp, is not the disk of a member.
+	if used := space.Size - space.Free; used < walFileSize {
+		return 0
+	}
+	return database + logRoom
+}
+
 func formatBytes(n int64) string { return display.Bytes(float64(n)) }
 
 // spaceCheckInterval is how many bytes are written between two checks of the free space.

@@ -29,6 +29,7 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 	defer done()
 
 	o.WorkDir = directory
+	o.LeaveRoom = false // The local copy is gone before a defragmentation needs its room.
 	file := filepath.Join(directory, path.Base(name))
 	r, err := Save(ctx, o, file)
 	if err != nil {
