@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -115,34 +113,42 @@ func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffectRule {
 
 // checkOutput verifies that the report file can be written, so that a bad path fails before the benchmark
 // runs.
-func (f *benchmarkFlags) checkOutput() error {
-	if info, err := os.Stat(f.output); err == nil && info.IsDir() {
-		return fmt.Errorf("--output: %s is a directory", f.output)
-	}
-	return f.withTempFile((*os.File).Close)
-}
-
-// store writes the report to a file atomically.
-func (f *benchmarkFlags) store(r printable) error {
-	return f.withTempFile(func(tmp *os.File) error {
-		if err := errors.Join(r.WriteJSON(tmp), tmp.Chmod(0o644), tmp.Close()); err != nil {
-			return err
-		}
-		return disk.Rename(tmp.Name(), f.output)
-	})
-}
-
-// withTempFile calls fn with a temporary file in the same directory as the report. It does nothing without
-// --output.
-func (f *benchmarkFlags) withTempFile(fn func(*os.File) error) error {
+func (f *benchmarkFlags) checkOutput(ctx context.Context) error {
 	if f.output == "" {
 		return nil
 	}
-	tmp, err := os.CreateTemp(filepath.Dir(f.output), ".benchmark-*")
-	if err == nil {
-		defer func() { _ = os.Remove(tmp.Name()) }() // This fails harmlessly if the file has been renamed.
-		err = fn(tmp)
+
+	var trial disk.Batch
+	defer trial.Close()
+	return outputError(trial.Update(ctx, f.outputFile(nil)))
+}
+
+// store writes the report to the file that --output names, if any.
+func (f *benchmarkFlags) store(ctx context.Context, r printable) error {
+	if f.output == "" {
+		return nil
 	}
+
+	var text bytes.Buffer
+	if err := r.WriteJSON(&text); err != nil {
+		return outputError(err)
+	}
+
+	var batch disk.Batch
+	defer batch.Close()
+	if err := batch.Update(ctx, f.outputFile(text.Bytes())); err != nil {
+		return outputError(err)
+	}
+	return outputError(batch.Commit())
+}
+
+// outputFile describes the report file. A hard link to an earlier report keeps its content, because it may be
+// the baseline of a comparison.
+func (f *benchmarkFlags) outputFile(text []byte) disk.File {
+	return disk.File{Path: f.output, Text: text, Mode: 0o644, IgnoreUmask: true, BreakHardLinks: true}
+}
+
+func outputError(err error) error {
 	if err != nil {
 		return fmt.Errorf("--output: %w", err)
 	}

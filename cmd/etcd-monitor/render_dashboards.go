@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
@@ -40,7 +41,7 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) command {
 		case *out != "" && *name != "":
 			return cli.UsageError(errors.New("NAME and --out cannot be combined: use NAME to print one dashboard, or --out to write them all"))
 		case *out != "":
-			return writeDashboards(stdout, all, *out, render)
+			return writeDashboards(ctx, stdout, all, *out, render)
 		}
 
 		text, err := render(*name)
@@ -63,22 +64,34 @@ func dashboardNames(all []dashboards.Dashboard) string {
 }
 
 // writeDashboards writes all dashboards to a directory and prints the file names.
-func writeDashboards(stdout io.Writer, all []dashboards.Dashboard, dir string, render func(name string) ([]byte, error)) error {
+func writeDashboards(ctx context.Context, stdout io.Writer, all []dashboards.Dashboard, dir string, render func(name string) ([]byte, error)) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
+
+	var batch disk.Batch
+	defer batch.Close()
+
+	var files []string
 	for _, d := range all {
 		text, err := render(d.Name)
 		if err != nil {
 			return err
 		}
+
 		file := filepath.Join(dir, d.Name+".json")
-		if err := os.WriteFile(file, text, 0o644); err != nil {
+		if err := disk.CheckWritable(file); err != nil {
 			return err
 		}
-		if _, err := fmt.Fprintln(stdout, file); err != nil {
+		if err := batch.Update(ctx, disk.File{Path: file, Text: text, Mode: 0o644}); err != nil {
 			return err
 		}
+		files = append(files, file)
 	}
-	return nil
+	if err := batch.Commit(); err != nil {
+		return err
+	}
+
+	_, err := fmt.Fprintln(stdout, strings.Join(files, "\n"))
+	return err
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,5 +36,19 @@ func TestTokenCommandPrintsTokenAndStoresOnlyHash(t *testing.T) {
 	}
 	if code, out, line := runCommand(t, "token", "ci"); code != 0 || !strings.Contains(line, "\nci ") || strings.Contains(line, strings.TrimSpace(out)) {
 		t.Errorf("without a file: exit %d, %s, %s", code, out, line)
+	}
+}
+
+func TestTokenThatCannotBeShownIsNotStored(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "tokens")
+	const before = "# Our robots"
+	write(t, file, before)
+	_, line, _ := config.NewToken("ci", nil)
+
+	err := appendToken(file, line, func() error { return io.ErrClosedPipe })
+
+	if after, _ := os.ReadFile(file); !errors.Is(err, io.ErrClosedPipe) || string(after) != before {
+		t.Errorf("the file contains %q after the error %v", after, err)
 	}
 }

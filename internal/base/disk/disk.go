@@ -1,5 +1,5 @@
-// Package disk reports the free space on a file system and how much of it to keep in reserve. It also hides
-// operating system differences in renaming and removing files.
+// Package disk reports the free space on a file system and how much of it to keep in reserve. It also replaces
+// files safely, and hides operating system differences in renaming and removing files.
 package disk
 
 // Bounds for [Space.Reserve]. A backup may share a disk with etcd, which allocates its WAL in 64 MB files and

@@ -65,3 +65,6 @@ func Full(err error) bool {
 		errors.Is(err, windows.ERROR_HANDLE_DISK_FULL) ||
 		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED)
 }
+
+// openPipe opens a named pipe for writing.
+func openPipe(path string) (*os.File, error) { return os.OpenFile(path, os.O_WRONLY, 0) }

@@ -1,13 +1,15 @@
 package bundle
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 )
 
 // Write writes files under dir, replacing existing files with the same names. It leaves other files untouched.
+// If there is no room for all files, it replaces none.
 func Write(dir string, files []File) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -18,32 +20,32 @@ func Write(dir string, files []File) error {
 	}
 	defer func() { _ = root.Close() }()
 
+	var batch disk.Batch
+	defer batch.Close()
+
 	for _, file := range files {
-		if err := file.replace(root); err != nil {
+		mode, dirMode := os.FileMode(0o644), os.FileMode(0o755)
+		if file.Secret {
+			mode, dirMode = 0o600, 0o700
+		}
+		if err := makeWay(root, file.Name, dirMode); err != nil {
 			return fmt.Errorf("write to %s: %w", dir, err)
 		}
+
+		// The file is recreated so that no other process can hold a secret open from before its permissions
+		// were restricted.
+		if err := batch.Recreate(root, disk.File{Path: file.Name, Text: file.Text, Mode: mode}); err != nil {
+			return err
+		}
 	}
-	return nil
+	return batch.Commit()
 }
 
-// replace deletes and recreates the file instead of overwriting it, so that no other process can hold a
-// secret file open from before its permissions were restricted.
-func (f File) replace(root *os.Root) error {
-	mode, dirMode := os.FileMode(0o644), os.FileMode(0o755)
-	if f.Secret {
-		mode, dirMode = 0o600, 0o700
+// makeWay creates the directory for a file. It removes an empty directory that has the file's name, which Docker
+// creates when it mounts a missing file.
+func makeWay(root *os.Root, name string, dirMode os.FileMode) error {
+	if info, err := root.Lstat(name); err == nil && info.IsDir() {
+		return root.Remove(name)
 	}
-	if err := root.MkdirAll(path.Dir(f.Name), dirMode); err != nil {
-		return err
-	}
-
-	if err := root.Remove(f.Name); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	created, err := root.OpenFile(f.Name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	_, err = created.Write(f.Text)
-	return errors.Join(err, created.Close())
+	return root.MkdirAll(path.Dir(name), dirMode)
 }
