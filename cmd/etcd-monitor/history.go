@@ -43,11 +43,16 @@ func addHistory(app *kingpin.Application) []command {
 
 				in := textfile.Until(ctx, from)
 				defer func() { _ = in.Close() }()
-				rows, err := h.Import(ctx, in)
+				count, err := h.Import(ctx, in)
 				if err != nil {
 					return fmt.Errorf("%s: %w", *file, err)
 				}
-				_, err = fmt.Fprintf(stdout, "%d rows imported\n", rows)
+
+				if count.Expired > 0 {
+					fmt.Fprintf(stderr, "%sthe exporter will delete %d of these rows as too old, unless storage.retention "+
+						"and storage.rollups keep them for longer\n", cli.WarningPrefix, count.Expired)
+				}
+				_, err = fmt.Fprintf(stdout, "%d rows imported\n", count.Rows)
 				return err
 			})
 		}},
@@ -72,6 +77,9 @@ func withHistory(ctx context.Context, s *settings, mustExist bool, stderr io.Wri
 	if mustExist && storage.Path != "" {
 		if _, err := os.Stat(storage.Path); err != nil {
 			return err
+		}
+		if sql.IsForeign(ctx, storage.Path) {
+			return fmt.Errorf("%s contains no history: it is the database of another program", storage.Path)
 		}
 	}
 

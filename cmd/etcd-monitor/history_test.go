@@ -1,6 +1,9 @@
 package main
 
 import (
+	"bytes"
+	"database/sql"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,5 +43,27 @@ func TestCheckConfigWarnsAboutUnusableHistoryFile(t *testing.T) {
 		if names, _ := filepath.Glob(dir + "/*"); len(names) > len(want) {
 			t.Errorf("files: %v", names)
 		}
+	}
+}
+
+func TestExportLeavesDatabaseOfAnotherProgramAlone(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "other.db")
+	db, err := sql.Open("sqlite", file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = db.ExecContext(t.Context(), `CREATE TABLE users (name text)`)
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	before, _ := os.ReadFile(file)
+
+	code, _, stderr := runCommand(t, "export", "--storage.path="+file)
+	if code != 1 || !strings.Contains(stderr, file) {
+		t.Errorf("exit %d: %s", code, stderr)
+	}
+	if after, _ := os.ReadFile(file); !bytes.Equal(before, after) {
+		t.Error("the file was changed")
 	}
 }

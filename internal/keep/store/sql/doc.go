@@ -6,6 +6,10 @@
 // write whose outcome is unknown can therefore be retried, and several processes can monitor the
 // same clusters.
 //
+// A table of rollups stays in use after storage.rollups has changed, and an import adds the tables that
+// it needs. Their rows are read, exported and expired like the others, and are rolled up into the first
+// configured level whose step is a multiple of theirs.
+//
 // The tables are:
 //
 //	etcd_series         a series ID for each cluster and for each of its members

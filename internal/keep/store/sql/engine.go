@@ -6,7 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 // engine abstracts the differences between the supported databases.
@@ -18,6 +19,8 @@ type engine interface {
 	// schema returns, for each version, the statements that upgrade the previous
 	// one. Statements that were part of a release must never change.
 	schema() [][]string
+	// tables returns the query for the names of all tables.
+	tables() string
 	// columns returns the query for the names of the columns of etcd_points.
 	columns() string
 	// sums returns the statements that create the table for a rollup level if it does not exist.
@@ -26,6 +29,8 @@ type engine interface {
 	prepare(ctx context.Context, db *sql.DB, l *rollupLevel, at int64) error
 	// expire removes rows older than before.
 	expire(ctx context.Context, db *sql.DB, l *rollupLevel, before int64) error
+	// expireRecords removes the records of a kind that are older than before, which is in milliseconds.
+	expireRecords(ctx context.Context, db *sql.DB, kind store.Kind, before int64) error
 	// space returns the size of the database and how much it can grow, in bytes;
 	// -1 if unknown.
 	space(ctx context.Context, db *sql.DB) (used, free int64, err error)
@@ -42,44 +47,6 @@ const (
 	lockRecords
 	lockSums
 )
-
-// rollupLevel is one of the stored resolutions. Each has its own table.
-type rollupLevel struct {
-	table           string
-	step            int64 // period of a row in seconds; 0 for points
-	retention       int64 // retention, in seconds
-	partitionLength int64 // seconds per partition, if the database has partitions
-}
-
-const (
-	pointRetention  = 48 * time.Hour
-	minuteRetention = 14 * 24 * time.Hour
-)
-
-// levelsOf returns the rollup levels, finest first. Levels finer than an hour have a shorter retention,
-// because they are only needed to examine recent events in detail.
-func levelsOf(steps []time.Duration, keep time.Duration) []rollupLevel {
-	levels := []rollupLevel{{table: "etcd_points", retention: seconds(min(pointRetention, keep)), partitionLength: 86400}}
-	for _, step := range steps {
-		l := rollupLevel{table: fmt.Sprintf("etcd_sums_%d", seconds(step)), step: seconds(step), retention: seconds(keep), partitionLength: 30 * 86400}
-		if step < time.Hour {
-			l.retention, l.partitionLength = seconds(min(minuteRetention, keep)), 86400
-		}
-		l.partitionLength = max(l.partitionLength, l.step*30)
-		levels = append(levels, l)
-	}
-	return levels
-}
-
-func seconds(d time.Duration) int64 { return int64(d / time.Second) }
-
-// stepStart returns the start of the step that contains at.
-func stepStart(at, step int64) int64 {
-	if step <= 0 {
-		return at
-	}
-	return time.Unix(at, 0).Truncate(time.Duration(step) * time.Second).Unix()
-}
 
 // errNewerSchema is returned if a later version has upgraded the database.
 var errNewerSchema = errors.New("a newer version of etcd-monitor has upgraded the database: use that version")

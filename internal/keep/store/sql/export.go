@@ -2,9 +2,11 @@ package sql
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -57,11 +59,20 @@ func (h *History) Export(ctx context.Context, w io.Writer, f Format) error {
 		return err
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
+
+	var err error
 	if f == CSV {
-		return errors.Join(h.exportCSV(ctx, out), out.Flush())
+		err = h.exportCSV(ctx, out)
+	} else {
+		encoder := json.NewEncoder(out)
+		err = h.export(ctx, func(l *line) error { return encoder.Encode(l) })
 	}
-	encoder := json.NewEncoder(out)
-	return errors.Join(h.export(ctx, func(l *line) error { return encoder.Encode(l) }), out.Flush())
+
+	flushErr := out.Flush()
+	if err := cmp.Or(flushErr, err); err != nil {
+		return fmt.Errorf("the export of %s is incomplete: %w", h.Name(), err)
+	}
+	return nil
 }
 
 // series is a row of etcd_series.
@@ -82,12 +93,15 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 		return err
 	}
 
-	const always = 1 << 40                    // a Unix time later than any row
-	for i := len(h.levels) - 1; i >= 0; i-- { // coarsest level first, as Import needs rollups before points
-		l := &h.levels[i]
+	levels, err := h.storedLevels(ctx)
+	if err != nil {
+		return err
+	}
+	for i := len(levels) - 1; i >= 0; i-- { // Earlier versions of Import need the rollups before the points.
+		l := &levels[i]
 		for _, s := range all { // one by one, to save memory
 			var failed error
-			err := readRows(ctx, h.db, l, []int64{s.id}, 0, always, true, func(_ int64, r *store.Row) {
+			err := readRows(ctx, h.db, l, []int64{s.id}, 0, endOfTime, true, func(_ int64, r *store.Row) {
 				if failed == nil {
 					failed = write(lineOf(l, s, r))
 				}

@@ -41,7 +41,7 @@ func TestExportImportRoundTrip(t *testing.T) {
 			other := open(t, settings(filepath.Join(t.TempDir(), "other.db"), nil))
 			rows, err := other.Import(t.Context(), bytes.NewReader(first.Bytes()))
 			ok(t, err)
-			if want := bytes.Count(first.Bytes(), []byte("\n")); rows != want && rows != want-1 || want < 700 { // CSV has a header
+			if want := bytes.Count(first.Bytes(), []byte("\n")); rows.Rows != want && rows.Rows != want-1 || want < 700 { // CSV has a header
 				t.Errorf("%s: %d rows of %d", format, rows, want)
 			}
 			if _, err := other.Import(t.Context(), bytes.NewReader(first.Bytes())); err != nil { // a second time
@@ -80,7 +80,7 @@ func TestCSVExportEscapesFormulas(t *testing.T) {
 	if len(rows) != 4 || strings.Join(rows[2], ",") != want {
 		t.Errorf("%q, want %s", rows, want)
 	}
-	if n, err := h.Import(t.Context(), strings.NewReader("\ufeff"+out.String())); err != nil || n != 3 {
+	if n, err := h.Import(t.Context(), strings.NewReader("\ufeff"+out.String())); err != nil || n.Rows != 3 {
 		t.Errorf("with a mark: %d rows, %v", n, err)
 	}
 }
@@ -129,7 +129,7 @@ func TestImportStopsAtFirstInvalidLine(t *testing.T) {
 	if at := number(t, h.db, `SELECT at FROM etcd_records WHERE subject = 'keys_changed '`); at != 1841245559596496>>10 {
 		t.Errorf("an event without a time has %v", time.UnixMilli(at))
 	}
-	if n, err := h.Import(t.Context(), strings.NewReader("")); n != 0 || err != nil {
+	if n, err := h.Import(t.Context(), strings.NewReader("")); n.Rows != 0 || err != nil {
 		t.Errorf("an empty file: %d rows, %v", n, err)
 	}
 }

@@ -276,6 +276,7 @@ func TestWritesContinueDuringPgDump(t *testing.T) {
 	now := time.Now().Truncate(24 * time.Hour).Add(12 * time.Hour)
 	h.Point("east", labels, interval, pointOf(now.AddDate(0, 0, -10), map[cluster.ID]int64{1: 4096}))
 	ok(t, h.write(t.Context()))
+	sumAll(t, h, now)
 	dump, err := openPostgres(pg)
 	ok(t, err)
 	defer func() { _ = dump.Close() }()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"database/sql"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -51,7 +52,10 @@ type History struct {
 	dropsLoggedAt time.Time     // when dropped rows were last logged
 	queueShrank   chan struct{} // closed and replaced when the queue gets shorter
 
-	seriesIDs map[seriesKey]int64 // cache of series IDs; used only by the writer
+	// Only the writer uses the fields below.
+	seriesIDs    map[seriesKey]int64       // cache of series IDs
+	failingSince map[pendingStep]time.Time // when the rollup of a step first failed
+	gapsMarked   bool                      // markGaps has succeeded
 }
 
 // pointRow is a row of etcd_points: the values of a cluster or a member at one time.
@@ -74,7 +78,7 @@ type seriesKey struct {
 func New(c config.Storage, log *slog.Logger) (*History, error) {
 	h := &History{
 		config: c, log: log, levels: levelsOf(c.Rollups, c.Metrics), processID: rand.Text(), wake: make(chan struct{}, 1),
-		lastSlots: map[string]int64{}, queueShrank: make(chan struct{}), seriesIDs: map[seriesKey]int64{},
+		lastSlots: map[string]int64{}, queueShrank: make(chan struct{}), seriesIDs: map[seriesKey]int64{}, failingSince: map[pendingStep]time.Time{},
 		stats: store.Stats{Written: map[string]uint64{}, Dropped: map[string]uint64{}, Free: -1},
 	}
 	h.points = queue[pointRow]{capacity: maxQueuedPoints, size: func(*pointRow) int { return 1 }, drop: func(*pointRow) { h.countDropped(store.PointKind) }}
@@ -278,8 +282,8 @@ func (h *History) Run(ctx context.Context) {
 		}
 
 		err := h.write(ctx)
-		if err == nil {
-			err = upkeep.run(ctx, h)
+		if _, connected := h.connected(); connected && (err == nil || isFull(err)) { // Expiry makes room.
+			err = errors.Join(err, upkeep.run(ctx, h))
 		}
 		if ctx.Err() != nil {
 			continue

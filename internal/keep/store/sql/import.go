@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,12 +23,12 @@ import (
 
 // importer collects lines into batches.
 type importer struct {
-	h             *History
-	rolledUpUntil int64 // end of the period with imported sums; older points need no rollup
-	points        []pointRow
-	records       []record
-	sums          map[int64][]sumRow // by step
-	bytes         int                // total size of the text in points, records and sums
+	h       *History
+	levels  []rollupLevel // those that have a table
+	points  []pointRow
+	records []record
+	sums    map[int64][]sumRow // by step
+	bytes   int                // total size of the text in points, records and sums
 }
 
 // maxImportRowSize is the maximum size of an imported row, in bytes. The largest exported rows are alerts, and even
@@ -40,6 +41,15 @@ const (
 	maxBatchBytes = 4 << 20
 )
 
+// maxLevels limits the number of tables that an import can create.
+const maxLevels = 64
+
+// Imported counts the rows of an import.
+type Imported struct {
+	Rows    int // including those that the database already had
+	Expired int // those that are older than the configured retention
+}
+
 // sumRow is a row of a rollup table, such as etcd_sums_60.
 type sumRow struct {
 	pointRow
@@ -48,40 +58,61 @@ type sumRow struct {
 
 // Import reads the output of Export into the database, leaving existing rows unchanged. An error includes the
 // line number, and everything before that line has been written.
-func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error) {
+func (h *History) Import(ctx context.Context, r io.Reader) (count Imported, err error) {
 	if err := h.connect(ctx); err != nil {
-		return 0, err
+		return count, err
+	}
+	levels, err := h.storedLevels(ctx)
+	if err != nil {
+		return count, fmt.Errorf("%s: %w", h.Name(), err)
 	}
 
 	text := textfile.NewRecordReader(r, maxImportRowSize)
 	next, err := newRowReader(bufio.NewReaderSize(text, 1<<16))
 	if err != nil {
-		return 0, err
+		return count, err
 	}
 
-	in := &importer{h: h, sums: map[int64][]sumRow{}}
+	in := &importer{h: h, levels: levels, sums: map[int64][]sumRow{}}
 	for {
 		text.Next()
 		l, at, err := next()
 		if errors.Is(err, io.EOF) {
-			return rows, in.flush(ctx)
+			return count, in.flush(ctx)
 		}
 		if err == nil {
 			err = in.add(l)
 		}
 		if err != nil {
 			flushErr := in.flush(ctx)
-			return rows, errors.Join(fmt.Errorf("line %d: %w", at, err), flushErr)
+			return count, errors.Join(fmt.Errorf("line %d: %w", at, err), flushErr)
 		}
 
-		rows++
+		count.Rows++
+		if time.Since(l.Time) > h.retentionOf(l) {
+			count.Expired++
+		}
+
 		in.bytes += len(l.Cluster) + len(l.Name) + len(l.Encoded) + len(l.ID) + len(l.Subject) + len(l.Body) + len(l.Source)
-		if rows%maxBatchRows == 0 || in.bytes >= maxBatchBytes {
+		if count.Rows%maxBatchRows == 0 || in.bytes >= maxBatchBytes {
 			if err := in.flush(ctx); err != nil {
-				return rows, err
+				return count, err
 			}
 		}
 	}
+}
+
+// retentionOf returns how long the content of a line is kept, either as it is or as part of a rollup.
+func (h *History) retentionOf(l *line) time.Duration {
+	if l.Kind != store.PointKind && l.Kind != sumKind {
+		return h.recordRetentions()[l.Kind]
+	}
+
+	longest := &h.levels[len(h.levels)-1]
+	if l.Kind == sumKind && h.parentOf(l.Step) == nil {
+		longest = h.levelOf(l.Step)
+	}
+	return time.Duration(longest.retention) * time.Second
 }
 
 // newRowReader detects the format of an export and returns a function that reads the next row and its line
@@ -211,6 +242,9 @@ func (in *importer) addValues(l *line) error {
 		return nil
 	}
 
+	if l.Step > maxStep {
+		return fmt.Errorf("step_seconds (%d) must be at most %d, which is a year", l.Step, maxStep)
+	}
 	if l.Step <= 0 || stepStart(m.at, l.Step) != m.at {
 		return fmt.Errorf("in a row of kind sum, step_seconds (%d) must be positive and the time (%s) must be a multiple of step_seconds",
 			l.Step, l.Time.Format(time.RFC3339))
@@ -229,27 +263,46 @@ func (in *importer) addValues(l *line) error {
 
 // flush writes the collected lines.
 func (in *importer) flush(ctx context.Context) error {
+	if err := in.write(ctx); err != nil {
+		return fmt.Errorf("the import into %s is incomplete, and can be repeated: %w", in.h.Name(), err)
+	}
+	return nil
+}
+
+func (in *importer) write(ctx context.Context) error {
 	h := in.h
-	for i := range h.levels[1:] {
-		l := &h.levels[i+1]
-		if err := splitIfOverLimit(in.sums[l.step], func(some []sumRow) error { return in.writeSums(ctx, l, some) }); err != nil {
+	for _, step := range slices.Backward(slices.Sorted(maps.Keys(in.sums))) {
+		l := h.levelOf(step)
+		if err := in.ensureTable(ctx, l); err != nil {
 			return err
 		}
-		if i == 0 {
-			for _, s := range in.sums[l.step] {
-				in.rolledUpUntil = max(in.rolledUpUntil, s.at+l.step)
-			}
+		if err := splitIfOverLimit(in.sums[step], func(some []sumRow) error { return in.writeSums(ctx, l, some) }); err != nil {
+			return err
 		}
 	}
-	clear(in.sums) // drops sums of resolutions that this database does not have
+	clear(in.sums)
+
 	for batch := range slices.Chunk(in.points, 500) {
-		if err := splitIfOverLimit(batch, func(some []pointRow) error { return h.addPoints(ctx, some, in.rolledUpUntil) }); err != nil {
+		if err := h.writePoints(ctx, batch); err != nil {
 			return err
 		}
 	}
 	err := h.writeRecords(ctx, in.records)
 	in.points, in.records, in.bytes = nil, nil, 0
 	return err
+}
+
+// ensureTable creates the table for a level that the database does not have yet.
+func (in *importer) ensureTable(ctx context.Context, l *rollupLevel) error {
+	if slices.Contains(in.levels, *l) {
+		return nil
+	}
+	if len(in.levels) > maxLevels {
+		return fmt.Errorf("step_seconds has more than %d different values", maxLevels)
+	}
+
+	in.levels = append(in.levels, *l)
+	return migrate(ctx, in.h.db, in.h.engine, []rollupLevel{in.levels[0], *l})
 }
 
 func (in *importer) writeSums(ctx context.Context, l *rollupLevel, rows []sumRow) error {
@@ -262,7 +315,11 @@ func (in *importer) writeSums(ctx context.Context, l *rollupLevel, rows []sumRow
 		return err
 	}
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
-		return insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO NOTHING", rows,
+		err := insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO NOTHING", rows,
 			func(r *sumRow) []any { return []any{h.seriesIDs[r.seriesKey], r.at, r.encoded} })
+		if err != nil {
+			return err
+		}
+		return h.markParents(ctx, tx, l.step, points)
 	})
 }

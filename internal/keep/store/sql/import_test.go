@@ -40,7 +40,7 @@ func TestImportAcceptsNullValues(t *testing.T) {
 		`{"kind":"point","time":"2026-01-01T00:00:00Z","cluster":"a","member":null,"values":null,"format":null}`,
 		"kind,time,cluster,member,step_seconds,up,sums,format\npoint,2026-01-01T00:00:00Z,null,NULL,null,1,\\N,NULL\n",
 	} {
-		if rows, err := h.Import(t.Context(), strings.NewReader(text)); rows != 1 || err != nil {
+		if rows, err := h.Import(t.Context(), strings.NewReader(text)); rows.Rows != 1 || err != nil {
 			t.Errorf("%s: %d rows, %v", text, rows, err)
 		}
 	}

@@ -13,7 +13,21 @@ import (
 
 // Inspect returns an error if the SQLite history at path is unusable, for example because a newer version of
 // etcd-monitor has upgraded it. It does not create or modify any file. A missing file is not an error.
-func Inspect(ctx context.Context, path string) error {
+func Inspect(ctx context.Context, path string) error { return inspect(ctx, path, checkSchema) }
+
+// IsForeign reports whether path is known to be another program's SQLite database, which [New] would add its
+// tables to.
+func IsForeign(ctx context.Context, path string) bool {
+	var tables []string
+	err := inspect(ctx, path, func(ctx context.Context, db *sql.DB) (err error) {
+		tables, err = queryColumn[string](ctx, db, sqliteFile{}.tables())
+		return err
+	})
+	return err == nil && len(tables) > 0 && !slices.Contains(tables, "etcd_schema")
+}
+
+// inspect calls check if the database can be opened without changing any file.
+func inspect(ctx context.Context, path string, check func(context.Context, *sql.DB) error) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return err
@@ -21,7 +35,7 @@ func Inspect(ctx context.Context, path string) error {
 	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil
 	}
-	if !exists(path+"-shm") && exists(path+"-wal") { // a copy of a live database; skip it, as opening it would create FILE-shm
+	if !hasLogIndex(path) && exists(path+"-wal") { // a copy of a live database; skip it, as opening it would create FILE-shm
 		return nil
 	}
 	db, err := openReadOnly(path)
@@ -29,7 +43,7 @@ func Inspect(ctx context.Context, path string) error {
 		return err
 	}
 	defer func() { _ = db.Close() }() // nothing was written
-	return checkSchema(ctx, db)
+	return check(ctx, db)
 }
 
 func exists(path string) bool {
@@ -37,12 +51,19 @@ func exists(path string) bool {
 	return err == nil && info.Size() > 0
 }
 
+// hasLogIndex reports whether a database has a usable FILE-shm. On a full disk, SQLite leaves a stub of it.
+func hasLogIndex(path string) bool {
+	const minSize = 32 << 10
+	info, err := os.Stat(path + "-shm")
+	return err == nil && info.Size() >= minSize
+}
+
 // openReadOnly opens an SQLite database read-only. While another process is using the database, or after a
 // crash, FILE-wal contains the latest changes and FILE-shm exists. If neither file exists, the database is
 // opened as immutable so that SQLite does not create them.
 func openReadOnly(path string) (*sql.DB, error) {
 	query := url.Values{"mode": {"ro"}, "_pragma": {"busy_timeout(5000)"}}
-	if !exists(path+"-shm") && !exists(path+"-wal") {
+	if !hasLogIndex(path) && !exists(path+"-wal") {
 		query.Set("immutable", "1")
 	}
 	return sql.Open("sqlite", fileURL(path, query))
@@ -58,7 +79,7 @@ func (h *History) reopenReadOnly(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	tables, err := queryColumn[string](ctx, db, `SELECT name FROM sqlite_master WHERE type = 'table'`)
+	tables, err := queryColumn[string](ctx, db, sqliteFile{}.tables())
 	err = errors.Join(err, checkSchema(ctx, db))
 	if err != nil {
 		return errors.Join(err, db.Close())

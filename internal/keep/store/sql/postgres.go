@@ -17,6 +17,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 // Check validates the PostgreSQL connection settings without connecting. For an SQLite file, see Inspect.
@@ -160,6 +161,11 @@ func postgresSchema(partitioned string) [][]string {
 	}}
 }
 
+func (*postgres) tables() string {
+	return `SELECT relname::text FROM pg_class WHERE relkind IN ('r', 'p')
+		AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('etcd_points'))`
+}
+
 func (*postgres) columns() string {
 	return `SELECT attname::text FROM pg_attribute WHERE attrelid = to_regclass('etcd_points')`
 }
@@ -225,6 +231,11 @@ func (p *postgres) expire(ctx context.Context, db *sql.DB, l *rollupLevel, befor
 		return nil
 	}
 	_, err = db.ExecContext(ctx, `DELETE FROM `+l.table+` WHERE at < $1`, before)
+	return err
+}
+
+func (*postgres) expireRecords(ctx context.Context, db *sql.DB, kind store.Kind, before int64) error {
+	_, err := db.ExecContext(ctx, `DELETE FROM etcd_records WHERE kind = $1 AND at < $2`, string(kind), before)
 	return err
 }
 

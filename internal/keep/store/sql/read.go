@@ -68,13 +68,26 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 		s.Step, s.Most = 0, limit
 	}
 	i, step := chooseLevel(h.levels, s, time.Now())
-	past.Step = step
-	from, to := stepStart(s.From.Unix(), seconds(step)), s.To.Unix()
+	span := period{from: stepStart(s.From.Unix(), seconds(step)), to: s.To.Unix()}
+	if len(ids) == 0 {
+		past.Step = step
+		return past, nil
+	}
 
-	for ; i >= 0 && from < to; i-- { // finer levels supply the data that has not been rolled up yet
+	guides := ids
+	if members[ids[0]] == 0 { // The cluster has a row whenever one of its members has.
+		guides = ids[:1]
+	}
+	plan, err := h.planRead(ctx, i, guides, span)
+	if err != nil {
+		return store.Past{}, err
+	}
+	step = stepFor(plan, &h.levels[i], step)
+	past.Step = step
+
+	for _, part := range plan {
 		last := int64(-1)
-		l := &h.levels[i]
-		err := readRows(ctx, h.db, l, ids, from, to, s.Aggregate == store.P95, func(id int64, r *store.Row) {
+		err := readRows(ctx, h.db, part.level, ids, part.from, part.to, s.Aggregate == store.P95, func(id int64, r *store.Row) {
 			r.Member = members[id]
 			last = max(last, r.At.Unix())
 			past.Rows = store.Add(past.Rows, *r, step)
@@ -83,8 +96,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 			return store.Past{}, err
 		}
 		if last >= 0 {
-			from = last + max(l.step, 1)
-			past.Until = time.Unix(last, 0).Add(h.rowPeriod(l)).UTC()
+			past.Until = time.Unix(last, 0).Add(h.rowPeriod(part.level)).UTC()
 		}
 	}
 

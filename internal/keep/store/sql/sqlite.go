@@ -9,12 +9,14 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 // sqliteFile is the engine for an SQLite database. It uses a pure Go translation of SQLite
@@ -28,6 +30,10 @@ func createFile(path string) error {
 		return err
 	}
 	_, err := os.Stat(path)
+	if err == nil && disk.CheckWritable(path) == nil {
+		return nil // Closing the file would release the locks of this process's connections.
+	}
+
 	created := errors.Is(err, fs.ErrNotExist)
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // private, as it contains user names
 	if err != nil {
@@ -73,6 +79,15 @@ func isMissingTable(err error) bool {
 	return sqlState(err) == "42P01"
 }
 
+// isFull reports whether err can mean that the database has no room. SQLite reports an exhausted quota as a
+// failed write.
+func isFull(err error) bool {
+	if e, ok := errors.AsType[*sqlite.Error](err); ok {
+		return slices.Contains([]int{sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_WRITE, sqlite3.SQLITE_IOERR_SHMSIZE}, e.Code())
+	}
+	return sqlState(err) == "53100"
+}
+
 func (sqliteFile) name() string { return "sqlite" }
 
 func (sqliteFile) lock(context.Context, *sql.Tx, lock) error { return nil } // SQLite allows only one write transaction at a time
@@ -93,6 +108,8 @@ func (sqliteFile) schema() [][]string {
 	}}
 }
 
+func (sqliteFile) tables() string { return `SELECT name FROM sqlite_master WHERE type = 'table'` }
+
 func (sqliteFile) columns() string { return `SELECT name FROM pragma_table_info('etcd_points')` }
 
 func (sqliteFile) sums(l *rollupLevel) []string {
@@ -102,23 +119,73 @@ func (sqliteFile) sums(l *rollupLevel) []string {
 func (sqliteFile) prepare(context.Context, *sql.DB, *rollupLevel, int64) error { return nil }
 
 // expire removes old rows series by series, the order in which they are stored.
-// Each statement is short, so that writers need not wait long.
 func (sqliteFile) expire(ctx context.Context, db *sql.DB, l *rollupLevel, before int64) error {
+	// The file may have to grow for what is in the log, so it gets the free space first. If even that is too
+	// little, the deletions may still fit into the log.
+	if err := emptyLog(ctx, db); err != nil && !isFull(err) {
+		return err
+	}
 	ids, err := queryColumn[int64](ctx, db, `SELECT id FROM etcd_series`)
 	if err != nil {
 		return err
 	}
+
+	statement := fmt.Sprintf(`DELETE FROM %[1]s WHERE series = $1 AND at IN (SELECT at FROM %[1]s WHERE series = $1 AND at < $2 LIMIT $3)`, l.table)
 	for _, id := range ids {
-		if _, err := db.ExecContext(ctx, `DELETE FROM `+l.table+` WHERE series = $1 AND at < $2`, id, before); err != nil {
+		if err := deleteInPortions(ctx, db, statement, id, before); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+func (sqliteFile) expireRecords(ctx context.Context, db *sql.DB, kind store.Kind, before int64) error {
+	const statement = `DELETE FROM etcd_records WHERE rowid IN (SELECT rowid FROM etcd_records WHERE kind = $1 AND at < $2 LIMIT $3)`
+	return deleteInPortions(ctx, db, statement, string(kind), before)
+}
+
+// maxRowsPerDelete keeps each deletion short, so that writers need not wait long.
+const maxRowsPerDelete = 8192
+
+// deleteInPortions repeats a statement, whose parameters are key, before and a number of rows, until no rows are
+// left. A deletion needs space in the write-ahead log, so on a nearly full disk it empties the log and deletes
+// fewer rows at a time.
+func deleteInPortions(ctx context.Context, db *sql.DB, statement string, key any, before int64) error {
+	portion, logEmptied := int64(maxRowsPerDelete), false
+	for {
+		result, err := db.ExecContext(ctx, statement, key, before, portion)
+		if err == nil {
+			if deleted, err := result.RowsAffected(); err != nil || deleted < portion {
+				return err
+			}
+			logEmptied = false
+			continue
+		}
+
+		if logEmptied {
+			portion /= 2
+		}
+		if !isFull(err) || portion == 0 {
+			return err
+		}
+		if err := emptyLog(ctx, db); err != nil {
+			return err
+		}
+		logEmptied = true
+	}
+}
+
+// emptyLog moves the content of the write-ahead log into the database file, so that the log's space is reused.
+func emptyLog(ctx context.Context, db *sql.DB) error {
+	_, err := db.ExecContext(ctx, `PRAGMA wal_checkpoint(PASSIVE)`)
+	return err
+}
+
+var errFileDeleted = errors.New("the database file was deleted")
+
 func (f sqliteFile) space(ctx context.Context, db *sql.DB) (used, free int64, err error) {
 	if _, err := os.Stat(f.path); errors.Is(err, os.ErrNotExist) { // open connections would write to the deleted file
-		return 0, -1, fmt.Errorf("the database file was deleted: %w", err)
+		return 0, -1, fmt.Errorf("%w: %w", errFileDeleted, err)
 	}
 	err = db.QueryRowContext(ctx, `SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()`).Scan(&used)
 	if err != nil {

@@ -17,71 +17,13 @@ import (
 const (
 	maxRollupTime  = 5 * time.Second // time limit for one rollup pass, which delays new points
 	maxFailedSteps = 10              // failed steps after which a pass stops, as they may share a cause
-	sizeInterval   = time.Minute
-	expireInterval = time.Hour
 	// rollupDelay is how long after its end a step is rolled up. By then, most of its points have been written.
 	// If more arrive later, the step is rolled up again.
 	rollupDelay = 30 // seconds
 )
 
-// maintenance runs the periodic database tasks: rollups, measuring the size, and expiry. A failed rollup does
-// not block the other tasks, because the disk would otherwise fill up.
-type maintenance struct {
-	lastSizeCheck, lastExpiry time.Time
-	lastFailedStep            map[int]int64 // start of the last step whose rollup failed, by level
-}
-
-func (u *maintenance) run(ctx context.Context, h *History) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*writeTimeout)
-	defer cancel()
-	now := time.Now()
-	var errs []error
-
-	if err := u.rollUp(ctx, h, now); err != nil {
-		errs = append(errs, fmt.Errorf("downsample history: %w", err))
-	}
-
-	if now.Sub(u.lastSizeCheck) >= sizeInterval {
-		used, free, err := h.engine.space(ctx, h.db)
-		if err != nil {
-			return errors.Join(append(errs, err)...)
-		}
-		h.mu.Lock()
-		h.stats.Used, h.stats.Free = used, free
-		h.mu.Unlock()
-		u.lastSizeCheck = now
-	}
-
-	if now.Sub(u.lastExpiry) >= expireInterval {
-		if err := h.expire(ctx, now); err != nil {
-			errs = append(errs, fmt.Errorf("remove expired history: %w", err))
-		} else {
-			u.lastExpiry = now
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// expire deletes the rows that are older than their retention period.
-func (h *History) expire(ctx context.Context, now time.Time) error {
-	var errs []error
-	for i := range h.levels {
-		l := &h.levels[i]
-		if err := h.engine.expire(ctx, h.db, l, now.Unix()-l.retention); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", l.table, err))
-		}
-	}
-	for kind, keep := range map[store.Kind]time.Duration{
-		store.EventKind: h.config.Events, store.AlertKind: h.config.Alerts, store.ChangeKind: h.config.Audit, store.BenchmarkKind: h.config.Benchmarks,
-		store.BackupKind: h.config.Backups, store.MarkKind: markRetention,
-	} {
-		if _, err := h.db.ExecContext(ctx, `DELETE FROM etcd_records WHERE kind = $1 AND at < $2`, string(kind), now.Add(-keep).UnixMilli()); err != nil {
-			errs = append(errs, fmt.Errorf("%s records: %w", kind, err))
-		}
-	}
-	clear(h.seriesIDs) // labels may have changed
-	return errors.Join(errs...)
-}
+// pendingStep is a row of etcd_unsummed.
+type pendingStep struct{ step, at int64 }
 
 // rollUp rolls up the steps that have ended, finest level first. Each level is computed from the next finer
 // one. A failed step is retried once the later steps are done. The first error is returned.
@@ -98,10 +40,15 @@ func (u *maintenance) rollUp(ctx context.Context, h *History, now time.Time) (fi
 				delete(u.lastFailedStep, i)
 				break
 			}
-			if err != nil {
-				u.lastFailedStep[i] = at
-				failures++
+
+			step := pendingStep{step: h.levels[i+1].step, at: at}
+			if err == nil {
+				delete(h.failingSince, step)
+				continue
 			}
+			h.failingSince[step] = cmp.Or(h.failingSince[step], now)
+			u.lastFailedStep[i] = at
+			failures++
 		}
 	}
 	return first
@@ -143,7 +90,14 @@ func (h *History) rollUpNext(ctx context.Context, i int, after, now int64) (at i
 // rollUpStep rolls up one step for the given series in a single transaction. If all is true, ids covers every
 // series and the step is marked as done.
 func (h *History) rollUpStep(ctx context.Context, i int, at int64, ids []int64, all bool) error {
-	finer, l := &h.levels[i-1], &h.levels[i]
+	l := &h.levels[i]
+	span := period{from: at, to: at + l.step}
+	stored, err := h.storedLevels(ctx)
+	if err != nil {
+		return err
+	}
+	sources := slices.DeleteFunc(stored, func(s rollupLevel) bool { return h.parentOf(s.step) != l })
+
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		if err := h.engine.lock(ctx, tx, lockSums); err != nil {
 			return err
@@ -163,18 +117,22 @@ func (h *History) rollUpStep(ctx context.Context, i int, at int64, ids []int64, 
 
 		sums := map[int64]*store.Row{}
 		for some := range slices.Chunk(ids, 500) {
-			err := readRows(ctx, tx, finer, some, at, at+l.step, true, func(id int64, r *store.Row) {
-				if sums[id] == nil {
-					sums[id] = &store.Row{}
+			if err := sumUp(ctx, tx, sources, some, span, sums); err != nil {
+				return err
+			}
+
+			// If some of the finer rows have expired, the existing sum is more complete than the new one.
+			err := readRows(ctx, tx, l, some, span.from, span.to, false, func(id int64, existing *store.Row) {
+				if sums[id] != nil && pointsIn(sums[id]) < pointsIn(existing) {
+					delete(sums, id)
 				}
-				sums[id].Append(r)
 			})
 			if err != nil {
 				return err
 			}
 		}
 		if len(sums) == 0 {
-			return nil // the points came so late that the finer rows have expired: keep the existing sums
+			return nil
 		}
 
 		err := insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO UPDATE SET sums = excluded.sums", slices.Sorted(maps.Keys(sums)),
@@ -186,6 +144,71 @@ func (h *History) rollUpStep(ctx context.Context, i int, at int64, ids []int64, 
 		next := h.levels[i+1].step
 		return markForRollup(ctx, tx, next, []int64{stepStart(at, next)})
 	})
+}
+
+// sumUp adds the rows that the sources have in a period to sums, by series. A value counts once, even if it is in
+// several sources.
+func sumUp(ctx context.Context, q querier, sources []rollupLevel, ids []int64, span period, sums map[int64]*store.Row) error {
+	add := func(id int64, r *store.Row) {
+		if sums[id] == nil {
+			sums[id] = &store.Row{}
+		}
+		sums[id].Append(r)
+	}
+
+	sources, err := withoutEmpty(ctx, q, sources, span)
+	if err != nil {
+		return err
+	}
+	if len(sources) == 1 {
+		return readRows(ctx, q, &sources[0], ids, span.from, span.to, true, add)
+	}
+
+	for one := range slices.Chunk(ids, 1) {
+		var all []piece
+		for i := range sources {
+			pieces, err := readPieces(ctx, q, &sources[i], i, one, span)
+			if err != nil {
+				return err
+			}
+			all = append(all, pieces...)
+		}
+
+		for _, part := range bestCover(all) {
+			if err := readRows(ctx, q, part.level, one, part.from, part.to, true, add); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// withoutEmpty leaves out the levels that have no rows in a period. A single level is not worth the query.
+func withoutEmpty(ctx context.Context, q querier, levels []rollupLevel, span period) ([]rollupLevel, error) {
+	if len(levels) == 1 {
+		return levels, nil
+	}
+
+	var filled []rollupLevel
+	for _, l := range levels {
+		query := `SELECT at FROM ` + l.table + ` WHERE series IN (SELECT id FROM etcd_series) AND at >= $1 AND at < $2 LIMIT 1`
+		found, err := queryColumn[int64](ctx, q, query, span.from, span.to)
+		if err != nil {
+			return nil, err
+		}
+		if len(found) > 0 {
+			filled = append(filled, l)
+		}
+	}
+	return filled, nil
+}
+
+// pointsIn returns the number of points that a row summarises.
+func pointsIn(r *store.Row) (n uint64) {
+	for _, sum := range r.Sums {
+		n = max(n, sum.N)
+	}
+	return n
 }
 
 // querier is a database or a transaction.

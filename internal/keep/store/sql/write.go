@@ -136,11 +136,11 @@ const maxLatency = 1<<31 - 1 // in microseconds; the latency columns have 32 bit
 // writePoints writes points in the order of their keys, to avoid deadlocks
 // between processes that write the same ones.
 func (h *History) writePoints(ctx context.Context, points []pointRow) error {
-	return splitIfOverLimit(points, func(some []pointRow) error { return h.addPoints(ctx, some, 0) })
+	return splitIfOverLimit(points, func(some []pointRow) error { return h.addPoints(ctx, some) })
 }
 
-// addPoints is like writePoints, but does not schedule a rollup for points older than summed.
-func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64) error {
+// addPoints writes points in one transaction.
+func (h *History) addPoints(ctx context.Context, points []pointRow) error {
 	if err := h.prepare(ctx, &h.levels[0], points); err != nil {
 		return err
 	}
@@ -150,17 +150,25 @@ func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64
 	points = slices.CompactFunc(points, func(a, b pointRow) bool { return a.seriesKey == b.seriesKey && a.at == b.at })
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		err := insert(ctx, tx, "etcd_points (series, at, "+strings.Join(metricColumns, ", ")+")", onPointConflict(), points, h.valuesOf)
-		if err != nil || len(h.levels) < 2 {
+		if err != nil {
 			return err
 		}
-		var times []int64
-		for _, m := range points {
-			if m.at >= summed {
-				times = append(times, stepStart(m.at, h.levels[1].step))
-			}
-		}
-		return markForRollup(ctx, tx, h.levels[1].step, times)
+		return h.markParents(ctx, tx, 0, points)
 	})
+}
+
+// markParents schedules the rollup of new rows that have the given step.
+func (h *History) markParents(ctx context.Context, tx *sql.Tx, step int64, rows []pointRow) error {
+	parent := h.parentOf(step)
+	if parent == nil {
+		return nil
+	}
+
+	var times []int64
+	for _, r := range rows {
+		times = append(times, stepStart(r.at, parent.step))
+	}
+	return markForRollup(ctx, tx, parent.step, times)
 }
 
 // onPointConflict returns the ON CONFLICT clause for points. If two processes monitored the same member at
