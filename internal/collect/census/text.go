@@ -30,8 +30,7 @@ func (c *Census) WriteText(w io.Writer) error {
 	t.line("old revisions\t%s", t.sizeCells(c.OldBytes))
 	t.line("free pages\t%s", t.sizeCells(d.Free))
 	t.line("the rest of the file\t%s", t.sizeCells(d.Other))
-	t.line("\nA defragmentation (ctl defrag) would shrink the file to %s, or to %s after a compaction (ctl compact).",
-		formatSize(d.Defragmented), formatSize(d.Compacted))
+	t.line("\n%s", d.describeGain())
 	t.writeGrowth(c.Growth)
 	t.writeKubernetes(c.Kubernetes)
 	if others := c.LargePrefixes(); len(others) > 0 { // non-Kubernetes keys
@@ -176,4 +175,21 @@ func quoteIfNeeded(name string) string {
 		return quoted
 	}
 	return name
+}
+
+// describeGain says how far maintenance would shrink the file. The sizes are estimates, so a gain of a few
+// percent may be none at all.
+func (d Database) describeGain() string {
+	shrinks := func(from, to int64) bool { return float64(to) < 0.97*float64(from) }
+
+	switch {
+	case shrinks(d.Total, d.Defragmented) && shrinks(d.Defragmented, d.Compacted):
+		return fmt.Sprintf("A defragmentation (ctl defrag) would shrink the file to %s, or to %s after a compaction (ctl compact).",
+			formatSize(d.Defragmented), formatSize(d.Compacted))
+	case shrinks(d.Total, d.Defragmented):
+		return "A defragmentation (ctl defrag) would shrink the file to " + formatSize(d.Defragmented) + ". A compaction would add little."
+	case shrinks(d.Total, d.Compacted):
+		return "A defragmentation (ctl defrag) would shrink the file to " + formatSize(d.Compacted) + ", but only after a compaction (ctl compact)."
+	}
+	return "Neither a compaction nor a defragmentation would free much space."
 }
