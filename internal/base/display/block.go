@@ -31,11 +31,22 @@ func Block(lines ...string) string {
 		end += "_"
 	}
 
-	shell := "sh"
-	if controlEscapePattern.MatchString(body) {
-		shell = "bash"
+	return shellFor(body) + heredocShellArgs + "'" + end + "'\n" + defineFail + "\n" + body + "\n" + end
+}
+
+// OneCommand returns a one-line command that runs the given ones in turn, and has the last one's exit status.
+// A word before it, such as sudo, applies to them all.
+func OneCommand(commands ...string) string {
+	script := strings.Join(commands, "; ")
+	return shellFor(script) + " -c " + ShellQuote(script)
+}
+
+// shellFor returns the name of a shell that can run the script.
+func shellFor(script string) string {
+	if controlEscapePattern.MatchString(script) {
+		return "bash"
 	}
-	return shell + heredocShellArgs + "'" + end + "'\n" + defineFail + "\n" + body + "\n" + end
+	return "sh"
 }
 
 // IsBlock reports whether command was produced by [Block] or [SkipIfLastFailed].

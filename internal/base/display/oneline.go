@@ -3,6 +3,7 @@ package display
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -10,10 +11,14 @@ import (
 // evalArgsFlags makes a shell run its arguments as the lines of a script, which leaves stdin available for prompts.
 const evalArgsFlags = ` -euc 'eval "$(printf "%s\n" "$@")"' step`
 
+// quotedText matches the parts of a command in which the shell sees no operators.
+var quotedText = regexp.MustCompile(`\\.|'[^']*'|"(\\.|[^"\\])*"`)
+
 // OneLine rewrites command as a single line that works in any POSIX shell and can be chained with &&.
 func OneLine(command string) string {
 	lines := strings.Split(command, "\n")
 	needsBash := strings.Contains(command, "$'") && controlEscapePattern.MatchString(command)
+	hasAlternative := strings.Contains(quotedText.ReplaceAllString(command, "_"), " || ")
 
 	switch {
 	case IsInstruction(command):
@@ -27,7 +32,7 @@ func OneLine(command string) string {
 		return evalCommand("bash", lines)
 	case len(lines) > 1:
 		return evalCommand("sh", lines)
-	case strings.Contains(command, " || ") && !strings.HasPrefix(command, "{ "):
+	case hasAlternative && !strings.HasPrefix(command, "{ "):
 		return "{ " + command + "; }" // In "a && b || c", a failure of a would run c.
 	}
 	return command

@@ -1,6 +1,7 @@
 package display
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -60,4 +61,22 @@ func (s Step) AsReleased() Step {
 		s.Commands = s.Released
 	}
 	return s
+}
+
+// Numbered formats steps as a numbered list, with each command on a line of its own. The result does not end
+// with a newline.
+func Numbered(steps []Step) string {
+	const indent = "     "
+
+	var lines []string
+	for i, s := range steps {
+		lines = append(lines, fmt.Sprintf("  %d. %s", i+1, strings.ReplaceAll(s.Text, "\n", "\n"+indent)))
+		for _, command := range s.Commands {
+			if !IsBlock(command) {
+				command = indent + "  " + command
+			}
+			lines = append(lines, command)
+		}
+	}
+	return strings.Join(lines, "\n")
 }

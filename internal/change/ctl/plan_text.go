@@ -1,8 +1,10 @@
 package ctl
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -21,7 +23,7 @@ func formatPlan(p *ops.Plan) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Plan for cluster %s: %s\n", p.Cluster, p.Operation)
 	if len(p.KeyGroups) > 0 {
-		printPrefixes(&b, p.KeyGroups)
+		printKeyGroups(&b, p.KeyGroups)
 	}
 	if p.Keys != nil {
 		printKeyPlan(&b, p.Keys)
@@ -57,18 +59,40 @@ func formatAdvice(p *ops.Plan) string {
 	return b.String()
 }
 
-const maxShownPrefixes = 10
+const maxShownGroups = 10
 
-func printPrefixes(w io.Writer, list []ops.Prefix) {
-	_, _ = fmt.Fprintln(w, "Keys by prefix, largest first (sizes are estimates from a sample; ctl census measures them):")
+// printKeyGroups prints the largest groups in their given order, and the sum of the others.
+func printKeyGroups(w io.Writer, groups []ops.UsageGroup) {
+	// The small parts of the first prefix must not displace a large group that follows them.
+	bySize := slices.Clone(groups[1:])
+	slices.SortStableFunc(bySize, func(a, b ops.UsageGroup) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	omitted := bySize[min(len(bySize), maxShownGroups-1):]
+
 	t := &strings.Builder{}
-	_, _ = fmt.Fprintln(t, "  PREFIX\tKEYS\tSIZE\tWRITES PER KEY")
-	for _, p := range list[:min(len(list), maxShownPrefixes)] {
-		note := ""
-		if p.Mixed {
-			note = "  (may hold several kinds of keys)"
+	fmt.Fprintln(t, "  PREFIX\tKEYS\tSIZE\tWRITES PER KEY")
+	for _, g := range groups {
+		if !slices.Contains(omitted, g) {
+			fmt.Fprintf(t, "  %s\t%d\t%s\t%.0f%s\n", cluster.SafeEndpoint(g.Name), g.Keys, display.Bytes(float64(g.Bytes)), g.Writes, groupNote(g))
 		}
-		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\t%.0f%s\n", cluster.SafeEndpoint(p.Prefix), p.Keys, display.Bytes(float64(p.Bytes)), p.Writes, note)
 	}
+
+	fmt.Fprintln(w, "Keys by prefix, largest first (sizes are estimates from a sample; ctl census measures them):")
 	fmt.Fprint(w, display.Aligned(t.String()))
+	if rest := ops.AmountOf(omitted); len(omitted) > 0 {
+		fmt.Fprintf(w, "  and %d more with %s and %s, which -w json lists\n",
+			len(omitted), display.Count(int(rest.Keys), "key"), display.Bytes(float64(rest.Bytes)))
+	}
+}
+
+func groupNote(g ops.UsageGroup) string {
+	switch {
+	case g.Rest:
+		return "  (the other keys there)"
+	case g.Largest != nil:
+		return fmt.Sprintf("  (may hold several kinds of keys; its largest directory is %s with %s)",
+			cluster.SafeEndpoint(g.Largest.Name), display.Bytes(float64(g.Largest.Bytes)))
+	case g.Mixed:
+		return "  (may hold several kinds of keys)"
+	}
+	return ""
 }

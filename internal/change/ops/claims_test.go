@@ -8,8 +8,10 @@ import (
 
 // A plan claims only what follows from the facts.
 func TestPlanTextOmitsClaimsWithoutEvidence(t *testing.T) {
-	nested := func(f *Facts) {
-		f.KeyGroups = []Prefix{{Prefix: "/jobs/a", Bytes: 151 << 20}, {Prefix: "/jobs/a/", Bytes: 150 << 20}}
+	withKeys := func(count, mib int64) change {
+		return func(f *Facts) {
+			f.KeyUsage.KeyGroups = []UsageGroup{{Name: "/jobs/", KeyAmount: KeyAmount{Keys: count, Bytes: mib << 20}}}
+		}
 	}
 	unknownQuotas := func(f *Facts) { clear(f.Quotas) }
 	uncompared := func(f *Facts) { f.Data = &Comparison{Alarm: true} }
@@ -27,8 +29,19 @@ func TestPlanTextOmitsClaimsWithoutEvidence(t *testing.T) {
 			do: RepairNoSpace{}, facts: healthy(3, full, sized(9, 8, 1, 2), down(3)),
 			want: "m3 is down", wrong: "cause is gone",
 		},
-		"one prefix contains another": {do: RepairNoSpace{}, facts: healthy(3, full, nested), wrong: "current keys"},
-		"the quota is unknown":        {do: RepairNoSpace{}, facts: healthy(3, full, unknownQuotas), want: "--db-quota-bytes"},
+		"history fills the database": {
+			do: RepairNoSpace{}, facts: healthy(3, full, sized(399, 399, 1, 2, 3), withKeys(100, 40)),
+			want: "turn on automatic compaction", wrong: "current keys",
+		},
+		"large current keys fill it": {
+			do: RepairNoSpace{}, facts: healthy(3, full, sized(399, 399, 1, 2, 3), withKeys(1000, 300)),
+			want: "store less", wrong: "automatic compaction",
+		},
+		"small current keys fill it": {
+			do: RepairNoSpace{}, facts: healthy(3, full, sized(399, 399, 1, 2, 3), withKeys(4_000_000, 120)),
+			want: "store less", wrong: "automatic compaction",
+		},
+		"the quota is unknown": {do: RepairNoSpace{}, facts: healthy(3, full, unknownQuotas), want: "--db-quota-bytes"},
 		"no member was compared": {
 			do: RepairCorrupt{}, facts: healthy(3, corrupt, uncompared),
 			want: "could not be compared", wrong: "has the same data",

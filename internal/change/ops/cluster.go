@@ -154,10 +154,9 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 // prefixes and they cannot all be read, Plan calls incomplete with the error.
 func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete func(error)) Plan {
 	if _, wanted := o.(RepairNoSpace); wanted && len(f.healthyVoters()) > 0 {
-		var groupsErr, prefixesErr error
-		f.KeyGroups, groupsErr = c.keyGroups(ctx)
-		f.Prefixes, prefixesErr = narrowPrefixes(ctx, c.read, f.KeyGroups)
-		if err := cmp.Or(groupsErr, prefixesErr); err != nil {
+		var err error
+		f.KeyUsage, err = c.keyUsage(ctx)
+		if err != nil {
 			incomplete(err)
 		}
 	}

@@ -31,9 +31,8 @@ type Facts struct {
 	// AddedNames maps members that have never started to the names they were added with. etcd does not store
 	// these names, so they are unknown for members that were added with etcdctl.
 	AddedNames map[cluster.ID]string
-	// KeyGroups and Prefixes summarise which keys use the most space; see [Plan]. They are filled in only for
-	// operations that need them.
-	KeyGroups, Prefixes []Prefix
+	// KeyUsage is filled in only for operations that need it.
+	KeyUsage KeyUsage
 	// Data is the last comparison of the members' data, or nil. Only some operations need one.
 	Data *Comparison
 	// Findings lists the detected anomalies in the members' revisions. The diagnose command uses the same

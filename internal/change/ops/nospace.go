@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -43,7 +41,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 	}
 	for _, more := range alternatives {
 		if len(more.plan(&f).Refusals) == 0 {
-			p.advise("To proceed anyway, run " + more.command(&f) + ". Over HTTP, the flags are allow_outage and ignore_watchers.")
+			p.advise("To proceed anyway, run " + f.quotedCommand(more.arguments(&f)) + ". Over HTTP, the flags are allow_outage and ignore_watchers.")
 			break
 		}
 	}
@@ -52,7 +50,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 
 func (r RepairNoSpace) plan(f *Facts) Plan {
 	p := newPlan(r, f)
-	p.KeyGroups, p.Prefixes = f.KeyGroups, f.Prefixes
+	p.KeyUsage = f.KeyUsage
 	if len(p.Refusals) > 0 {
 		return p
 	}
@@ -77,7 +75,7 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 	for _, m := range survey.Down {
 		p.advise(space.DownMemberWarning(m) + " Then repeat this command.")
 	}
-	p.advise(f.adviceToPreventNoSpace())
+	f.adviseAgainstRefill(&p)
 
 	p.addStep(Disarm, nil, "disarm the NOSPACE alarm, if every database is well below its quota by then").repair = r
 	return p
@@ -93,8 +91,8 @@ func (r RepairNoSpace) planFreeingSpace(p *Plan, f *Facts) {
 	Defragment{Outage: r.Outage}.addSteps(p, f)
 }
 
-// command returns the command line that repeats this repair, in backticks, with the flags in more appended.
-func (r RepairNoSpace) command(f *Facts, more ...string) string {
+// arguments returns the arguments with which ctl repeats this repair.
+func (r RepairNoSpace) arguments(f *Facts) string {
 	words := "repair nospace"
 	if r.Keep > 0 {
 		words += fmt.Sprintf(" --keep-revisions=%d", r.Keep)
@@ -105,7 +103,7 @@ func (r RepairNoSpace) command(f *Facts, more ...string) string {
 	if r.IgnoreWatchers {
 		words += " --ignore-watchers"
 	}
-	return f.quotedCommand(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
+	return words + space.QuotaFlag(f.Quotas)
 }
 
 func (f *Facts) spaceSurvey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
@@ -117,13 +115,7 @@ func (f *Facts) predictProblems() (advice []string) {
 		return nil
 	}
 
-	var keys float64 // a lower bound for the size of the live keys, as KeyGroups may be incomplete
-	for _, p := range f.KeyGroups {
-		contains := func(other Prefix) bool { return other.Prefix != p.Prefix && strings.HasPrefix(p.Prefix, other.Prefix) }
-		if !slices.ContainsFunc(f.KeyGroups, contains) {
-			keys += float64(p.Bytes)
-		}
-	}
+	keys := float64(AmountOf(f.KeyUsage.KeyGroups).Bytes)
 	largest := survey.WithLargestQuota()
 	if largest.Quota > 0 && keys > largest.Quota/2 {
 		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s (an estimate from a sample, which may be far off). "+
@@ -160,22 +152,8 @@ func (finalError) Advises() {}
 // the plan's advice explains what happens when that member returns.
 func (f *Facts) checkSpace(r RepairNoSpace) error {
 	survey := f.spaceSurvey()
-	var advice []string
-	for _, d := range survey.Databases {
-		if !d.Full() {
-			continue
-		}
-		advice = append(advice, f.adviceToFree(survey, d, r))
-		if cause := survey.Cause(d); cause == space.Data || cause == space.FreePages && !d.Learner && f.describeDivergence() != "" {
-			break // The advice is the same for all members.
-		}
-	}
-	if len(advice) > 0 {
-		if space.QuotaFlag(f.Quotas) != "" {
-			advice = append(advice, "Not all members report their quota: if you raise it, raise --db-quota-bytes too.")
-		}
-		r.Keep = 0 // Deleted keys free no space until their revisions are compacted.
-		return finalError{fmt.Errorf("the NOSPACE alarm stays active. %s Then run %s", strings.Join(advice, " "), r.command(f))}
+	if steps := f.stepsToFreeSpace(survey, r); len(steps) > 0 {
+		return finalError{errors.New("the NOSPACE alarm stays active. What to do:\n" + display.Numbered(steps))}
 	}
 
 	if len(survey.Unknown) > 0 {
@@ -184,7 +162,7 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quotedCommand("alarm disarm"))
 	}
 	if err := checkQuotasKnown(survey); err != nil {
-		return finalError{fmt.Errorf("%w. Run %s", err, r.command(f, "--db-quota-bytes=SIZE"))}
+		return finalError{fmt.Errorf("%w. Run %s", err, f.quotedCommand(r.arguments(f), "--db-quota-bytes=SIZE"))}
 	}
 	return nil
 }
@@ -221,51 +199,6 @@ func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 		}
 	}
 	return nil
-}
-
-// adviceToFree returns advice on how to free space in a database that is still full after the repair r.
-func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSpace) string {
-	cause := survey.Cause(d)
-	switch {
-	case cause == space.SmallQuota:
-		return f.settingsStyle().Rewrite(survey.RaiseQuota(d, f.Connection.SiteOf(), f.settingsStyle()).String())
-	case cause == space.FreePages && d.Learner:
-		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quotedCommand("member remove", display.ShellQuote(memberArg(d.Member))) + "."
-	case cause == space.FreePages && f.describeDivergence() != "":
-		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
-	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:
-		return d.Usage() + ", and it stores more than another member: " +
-			"it was defragmented before it had finished the compaction, or their data differs. Compare them with " + f.quotedCommand("repair corrupt") + "."
-	case cause == space.FreePages:
-		return d.Usage() + ", although its data needs less space: it was skipped, or defragmented before it had finished the compaction. " +
-			"Wait until it is healthy and has caught up."
-	case r.Keep > 0:
-		return fmt.Sprintf("%s. That includes the last %d revisions, which may be what fills it. Compact those too.", d.Usage(), r.Keep)
-	}
-	return d.Usage() + " even after compaction and defragmentation, so the current keys fill it. " +
-		"Restart the members one at a time with a larger " + f.settingsStyle().Mention("quota-backend-bytes", "") + ". " + f.settingsStyle().Where() +
-		" " + f.adviceToDelete()
-}
-
-// backupLocationAdvice is the advice for when the backup that precedes a deletion cannot be stored locally.
-const backupLocationAdvice = "If the backup's directory is read-only or full, name another one. " +
-	"A backup in a pod is lost with the pod, so replace the directory with - there, and redirect the output to a new file on your machine."
-
-// adviceToDelete returns advice on how to delete live keys after saving a backup from which they can be restored.
-func (f *Facts) adviceToDelete() string {
-	if f.Kubernetes {
-		return "If you cannot raise the quota, see the EtcdAlarmActive runbook. Otherwise, repeat this repair so that writes work again, " +
-			"save a backup with " + f.quotedCommand(space.SaveBackup) + ", and delete unneeded objects with kubectl: " +
-			"deleting their keys in etcd would skip their finalizers. " + backupLocationAdvice
-	}
-
-	advice := "Or save a backup and delete keys that are no longer needed (etcd still accepts deletions): " +
-		f.quotedCommand(space.SaveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
-		"After the next compaction, only the backup has those keys. " + backupLocationAdvice
-	if f.KubernetesUnknown {
-		advice += " If the keys belong to Kubernetes, delete the objects with kubectl instead."
-	}
-	return advice
 }
 
 // disarmNoSpace disarms every NOSPACE alarm, including those of removed members.

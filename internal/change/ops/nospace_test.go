@@ -28,7 +28,7 @@ func quota(id cluster.ID, mib float64) change {
 // TestCheckSpaceExplainsWhyAlarmStaysActive: after the compaction and the defragmentations, the advice names the cause
 // that is left, and no other.
 func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
-	const again = "Then run `CTL repair nospace --allow-outage`"
+	const again = "Then repeat the repair:\n       CTL repair nospace --allow-outage"
 	cures := []string{"etcdutl defrag", "del --prefix", "--quota-backend-bytes=", "Compact those too", "has caught up", "alarm disarm"}
 	for _, c := range []struct {
 		name  string
@@ -37,12 +37,12 @@ func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
 		want  []string
 	}{
 		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{
-			"`CTL snapshot save --no-proof etcd-backups/ && CTL del --prefix PREFIX`", "in a pod", "--config-file", again,
+			"  CTL snapshot save --no-proof --leave-room etcd-backups/ && CTL del --prefix PREFIX\n", "in a pod", "--config-file", again,
 		}},
 		{"objects of Kubernetes", 0, healthy(1, sized(399, 399, 1), func(f *Facts) { f.Kubernetes = true }), []string{"snapshot save", "with kubectl", again}},
 		{"current keys, also on a learner", 0, healthy(2, learner(1), sized(399, 399, 1, 2)), []string{"del --prefix", again}},
 		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Compact those too", again}},
-		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "`CTL member remove m2`", again}},
+		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "  CTL member remove m2\n", again}},
 		{"a voter that was skipped", 0, healthy(3, sized(8, 8, 1, 2), sized(399, 9, 3)), []string{"of m3", "has caught up", again}},
 		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2, set etcd's --quota-backend-bytes=419430400", again}},
 		{"a learner with a smaller quota", 0, healthy(2, learner(2), sized(99, 99, 1, 2), quota(2, 100)), []string{"--quota-backend-bytes=419430400"}},
@@ -59,6 +59,11 @@ func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
 		for _, want := range c.want {
 			if !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %q is missing in: %v", c.name, want, err)
+			}
+		}
+		for line := range strings.Lines(err.Error()) {
+			if len(line) > 420 {
+				t.Errorf("%s: a line of %d characters: %s", c.name, len(line), line)
 			}
 		}
 		for _, cure := range cures {

@@ -95,8 +95,9 @@ func TestOperationsRecoverRealClusterFromFullQuota(t *testing.T) {
 	done(t, ours, repair, planned(t, ours, repair))
 	_, err = c.Client(t).Put(t.Context(), "a", "b")
 	etcdtest.OK(t, err)
-	prefixes, err := ours.keyGroups(t.Context())
+	usage, err := ours.keyUsage(t.Context())
 	etcdtest.OK(t, err)
+	prefixes := usage.Prefixes
 	if len(prefixes) < 11 || !strings.HasPrefix(prefixes[0].Prefix, "etcdtest/fill/m") || prefixes[1].Keys != 10 || prefixes[1].Bytes < 800<<10 || prefixes[1].Writes != 3 {
 		t.Errorf("the largest prefixes are %+v", prefixes)
 	}

@@ -40,11 +40,8 @@ type Plan struct {
 	// environment variables if the format is unknown. It is empty if the host uses flags, because Advice
 	// already lists the flags.
 	Settings []string `json:"settings,omitempty"`
-	// KeyGroups lists the largest groups of keys for people to read, largest first. A group can be a whole
-	// directory with several kinds of keys. It is empty for operations that do not need it.
-	KeyGroups []Prefix `json:"-"`
-	// Prefixes lists the largest prefixes for scripts, which are at least as narrow as the groups; see [narrowPrefixes].
-	Prefixes []Prefix `json:"prefixes,omitempty"`
+	// KeyUsage is empty for operations that do not need it.
+	KeyUsage
 	// Keys describes the keys to create. It is nil for operations that create no keys.
 	Keys *KeyPlan `json:"keys,omitempty"`
 

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -17,7 +16,7 @@ func TestJSONPlanKeepsKeyPrefixesNarrow(t *testing.T) {
 		"beside another name":     {many: "/jobs/run-%d", other: "/jobs/config", want: "/jobs/run- /jobs/config"},
 		"beside a directory":      {many: "/jobs/run-%d", other: "/jobs/settings/a", want: "/jobs/run- /jobs/settings/"},
 		"no directory of its own": {many: "/key%d", other: "/users/a", want: "/key /users/a"},
-		"a deep directory":        {many: "/app/prod/reports/%d", other: "/app/prod/rules/a", want: "/app/prod/reports/"},
+		"a deep directory":        {many: "/app/prod/reports/%d", other: "/app/prod/rules/a", want: "/app/prod/reports/ /app/prod/rules/"},
 		"a custom resource":       {many: group + "reports/n%d/r", other: group + "policies/a", want: group + "reports/ " + group + "policies/"},
 	} {
 		value := strings.Repeat("x", 200)
@@ -30,10 +29,9 @@ func TestJSONPlanKeepsKeyPrefixesNarrow(t *testing.T) {
 		}
 
 		read, _ := readerOf(values)
-		sample := census.NewSample()
-		etcdtest.OK(t, takeSample(t.Context(), read, sample))
-		list, err := narrowPrefixes(t.Context(), read, groupsOf(sample))
+		usage, err := measureKeyUsage(t.Context(), read)
 		etcdtest.OK(t, err)
+		list := usage.Prefixes
 
 		var prefixes []string
 		for _, p := range list {

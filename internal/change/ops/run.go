@@ -165,7 +165,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 	if err != nil {
 		return err
 	}
-	f.KeyGroups, f.Prefixes = p.KeyGroups, p.Prefixes
+	f.KeyUsage = p.KeyUsage
 	if needsComparison(o) {
 		r.client.compare(ctx, &f)
 	}

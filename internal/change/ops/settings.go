@@ -75,13 +75,19 @@ func hostsOf(urls []string) (hosts []string) {
 	return hosts
 }
 
-// adviceToPreventNoSpace returns advice on how to keep the database from filling up again.
-func (f *Facts) adviceToPreventNoSpace() string {
+// adviseAgainstRefill adds advice on how to keep the database from filling up again.
+func (f *Facts) adviseAgainstRefill(p *Plan) {
 	compactors := space.CompactionEvidence{Now: f.Now, Digests: f.Digests, Local: f.Local}
 	if !f.KubernetesUnknown {
 		compactors.Kubernetes = cluster.Known(f.Kubernetes)
 	}
+	if keys := AmountOf(f.KeyUsage.KeyGroups); keys.Keys > 0 {
+		compactors.FilledByKeys = f.spaceSurvey().FilledBy(keys.Keys, keys.Bytes)
+	}
 
 	style := f.settingsStyle()
-	return strings.TrimSpace(style.Rewrite(compactors.PreventionAdvice()) + " " + style.Where())
+	p.advise(style.Rewrite(compactors.PreventionAdvice()))
+	if where := style.Where(); where != "" {
+		p.advise(where)
+	}
 }

@@ -182,21 +182,25 @@ func compactionSteps(s *Situation, through cluster.ID) []display.Step {
 	}
 
 	revision := s.revision()
-	const text = "Delete the old revisions, after a backup if one can be saved. Lagging watchers will have to read their keys again:"
-
-	// Take a backup first, because compaction makes earlier deletions final. Continue if the backup fails,
-	// because a full disk must not prevent freeing space. The backup and the compaction are joined into one
-	// command line, because scripts run only the step's first command.
-	backupThen := "{ " + s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2; } && "
+	const text = "Delete the old revisions, after a backup if there is room for it here. If space is short, run this in a directory on another disk. " +
+		"Lagging watchers will have to read their keys again:"
 
 	switch at, known := s.compactedRevision().Get(); {
 	case !known || revision == 0 || compactedUnevenly(s):
 		// Unlike etcdctl, ctl tolerates a member with nothing to compact, and picks a revision that all members have.
-		return singleStep(text, backupThen+s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
+		return singleStep(text, s.afterBackup(s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes")))
 	case int64(at) >= revision:
 		return nil
 	}
-	return singleStep(text, backupThen+s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
+	return singleStep(text, s.afterBackup(s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision))))
+}
+
+// afterBackup returns a command that tries to save a backup and then compacts, which makes earlier deletions
+// final. It continues if the backup fails, because a full disk must not prevent freeing space, but not after
+// Ctrl-C. The result is one simple command, because scripts run only a step's first command, and put sudo
+// before it.
+func (s *Situation) afterBackup(compaction string) string {
+	return display.OneCommand("trap exit INT", s.ctl(space.SaveBackup)+` || echo "Continuing without a backup." >&2`, compaction)
 }
 
 // defragmentationSteps returns the step that defragments the given voting members, or nil if there are none.

@@ -15,7 +15,8 @@ import (
 // SaveBackup is the ctl command to run before a deletion or a compaction. It saves into a directory, where
 // each backup gets a new name, so repeating it never overwrites the only copy of the deleted data. It
 // verifies the hash but skips the test restore, for which a nearly full disk or a pod may have no room.
-const SaveBackup = "snapshot save --no-proof etcd-backups/"
+// The working directory may be on etcd's disk, so it leaves room for the defragmentation that follows.
+const SaveBackup = "snapshot save --no-proof --leave-room etcd-backups/"
 
 // QuotaFlag returns the flag, with a leading space, that passes a user-configured quota on to ctl repair
 // nospace. It returns "" if no member's quota came from the configuration.

@@ -18,6 +18,8 @@ type CompactionEvidence struct {
 	Kubernetes cluster.Opt[bool]
 	Digests    map[cluster.ID]cluster.Digest
 	Local      *host.Member // nil unless a member was found on this host
+	// FilledByKeys is true if most of the database is current keys, which no compaction removes.
+	FilledByKeys cluster.Opt[bool]
 }
 
 // PreventionAdvice returns advice on how to keep the database from filling up again.
@@ -35,12 +37,19 @@ func (c CompactionEvidence) PreventionAdvice() string {
 		return goal + "make the API servers compact it again: their --etcd-compaction-interval must be unset or non-zero."
 	case kubernetes:
 		return goal + "limit the client that writes the most objects, or " + raise + ". Kubernetes compacts the history itself."
+	case cluster.IsTrue(c.FilledByKeys):
+		return goal + "store less, or " + raise + ". Most of it is current keys, which no compaction removes."
 	case cluster.IsTrue(configured):
 		return fmt.Sprintf("%skeep less history, store less or %s. %v is already %s.", goal, raise, retention, retention.Quoted())
 	case withoutRequests && !configured.OK:
 		return goal + "keep less history (--auto-compaction-retention), store less or " + raise + ". etcd appears to compact itself already."
 	}
-	return goal + c.EnableAdvice() + " The quota must hold the keys and up to two hours of history."
+
+	condition := goal
+	if !c.FilledByKeys.OK {
+		condition = "If old revisions took the space (a compaction frees nothing else), "
+	}
+	return condition + c.EnableAdvice() + " The quota must hold the keys and up to two hours of history."
 }
 
 // EnableAdvice returns a clause that explains how to enable automatic compaction. It includes the mode, because

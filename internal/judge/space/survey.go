@@ -92,6 +92,32 @@ func (s Survey) Data() cluster.Opt[float64] {
 	return cluster.Known(least)
 }
 
+// FilledBy reports whether the current keys take more of the largest file than history and free pages do.
+// bytes is the size of their names and values.
+func (s Survey) FilledBy(keys, bytes int64) cluster.Opt[bool] {
+	// Each record also has bbolt's header (16 bytes), its revision (17) and the other fields of etcd's KeyValue.
+	const overheadPerKey = 48
+
+	var largest float64
+	for _, d := range s.Databases {
+		largest = max(largest, d.Size)
+	}
+	// A file with ample space says nothing about what filled it, or another member's smaller quota.
+	if largest == 0 || largest <= ampleFraction*s.WithLargestQuota().Quota {
+		return cluster.Opt[bool]{}
+	}
+
+	// With values of some sizes, nearly half of each page stays empty. Keys that take between a quarter and a
+	// half of the file may therefore be most of it, or not.
+	switch share := float64(bytes+keys*overheadPerKey) / largest; {
+	case share > 0.5:
+		return cluster.Known(true)
+	case share < 0.25:
+		return cluster.Known(false)
+	}
+	return cluster.Opt[bool]{}
+}
+
 // WithLargestQuota returns the database with the largest quota. s.Databases must not be empty.
 func (s Survey) WithLargestQuota() Database {
 	largest := s.Databases[0]

@@ -2448,13 +2448,31 @@ components:
           type: array
           description: 'Environment variables for a member that is added. The advice has the same settings as flags.'
           items: {type: string}
-        prefixes:
+        key_groups:
           type: array
-          description: 'Prefixes that use the most space, largest first; only to repair NOSPACE, and only for users who may change the cluster.'
+          description: 'All keys in groups for people to read, beginning with what holds the most data; only to repair NOSPACE, and only for users who may change the cluster.'
           items:
             type: object
             properties:
-              prefix: {type: string, description: 'A key prefix, or * for all other keys.'}
+              name: {type: string, description: 'A key prefix. If * follows it, the group holds only those of its keys that are in no other group.'}
+              keys: {type: integer}
+              bytes: {type: integer, description: An estimate from a sample.}
+              writes_per_key: {type: number}
+              resource: {type: string, description: 'The Kubernetes resource, if the keys are its objects.'}
+              mixed: {type: boolean, description: The keys may be of several kinds.}
+        prefixes_omitted:
+          type: object
+          description: The keys that have none of the prefixes.
+          properties:
+            keys: {type: integer}
+            bytes: {type: integer, description: An estimate from a sample.}
+        prefixes:
+          type: array
+          description: 'Narrow prefixes for scripts, ordered by the size of all keys that share their first two path elements, then by their own. Present with key_groups.'
+          items:
+            type: object
+            properties:
+              prefix: {type: string}
               keys: {type: integer}
               bytes: {type: integer, description: An estimate from a sample.}
               writes_per_key: {type: number}

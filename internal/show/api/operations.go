@@ -105,7 +105,7 @@ func (a *api) jobOf(id string) (job ops.Job, ok bool) {
 // redacted removes the key prefixes from an operation unless the caller of r may change the cluster.
 func (a *api) redacted(r *http.Request, job ops.Job) ops.Job {
 	if a.requireOperatorOn(rightsOf(r), job.Cluster) != nil {
-		job.Plan.Prefixes = nil
+		job.Plan.KeyUsage = ops.KeyUsage{}
 	}
 	return job
 }

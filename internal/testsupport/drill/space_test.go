@@ -3,6 +3,7 @@ package drill
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -286,7 +287,30 @@ var databaseDrills = []Drill{{
 		refusal := m1.RunExpectingFailure("etcd-monitor ctl census")
 		s.RequireOutput(m1.Run(quoted(s, refusal, "^etcd-monitor")...), reports)
 
-		m1.Run(PrintedCommands(m1.Diagnose("EtcdDatabaseNearQuota"))...)
+		// Like sudo, env takes one simple command.
+		commands := PrintedCommands(m1.Diagnose("EtcdDatabaseNearQuota"))
+		compaction := slices.IndexFunc(commands, func(command string) bool { return strings.Contains(command, " compact") })
+		commands[compaction] = "env " + commands[compaction]
+		s.RequireOutput(m1.Run(commands...), "compacted revision")
+		relieved(s, 1)
+	},
+}, {
+	Name:    "the backups of the runbooks would take the room for a defragmentation",
+	Follows: []string{repairByHand, deleteKeys},
+	Options: alone,
+	Run: func(s *Site) {
+		m1 := nearlyFill(s)
+		s.Set("PREFIX", reports)
+		m1.Run(`df() { printf 'Filesystem 1024-blocks Used Available\n/dev/sda 900000 600000 300000\n'; }`)
+
+		s.RequireOutput(m1.RunExpectingFailure(s.Commands(deleteKeys)[0]), "more room")
+		s.RequireOutput(m1.Run("etcdctl get --prefix PREFIX --keys-only --limit=1"), reports)
+
+		blocks := s.Blocks(repairByHand)
+		s.RequireOutput(m1.Run(blocks[0]...), "another disk", "compacted revision")
+		lacks(s, m1.Run("ls"), "before.")
+
+		forEach(blocks[1], m1)
 		relieved(s, 1)
 	},
 }, {

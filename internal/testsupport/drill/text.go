@@ -85,7 +85,7 @@ func splitCommands(script string) []string {
 const printedBlock = `(?ms:^(?:LAST_STATUS=\S+ )?sh -eu .*?^STEP$)`
 
 var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?(` + printedBlock +
-	`|(?:\[ |\{ |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
+	`|(?:\[ |\{ |sh -c |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
 
 // PrintedCommands extracts the commands from a program's output, in order. A command is a single line or a multi-line block.
 func PrintedCommands(output string) []string {
