@@ -1,7 +1,7 @@
 package datadir
 
 import (
-	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -56,12 +56,11 @@ func viewDatabase(file string, read func(tx *bbolt.Tx) error) (err error) {
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 
-	return db.View(func(tx *bbolt.Tx) error {
-		if tx.Size() > info.Size() {
-			return fmt.Errorf("the file is truncated: it has only %d of %d bytes", info.Size(), tx.Size())
-		}
-		return read(tx)
-	})
+	// So far, bbolt has read only the meta pages. Its lock keeps a member from changing the others during the check.
+	if err := checkPages(context.Background(), file); err != nil {
+		return err
+	}
+	return db.View(read)
 }
 
 // forEachInBucket calls visit for every key-value pair in a bucket, and stops at the first error. A missing bucket is
@@ -71,15 +70,7 @@ func forEachInBucket(tx *bbolt.Tx, bucket string, visit func(key, value []byte) 
 	if b == nil {
 		return nil
 	}
-
-	var previous []byte
-	return b.ForEach(func(key, value []byte) error {
-		if bytes.Compare(previous, key) >= 0 {
-			return fmt.Errorf("the keys in bucket %q are out of order", bucket)
-		}
-		previous = key
-		return visit(key, value)
-	})
+	return b.ForEach(visit)
 }
 
 // copyTo copies file to a new temporary file in dir and returns its path. It fails if the copy would fill the

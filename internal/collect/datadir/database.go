@@ -123,7 +123,7 @@ func (d *Database) recordMeta(key string, value []byte) {
 	}
 }
 
-// Members returns the member list in a database, without reading the rest.
+// Members returns the member list in a database.
 func Members(file string) ([]cluster.ListedMember, error) {
 	var d Database
 	if err := viewDatabase(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "members", d.recordMember) }); err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"math"
 )
 
 // bbolt locks a file even for reading, and etcd cannot start while that lock is held. This file therefore
@@ -16,12 +17,14 @@ import (
 const (
 	boltMagic, boltVersion = 0xED0CDAED, 2
 
-	pageHeaderSize, pageElementSize = 16, 16
-	branchPage, leafPage            = 1, 2
-	metaLength                      = 64 // bytes in a meta page's payload, including its checksum
-	bucketHeaderSize                = 16
+	pageHeaderSize, pageElementSize    = 16, 16
+	branchPage, leafPage, freelistPage = 1, 2, 16
+	bucketFlag                         = 1 // marks an element that is a bucket
+	noFreelist                         = math.MaxUint64
+	metaLength                         = 64 // bytes in a meta page's payload, including its checksum
+	bucketHeaderSize                   = 16
 
-	// maxTreeDepth stops the traversal if pages form a cycle. No real tree is nearly this deep.
+	// maxTreeDepth limits the number of buffers. No real tree is nearly this deep.
 	maxTreeDepth = 32
 	// maxPageSpanBytes limits the size in bytes of a page with its overflow pages. It is more than etcd's largest
 	// possible request needs.
@@ -32,11 +35,12 @@ var nativeEndian = binary.NativeEndian
 
 // pageReader reads a database one page at a time, without locking it.
 type pageReader struct {
-	file         io.ReaderAt
-	pageSize     uint64
-	root, end    uint64 // IDs of the root bucket's page and of the first unallocated page
-	visitedPages uint64
-	buffers      [2 * maxTreeDepth][]byte // one per tree level, so that memory use does not grow with the file
+	file      io.ReaderAt
+	pageSize  uint64
+	root, end uint64                   // IDs of the root bucket's page and of the first unallocated page
+	freelist  uint64                   // ID of the page that lists the free pages, or noFreelist
+	claimed   map[uint64]uint64        // one bit for each page that has been referred to
+	buffers   [2 * maxTreeDepth][]byte // one per tree level, so that memory use does not grow with the file
 }
 
 // openPages opens a database using the newest valid meta page, as bbolt does.
@@ -59,6 +63,7 @@ func openPages(file io.ReaderAt, size int64) (*pageReader, error) {
 		valid := nativeEndian.Uint32(meta) == boltMagic && nativeEndian.Uint32(meta[4:]) == boltVersion && nativeEndian.Uint64(meta[56:]) == sum.Sum64()
 		if valid && pageSize >= 512 && (offset == 0 || uint64(offset) == pageSize) && (newest == nil || transaction > newestTransaction) {
 			newest, newestTransaction = &pageReader{file: file, pageSize: pageSize, root: nativeEndian.Uint64(meta[16:]), end: nativeEndian.Uint64(meta[40:])}, transaction
+			newest.freelist = nativeEndian.Uint64(meta[32:])
 		}
 	}
 
@@ -73,8 +78,8 @@ func openPages(file io.ReaderAt, size int64) (*pageReader, error) {
 
 // forEachPair calls visit for every key-value pair in the wanted buckets. The slices are valid only during the call.
 func (p *pageReader) forEachPair(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
-	p.visitedPages = 0
-	return p.walk(ctx, p.root, 0, func(name, header []byte) error {
+	p.claimed = map[uint64]uint64{}
+	visitBucket := func(name, header []byte) error {
 		bucket := string(name)
 		if len(header) < bucketHeaderSize {
 			return fmt.Errorf("the bucket %q has no header", bucket)
@@ -83,45 +88,87 @@ func (p *pageReader) forEachPair(ctx context.Context, wanted func(bucket string)
 			return nil
 		}
 
-		var previous []byte
-		inOrder := func(key, value []byte) error {
-			if bytes.Compare(previous, key) >= 0 {
-				return fmt.Errorf("the keys in bucket %q are out of order", bucket)
-			}
-			previous = append(previous[:0], key...)
-			return visit(bucket, key, value)
-		}
-
+		t := &tree{bucket: bucket, visit: func(key, value []byte) error { return visit(bucket, key, value) }}
 		if root := nativeEndian.Uint64(header); root != 0 {
-			return p.walk(ctx, root, maxTreeDepth, inOrder)
+			return p.walk(ctx, root, maxTreeDepth, t)
 		}
-		return p.visitElements(ctx, header[bucketHeaderSize:], maxTreeDepth, inOrder) // A small bucket is stored inline.
-	})
+		return t.visitLeaf(header[bucketHeaderSize:]) // A small bucket is stored inline.
+	}
+	return p.walk(ctx, p.root, 0, &tree{flags: bucketFlag, visit: visitBucket})
 }
 
-func (p *pageReader) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
-	if p.visitedPages++; id < 2 || id >= p.end || p.visitedPages > p.end || depth%maxTreeDepth == maxTreeDepth-1 {
-		return fmt.Errorf("invalid reference to page %d", id)
-	}
+// walk visits the pairs in and below a page, in order.
+func (p *pageReader) walk(ctx context.Context, id uint64, depth int, t *tree) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-
-	page, err := p.read(id, 1, depth)
+	page, err := p.readPage(id, depth)
 	if err != nil {
 		return err
 	}
-	overflow := uint64(nativeEndian.Uint32(page[12:]))
-	if nativeEndian.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageSpanBytes {
+
+	level := depth % maxTreeDepth
+	leafCount, isLeaf := countElements(page, leafPage)
+	if isLeaf && (leafCount > 0 || level == 0) { // Only the root of a tree can be empty.
+		return t.visitLeaf(page)
+	}
+	count, isBranch := countElements(page, branchPage)
+	if !isBranch || count == 0 || level == maxTreeDepth-1 {
 		return fmt.Errorf("page %d is corrupt", id)
 	}
 
-	if overflow > 0 {
-		if page, err = p.read(id, 1+overflow, depth); err != nil {
+	for i := range count {
+		element := page[pageHeaderSize+i*pageElementSize:] // Offsets are relative to the element.
+		key := uint64(nativeEndian.Uint32(element))
+		end := key + uint64(nativeEndian.Uint32(element[4:]))
+		if end > uint64(len(element)) {
+			return errPageLayout
+		}
+
+		if err := t.advance(element[key:end], branchPage); err != nil {
+			return err
+		}
+		if err := p.walk(ctx, nativeEndian.Uint64(element[8:]), depth+1, t); err != nil {
 			return err
 		}
 	}
-	return p.visitElements(ctx, page, depth, visit)
+	return nil
+}
+
+// claim notes a reference to a page. No page is referred to twice, which also rules out cycles.
+func (p *pageReader) claim(id uint64) error {
+	bit := uint64(1) << (id % 64)
+	if id < 2 || id >= p.end || p.claimed[id/64]&bit != 0 {
+		return fmt.Errorf("invalid reference to page %d", id)
+	}
+	p.claimed[id/64] |= bit
+	return nil
+}
+
+// readPage claims and returns a page with its overflow pages.
+func (p *pageReader) readPage(id uint64, depth int) ([]byte, error) {
+	if err := p.claim(id); err != nil {
+		return nil, err
+	}
+	page, err := p.read(id, 1, depth)
+	if err != nil {
+		return nil, err
+	}
+
+	overflow := uint64(nativeEndian.Uint32(page[12:]))
+	if nativeEndian.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageSpanBytes {
+		return nil, fmt.Errorf("page %d is corrupt", id)
+	}
+	if overflow == 0 {
+		return page, nil
+	}
+
+	for i := range overflow {
+		if err := p.claim(id + 1 + i); err != nil {
+			return nil, err
+		}
+	}
+	return p.read(id, 1+overflow, depth)
 }
 
 func (p *pageReader) read(id, count uint64, depth int) ([]byte, error) {
@@ -137,31 +184,54 @@ func (p *pageReader) read(id, count uint64, depth int) ([]byte, error) {
 
 var errPageLayout = errors.New("a database page is corrupt")
 
-func (p *pageReader) visitElements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
-	if len(page) < pageHeaderSize {
-		return errPageLayout
+// countElements returns the number of elements in a page. ok is false unless it is a valid page of that kind.
+func countElements(page []byte, kind uint16) (count int, ok bool) {
+	if len(page) < pageHeaderSize || nativeEndian.Uint16(page[8:]) != kind {
+		return 0, false
 	}
-	kind, count := nativeEndian.Uint16(page[8:]), int(nativeEndian.Uint16(page[10:]))
-	if kind != branchPage && kind != leafPage || pageHeaderSize+count*pageElementSize > len(page) {
+	count = int(nativeEndian.Uint16(page[10:]))
+	return count, pageHeaderSize+count*pageElementSize <= len(page)
+}
+
+// tree is the state of a walk through one bucket.
+type tree struct {
+	bucket string
+	flags  uint32 // what every element must have: etcd has only buckets at the top, and none below
+	visit  func(key, value []byte) error
+
+	lastKey  []byte
+	lastKind uint16 // the kind of page that held lastKey
+}
+
+// advance checks that the keys ascend. Only the key of a branch may recur, as the first key below it.
+func (t *tree) advance(key []byte, kind uint16) error {
+	order := bytes.Compare(t.lastKey, key)
+	if order > 0 || order == 0 && t.lastKind != branchPage {
+		return fmt.Errorf("the keys in bucket %q are out of order", t.bucket)
+	}
+	t.lastKey, t.lastKind = append(t.lastKey[:0], key...), kind
+	return nil
+}
+
+func (t *tree) visitLeaf(page []byte) error {
+	count, ok := countElements(page, leafPage)
+	if !ok {
 		return errPageLayout
 	}
 
 	for i := range count {
 		element := page[pageHeaderSize+i*pageElementSize:] // Offsets are relative to the element.
-		if kind == branchPage {
-			if err := p.walk(ctx, nativeEndian.Uint64(element[8:]), depth+1, visit); err != nil {
-				return err
-			}
-			continue
-		}
-
 		key := uint64(nativeEndian.Uint32(element[4:]))
 		value := key + uint64(nativeEndian.Uint32(element[8:]))
 		end := value + uint64(nativeEndian.Uint32(element[12:]))
-		if end > uint64(len(element)) {
+		if end > uint64(len(element)) || nativeEndian.Uint32(element)&bucketFlag != t.flags {
 			return errPageLayout
 		}
-		if err := visit(element[key:value], element[value:end]); err != nil {
+
+		if err := t.advance(element[key:value], leafPage); err != nil {
+			return err
+		}
+		if err := t.visit(element[key:value], element[value:end]); err != nil {
 			return err
 		}
 	}
