@@ -241,7 +241,7 @@ type openBackup struct {
 // withBackup verifies and opens a backup, calls use, and then closes the backup.
 func (u *undeleteCommand) withBackup(ctx context.Context, name string, stderr io.Writer, use func(*openBackup) error) error {
 	return u.read(ctx, name, stderr, func(local, file string) error {
-		record, err := backup.Describe(ctx, local)
+		record, err := backup.DescribeCurrent(ctx, local)
 		if err != nil {
 			return err
 		}

@@ -365,6 +365,25 @@ func TestUndeleteRefusesToExceedQuota(t *testing.T) {
 	l.wantStored("/large/", keyState{})
 }
 
+func TestUndeleteAdviceMakesRoomNearQuota(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	l := newUndeleteLab(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20})
+	l.fill("/large/", 300, 20000, 10)
+	l.deletePrefix("/large/")
+	file := filepath.Join(t.TempDir(), "a.db")
+
+	refusal := l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /large/ --yes"), "reach its quota")
+	for _, command := range regexp.MustCompile("`[^`]* ((?:snapshot|compaction|defrag|repair) [^`]*)`").FindAllStringSubmatch(refusal, 3) {
+		args := strings.Fields(strings.ReplaceAll(command[1], "FILE", file))
+		if args[0] != "snapshot" {
+			args = append(args, "--yes")
+		}
+		l.ok(args...)
+	}
+	l.expect(cli.ExitOK, strings.Fields("undelete --prefix /large/ --yes --from="+file), "300 verified")
+}
+
 // writeDuringSnapshot checks that a snapshot near the quota is stopped if the database grows.
 func (l *undeleteLab) writeDuringSnapshot() {
 	c, facts, err := (&target{endpoints: l.cluster.Endpoints(), insecure: true}).open(l.t.Context())

@@ -186,10 +186,25 @@ func estimateSpace(keys []NewKey) (space int64) {
 	return space
 }
 
+// roomAdvice explains how to make room for the keys without losing them.
+func (f *Facts) roomAdvice() string {
+	outage := ""
+	if f.voterCount() < 3 { // So few voters cannot spare one for a defragmentation.
+		outage = " --allow-outage"
+	}
+
+	free := f.quotedCommand("repair nospace" + outage)
+	if !f.NoSpace() { // Without the alarm, that command does nothing.
+		free = f.quotedCommand("compaction --keep-revisions=0") + " and " + f.quotedCommand("defrag --min-gain=0"+outage)
+	}
+	return "Raise the quota, or free space. That compacts the history, so first save a backup with " +
+		f.quotedCommand("snapshot save --leave-room FILE") + ". Then run " + free +
+		", and undelete with --from=FILE, unless the keys come from another backup"
+}
+
 // checkQuotaHeadroom returns an error if a member cannot store that many more bytes within its quota.
 func (f *Facts) checkQuotaHeadroom(space int64) error {
-	remedy := "Freeing space compacts the history, so first save a backup with " + f.quotedCommand("snapshot save FILE") +
-		", then run " + f.quotedCommand("repair nospace") + " or raise the quota, and then undelete with --from=FILE"
+	remedy := f.roomAdvice()
 	if f.NoSpace() {
 		return errors.New("the NOSPACE alarm is active, so etcd is rejecting writes. " + remedy)
 	}
