@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -184,7 +185,7 @@ func (m *monitor) findBackups(ctx context.Context, c config.Backups, owner backu
 	if config.IsObjectAddress(c.Place) && (err == nil || ctx.Err() != nil) {
 		m.objectStore = objectStore{c, backend}
 	}
-	return state, err
+	return state, cmp.Or(err, state.MountErr)
 }
 
 // persistBackups writes new and newly verified backups to the history, so that they are still

@@ -54,7 +54,7 @@ func TestBackupProblemsAreLoggedOnce(t *testing.T) {
 		{"a.db", "Error: context deadline exceeded", `level=WARN msg="some files are not counted as backups"`},
 		{"a.db.json", `{"cluster_id": "b", "size_bytes": 32, "taken_at": "2026-05-01T03:00:00Z"}`, "reason=other_cluster"},
 		{"b.db.gpg", strings.Repeat("\xff", 999), "reason=sealed"},
-		{"etcd-snapshot-birch-1777604400.json", `{"sha256": "00", "taken_at": "2026-05-01T03:00:00Z"}`, "removes real snapshots"},
+		{"etcd-snapshot-birch-1777604400.json", `{"size_bytes": 1, "sha256": "00", "keys": 0, "taken_at": "2026-05-01T03:00:00Z"}`, "removes real snapshots"},
 	} {
 		if step.file != "" {
 			write(step.file, step.text)

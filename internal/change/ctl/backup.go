@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
@@ -59,7 +60,7 @@ func (b *backupFlags) localFile(ctx context.Context, file string) (local string,
 	return local, done, err
 }
 
-// read reads an entire backup and verifies its hash, downloading and unpacking it if necessary. It then calls
+// read reads an entire backup and verifies its hash and pages, downloading and unpacking it if necessary. It then calls
 // use with the local paths of the backup and of the database in it. Both may be temporary files.
 func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, use func(local, database string) error) error {
 	local, removeDownload, err := b.localFile(ctx, file)
@@ -76,6 +77,10 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 		return err
 	}
 	defer removeUnpacked()
+
+	if err := datadir.CheckPages(ctx, database); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
 
 	b.target.Warn(stderr, cli.NoEffectRule{
 		When:  database == file && !b.readsSeveralBackups,

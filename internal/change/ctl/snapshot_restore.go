@@ -75,7 +75,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		for i, m := range r.Members {
 			command := commands[i]
 			if r.UnpackCommand != "" {
-				command = r.UnpackCommand + " && " + command
+				command = r.UnpackLine() + " && " + command
 			}
 			byMember[m.Name] = display.OneLine(command)
 		}
@@ -127,6 +127,15 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	}
 	if contents.Copied {
 		fmt.Fprint(stderr, shellComment("etcd-monitor: "+copiedDatabaseWarning(s.file)))
+	}
+
+	switch err := contents.CheckPages(ctx, s.file, os.TempDir()); {
+	case errors.Is(err, datadir.ErrDamaged):
+		return none, fmt.Errorf("%s cannot be restored: %w", s.file, err)
+	case ctx.Err() != nil:
+		return none, cli.Interrupted(ctx, ctx.Err())
+	case err != nil: // A full temporary directory must not block a restore.
+		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: the pages of "+s.file+" were not checked: "+err.Error()))
 	}
 
 	r, err := backup.Describe(ctx, s.file)

@@ -28,7 +28,7 @@ const ExitUntested = 3
 
 const snapshotSaveHelp = "Save a backup and verify it with a test restore. " +
 	"The file appears, or replaces an existing one, only after the backup is complete, its hash is correct and a restore to a temporary directory has succeeded. " +
-	"The result is recorded in FILE.json. Exit codes: 0 saved and verified, 1 failed, 3 saved, but there was not enough space to verify it."
+	"The result is recorded in FILE.json. Exit codes: 0 saved and verified, 1 failed, 3 saved, but there was not enough space to verify it, or --no-proof kept a damaged copy."
 
 type snapshotSave struct {
 	*backupFlags
@@ -70,7 +70,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		defer cancel()
 	}
 	o := s.snapshotOptions(c, s.skipTest, stderr)
-	o.LeaveRoom = s.leaveRoom
+	o.LeaveRoom, o.Salvage = s.leaveRoom, true
 
 	if s.file == "-" && s.keep != 0 {
 		return cli.UsageError(errors.New("--keep requires FILE to be a directory"))
@@ -118,6 +118,9 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		}
 	}
 
+	if r.Damage != nil {
+		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but cannot be restored: "+r.Damage.Reason))
+	}
 	if r.ProvenAt.IsZero() && !s.skipTest {
 		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but could not be verified"))
 	}
@@ -149,6 +152,9 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 	if config.IsObjectAddress(s.file) {
 		r, err = snapshot.Upload(ctx, o, backend, name)
 	} else {
+		if err := backup.CheckMounted(filepath.Dir(s.file)); err != nil {
+			o.Notice("warning: " + err.Error() + ": the backup goes to the disk underneath, and mounting the volume will hide it")
+		}
 		r, err = snapshot.Save(ctx, o, s.file)
 	}
 	if err != nil {
@@ -162,7 +168,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 	if err != nil || s.keep == 0 {
 		return r, err
 	}
-	removed, err := snapshot.Keep(ctx, backend, r, s.keep, o.Notice)
+	removed, err := snapshot.Keep(ctx, backend, backup.Found{Name: name, Record: r}, s.keep, o.Notice)
 	for _, name := range removed {
 		o.Notice(snapshot.Removed(backend, name))
 	}
@@ -172,7 +178,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 // destination returns the backend and name under which the backup will be saved. If the FILE argument is a
 // directory, the name is generated from the cluster name and the time, and named is true. An object store
 // address counts as a directory unless it ends in .db. A local path with a trailing slash is created as a
-// directory, but its parents are not, so that an unmounted disk causes an error.
+// directory, but its parents are not.
 func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, name string, named bool, err error) {
 	name = snapshot.Name(c.Name, time.Now())
 	if config.IsObjectAddress(s.file) {

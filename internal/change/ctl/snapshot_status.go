@@ -27,7 +27,7 @@ func addSnapshotStatus(cmd *kingpin.CmdClause, t *target) cli.Action {
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		t.Warn(stderr, unusedConfigFlags(*file))
 		return flags.read(ctx, *file, stderr, func(_, database string) error {
-			status, err := snapshot.ReadStatus(database)
+			status, err := snapshot.ReadStatus(ctx, database)
 			if err != nil {
 				return fmt.Errorf("%s: %w", *file, err)
 			}

@@ -42,6 +42,10 @@ type Record struct {
 	// Doubt is the reason, if any, to suspect that the member held wrong data when the backup was taken. A
 	// test restore cannot detect that.
 	Doubt string `json:"doubt,omitempty"`
+	// Damage is set if the file was found to be damaged, and has not passed a test since.
+	Damage *Damage `json:"damage,omitempty"`
+	// ClockStepped is true if an earlier backup had a later time, so TakenAt does not give their order.
+	ClockStepped bool `json:"clock_stepped,omitempty"`
 	// Members lists the cluster's members at the time of the backup, so that a lost cluster can be restored.
 	Members []Member `json:"members,omitempty"`
 	// Replaces is the record of the file that this backup is about to overwrite. If the process dies before
@@ -51,6 +55,12 @@ type Record struct {
 
 // SavedByUs reports whether etcd-monitor took the backup. Otherwise, TakenAt is an estimate.
 func (r Record) SavedByUs() bool { return r.ClusterID != "" || r.By != "" }
+
+// IsFuture reports whether the backup is dated later than now, by more than clocks normally differ.
+func (r Record) IsFuture(now time.Time) bool { return r.TakenAt.After(now.Add(clockMargin)) }
+
+// needsTail reports whether the file's tail helps to decide if the record describes it.
+func (r Record) needsTail() bool { return r.Tail != "" || r.Damage != nil }
 
 // Member is the information about a member that a restore needs.
 type Member struct {

@@ -86,7 +86,7 @@ func TestBackupRecordIsWrittenAndRead(t *testing.T) {
 	if err != nil || !strings.Contains(string(text), `"format": 1,`) {
 		t.Errorf("the format is missing: %s %v", text, err)
 	}
-	for _, text := range []string{"", "{", `{"size_bytes": "x"}`, `{"format": 2, "size_bytes": 1}`} {
+	for _, text := range []string{"", "{", `{"size_bytes": "x"}`, strings.Replace(string(text), `"format": 1`, `"format": 2`, 1)} {
 		if err := os.WriteFile(file+RecordSuffix, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -94,7 +94,7 @@ func TestBackupRecordIsWrittenAndRead(t *testing.T) {
 			t.Errorf("a record of %q: %v", text, err)
 		}
 	}
-	if err := os.WriteFile(file+RecordSuffix, []byte(`{"cluster": "old"}`), 0o600); err != nil {
+	if err := os.WriteFile(file+RecordSuffix, []byte(`{"cluster": "old", "taken_at": "2026-05-01T03:00:00Z", "size_bytes": 1, "sha256": "00", "keys": 0}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if r, err := ReadRecord(t.Context(), at, File{Name: "a.db"}); err != nil || r.Cluster != "old" {

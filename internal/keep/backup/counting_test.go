@@ -176,6 +176,15 @@ func TestScanReportsMissingMount(t *testing.T) {
 			t.Errorf("%s, %s: %v, want %s", c.place, c.mounts, err, c.want)
 		}
 	}
+
+	writeFiles(t, point, map[string][]byte{"a.db": database(t, true, "key", "lease")})
+	for mounts, missing := range map[string]bool{"unmounted": true, "mounted": false} {
+		procMountsPath = filepath.Join(dir, mounts)
+		state, err := new(Finder).Scan(t.Context(), At(point), Owner{})
+		if err != nil || state.Count != 1 || (state.MountErr != nil) != missing {
+			t.Errorf("%s, with a backup: %+v, %v", mounts, state, err)
+		}
+	}
 }
 
 // usualDirectories has backups as people keep them, one kind in each directory. They all belong

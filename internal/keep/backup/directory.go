@@ -82,8 +82,8 @@ func (d Directory) List(ctx context.Context) ([]File, error) {
 func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 	entries, err := os.ReadDir(d.root) // Glob would ignore an error
 	if len(entries) == 0 {
-		if point := missingMount(d.root); point != "" {
-			return nil, nil, fmt.Errorf("nothing is mounted on %s, although it is listed in %s", point, fstabPath)
+		if err := CheckMounted(d.root); err != nil {
+			return nil, nil, err
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {

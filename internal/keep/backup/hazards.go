@@ -78,16 +78,10 @@ func onePerDirectory(backend Backend, records []string, files []File) []string {
 
 // mayBeOurs reports whether a file is an etcd-monitor record or might be one, because it cannot currently be read.
 func mayBeOurs(ctx context.Context, l location) bool {
-	r, err := readAt(ctx, l)
-	if _, invalid := errors.AsType[contentError](err); invalid || errors.Is(err, fs.ErrNotExist) {
-		return false
-	}
-	return err != nil || r.isOurs()
+	_, err := readAt(ctx, l)
+	_, invalid := errors.AsType[contentError](err)
+	return !invalid && !errors.Is(err, fs.ErrNotExist)
 }
-
-// isOurs reports whether r is an etcd-monitor record rather than unrelated JSON. Every version has written the
-// fields that it checks.
-func (r Record) isOurs() bool { return r.SHA256 != "" && !r.TakenAt.IsZero() }
 
 // HazardsNear returns the hazards in the directory of a backup.
 func HazardsNear(ctx context.Context, backend Backend, name string) ([]Hazard, error) {
@@ -144,9 +138,6 @@ func moveRecord(ctx context.Context, backend Backend, name string, to location) 
 	if err != nil {
 		return err
 	}
-	if !r.isOurs() {
-		return errors.New("the file is not an etcd-monitor backup record")
-	}
 
 	// A record that already exists at the destination is normally the newer one, so keep it. The exception is
 	// if an earlier version of etcd-monitor has since tested the backup again and updated the record being
@@ -197,7 +188,7 @@ func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
 		if present[path.Join(path.Dir(name), described)] {
 			continue
 		}
-		if r, err := readAt(ctx, l); err == nil && r.isOurs() {
+		if _, err := readAt(ctx, l); err == nil {
 			errs = append(errs, preserveDirTime(l.backend, l.name, func() error { return l.backend.Remove(ctx, l.name) }))
 		}
 	}

@@ -26,13 +26,15 @@ func exclude(f File, reason Reason, text string) verdict {
 	return verdict{exclusionNote: Note{File: f.Name, Reason: reason, Text: text}}
 }
 
-// classifyByName classifies a file by its name and size alone. obvious is false if the file must be opened to decide.
-func classifyByName(f File) (v verdict, obvious bool) {
+// classifyByName classifies a file without opening it. obvious is false if the file must be opened to decide.
+func classifyByName(backend Backend, f File) (v verdict, obvious bool) {
 	switch {
 	case strings.HasSuffix(f.Name, RecordSuffix):
 		return exclude(f, NoBackup, "it is named like a backup record, but has no matching backup"), true
 	case strings.Contains("/"+f.Name, "/."):
 		return exclude(f, NotSearched, "it is hidden"), true
+	case isLiveSQLite(backend, f.Name):
+		return exclude(f, NoBackup, "it belongs to an SQLite database"), true
 	case f.Size == 0:
 		return exclude(f, Incomplete, "it is empty"), true
 	}

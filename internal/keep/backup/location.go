@@ -18,7 +18,7 @@ const (
 // A location is a place where the record of a backup may be stored. There are three:
 //
 //   - beside: NAME.json, for backups that etcd-monitor saves. Scripts read this file.
-//   - hidden: .NAME.json, or .metadata/.NAME.json in an object store, for other tools' backups.
+//   - hidden: .NAME.json, or .metadata/.NAME.json in an object store, for other tools' backups, or if NAME.json is taken.
 //   - outside: ../.etcd-monitor/DIRECTORY/NAME.json, if another tool owns the whole directory.
 type location struct {
 	backend Backend
@@ -71,6 +71,9 @@ func safeLocation(backend Backend, name string, t *backupTool) location {
 func ownLocation(ctx context.Context, backend Backend, name string) location {
 	if t := toolOf(ctx, backend, name); t != nil {
 		return safeLocation(backend, name, t)
+	}
+	if besideLocation(backend, name).checkVacant(ctx) != nil {
+		return hiddenLocation(backend, name)
 	}
 	return besideLocation(backend, name)
 }

@@ -15,7 +15,10 @@ func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|
 // claim reserves a file or directory for removal until the returned file is closed. It fails if another
 // process has locked the path.
 func claim(path string) (*os.File, error) {
-	f, err := os.Open(path)
+	f, err := os.OpenFile(path, os.O_RDWR, 0) // NFS grants an exclusive lock on a file only to a writer.
+	if errors.Is(err, syscall.EISDIR) {
+		f, err = os.Open(path)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -42,5 +45,8 @@ func InUse(name string) bool {
 		return false
 	}
 	defer func() { _ = f.Close() }()
-	return errors.Is(lock(f), syscall.EWOULDBLOCK)
+
+	// A shared lock conflicts with a member, but not with another command that reads the file.
+	err = syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+	return errors.Is(err, syscall.EWOULDBLOCK)
 }

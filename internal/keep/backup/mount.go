@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -9,6 +10,14 @@ import (
 // These Linux files list the configured and the active mounts, with the mount point in the second column. On
 // other systems and in containers, the first file is missing or empty.
 var fstabPath, procMountsPath = "/etc/fstab", "/proc/self/mounts"
+
+// CheckMounted returns an error if directory belongs on a volume that is not mounted.
+func CheckMounted(directory string) error {
+	if point := missingMount(directory); point != "" {
+		return fmt.Errorf("nothing is mounted on %s, although it is listed in %s", point, fstabPath)
+	}
+	return nil
+}
 
 // missingMount returns a mount point at or above directory that is configured but not mounted, or "" if there
 // is none. A missing mount makes the directory look empty.

@@ -23,6 +23,7 @@ type Reason string
 const (
 	NoBackup     Reason = "no_backup"     // its content or its name shows that it is something else
 	Incomplete   Reason = "incomplete"    // it is still being written or is truncated
+	Damaged      Reason = "damaged"       // a test has shown that it cannot be restored
 	NotSearched  Reason = "not_searched"  // it is hidden, or too deep in subdirectories
 	Link         Reason = "link"          // it is a link to a file that was already listed
 	Unreadable   Reason = "unreadable"    // it could not be read, and its name is not that of a backup

@@ -45,7 +45,7 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 		reason, text := o.foreignReason(f.Record, first, last)
 		if reason != "" {
 			foreign[f.Name] = Note{File: f.Name, Reason: reason, Text: text}
-		} else if f.Record.Revision > 0 {
+		} else if f.Record.Revision > 0 && !f.Record.ClockStepped {
 			last = f
 		}
 	}

@@ -23,7 +23,7 @@ func ReadRecord(ctx context.Context, backend Backend, file File) (Record, error)
 	}
 
 	tail := ""
-	if r.Tail != "" {
+	if r.needsTail() {
 		tail, _ = readTail(ctx, backend, file) // if the file is unreadable, only sizes are compared
 	}
 	return r.recordFor(file, tail)
@@ -53,7 +53,7 @@ func DescribeCurrent(ctx context.Context, file string) (Record, error) {
 func describe(ctx context.Context, file string, size int64) (Record, error) {
 	at, name := Of(file)
 	r, err := ReadRecord(ctx, at, File{Name: name, Size: size})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !isForeign(at, err) {
 		return r, err
 	}
 	if !r.TakenAt.IsZero() {
@@ -82,6 +82,12 @@ func readFirst(ctx context.Context, candidates []location) (r Record, from locat
 }
 
 func readAt(ctx context.Context, l location) (Record, error) {
+	if _, local := l.backend.(onDisk); local {
+		if info, err := os.Stat(l.String()); err == nil && !info.Mode().IsRegular() { // Opening a pipe could block.
+			return Record{}, fmt.Errorf("%s: %w", l, errForeign)
+		}
+	}
+
 	f, err := l.backend.Open(ctx, l.name)
 	if err != nil {
 		return Record{}, err
@@ -92,8 +98,8 @@ func readAt(ctx context.Context, l location) (Record, error) {
 	}
 
 	var r Record
-	if len(text) > maxRecordSize {
-		return r, contentError{fmt.Errorf("%s: not a backup record", l)}
+	if err := checkAuthor(text); err != nil {
+		return r, contentError{fmt.Errorf("%s: %w", l, err)}
 	}
 	if err := json.Unmarshal(text, &r); err != nil {
 		return Record{}, contentError{fmt.Errorf("%s: %w", l, err)}
@@ -108,6 +114,8 @@ func readAt(ctx context.Context, l location) (Record, error) {
 
 // contentError means that a record file was read but is invalid or has an unsupported format.
 type contentError struct{ error }
+
+func (e contentError) Unwrap() error { return e.error }
 
 // Store saves a backup by calling put and writes its record. The two files cannot be replaced together
 // atomically, so when overwriting a backup, Store first writes the new record with the old one embedded in
@@ -161,7 +169,7 @@ func UpdateRecord(ctx context.Context, backend Backend, name string, r Record) e
 // that backup on disk.
 func CopyRecord(ctx context.Context, from Backend, name, file string) error {
 	r, l, err := readFirst(ctx, locations(from, name))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) { // see readFirst
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || isForeign(from, err) { // see readFirst
 		return nil
 	}
 	if err != nil {
@@ -179,6 +187,10 @@ func CopyRecord(ctx context.Context, from Backend, name, file string) error {
 // otherwise "". On disk, the record then gets the backup's modification time and the directory's time is
 // preserved, because tools use either to date backups.
 func writeAt(ctx context.Context, l location, r Record, foreign string) error {
+	if err := l.checkVacant(ctx); err != nil {
+		return err
+	}
+
 	r.Format = recordFormat
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
@@ -213,9 +225,13 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 // about to replace. An empty tail means unknown.
 func (r Record) recordFor(file File, tail string) (Record, error) {
 	for c := &r; c != nil; c = c.Replaces {
+		found := *c
+		found.Replaces = nil
+		if c.Damage.appliesTo(file, tail) {
+			return found, nil
+		}
 		if c.Size == file.Size && (c.Tail == "" || tail == "" || c.Tail == tail) {
-			found := *c
-			found.Replaces = nil
+			found.Damage = nil
 			return found, nil
 		}
 	}

@@ -25,6 +25,8 @@ type State struct {
 	LeftOut []Note // files that do not count as backups, sorted by name
 	Unread  []Note // files whose content or record is unknown, even if they count as backups
 	Hazards []Hazard
+	// MountErr is set if the location's volume is not mounted, so that these files are on the disk underneath.
+	MountErr error
 }
 
 // ProofKnown reports whether the test status is known: either a backup has passed a test restore, or all
@@ -75,6 +77,15 @@ type scanResult struct {
 	recordErr error // why its record could not be read
 }
 
+// datedRecord returns the record, without a time in the future that would hide that backups have stopped.
+func (s scanResult) datedRecord() Record {
+	r := s.record
+	if r.IsFuture(time.Now()) {
+		r.TakenAt = earlier(s.file.Time, s.firstSeen)
+	}
+	return r
+}
+
 // Scan finds the backups of a cluster in a backend. A file counts if it contains an etcd database (possibly
 // compressed or in an archive), if it has a record, or if it is unreadable but looks like a backup. If Scan
 // finds nothing but could have missed backups, it returns an error rather than an empty state.
@@ -95,6 +106,9 @@ func (f *Finder) Scan(ctx context.Context, backend Backend, of Owner) (State, er
 
 	s := summarize(findings, skipped, of)
 	s.Hazards = Hazards(ctx, backend, files)
+	if d, local := backend.(Directory); local {
+		s.MountErr = CheckMounted(d.root)
+	}
 	if i := slices.IndexFunc(s.LeftOut, func(n Note) bool { return n.Reason == Unreadable }); s.Count == 0 && i >= 0 {
 		return State{}, fmt.Errorf("no backup was found, but some paths could not be read and may contain backups: %s", s.LeftOut[i].Text)
 	}
@@ -159,7 +173,7 @@ func recordLocations(backend Backend, name string, listed map[string]bool) []loc
 // examine classifies a file and reads its record. It returns an error only if the backend has stopped
 // responding, because one unreadable file must not prevent the others from being counted.
 func (f *Finder) examine(ctx context.Context, backend Backend, file File, records []location) (scanResult, error) {
-	if v, obvious := classifyByName(file); obvious {
+	if v, obvious := classifyByName(backend, file); obvious {
 		return scanResult{cacheEntry: cacheEntry{verdict: v, file: file, firstSeen: time.Now()}}, nil
 	}
 
@@ -172,7 +186,7 @@ func (f *Finder) examine(ctx context.Context, backend Backend, file File, record
 		if err != nil {
 			return scanResult{}, err
 		}
-		if r, err := r.recordFor(file, j.tail); err == nil && !r.TakenAt.IsZero() {
+		if r, err := r.recordFor(file, j.tail); err == nil && (!r.TakenAt.IsZero() || r.Damage != nil) {
 			return scanResult{cacheEntry: j, record: r.withCorrectedTime(file, time.Now())}, nil
 		}
 	}
@@ -221,7 +235,7 @@ func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, 
 	}
 
 	j.verdict, j.tail = verdict{}, ""
-	if r.Tail == "" {
+	if !r.needsTail() {
 		return j, nil
 	}
 	var err error
@@ -295,8 +309,10 @@ func summarize(findings []scanResult, skipped []Note, of Owner) State {
 		switch {
 		case found.firstSeen.IsZero():
 			continue
+		case found.record.Damage != nil:
+			s.LeftOut = append(s.LeftOut, Note{File: found.file.Name, Reason: Damaged, Text: "it failed a test: " + found.record.Damage.Reason})
 		case found.backup():
-			all = append(all, Found{found.file.Name, found.record})
+			all = append(all, Found{found.file.Name, found.datedRecord()})
 		default:
 			s.LeftOut = append(s.LeftOut, found.exclusionNote)
 		}

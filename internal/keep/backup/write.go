@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
@@ -23,49 +22,59 @@ type Part struct {
 	name string // final name
 }
 
-// NewPart creates a temporary file that will be published as name. It also removes temporary files for the
-// same name that crashed processes left behind.
-func NewPart(name string) (*Part, error) {
-	directory, base := filepath.Split(name)
-	prefix := "." + base + "."
-	removeStale(filepath.Clean(directory), prefix)
+// NewPart creates a temporary file that will be published as name. It also calls [RemoveStale].
+func NewPart(name string) (p *Part, err error) {
+	RemoveStale(filepath.Dir(name), filepath.Base(name))
 
-	// CreateTemp creates a new file that only its owner can read, and follows no
-	// link.
-	f, err := os.CreateTemp(filepath.Clean(directory), prefix+"*"+partSuffix)
+	for range lockAttempts {
+		if p, err = lockedPart(name); err == nil {
+			break
+		}
+	}
+	return p, err
+}
+
+// lockedPart makes one attempt for [NewPart].
+func lockedPart(name string) (*Part, error) {
+	// CreateTemp creates a new file that only its owner can read, and follows no link.
+	f, err := os.CreateTemp(filepath.Dir(name), partPattern(filepath.Base(name)))
 	if err != nil {
 		return nil, err
 	}
-	if err := lock(f); err != nil {
-		closeErr := f.Close()
-		removeErr := os.Remove(f.Name())
-		return nil, errors.Join(fmt.Errorf("lock %s: %w", f.Name(), err), closeErr, removeErr)
+	p := &Part{f, name}
+
+	err = lock(f)
+	if err == nil {
+		_, err = os.Stat(f.Name())
 	}
-	return &Part{f, name}, nil
+	if err != nil {
+		p.Discard()
+		return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
+	}
+	return p, nil
 }
 
 // TempDir creates a temporary directory for working on the backup named base, and removes any that crashed
 // processes left behind. The caller must call done.
 func TempDir(directory, base string) (path string, done func(), err error) {
-	prefix := "." + base + "."
-	removeStale(directory, prefix)
+	RemoveStale(directory, base)
 
-	// Retry, because another process can remove the new directory as stale before it is locked.
-	for range tempDirAttempts {
-		if path, done, err = lockedTempDir(directory, base, prefix); err == nil {
+	for range lockAttempts {
+		if path, done, err = lockedTempDir(directory, base); err == nil {
 			break
 		}
 	}
 	return path, done, err
 }
 
-const tempDirAttempts = 20
+// lockAttempts allows for other processes, which can remove a new file or directory as stale before it is locked.
+const lockAttempts = 20
 
 // lockedTempDir makes one attempt for [TempDir].
-func lockedTempDir(directory, base, prefix string) (path string, done func(), err error) {
+func lockedTempDir(directory, base string) (path string, done func(), err error) {
 	at := Directory{root: directory}
 	err = preserveDirTime(at, base, func() (err error) {
-		path, err = os.MkdirTemp(directory, prefix+"*"+partSuffix)
+		path, err = os.MkdirTemp(directory, partPattern(base))
 		return err
 	})
 	if err != nil {
@@ -90,26 +99,6 @@ func lockedTempDir(directory, base, prefix string) (path string, done func(), er
 		return "", nil, err
 	}
 	return path, done, nil
-}
-
-// removeStale removes the temporary files and directories of processes that have died. It skips those that
-// are locked, because a running process locks the ones that it is using.
-func removeStale(directory, prefix string) {
-	entries, err := os.ReadDir(directory)
-	if err != nil {
-		return // the caller gets an error when it creates its file in this directory
-	}
-	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), prefix) || !strings.HasSuffix(e.Name(), partSuffix) || !e.Type().IsRegular() && !e.IsDir() {
-			continue
-		}
-		f, err := claim(filepath.Join(directory, e.Name()))
-		if err != nil {
-			continue
-		}
-		_ = os.RemoveAll(f.Name())
-		_ = f.Close()
-	}
 }
 
 // Publish flushes the file to disk and gives it its final name. An existing file
@@ -141,7 +130,7 @@ func Remove(ctx context.Context, backend Backend, name string) error {
 	}
 
 	_, record, err := readFirst(ctx, locations(backend, name))
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || isForeign(backend, err) {
 		return nil
 	}
 	return record.backend.Remove(ctx, record.name)

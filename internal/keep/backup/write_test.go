@@ -110,4 +110,13 @@ func TestInUseDetectsOpenDatabase(t *testing.T) {
 	if InUse(file) {
 		t.Error("a closed database is in use")
 	}
+
+	db, err = bbolt.Open(file, 0o600, &bbolt.Options{ReadOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if InUse(file) {
+		t.Error("another reader was mistaken for a member")
+	}
 }

@@ -2,51 +2,81 @@ package snapshot
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"syscall"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
 // Check tests an existing backup by restoring it, and returns its updated record. A compressed or archived
 // backup is first unpacked under the directory work.
 //
-// If the test fails, the record's ProvenAt is cleared, but the record still describes the backup as it was
-// taken. If there is not enough space for the test, the result of an earlier test is kept. If the backup had
-// no record, the file's time is used as the backup time.
+// If the test fails, the record's ProvenAt is cleared, and Damage is set if the file is certainly at fault. The
+// record still describes the backup as it was taken. If this machine could not run the test, the result of an
+// earlier test is kept. If the backup had no record, the file's time is used as the backup time.
 func Check(ctx context.Context, file, work string, minFree int64) (backup.Record, error) {
 	r, err := backup.Describe(ctx, file)
 	if err != nil {
 		return r, err
 	}
-	proven := r.ProvenAt
-	r.ProvenAt = time.Time{}
 
+	failure := check(ctx, &r, file, work, minFree)
+	if failure == nil {
+		r.Damage = nil
+		return r, nil
+	}
+	couldNotRun := ctx.Err() != nil || datadir.IsSystemError(failure) && !errors.Is(failure, syscall.EIO)
+	if couldNotRun {
+		return r, failure
+	}
+
+	r.ProvenAt = time.Time{}
+	lostDatabase := r.SHA256 != "" && errors.Is(failure, backup.ErrNoDatabase)
+	if isDamage(failure) || lostDatabase {
+		r.Damage, err = backup.NewDamage(ctx, file, failure)
+	}
+	if r.SHA256 == "" {
+		r.TakenAt = time.Time{} // Without a checksum, the time would pass to the next file of this name.
+	}
+	return r, errors.Join(failure, err)
+}
+
+// check tests a backup, and adds what it learns to r.
+func check(ctx context.Context, r *backup.Record, file, work string, minFree int64) error {
 	c, err := Read(file)
 	if err != nil {
-		return r, err
+		return err
 	}
 
 	for r.Replaces != nil && r.SHA256 != c.SHA256 { // A save died before replacing the file, so use the previous record.
-		r = *r.Replaces
-		proven, r.ProvenAt = r.ProvenAt, time.Time{}
+		*r = *r.Replaces
 	}
 	r.Replaces = nil
-	if r.SHA256 != "" && r.SHA256 != c.SHA256 {
+	if !c.DescribedBy(*r) {
 		at, name := backup.Of(file)
-		return r, fmt.Errorf("%s does not match the checksum in its backup record: if this is the right backup, remove %s",
+		return fmt.Errorf("%s does not match the checksum in its backup record: if this is the right backup, remove %s",
 			file, backup.RecordPath(ctx, at, name))
 	}
 
 	r.SHA256, r.Size, r.Tail, r.Copied = c.SHA256, c.Size, c.tail, c.Copied
 	database, done, err := c.unpack(file, work, minFree)
-	if err == nil {
-		defer done()
-		err = testRestore(&r, database, work, minFree)
+	if err != nil {
+		return err
 	}
-	if disk.Full(err) {
-		r.ProvenAt = proven // No space for a new test, so keep the earlier result for this unchanged backup.
-	}
-	return r, err
+	defer done()
+	return testRestore(ctx, r, database, work, minFree)
+}
+
+// damageError means that a backup could not be read to its end or is inconsistent.
+type damageError struct{ error }
+
+func (e damageError) Unwrap() error { return e.error }
+
+// isDamage reports whether err proves that a backup is damaged. A file that is encrypted or too large for us may be intact.
+func isDamage(err error) bool {
+	_, unreadable := errors.AsType[damageError](err)
+	return unreadable && !backup.ExceedsLimit(err) || errors.Is(err, datadir.ErrDamaged)
 }

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -77,6 +78,9 @@ func read(file string, w io.Writer) (Contents, error) {
 	defer func() { _ = f.Close() }()
 
 	database, err := backup.FindDatabase(f, info.Size())
+	if backup.IsBrokenPacking(err) {
+		return Contents{}, damageError{err}
+	}
 	if err != nil {
 		return Contents{}, err
 	}
@@ -85,23 +89,23 @@ func read(file string, w io.Writer) (Contents, error) {
 	c := Contents{Size: info.Size(), Packing: database.Packing}
 	d := newDigest()
 	if _, err := io.Copy(io.MultiWriter(d, w), database); err != nil {
-		return c, fmt.Errorf("the file is damaged or incomplete: %w", err)
+		return c, damageError{fmt.Errorf("the file is damaged or incomplete: %w", err)}
 	}
 	c.SHA256, err = d.check()
 	switch {
 	case d.size < database.Size:
-		return c, fmt.Errorf("the file was truncated: it contains only %d of the database's %d bytes", d.size, database.Size)
+		return c, damageError{fmt.Errorf("the file was truncated: it contains only %d of the database's %d bytes", d.size, database.Size)}
 	case errors.Is(err, ErrNoHash) && d.size%sectorSize != 0: // Not a copied database, which has only whole pages.
 		whole := database.Size + backup.HashSize
 		if d.size < whole {
-			return c, fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)
+			return c, damageError{fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)}
 		}
-		return c, fmt.Errorf("the file has %d extra bytes, possibly a program's text output. "+
-			"If they are at the end, use head -c %d to extract the snapshot", d.size-whole, whole)
+		return c, damageError{fmt.Errorf("the file has %d extra bytes, possibly a program's text output. "+
+			"If they are at the end, use head -c %d to extract the snapshot", d.size-whole, whole)}
 	case errors.Is(err, ErrNoHash):
 		c.Copied, err = true, nil
 	case err != nil:
-		return c, err
+		return c, damageError{err}
 	}
 
 	if err := database.CheckUnique(); err != nil {
@@ -129,6 +133,7 @@ func (c Contents) unpack(file, work string, minFree int64) (unpacked string, don
 		return file, func() {}, nil
 	}
 
+	backup.RemoveStale(work, "unpacked")
 	if err := checkFreeSpace(work, c.unpackedSize, minFree); err != nil {
 		return "", nil, err
 	}
@@ -148,6 +153,20 @@ func (c Contents) unpack(file, work string, minFree int64) (unpacked string, don
 		return "", nil, fmt.Errorf("unpack %s: %w", file, err)
 	}
 	return unpacked, done, nil
+}
+
+// CheckPages runs [datadir.CheckPages] on the backup's database. A packed backup is first unpacked under work.
+func (c Contents) CheckPages(ctx context.Context, file, work string) error {
+	if backup.InUse(file) {
+		return errors.New("the file belongs to a running member")
+	}
+
+	database, done, err := c.unpack(file, work, 0)
+	if err != nil {
+		return err
+	}
+	defer done()
+	return datadir.CheckPages(ctx, database)
 }
 
 // Members returns the voting members recorded in the backup's database. A packed backup is first unpacked under work.

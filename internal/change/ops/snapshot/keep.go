@@ -30,15 +30,16 @@ func fileNamePrefix(cluster string) string {
 	return strings.NewReplacer("/", "-", `\`, "-").Replace(cluster) + "-"
 }
 
-// Keep deletes all but the newest count backups of the cluster that latest was taken from, and returns the
-// names of the deleted files. The newest backup that passed a test restore is always kept. Backups whose data
-// may be wrong are neither counted nor deleted, and nothing is deleted if latest is such a backup.
+// Keep deletes all but the newest count backups of the cluster that saved was taken from, and returns the
+// names of the deleted files. It always keeps saved, and the newest backup that passed a test restore. Backups whose data
+// may be wrong are neither counted nor deleted, and nothing is deleted if saved is such a backup.
 //
 // Keep considers only files that follow our naming scheme and whose record matches both the cluster's name
 // and its ID. Another cluster can still have the same name and ID, if it was created with the same peer URLs
 // and token. Keep therefore deletes nothing if a newer backup has a lower revision than an older one. It
 // calls notice to explain why backups were left in place.
-func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, count int, notice func(string)) ([]string, error) {
+func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count int, notice func(string)) ([]string, error) {
+	latest := saved.Record
 	if latest.Doubt != "" {
 		notice("no backup was removed, because the new backup's data may be wrong")
 		return nil, nil
@@ -76,14 +77,49 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 			others, latest.Cluster))
 	}
 
-	slices.SortFunc(ours, func(a, b backup.Found) int { // newest first; ties are broken by the milliseconds in the names
-		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(b.Name, a.Name))
-	})
-	if doubt := historyConflict(ours); doubt != "" {
+	now := time.Now()
+	if doubt := sortNewestFirst(ours, saved, now); doubt != "" {
 		notice("no backup was removed: " + doubt)
 		return nil, nil
 	}
-	return removeOldBackups(ctx, backend, ours, count, notice)
+
+	// Once the clock has been corrected, only this note tells later runs why the times and the revisions disagree.
+	if i := slices.IndexFunc(ours, func(f backup.Found) bool { return f.Record.IsFuture(now) }); i >= 0 {
+		notice(ours[i].Name + " is dated in the future, so the backups were ordered by revision: check the clock")
+		latest.ClockStepped = true
+		if err := backup.WriteRecord(ctx, backend, saved.Name, latest); err != nil {
+			notice("cannot record that the clock has stepped: " + err.Error())
+		}
+	}
+	return removeOldBackups(ctx, backend, ours, saved.Name, count, notice)
+}
+
+// sortNewestFirst sorts backups by time, or by revision if the clock has stepped. It returns the result of
+// [historyConflict].
+func sortNewestFirst(ours []backup.Found, saved backup.Found, now time.Time) string {
+	slices.SortFunc(ours, func(a, b backup.Found) int { // Ties are broken by the milliseconds in the names.
+		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(b.Name, a.Name))
+	})
+
+	var dated, past, future []backup.Found
+	for _, f := range ours {
+		if f.Record.IsFuture(now) {
+			future = append(future, f)
+			continue
+		}
+		past = append(past, f)
+		if !f.Record.ClockStepped {
+			dated = append(dated, f)
+		}
+	}
+	if doubt := historyConflict(dated); doubt != "" || len(dated) == len(ours) {
+		return doubt
+	}
+
+	// Among equal revisions, a backup from the future is the older one, because it already exists.
+	copy(ours, slices.Concat(past, future))
+	slices.SortStableFunc(ours, func(a, b backup.Found) int { return cmp.Compare(b.Record.Revision, a.Record.Revision) })
+	return historyConflict([]backup.Found{saved, ours[0]})
 }
 
 // historyConflict returns an explanation if a newer backup has a lower revision than an older one, which means
@@ -105,15 +141,22 @@ func historyConflict(ours []backup.Found) string {
 	return ""
 }
 
-// removeOldBackups deletes the backups in ours, except for the newest count, the newest that passed a test restore, and
-// any whose revision is unknown. ours must be sorted newest first.
-func removeOldBackups(ctx context.Context, backend backup.Backend, ours []backup.Found, count int, notice func(string)) ([]string, error) {
+// removeOldBackups deletes the backups in ours, except for saved, the newest count, the newest that passed a test restore, and
+// any whose revision is unknown. A damaged backup never displaces an intact one. ours must be sorted newest first.
+func removeOldBackups(ctx context.Context, backend backup.Backend, ours []backup.Found, saved string, count int, notice func(string)) ([]string, error) {
 	proven := slices.IndexFunc(ours, func(f backup.Found) bool { return !f.Record.ProvenAt.IsZero() })
 	var removed []string
 	var errs []error
+	intact := 0
 	for i, f := range ours {
+		rank := i
+		if f.Record.Damage == nil {
+			rank = intact
+			intact++
+		}
+
 		switch {
-		case i < count || i == proven:
+		case rank < count || i == proven || f.Name == saved:
 		case f.Record.Revision == 0:
 			notice(f.Name + " was not removed: its revision is unknown, so it may belong to another cluster. " +
 				"Check it with ctl snapshot check, or remove it yourself")

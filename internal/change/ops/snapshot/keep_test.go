@@ -55,6 +55,18 @@ func TestRetentionDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
 			[]string{"east-1.db"},
 			"",
 		},
+		"a damaged one displaces no other": {
+			records: map[string]backup.Record{
+				"east-1.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Damage = &backup.Damage{Size: 1, Tail: "78"} }),
+				"east-2.db": of("east", one, 2, false),
+				"east-3.db": changed(of("east", one, 3, false), func(r *backup.Record) { r.Damage = &backup.Damage{Size: 1, Tail: "78"} }),
+			},
+			count: 1, removed: []string{"east-1.db"},
+		},
+		"one from the future that the cluster has not reached": {
+			records: map[string]backup.Record{"east-1.db": of("east", one, 1, true), "east-2.db": of("east", one, 90000, true)},
+			count:   1, notice: "the older east-2.db ends at",
+		},
 		"without a revision": {
 			map[string]backup.Record{"east-1.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Revision = 0 }), "east-2.db": of("east", one, 2, true)},
 			1, nil, "east-1.db was not removed: its revision is unknown",
@@ -78,7 +90,7 @@ func TestRetentionDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
 				}
 			}
 			var notices []string
-			removed, err := Keep(t.Context(), at, of("east", one, 5, true), c.count, func(text string) { notices = append(notices, text) })
+			removed, err := Keep(t.Context(), at, backup.Found{Name: "east-5.db", Record: of("east", one, 5, true)}, c.count, func(text string) { notices = append(notices, text) })
 			slices.Sort(removed)
 			if err != nil || !slices.Equal(removed, c.removed) {
 				t.Errorf("removed %v, %v; want %v", removed, err, c.removed)

@@ -32,7 +32,7 @@ type Restore struct {
 	BumpRevision bool
 	// Copied is true if the file is a copied database without a hash.
 	Copied bool
-	// UnpackCommand is the command that creates File; see [Contents.UnpackCommand].
+	// UnpackCommand is the command that prints the content of File; see [Contents.UnpackCommand].
 	UnpackCommand string
 	// Size is the size of File, in bytes.
 	Size int64
@@ -121,11 +121,21 @@ func (r Restore) copyStep(outside string) platform.ManualStep {
 	})
 }
 
+// UnpackLine returns one command that creates File, readable only by its owner. It begins with a program, so
+// that it can follow sudo.
+func (r Restore) UnpackLine() string {
+	file := display.ShellQuote(r.File)
+	return r.UnpackCommand + " | (umask 077 && rm -f " + file + " && cat > " + file + ")"
+}
+
 func (r Restore) unpackStep() platform.ManualStep {
+	// The file will hold all secrets of the cluster. Unlike UnpackLine, these lines fail if the unpacking does.
+	create := platform.Call("install -m 600 /dev/null", r.File)
+	fill := r.UnpackCommand + " > " + display.ShellQuote(r.File)
 	return platform.ManualStep{
 		Outline:  "this machine: writes an unpacked copy of the backup",
 		Text:     "Unpack the backup, which etcdutl cannot do.",
-		Commands: platform.Script(r.guardedWrite(r.File, r.UnpackCommand)...),
+		Commands: platform.Script(r.guardedWrite(r.File, create, fill)...),
 	}
 }
 
@@ -341,8 +351,8 @@ func (r Restore) optionalFlags() (flags string) {
 // unpackers maps each compression or archive format to the command that unpacks it to standard output.
 var unpackers = map[string]string{"bzip2": "bzip2 -dc", "gzip": "gzip -dc", "zstd": "zstd -dc", "tar": "tar -xOf", "zip": "unzip -p"}
 
-// UnpackCommand returns the shell command that unpacks a backup, and the path of the file that the command
-// creates. etcdutl cannot read packed backups. If the backup is not packed, the command is empty and the path
+// UnpackCommand returns the shell command that unpacks a backup to standard output, and a path for the
+// result. etcdutl cannot read packed backups. If the backup is not packed, the command is empty and the path
 // is file itself.
 func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpacked string) {
 	if len(c.Packing) == 0 {
@@ -368,5 +378,5 @@ func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpa
 	if backup.ToolOf(ctx, file) != "" {                                                   // Avoid the owning tool's naming scheme, or it might prune a real backup.
 		unpacked = "unpacked-" + strings.TrimSuffix(backup.Stem(filepath.Base(file)), Extension) + Extension
 	}
-	return strings.Join(steps, " | ") + " > " + display.ShellQuote(unpacked), unpacked
+	return strings.Join(steps, " | "), unpacked
 }

@@ -67,14 +67,14 @@ func (r Restore) tryEtcdutl() []string {
 	return lines
 }
 
-// guardedWrite wraps a command that writes the database to file in a free-space check and cleanup on failure. If a
+// guardedWrite wraps commands that write the database to file in a free-space check and cleanup on failure. If a
 // running member uses the same disk, the check also reserves space for that member, but never more than the
 // restore will need anyway.
-func (r Restore) guardedWrite(file, command string) []string {
+func (r Restore) guardedWrite(file string, commands ...string) []string {
 	dir := path.Dir(file)
 	require := func(bytes int64) []string { return []string{platform.Call("require_room", dir, fmt.Sprint(bytes))} }
 
 	besideMember := "! " + platform.Call("is_unused", r.DataDir) + " && " + platform.Call("same_disk", dir, r.DataDir)
 	lines := display.IfElse(besideMember, require(r.Size+min(r.Size, memberReserveBytes)), require(r.Size))
-	return append(lines, platform.RemoveOnFailure(display.ShellQuote(file), command)...)
+	return append(lines, platform.RemoveOnFailure(display.ShellQuote(file), commands...)...)
 }

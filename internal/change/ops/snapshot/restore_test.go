@@ -44,11 +44,11 @@ func TestUnpackCommand(t *testing.T) {
 		file, want, to string
 	}{
 		{layers(), "/b/a.db", "", "/b/a.db"},
-		{layers(gzip), "/b/a b.db.gz", "gzip -dc '/b/a b.db.gz' > '/b/a b-unpacked.db'", "/b/a b-unpacked.db"},
-		{layers(gzip), "a.db", "gzip -dc a.db > a-unpacked.db", "a-unpacked.db"},
-		{layers(backup.Layer{Form: "zip", Path: "x/etcd-snapshot"}), "etcd-snapshot-1.zip", "unzip -p etcd-snapshot-1.zip x/etcd-snapshot > etcd-snapshot-1-unpacked.db", "etcd-snapshot-1-unpacked.db"},
-		{layers(gzip, backup.Layer{Form: "tar", Path: "etcd.db"}), "all.tar.gz", "gzip -dc all.tar.gz | tar -xOf - etcd.db > all-unpacked.db", "all-unpacked.db"},
-		{layers(backup.Layer{Form: "tar", Path: "e.zst"}, backup.Layer{Form: "zstd"}), "all.tar", "tar -xOf all.tar e.zst | zstd -dc > all-unpacked.db", "all-unpacked.db"},
+		{layers(gzip), "/b/a b.db.gz", "gzip -dc '/b/a b.db.gz'", "/b/a b-unpacked.db"},
+		{layers(gzip), "a.db", "gzip -dc a.db", "a-unpacked.db"},
+		{layers(backup.Layer{Form: "zip", Path: "x/etcd-snapshot"}), "etcd-snapshot-1.zip", "unzip -p etcd-snapshot-1.zip x/etcd-snapshot", "etcd-snapshot-1-unpacked.db"},
+		{layers(gzip, backup.Layer{Form: "tar", Path: "etcd.db"}), "all.tar.gz", "gzip -dc all.tar.gz | tar -xOf - etcd.db", "all-unpacked.db"},
+		{layers(backup.Layer{Form: "tar", Path: "e.zst"}, backup.Layer{Form: "zstd"}), "all.tar", "tar -xOf all.tar e.zst | zstd -dc", "all-unpacked.db"},
 	} {
 		if got, to := c.contents.UnpackCommand(t.Context(), c.file); got != c.want || to != c.to {
 			t.Errorf("%s: %s, to %s\nwant %s", c.file, got, to, c.want)

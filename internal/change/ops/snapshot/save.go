@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -35,6 +37,9 @@ type Options struct {
 	LeaveRoom bool
 	// SkipTestRestore skips the test restore.
 	SkipTestRestore bool
+	// Salvage keeps an untested backup with damaged pages if no member is left to try and it replaces no file.
+	// Its record has Damage.
+	Salvage bool
 	// OnSaved, if not nil, is called with the backup's path after a successful save. With [Upload], the file is
 	// temporary and is deleted afterwards.
 	OnSaved func(file string)
@@ -65,6 +70,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 		o.notice(fmt.Sprintf("%s will treat %s as one of its own backups and may count it when removing old ones: use another directory", tool, file))
 	}
 
+	backup.RemoveStale(filepath.Dir(file), filepath.Base(file)) // Leftovers must not count against the free space.
 	r, err := o.trySources(ctx, func(s source) (backup.Record, error) {
 		size := s.status.DBSize.Or(0) // The free space is checked again while the file is written.
 		if err := o.checkRoom(filepath.Dir(file), size, s.largestDatabase); err != nil {
@@ -82,16 +88,8 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 			return r, err
 		}
 
-		if !o.SkipTestRestore {
-			err := testRestore(&r, part.Name(), o.WorkDir, o.MinFree)
-			switch {
-			case disk.Full(err): // an untested backup is better than none
-				o.notice("the backup was not tested: " + err.Error())
-			case err != nil:
-				return r, err
-			case r.Revision < s.revision:
-				return r, fmt.Errorf("the backup ends at revision %d, but the member had already reached revision %d before the backup began", r.Revision, s.revision)
-			}
+		if err := o.verify(ctx, s, &r, part.Name(), file); err != nil {
+			return r, err
 		}
 
 		at, name := backup.Of(file)
@@ -105,6 +103,31 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 		o.OnSaved(file)
 	}
 	return r, err
+}
+
+// verify tests the backup that s has sent to part, as far as o and the free space allow, and notes the result
+// in r. file is the name that the backup will get.
+func (o Options) verify(ctx context.Context, s source, r *backup.Record, part, file string) error {
+	if o.SkipTestRestore {
+		err := datadir.CheckPages(ctx, part)
+		_, statErr := os.Lstat(file)
+		salvage := o.Salvage && s.isLast && errors.Is(statErr, fs.ErrNotExist)
+		if salvage && errors.Is(err, datadir.ErrDamaged) {
+			r.Damage, err = backup.NewDamage(ctx, part, err)
+		}
+		return err
+	}
+
+	err := testRestore(ctx, r, part, o.WorkDir, o.MinFree)
+	switch {
+	case disk.Full(err): // an untested backup is better than none
+		o.notice("the backup was not tested: " + err.Error())
+	case err != nil:
+		return err
+	case r.Revision < s.revision:
+		return fmt.Errorf("the backup ends at revision %d, but the member had already reached revision %d before the backup began", r.Revision, s.revision)
+	}
+	return nil
 }
 
 // Stream writes a backup to w. If it returns an error, the output must be
@@ -145,7 +168,8 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 	}
 
 	var errs []error
-	for _, s := range found {
+	for i, s := range found {
+		s.isLast = i == len(found)-1
 		switch {
 		case s.confirmed:
 		case s.status.IsLearner:
@@ -159,6 +183,9 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 
 		r, err := try(s)
 		if err == nil {
+			for _, failure := range errs {
+				o.notice("another member was used instead of " + failure.Error())
+			}
 			s.warnIfChanged(ctx, o.notice)
 			return r, nil
 		}

@@ -35,6 +35,7 @@ type source struct {
 	suspicion suspicion
 	// largestDatabase is the size of the largest database among all members that answered, in bytes.
 	largestDatabase int64
+	isLast          bool // no other member is left to try
 }
 
 // findSources queries all endpoints concurrently and returns the members that answer,

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -21,20 +23,25 @@ import (
 // database, so the hash check is skipped.
 //
 // If less than minFree bytes would stay free, the error wraps ENOSPC; see [Options].
-func testRestore(r *backup.Record, file, work string, minFree int64) (err error) {
+func testRestore(ctx context.Context, r *backup.Record, file, work string, minFree int64) (err error) {
 	info, err := os.Stat(file)
 	if err != nil {
 		return err
 	}
-	if err := checkFreeSpace(work, info.Size()+walFileSize, minFree); err != nil {
-		return err
+	if err := datadir.CheckPages(ctx, file); err != nil {
+		return fmt.Errorf("%s cannot be restored: %w", file, err)
 	}
 
 	directory, done, err := backup.TempDir(work, "restore-test")
 	if err != nil {
-		return writeError{fmt.Errorf("create a directory for the test restore: %w", err)}
+		return writeError{fmt.Errorf("create a directory for the test restore (see --work-dir): %w", err)}
 	}
 	defer done()
+
+	// Measure only now, because TempDir has removed what earlier runs left behind.
+	if err := checkFreeSpace(work, info.Size()+walFileSize, minFree); err != nil {
+		return err
+	}
 
 	defer recoverAsError(&err, file+" cannot be restored in "+work)
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
@@ -50,9 +57,9 @@ func testRestore(r *backup.Record, file, work string, minFree int64) (err error)
 		return fmt.Errorf("%s cannot be restored: %w", file, err)
 	}
 
-	status, err := ReadStatus(filepath.Join(data, "member", "snap", "db"))
+	status, err := ReadStatus(ctx, filepath.Join(data, "member", "snap", "db"))
 	if err != nil {
-		return fmt.Errorf("%s was restored, but cannot be read: %w", file, err)
+		return damageError{fmt.Errorf("%s was restored, but cannot be read: %w", file, err)}
 	}
 
 	r.Revision, r.Keys, r.ProvenAt = status.Revision, status.TotalKey, now()
@@ -64,7 +71,11 @@ type Status = snapshot.Status
 
 // ReadStatus reads a whole database, without checking its hash; see [Open]. It needs memory for
 // all keys.
-func ReadStatus(database string) (s Status, err error) {
+func ReadStatus(ctx context.Context, database string) (s Status, err error) {
+	if err := datadir.CheckPages(ctx, database); err != nil {
+		return s, err
+	}
+
 	defer recoverAsError(&err, "the database is damaged")
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	if s, err = snapshot.NewV3(logging.SilentZap()).Status(database); err != nil {

@@ -36,6 +36,12 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 		return r, err
 	}
 
+	if r.Damage != nil {
+		if _, err := backend.Stat(ctx, name); err == nil {
+			return r, fmt.Errorf("%s was not replaced: %s", backend.Path(name), r.Damage.Reason)
+		}
+	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return r, err
@@ -77,6 +83,8 @@ func Download(ctx context.Context, backend backup.Backend, name, directory strin
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
+
+	backup.RemoveStale(directory, path.Base(name))
 	if err := checkFreeSpace(directory, f.Size, minFree); err != nil {
 		return "", err
 	}

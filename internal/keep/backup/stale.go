@@ -1,0 +1,66 @@
+package backup
+
+import (
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// partName matches the name of a temporary file or directory. It captures the final name and the host's mark,
+// which versions up to 1.5.0 did not write.
+var partName = regexp.MustCompile(`^\.(.+)\.(etcd-monitor-[0-9a-f]{8}-)?\d+\.part$`)
+
+// otherHostGrace is how long the temporary files of other hosts are spared after their last change, because
+// some network file systems do not share locks.
+const otherHostGrace = time.Hour
+
+// partPattern returns the pattern for os.CreateTemp that [partName] matches.
+func partPattern(base string) string { return "." + base + "." + hostMark() + "*" + partSuffix }
+
+func hostMark() string {
+	host, _ := os.Hostname() // Hosts without a name share a mark, and rely on the locks.
+	return fmt.Sprintf("etcd-monitor-%08x-", crc32.ChecksumIEEE([]byte(host)))
+}
+
+// RemoveStale removes the temporary files and directories that dead processes have left in a directory, where
+// the caller is about to write base. A running process locks the ones that it is using.
+func RemoveStale(directory, base string) {
+	entries, err := os.ReadDir(directory)
+	if err != nil {
+		return // The caller gets an error when it creates its file in this directory.
+	}
+
+	for _, e := range entries {
+		if !mayBeStale(e, base) {
+			continue
+		}
+		f, err := claim(filepath.Join(directory, e.Name()))
+		if err != nil {
+			continue
+		}
+		_ = os.RemoveAll(f.Name())
+		_ = f.Close()
+	}
+}
+
+// mayBeStale reports whether e is a temporary file or directory of ours that can go unless it is locked.
+func mayBeStale(e fs.DirEntry, base string) bool {
+	match := partName.FindStringSubmatch(e.Name())
+	if match == nil || !e.Type().IsRegular() && !e.IsDir() {
+		return false
+	}
+
+	switch name, mark := match[1], match[2]; {
+	case name == base, mark == hostMark():
+		return true
+	case mark == "":
+		return generatedName.MatchString(strings.TrimSuffix(name, RecordSuffix))
+	}
+	info, err := e.Info()
+	return err == nil && time.Since(info.ModTime()) > otherHostGrace
+}
