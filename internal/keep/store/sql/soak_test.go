@@ -177,7 +177,7 @@ func TestSoakQueriesOverAYearAreFast(t *testing.T) {
 		for _, l := range h.levels[1:] {
 			from := now.AddDate(-1, 0, 0)
 			if l.step < hour {
-				from = now.Add(-48 * time.Hour)
+				from = now.Add(-49 * time.Hour) // If a minute were missing, the chart of 48 hours would use hours.
 			}
 			fillSums(t, h, &l, from.Unix(), now.Unix(), random)
 			t.Logf("%s: %d rows", l.table, number(t, h.db, `SELECT count(*) FROM `+l.table))
