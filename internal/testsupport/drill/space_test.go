@@ -296,7 +296,7 @@ var databaseDrills = []Drill{{
 	},
 }, {
 	Name:    "the backups of the runbooks would take the room for a defragmentation",
-	Follows: []string{repairByHand, deleteKeys},
+	Follows: []string{deleteKeys},
 	Options: alone,
 	Run: func(s *Site) {
 		m1 := nearlyFill(s)
