@@ -29,13 +29,14 @@ func TestDocumentsDeleteKeysOnlyAfterASuccessfulBackup(t *testing.T) {
 	})
 }
 
-// A compaction makes earlier deletions final, but may also be what repairs a full disk.
+// A compaction makes earlier deletions final, but may also be what repairs a full disk. The backup must
+// not take the room for that repair.
 func TestRunbooksTryABackupBeforeACompaction(t *testing.T) {
 	block := regexp.MustCompile("```sh\n([^`]*)ctl (--\\S+ )?(compact|repair nospace\n)")
-	attempt := regexp.MustCompile(`snapshot save .* \|\| `)
+	attempt := regexp.MustCompile(`(snapshot save .*--leave-room|df -Pk .*&&.*snapshot save) .* \|\| `)
 	eachMatch(t, block, func(path, _ string, match []string) {
 		if strings.Contains(path, "runbooks") && !attempt.MatchString(match[1]) {
-			t.Errorf("%s: %q does not try a backup first", path, match[0])
+			t.Errorf("%s: %q does not first try a backup that leaves room", path, match[0])
 		}
 	})
 }
@@ -44,9 +45,10 @@ func TestRunbooksTryABackupBeforeACompaction(t *testing.T) {
 // match, the expression is outdated.
 func eachMatch(t *testing.T, expression *regexp.Regexp, check func(path, text string, match []string)) {
 	t.Helper()
+	joinChains := strings.NewReplacer("&&\n", "&&", "||\n", "||")
 	matched := false
 	for path, text := range documents(t) {
-		for _, match := range expression.FindAllStringSubmatch(strings.ReplaceAll(text, "&&\n", "&&"), -1) {
+		for _, match := range expression.FindAllStringSubmatch(joinChains.Replace(text), -1) {
 			matched = true
 			check(path, text, match)
 		}
