@@ -162,7 +162,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	}
 
 	report.Cluster, report.Type = c.Cluster.Name, c.Type // These fields are empty if the run failed before measuring anything.
-	return f.finish(ctx, report, gateway, err, stdout, stderr)
+	return f.finish(ctx, report, gateway, cli.UnfinishedError(err), stdout, stderr)
 }
 
 // finish prints, stores and pushes the results, and returns an error that carries the exit code. Every step is

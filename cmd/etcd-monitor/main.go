@@ -63,6 +63,18 @@ type command struct {
 	run  cli.Action
 }
 
+// commandsThatWrite lists the commands that SIGHUP or a closed pipe must not kill half way. The commands serve,
+// ctl and token make their own arrangements.
+var commandsThatWrite = []string{"benchmark", "import", "render"}
+
+// execute runs the command, prints its error and returns the exit code.
+func (c command) execute(ctx context.Context, stdout, stderr io.Writer) int {
+	if first, _, _ := strings.Cut(c.name, " "); slices.Contains(commandsThatWrite, first) {
+		return cli.RunWithCleanup(ctx, c.runInterruptibly, stdout, stderr)
+	}
+	return cli.Fail(stderr, c.runInterruptibly(ctx, stdout, stderr))
+}
+
 // commandsWithoutCleanup lists the commands that are safe to abandon at any point.
 var commandsWithoutCleanup = []string{"diagnose", "explain", "top", "check", "render"}
 
@@ -146,7 +158,7 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 
 	for _, c := range commands {
 		if c.name == name {
-			return cli.Fail(stderr, c.runInterruptibly(ctx, stdout, stderr))
+			return c.execute(ctx, stdout, stderr)
 		}
 	}
 	return cli.Fail(stderr, fmt.Errorf("unknown command %q", name))

@@ -16,7 +16,8 @@ const (
 	ExitOK          = 0
 	ExitFailed      = 1
 	ExitUsage       = 2
-	ExitInterrupted = 130 // interrupted by Ctrl-C
+	ExitInterrupted = 130 // interrupted by Ctrl-C or SIGHUP
+	ExitClosedPipe  = 141 // stopped by a closed pipe; shells report the same code for SIGPIPE
 	ExitTerminated  = 143 // terminated by SIGTERM
 )
 

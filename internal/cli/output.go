@@ -37,10 +37,13 @@ func (o *Output) OnError(f func()) (stop func() bool) { return context.AfterFunc
 // Err returns the first write error, or nil if there was none.
 func (o *Output) Err() error { return context.Cause(o.failed) }
 
-// Unchecked returns the underlying writer if w is an Output, and w itself otherwise.
+// Unchecked returns the writer underneath any wrappers that watch for write errors.
 func Unchecked(w io.Writer) io.Writer {
-	if o, ok := w.(*Output); ok {
-		return o.to
+	switch w := w.(type) {
+	case *Output:
+		return Unchecked(w.to)
+	case *pipeWatcher:
+		return Unchecked(w.to)
 	}
 	return w
 }

@@ -30,6 +30,7 @@ type batch struct {
 }
 
 func addBatch(cmd *kingpin.CmdClause, t *target) cli.Action {
+	t.changesEtcd = true
 	b := &batch{target: t}
 	cmd.Arg("FILE", "File containing the commands; - for standard input.").Default("-").StringVar(&b.file)
 	cmd.Flag("continue-on-error", "Continue after a command fails.").BoolVar(&b.continueOnError)
@@ -68,7 +69,7 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 		l.ExitCode = t.run(ctx, l.Command, &out, &errs)
 		l.Seconds, l.Output, l.Errors = time.Since(began).Seconds(), out.String(), errs.String()
 		if err := l.print(stdout, b.target.output); err != nil {
-			return fmt.Errorf("cannot write to standard output: %w", err)
+			return errors.Join(l.failure(), fmt.Errorf("cannot write to standard output: %w", err))
 		}
 
 		if l.ExitCode == cli.ExitOK {
@@ -142,6 +143,14 @@ func (b *batch) read() ([]BatchLine, error) {
 		rest = rest[length:]
 	}
 	return lines, nil
+}
+
+// failure returns the command's error, for use if its result cannot be printed. It is nil if the command succeeded.
+func (l BatchLine) failure() error {
+	if l.ExitCode == cli.ExitOK {
+		return nil
+	}
+	return cli.UnfinishedError(fmt.Errorf("line %d failed: %s", l.Line, strings.TrimSpace(l.Errors)))
 }
 
 // forwardWarnings copies the warnings of a successful command to stderr. They would otherwise be lost, because

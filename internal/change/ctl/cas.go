@@ -30,6 +30,7 @@ type cas struct {
 }
 
 func addCAS(cmd *kingpin.CmdClause, t *target) cli.Action {
+	t.changesEtcd = true
 	c := &cas{target: t}
 	cmd.Arg("KEY", "The key.").Required().StringVar(&c.key)
 	cmd.Arg("VALUES", "OLD and NEW, or only NEW with --absent or --prev-revision. "+
@@ -65,6 +66,9 @@ func (c *cas) request() (ops.Swap, error) {
 		text, err := io.ReadAll(c.target.stdin)
 		if err != nil {
 			return s, fmt.Errorf("standard input: %w", err)
+		}
+		if len(text) == 0 { // The command that feeds the pipe has probably failed.
+			return s, cli.UsageError(errors.New(`NEW is missing and standard input is empty; to store an empty value, pass "" as NEW`))
 		}
 		s.New = string(text)
 	case 1:

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"errors"
 	"io"
 	"slices"
 	"strconv"
@@ -119,7 +120,7 @@ func (c *command) run(ctx context.Context, t *target, args []string, stdout, std
 
 	t.AsComments = c.printsScript
 	t.Warn(stderr, t.noEffectRules(c)...)
-	return cli.Fail(stderr, run(ctx, stdout, stderr))
+	return cli.RunWithCleanup(ctx, run, stdout, stderr)
 }
 
 // parse parses the command's arguments and returns its action. The action is nil if parse printed the help instead.
@@ -156,6 +157,11 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 	}
 	if err != nil {
 		return nil, cli.Suggest(app, err)
+	}
+
+	// An unset shell variable must not redirect a change to the default cluster.
+	if t.changesEtcd && t.hasEmptyEndpoints() {
+		return nil, errors.New("--endpoints: no endpoint given")
 	}
 	return run, nil
 }

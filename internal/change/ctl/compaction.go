@@ -23,8 +23,9 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 	change := addChangeFlags(cmd, t)
 	var c ops.CompactHistory
 	var keep time.Duration
-	cmd.Arg("revision", "Delete revisions older than this one.").Int64Var(&c.UpTo)
-	var chosen bool
+	var hasRevision, chosen bool
+	cmd.Arg("revision", "Delete revisions older than this one.").
+		Action(func(*kingpin.ParseContext) error { hasRevision = true; return nil }).Int64Var(&c.UpTo)
 	cmd.Flag("keep-revisions", fmt.Sprintf("Minimum number of revisions to keep. "+
 		"The default is %d, unless --keep or a revision is given.", ops.DefaultKeepRevisions)).IsSetByUser(&chosen).Int64Var(&c.Keep)
 	cli.SetFlag(cmd, &keep, "keep", "", "Keep all revisions newer than this duration, such as 5m. "+
@@ -36,11 +37,13 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 		if c.Keep < 0 || c.UpTo < 0 {
 			return cli.UsageError(errors.New("the revision and --keep-revisions must not be negative"))
 		}
-		if !chosen && c.UpTo == 0 && keep == 0 {
+
+		c.KeepAll = hasRevision && c.UpTo == 0
+		if !chosen && !hasRevision && keep == 0 {
 			c.Keep = ops.DefaultKeepRevisions
 		}
 
-		if keep > 0 {
+		if keep > 0 && !c.KeepAll {
 			if !change.dryRun && !change.yes && !t.canPrompt() { // Report a missing confirmation now, rather than after a long wait.
 				return cli.UsageError(errors.New("--keep requires --yes if there is no terminal on which to ask for confirmation"))
 			}

@@ -55,6 +55,8 @@ func RunAsEtcdctl() {
 // runInEtcdctl passes a command to etcdctl, together with the connection settings of the configured cluster,
 // if any. It returns the exit code.
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	t.Warn(stderr, t.emptyFlagRules()...)
+
 	flags, environ := flagsOverridingEnv(args), os.Environ()
 	if t.hasNoConfig(environ) {
 		t.suggestLocalForEtcdctl(ctx, args)

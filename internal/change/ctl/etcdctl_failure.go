@@ -128,7 +128,7 @@ func checkEndpoints(args []string) connectionCheck {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 
-	c, err := t.withFlags(config.Cluster{DialTimeout: timeout})
+	c, err := t.withFlags(ctx, config.Cluster{DialTimeout: timeout})
 	if err == nil {
 		c, err = cli.WithEndpoints(ctx, c)
 	}

@@ -1,14 +1,12 @@
 package ctl
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -28,6 +26,7 @@ type changeFlags struct {
 }
 
 func addChangeFlags(cmd *kingpin.CmdClause, t *target) *changeFlags {
+	t.changesEtcd = true
 	f := &changeFlags{target: t}
 	cmd.Flag("dry-run", "Print the plan without changing anything.").BoolVar(&f.dryRun)
 	cmd.Flag("yes", "Execute the plan without asking for confirmation.").Short('y').BoolVar(&f.yes)
@@ -100,7 +99,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	case len(p.Refusals) > 0:
 		err = ops.Refused{Plan: p}
 	case len(p.Steps) == 0 || f.dryRun:
-	case ask && !f.target.confirm(stderr):
+	case ask && !f.target.confirm(ctx, stderr):
 		err = f.target.notConfirmedError()
 	default:
 		result, err = f.runPlan(ctx, c, o, p, text, stderr)
@@ -147,7 +146,7 @@ func (f *changeFlags) runPlan(
 	if r.State == ops.Cancelled {
 		err = errors.New(r.Error)
 	}
-	return &r, err
+	return &r, cli.UnfinishedError(err)
 }
 
 // printJSON prints v as indented JSON.
@@ -155,33 +154,6 @@ func printJSON(w io.Writer, v any) error {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	return e.Encode(v)
-}
-
-// canPrompt reports whether the user can be prompted on a terminal. It is false in a batch, where the user would
-// not see the prompt.
-func (t *target) canPrompt() bool { return t.stdin != nil && cli.IsTerminal(os.Stdin) }
-
-// confirm prompts the user on the terminal and reports whether the answer was yes. It returns false if the
-// user cannot be prompted.
-func (t *target) confirm(stderr io.Writer) bool {
-	if !t.canPrompt() {
-		return false
-	}
-	_, _ = fmt.Fprint(stderr, "Continue? [y/N] ")
-	answer, err := bufio.NewReader(os.Stdin).ReadString('\n')
-	if err != nil {
-		_, _ = fmt.Fprintln(stderr)
-	}
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return answer == "y" || answer == "yes"
-}
-
-// notConfirmedError returns the error for a change that the user has not confirmed.
-func (t *target) notConfirmedError() error {
-	if t.canPrompt() {
-		return errors.New("nothing was changed; use --yes to skip the confirmation")
-	}
-	return errors.New("nothing was changed: cannot ask for confirmation in a batch or without a terminal; use --yes to execute the plan")
 }
 
 // printRefusal prints a refused plan and returns an error that is marked as already printed. The reason for

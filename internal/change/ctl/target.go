@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
-	"golang.org/x/term"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -49,6 +48,7 @@ type target struct {
 	trustedMember string // --trust, for commands that compare the members' data
 	quotaBytes    int64  // --db-quota-bytes; 0 if it was not set
 
+	changesEtcd         bool // whether the built-in command can change the cluster
 	hasEtcdctlEndpoints bool // whether an etcdctl command was given --endpoints
 	localHintChecked    bool // whether suggestLocalFlag has already run
 	cannotConnect       bool // set by open if connecting or logging in failed
@@ -104,6 +104,12 @@ func newTarget(args []string) (*target, []string, error) {
 		}
 		args = args[length:]
 	}
+}
+
+// hasEmptyEndpoints reports whether a built-in command was given --endpoints without any endpoint, and
+// --discovery-srv does not replace the flag.
+func (t *target) hasEmptyEndpoints() bool {
+	return t.Has("endpoints") && len(t.endpoints) == 0 && t.srvDomain == ""
 }
 
 // config returns the configuration. It is read only once, because the file may be a pipe.
@@ -232,11 +238,11 @@ func (t *target) settings(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	return t.withFlags(c)
+	return t.withFlags(ctx, c)
 }
 
 // withFlags applies the flags to the settings of a cluster.
-func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
+func (t *target) withFlags(ctx context.Context, c config.Cluster) (_ config.Cluster, err error) {
 	c.TLS.CAFile = cmp.Or(t.cacert, c.TLS.CAFile)
 	c.TLS.CertFile = cmp.Or(t.cert, c.TLS.CertFile)
 	c.TLS.KeyFile = cmp.Or(t.key, c.TLS.KeyFile)
@@ -248,8 +254,8 @@ func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
 		c.DialTimeout = t.dialTimeout
 	}
 	if t.user != "" || t.token != "" {
-		if c.Auth, err = t.auth(); err != nil {
-			return c, cli.UsageError(err)
+		if c.Auth, err = t.auth(ctx); err != nil {
+			return c, err
 		}
 	}
 
@@ -336,7 +342,7 @@ func (t *target) commandPrefixFunc(c config.Cluster) func(endpoints []string) st
 }
 
 // auth returns the credentials from --auth-jwt-token or --user. The value of --user may include the password.
-func (t *target) auth() (config.Auth, error) {
+func (t *target) auth(ctx context.Context) (config.Auth, error) {
 	if t.token != "" {
 		return config.Auth{Token: config.Secret(t.token)}, nil
 	}
@@ -349,18 +355,15 @@ func (t *target) auth() (config.Auth, error) {
 	}
 
 	if password == "" && t.canPrompt() {
-		_, _ = fmt.Fprintf(os.Stderr, "Password for %s: ", name)
-		typed, err := term.ReadPassword(int(os.Stdin.Fd()))
-		_, _ = fmt.Fprintln(os.Stderr)
-		if err != nil {
-			return config.Auth{}, fmt.Errorf("read the password: %w", err)
+		var err error
+		if password, err = askPassword(ctx, name); err != nil {
+			return config.Auth{}, err
 		}
-		password = string(typed)
 		t.password = password // avoid prompting again if the command connects more than once
 	}
 
 	if password == "" {
-		return config.Auth{}, errors.New("--user needs a password, in --password or ETCDCTL_PASSWORD")
+		return config.Auth{}, cli.UsageError(errors.New("--user needs a password, in --password or ETCDCTL_PASSWORD"))
 	}
 	return config.Auth{Username: name, Password: config.Secret(password)}, nil
 }

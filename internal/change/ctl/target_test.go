@@ -39,7 +39,7 @@ func TestBatchNeverPromptsForConfirmation(t *testing.T) {
 		canAsk bool
 	}{{target{stdin: device}, true}, {target{}, false}} {
 		var out bytes.Buffer
-		if c.in.confirm(&out) || strings.Contains(out.String(), "Continue?") != c.canAsk {
+		if c.in.confirm(t.Context(), &out) || strings.Contains(out.String(), "Continue?") != c.canAsk {
 			t.Errorf("with input %v: %s", c.in.stdin, &out)
 		}
 	}

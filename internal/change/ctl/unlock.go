@@ -54,7 +54,7 @@ func (f *changeFlags) releaseLock(ctx context.Context, c *ops.Cluster, holders [
 		return false, err
 	case f.dryRun:
 		return false, nil
-	case !f.yes && !f.target.confirm(stderr):
+	case !f.yes && !f.target.confirm(ctx, stderr):
 		return false, f.target.notConfirmedError()
 	}
 

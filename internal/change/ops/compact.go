@@ -21,6 +21,8 @@ type CompactHistory struct {
 	// UpTo is the highest revision to compact to, so this revision and all later ones are always kept. 0
 	// means no such limit.
 	UpTo int64
+	// KeepAll stands for a compaction to revision 0, which removes nothing.
+	KeepAll bool
 	// IgnoreWatchers allows the compaction even if lagging watchers may lose events.
 	IgnoreWatchers bool
 }
@@ -32,6 +34,10 @@ func (CompactHistory) Name() string { return "compact" }
 func (c CompactHistory) Plan(f Facts) Plan {
 	p := newPlan(c, &f)
 	if len(p.Refusals) > 0 {
+		return p
+	}
+	if c.KeepAll {
+		p.advise("There is nothing to compact: no revision is older than revision 0.")
 		return p
 	}
 

@@ -111,7 +111,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 		}
 	}
 
-	_, err = c.storeNote(ctx, l.put, lockRolePrefix+l.text)
+	err = l.store(ctx)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) { // The write was rejected, so there is no lock to release.
 		return nil, errNeedsRoot
 	}
@@ -149,6 +149,16 @@ func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
 		}
 	}
 	return nil
+}
+
+// store writes the lock to the cluster. It waits for the response even if ctx is cancelled, because etcd could
+// apply an abandoned write after the lock has been released.
+func (l *lock) store(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockTimeout)
+	defer cancel()
+
+	_, err := l.c.storeNote(ctx, l.put, lockRolePrefix+l.text)
+	return err
 }
 
 // put creates the lock key unless it already exists.
