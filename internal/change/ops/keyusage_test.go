@@ -194,3 +194,28 @@ func TestKeyUsageAfterFailedRequestOverstatesNoPrefix(t *testing.T) {
 		}
 	}
 }
+
+// A short key has a short base prefix, which must not pass to the directories around it.
+func TestShortKeyWidensNoPrefixOfOtherKeys(t *testing.T) {
+	for _, short := range []string{"/", "/1", "/t9"} {
+		layout := keyLayout{short: "x", "/billing/invoices/1": "x", "/billing/users/1": "x"}
+		layout.fill("/ci/logs/", keyShapes[0].key, 300, 1<<20)
+		for i := range 300 {
+			layout[fmt.Sprintf("/t%03d/state/a", i)] = "x"
+		}
+
+		read, _ := readerOf(layout)
+		usage, err := measureKeyUsage(t.Context(), read)
+		etcdtest.OK(t, err)
+
+		checkPrefixes(t, layout, usage)
+		for _, p := range usage.Prefixes {
+			if p.Prefix != short && !hasBaseDepth(p.Prefix) {
+				t.Errorf("with the key %s, the JSON lists %s", short, p.Prefix)
+			}
+		}
+		if usage.Omitted.Keys > 1 {
+			t.Errorf("with the key %s, the JSON omits %+v", short, usage.Omitted)
+		}
+	}
+}

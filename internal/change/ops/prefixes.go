@@ -47,7 +47,7 @@ type prefixLister struct {
 // narrowPrefixes returns the prefixes for a plan's JSON, and the amount that they leave out. Scripts delete
 // all keys under these prefixes, so they must never become wider than in an earlier release. A kind of keys
 // with a long enough prefix is listed as it is. Any other prefix is at least as long as the base prefix of
-// its keys, and contains no other.
+// its first key, and contains no other.
 func (s *keySurvey) narrowPrefixes(ctx context.Context, kinds []census.Estimate) ([]Prefix, *KeyAmount) {
 	l := prefixLister{survey: s, bases: map[string]bool{}, listed: map[string]bool{}, unlistable: map[string]bool{}}
 	for _, span := range s.spans {
@@ -85,7 +85,7 @@ func (l *prefixLister) add(ctx context.Context, p Prefix) {
 	}
 }
 
-// addPrefixOf lists a key under its base prefix or, if that contains a listed prefix, under a longer one.
+// addPrefixOf lists a key under its base prefix or, if that is too wide or contains a listed prefix, under a longer one.
 func (l *prefixLister) addPrefixOf(ctx context.Context, key string) {
 	shared := 0
 	for _, p := range l.list {
@@ -96,15 +96,34 @@ func (l *prefixLister) addPrefixOf(ctx context.Context, key string) {
 		shared = max(shared, commonLength(key, p.Prefix))
 	}
 
-	switch base := l.baseOf(key); {
-	case len(base) > shared:
-		l.add(ctx, Prefix{Prefix: base})
-	case len(key) > shared:
-		l.add(ctx, l.prefixLongerThan(ctx, key, shared))
-	default: // Every prefix of this key would delete a listed prefix too.
-		l.survey.splitAt(ctx, key+"\x00")
-		l.unlistable[key] = true
+	own := basePrefixOf(key)
+	for _, base := range []string{l.baseOf(key), own} {
+		if len(base) > shared && l.isNarrow(ctx, base) {
+			l.add(ctx, Prefix{Prefix: base})
+			return
+		}
 	}
+
+	for length := max(shared, len(own)); length < len(key); {
+		p := l.prefixLongerThan(ctx, key, length)
+		if l.isNarrow(ctx, p.Prefix) {
+			l.add(ctx, p)
+			return
+		}
+		length = len(p.Prefix)
+	}
+
+	// Every prefix of this key would delete a listed prefix too.
+	l.survey.splitAt(ctx, key+"\x00")
+	l.unlistable[key] = true
+}
+
+// isNarrow reports whether the prefix of a sampled key is at least as long as the base prefix of the first key
+// under it. Earlier releases went through the keys in order, so they listed that base prefix.
+func (l *prefixLister) isNarrow(ctx context.Context, prefix string) bool {
+	l.survey.splitAt(ctx, prefix)
+	first := l.survey.spansUnder(prefix)[0].first()
+	return len(prefix) >= len(basePrefixOf(first))
 }
 
 // prefixLongerThan returns a prefix of key that has more than length bytes. It prefers one that ends with a
