@@ -157,6 +157,7 @@ func TestScanReportsMissingMount(t *testing.T) {
 		"fstab":     []byte("# a comment\n/dev/a / ext4 defaults 0 1\n/dev/b none swap sw 0 0\n" + line),
 		"unmounted": []byte("/dev/a / ext4 rw 0 0\n"),
 		"mounted":   []byte("/dev/a / ext4 rw 0 0\n" + line),
+		"nested":    []byte(strings.Replace(line, " nfs", "/east nfs", 1)),
 	})
 	if err := os.Mkdir(point, 0o700); err != nil {
 		t.Fatal(err)
@@ -170,6 +171,8 @@ func TestScanReportsMissingMount(t *testing.T) {
 		{"unmounted", point + "/east/*.db", "nothing is mounted on " + point},
 		{"mounted", point + "/east", "no backup has been saved there yet"},
 		{"mounted", point, "<nil>"},
+		{"nested", point + "/east/new", "no backup has been saved there yet"},
+		{"nested", point + "/west", "nothing is mounted on " + point},
 	} {
 		procMountsPath = filepath.Join(dir, c.mounts)
 		if _, err := new(Finder).Scan(t.Context(), At(c.place), Owner{}); !strings.Contains(fmt.Sprint(err), c.want) {

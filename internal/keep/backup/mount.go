@@ -28,9 +28,13 @@ func missingMount(directory string) string {
 	}
 
 	directory = realPath(directory) + "/"
+	holdsDirectory := func(point string) bool { return strings.HasPrefix(directory, point+"/") }
 	for _, point := range mountPoints(fstabPath) {
 		point = realPath(point)
-		if strings.HasPrefix(directory, point+"/") && !slices.Contains(present, point) {
+
+		// If a volume is mounted further down, the directory does not depend on this one.
+		replaces := func(mounted string) bool { return holdsDirectory(mounted) && len(mounted) >= len(point) }
+		if holdsDirectory(point) && !slices.ContainsFunc(present, replaces) {
 			return point
 		}
 	}
