@@ -130,7 +130,13 @@ func Store(ctx context.Context, backend Backend, name string, r Record, put func
 		_ = writeAt(ctx, from, both, "") // an error would recur, and be reported, when the final record is written
 	}
 
+	if errors.Is(err, fs.ErrNotExist) && needsEarlyRecord(ctx, backend, name) {
+		from = hiddenLocation(backend, name)
+		replaces = writeAt(ctx, from, r, "") == nil // This error would recur too.
+	}
+
 	if err := put(); err != nil {
+		removeEarlyRecord(ctx, backend, name)
 		return err
 	}
 
@@ -143,6 +149,28 @@ func Store(ctx context.Context, backend Backend, name string, r Record, put func
 		return fmt.Errorf("the backup was saved, but its record file could not be written: %w", err)
 	}
 	return nil
+}
+
+// needsEarlyRecord reports whether name is a new backup on disk that --keep should remove one day, for which it
+// needs a record even if the process is killed right after the rename. That record is hidden, because scripts
+// take NAME.json as the sign that the backup exists.
+func needsEarlyRecord(ctx context.Context, backend Backend, name string) bool {
+	if _, local := backend.(onDisk); !local || !generatedName.MatchString(name) {
+		return false
+	}
+	_, err := os.Lstat(backend.Path(name))
+	return errors.Is(err, fs.ErrNotExist) && toolOf(ctx, backend, name) == nil
+}
+
+// removeEarlyRecord removes the record of a backup that never got its name.
+func removeEarlyRecord(ctx context.Context, backend Backend, name string) {
+	if !needsEarlyRecord(ctx, backend, name) {
+		return
+	}
+	early := hiddenLocation(backend, name)
+	if _, err := readAt(ctx, early); err == nil {
+		_ = backend.Remove(ctx, early.name) // A record without a backup does no harm.
+	}
 }
 
 // WriteRecord writes the record of a backup that we have saved.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"fmt"
 	"hash/crc32"
 	"io/fs"
@@ -43,6 +44,9 @@ func RemoveStale(directory, base string) {
 		if err != nil {
 			continue
 		}
+
+		finalName := partName.FindStringSubmatch(e.Name())[1]
+		removeEarlyRecord(context.Background(), Directory{root: directory}, finalName)
 		_ = os.RemoveAll(f.Name())
 		_ = f.Close()
 	}

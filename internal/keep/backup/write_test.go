@@ -3,6 +3,7 @@ package backup
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -118,5 +119,48 @@ func TestInUseDetectsOpenDatabase(t *testing.T) {
 	defer db.Close()
 	if InUse(file) {
 		t.Error("another reader was mistaken for a member")
+	}
+}
+
+// Without a record, a backup would never be removed by --keep.
+func TestNewBackupHasRecordAsSoonAsItAppears(t *testing.T) {
+	const name = "prod-20260102T030405.000Z.db"
+	for _, c := range []struct {
+		mishap            string
+		published, killed bool
+		filesLeft         int
+	}{
+		{mishap: "none", published: true, filesLeft: 2},
+		{mishap: "failed rename"},
+		{mishap: "killed before the rename", killed: true},
+		{mishap: "killed after the rename", published: true, killed: true, filesLeft: 2},
+	} {
+		at := At(t.TempDir())
+		part, err := NewPart(at.Path(name))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		publish := func() error {
+			if c.killed {
+				defer runtime.Goexit()
+			}
+			if c.published {
+				return part.Publish()
+			}
+			part.Close()
+			return os.ErrPermission
+		}
+		var process sync.WaitGroup
+		process.Go(func() { _ = Store(t.Context(), at, name, Record{Cluster: "prod"}, publish) })
+		process.Wait()
+
+		RemoveStale(at.root, "next.db")
+		if _, err := ReadRecord(t.Context(), at, File{Name: name}); (err == nil) != c.published {
+			t.Errorf("%s: reading the record: %v", c.mishap, err)
+		}
+		if left, _ := os.ReadDir(at.root); len(left) != c.filesLeft {
+			t.Errorf("%s: left %v", c.mishap, left)
+		}
 	}
 }
