@@ -78,9 +78,13 @@ func withHistory(ctx context.Context, s *settings, mustExist bool, stderr io.Wri
 		if _, err := os.Stat(storage.Path); err != nil {
 			return err
 		}
-		if sql.IsForeign(ctx, storage.Path) {
+	}
+
+	if storage.Path != "" && sql.IsForeign(ctx, storage.Path) {
+		if mustExist {
 			return fmt.Errorf("%s contains no history: it is the database of another program", storage.Path)
 		}
+		fmt.Fprintf(stderr, "%s%s is the database of another program: the history's tables (etcd_*) are added to it\n", cli.WarningPrefix, storage.Path)
 	}
 
 	h, err := sql.New(storage, slog.New(slog.DiscardHandler))

@@ -46,7 +46,7 @@ func TestCheckConfigWarnsAboutUnusableHistoryFile(t *testing.T) {
 	}
 }
 
-func TestExportLeavesDatabaseOfAnotherProgramAlone(t *testing.T) {
+func TestExportAndImportNoticeDatabaseOfAnotherProgram(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "other.db")
 	db, err := sql.Open("sqlite", file)
@@ -65,5 +65,10 @@ func TestExportLeavesDatabaseOfAnotherProgramAlone(t *testing.T) {
 	}
 	if after, _ := os.ReadFile(file); !bytes.Equal(before, after) {
 		t.Error("the file was changed")
+	}
+
+	_, _, stderr = runCommand(t, "import", "--storage.path="+file, os.DevNull)
+	if !strings.Contains(stderr, file+" is the database of another program") {
+		t.Errorf("import did not warn: %s", stderr)
 	}
 }
