@@ -13,8 +13,23 @@ import (
 func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
 
 // claim reserves a file or directory for removal until the returned file is closed. It fails if another
-// process has locked the path.
-func claim(path string) (*os.File, error) {
+// process has locked the path, or if that cannot be told.
+func claim(path string) (*os.File, error) { return claimWith(lock, path) }
+
+func claimWith(lock func(*os.File) error, path string) (*os.File, error) {
+	f, err := openLocked(lock, path)
+	if err != nil {
+		return nil, err
+	}
+
+	// On a file system that grants every lock, even the file that this process is writing would look abandoned.
+	if again, err := openLocked(lock, path); err == nil {
+		return nil, errors.Join(errors.ErrUnsupported, again.Close(), f.Close())
+	}
+	return f, nil
+}
+
+func openLocked(lock func(*os.File) error, path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0) // NFS grants an exclusive lock on a file only to a writer.
 	if errors.Is(err, syscall.EISDIR) {
 		f, err = os.Open(path)
