@@ -80,7 +80,7 @@ func (l *backupLab) foreignFiles() {
 		l.ok("snapshot", "restore", file)
 		l.ok("census", file)
 		l.ok("snapshot", "check", file)
-		l.ok("snapshot", "save", "--no-proof", file)
+		l.expect(cli.ExitOK, []string{"snapshot", "save", "--no-proof", file}, file+".json was left alone")
 		l.save("--keep=1")
 		l.wantBackups(1, 0)
 

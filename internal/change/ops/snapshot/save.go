@@ -66,7 +66,8 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 	if info, err := os.Stat(o.WorkDir); err != nil || !info.IsDir() { // fail before the download rather than after it
 		return backup.Record{}, fmt.Errorf("cannot test the backup in %s: not a directory, or not accessible", o.WorkDir)
 	}
-	if tool := backup.ToolOf(ctx, file); tool != "" {
+	tool := backup.ToolOf(ctx, file)
+	if tool != "" {
 		o.notice(fmt.Sprintf("%s will treat %s as one of its own backups and may count it when removing old ones: use another directory", tool, file))
 	}
 
@@ -95,6 +96,12 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 		at, name := backup.Of(file)
 		if err := backup.Store(ctx, at, name, r, part.Publish); err != nil {
 			return r, writeError{err}
+		}
+
+		// Scripts read the record at its usual path.
+		usual, actual := at.Path(name+backup.RecordSuffix), backup.RecordPath(ctx, at, name)
+		if tool == "" && actual != usual {
+			o.notice(usual + " was left alone, because it cannot be read as a backup record: the record is in " + actual)
 		}
 		return r, nil
 	})
