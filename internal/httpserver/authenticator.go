@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -26,25 +27,24 @@ type Authenticator struct {
 	now        func() time.Time
 	fileErrors fileErrors
 
-	staticTokens  *staticTokens  // this field and those below are nil if not configured
-	issuers       []*issuer      // JWT verifiers for the OIDC provider and for the public key file
-	introspection *introspection // verifies tokens that no configured issuer has signed
+	staticTokens  atomic.Pointer[staticTokens] // this field and those below are nil if not configured
+	issuers       []*issuer                    // JWT verifiers for the OIDC provider and for the public key file
+	introspection *introspection               // verifies tokens that no configured issuer has signed
 	login         *Login
 }
 
-// NewAuthenticator returns an Authenticator for the methods configured in c, or nil if there are none. It
+// NewAuthenticator returns an Authenticator for the methods configured in c, which may be none. It
 // does not connect to the provider, because etcd-monitor must start even if the provider is down.
 func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authenticator {
 	a := &Authenticator{log: log, now: time.Now, outages: newOutageLogger(log)}
 	now := func() time.Time { return a.now() }
 	claims := claimNames{user: c.UserClaim, groups: c.GroupsClaim}
 
-	if c.TokensFile != "" {
-		a.staticTokens = &staticTokens{path: c.TokensFile}
-	}
+	a.SetTokensFile(c.TokensFile)
 
 	if c.OIDC.IssuerURL != "" {
-		provider := &provider{url: c.OIDC.IssuerURL, client: newProviderClient(&throttledTransport{next: http.DefaultTransport, now: now, lastRequestByURL: map[string]time.Time{}})}
+		throttled := &throttledTransport{next: http.DefaultTransport, now: now, lastRequestByURL: map[string]time.Time{}}
+		provider := &provider{url: c.OIDC.IssuerURL, client: newProviderClient(throttled), now: now, outages: a.outages}
 		bearer := &issuer{
 			method: ByOIDC, keys: provider.keySet, claims: claims, name: c.OIDC.IssuerURL, audience: c.OIDC.Audience,
 			algorithms: c.OIDC.Algorithms, leeway: c.Leeway, maxLifetime: c.MaxLifetime, now: now,
@@ -70,10 +70,20 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 		a.introspection = newIntrospection(c.Introspection, claims, now)
 	}
 
-	if a.staticTokens == nil && a.issuers == nil && a.introspection == nil {
-		return nil
-	}
 	return a
+}
+
+// SetTokensFile replaces the file of static tokens. With "", no static token is accepted.
+func (a *Authenticator) SetTokensFile(path string) {
+	if path == "" {
+		a.staticTokens.Store(nil)
+		return
+	}
+	a.staticTokens.Store(&staticTokens{path: path})
+}
+
+func (a *Authenticator) hasMethods() bool {
+	return a != nil && (a.staticTokens.Load() != nil || a.issuers != nil || a.introspection != nil)
 }
 
 // Login returns the browser login for the status page, or nil if it is disabled.
@@ -96,20 +106,18 @@ var errProviderUnavailable = errors.New("the identity provider is unavailable")
 // identify returns the caller of r, or the zero Caller if r has no credentials or its session has expired. An
 // invalid token is an error.
 func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
-	if a == nil {
+	if !a.hasMethods() {
 		return Caller{}, nil
 	}
 
-	values := r.Header.Values("Authorization")
-	if len(values) == 0 {
+	// Any other scheme is meant for a proxy in front of us, and must not hide the session.
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	if !strings.EqualFold(scheme, "Bearer") {
 		return a.login.session(r), nil
 	}
-	scheme, token, _ := strings.Cut(values[0], " ")
-	if !strings.EqualFold(scheme, "Bearer") {
-		return Caller{}, nil
-	}
+
 	refused := &Error{Status: http.StatusUnauthorized, Message: "invalid token"}
-	if len(values) > 1 || len(token) > maxTokenBytes || token == "" {
+	if len(r.Header.Values("Authorization")) > 1 || len(token) > maxTokenBytes || token == "" {
 		return Caller{}, refused
 	}
 
@@ -129,11 +137,11 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 
 // verifyBearer verifies a bearer token by trying each configured method in turn.
 func (a *Authenticator) verifyBearer(ctx context.Context, token string) (Caller, error) {
-	if a.staticTokens != nil {
-		caller, err := a.staticTokens.find(token)
-		newlyFailed := a.fileErrors.record(a.staticTokens.path, err)
+	if tokens := a.staticTokens.Load(); tokens != nil {
+		caller, err := tokens.find(token)
+		newlyFailed := a.fileErrors.record(tokens.path, err)
 		if newlyFailed {
-			a.log.Error("cannot load the tokens file, rejecting all static tokens", "file", a.staticTokens.path, "err", err)
+			a.log.Error("cannot load the tokens file, rejecting all static tokens", "file", tokens.path, "err", err)
 		}
 		if err == nil && caller.Name != "" {
 			return caller, nil

@@ -70,6 +70,63 @@ func TestOnlyValidOIDCTokensAreAccepted(t *testing.T) {
 	}
 }
 
+func TestLeewayWidensBothEndsOfValidity(t *testing.T) {
+	t.Parallel()
+	p := newIDP(t)
+	now := time.Now().Truncate(time.Second)
+
+	for _, c := range []struct {
+		leeway time.Duration
+		claim  string
+		last   int64 // the most distant time that is accepted, in seconds from now
+		next   int64
+	}{
+		{leeway: 0, claim: "nbf", last: 0, next: 1},
+		{leeway: 10 * time.Second, claim: "nbf", last: 10, next: 11},
+		{leeway: 30 * time.Second, claim: "nbf", last: 270, next: 271},
+		{leeway: 5 * time.Minute, claim: "nbf", last: 300, next: 301},
+		{leeway: 0, claim: "exp", last: 0, next: -1},
+		{leeway: 5 * time.Minute, claim: "exp", last: -300, next: -301},
+		{leeway: 5 * time.Minute, claim: "iat", last: 300, next: 301},
+	} {
+		identity := identityOf(p)
+		identity.Leeway = c.leeway
+		a := NewAuthenticator(identity, "", slog.New(slog.DiscardHandler))
+		a.now = func() time.Time { return now }
+
+		for offset, valid := range map[int64]bool{c.last: true, c.next: false} {
+			claims := map[string]any{"iat": now.Unix() - 600}
+			claims[c.claim] = now.Unix() + offset
+			if _, err := a.verifyBearer(t.Context(), p.sign(claims)); (err == nil) != valid {
+				t.Errorf("leeway %s, %s in %d s: error %v", c.leeway, c.claim, offset, err)
+			}
+		}
+	}
+}
+
+func TestWithdrawnKeyIsRejectedAfterAMinute(t *testing.T) {
+	t.Parallel()
+	p := newIDP(t)
+	a := NewAuthenticator(identityOf(p), "", slog.New(slog.DiscardHandler))
+	var later atomic.Int64
+	token, start := p.sign(nil), time.Now()
+	a.now = func() time.Time { return start.Add(time.Duration(later.Load())) }
+	s := serve(t, Options{Authenticator: a}, who)
+	if w := askAs(s, token); w.Code != http.StatusOK {
+		t.Fatalf("a valid token: %d %s", w.Code, w.Body)
+	}
+
+	// Requests wait only briefly for the provider, so a busy machine may need several.
+	p.noKeys.Store(true)
+	later.Store(int64(time.Minute))
+	for range 10 {
+		if askAs(s, token).Code == http.StatusUnauthorized {
+			return
+		}
+	}
+	t.Error("the token is still accepted")
+}
+
 // Forged tokens cause at most one request to the provider every 30 seconds. While it is
 // down, the known keys remain valid.
 func TestForgedTokensDoNotFloodProvider(t *testing.T) {

@@ -323,3 +323,28 @@ func TestMergingClientRequirementsKeepsAll(t *testing.T) {
 		t.Error("requirements are not combined")
 	}
 }
+
+func TestAllowedNamesApplyOnlyToPresentedCertificates(t *testing.T) {
+	dir := t.TempDir()
+	ca := newAuthority(t, dir)
+	for _, name := range []string{"server", "prometheus", "other"} {
+		ca.leaf(name)
+	}
+
+	const noHandshake = 0
+	for mode, without := range map[string]int{
+		"VerifyClientCertIfGiven": http.StatusOK, "RequestClientCert": http.StatusOK,
+		"RequireAnyClientCert": noHandshake, "RequireAndVerifyClientCert": noHandshake,
+	} {
+		file := filepath.Join(dir, mode+".yml")
+		write(t, file, "tls_server_config: {cert_file: server.pem, key_file: server-key.pem, client_ca_file: ca.pem, "+
+			"client_allowed_sans: [prometheus], client_auth_type: "+mode+"}")
+		url := "https://" + serve(t, Options{ConfigFile: file}, hello).Addrs()[0].String()
+
+		for name, want := range map[string]int{"": without, "prometheus": http.StatusOK, "other": noHandshake} {
+			if got := status(overTLS(t, ca.client(name), false), url, "", ""); got != want {
+				t.Errorf("%s, certificate %q: status %d, want %d", mode, name, got, want)
+			}
+		}
+	}
+}

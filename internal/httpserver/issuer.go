@@ -1,10 +1,12 @@
 package httpserver
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"strings"
 	"sync"
@@ -53,7 +55,8 @@ func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error
 	}
 	signature := &errorRecorder{KeySet: keys}
 	t, err := oidc.NewVerifier(i.name, signature, &oidc.Config{
-		ClientID: i.audience, SupportedSigningAlgs: i.algorithms, Now: func() time.Time { return i.now().Add(-i.leeway) },
+		ClientID: i.audience, SupportedSigningAlgs: i.algorithms,
+		SkipExpiryCheck: true, // The library has no setting for the leeway, so checkTimes does this.
 	}).Verify(ctx, token)
 	if errors.Is(signature.err, errProviderUnavailable) {
 		return Caller{}, signature.err
@@ -62,14 +65,11 @@ func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error
 		return Caller{}, err
 	}
 
-	latest := i.now().Add(i.leeway)
-	switch {
-	case nonce != "" && t.Nonce != nonce:
+	if nonce != "" && t.Nonce != nonce {
 		return Caller{}, errors.New("the token's nonce does not match the login request")
-	case t.IssuedAt.After(latest):
-		return Caller{}, errors.New("the token was issued in the future")
-	case t.Expiry.After(latest.Add(i.maxLifetime)), t.IssuedAt.Unix() > 0 && t.Expiry.Sub(t.IssuedAt) > i.maxLifetime:
-		return Caller{}, fmt.Errorf("the token's lifetime is longer than api.auth.max_lifetime (%s)", config.FormatDuration(i.maxLifetime))
+	}
+	if err := i.checkTimes(t); err != nil {
+		return Caller{}, err
 	}
 
 	var claims map[string]any
@@ -77,6 +77,44 @@ func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error
 		return Caller{}, fmt.Errorf("parse the token's claims: %w", err)
 	}
 	return i.claims.caller(i.method, claims)
+}
+
+// checkTimes returns an error if a token is not valid now, or is valid for too long.
+func (i *issuer) checkTimes(t *oidc.IDToken) error {
+	var claims struct {
+		NotBefore json.Number `json:"nbf"`
+	}
+	if err := t.Claims(&claims); err != nil {
+		return fmt.Errorf("parse the token's claims: %w", err)
+	}
+	notBefore, err := cmp.Or(claims.NotBefore, "0").Float64()
+	if err != nil {
+		return fmt.Errorf("parse the claim nbf: %w", err)
+	}
+
+	now := i.now()
+	earliest, latest := now.Add(-i.leeway), now.Add(i.leeway)
+	switch {
+	case t.Expiry.Before(earliest):
+		return errors.New("the token has expired")
+	case math.Floor(notBefore) > float64(now.Add(i.notBeforeLeeway()).Unix()):
+		return errors.New("the token is not valid yet")
+	case t.IssuedAt.After(latest):
+		return errors.New("the token was issued in the future")
+	case t.Expiry.After(latest.Add(i.maxLifetime)), t.IssuedAt.Unix() > 0 && t.Expiry.Sub(t.IssuedAt) > i.maxLifetime:
+		return fmt.Errorf("the token's lifetime is longer than api.auth.max_lifetime (%s)", config.FormatDuration(i.maxLifetime))
+	}
+	return nil
+}
+
+// notBeforeLeeway returns how early a token may be used. Released versions allowed more than the default
+// leeway here, and logins may depend on that, so only a smaller leeway takes it away.
+func (i *issuer) notBeforeLeeway() time.Duration {
+	const defaultLeeway, released = 30 * time.Second, 270 * time.Second
+	if i.leeway < defaultLeeway {
+		return i.leeway
+	}
+	return max(i.leeway, released)
 }
 
 // claimedIssuer returns the iss claim of a token without verifying the signature.
@@ -139,8 +177,10 @@ func claimAt(claims map[string]any, name string) any {
 // provider is an OpenID Connect provider. Its discovery document is fetched on first use, and the request is
 // repeated on later uses until it succeeds.
 type provider struct {
-	url    string
-	client *http.Client // fetches the discovery document and the signing keys
+	url     string
+	client  *http.Client // fetches the discovery document and the signing keys
+	now     func() time.Time
+	outages *outageLogger
 
 	mu       sync.Mutex // guards the fields below, and is held during discovery
 	metadata *oidc.Provider
@@ -166,7 +206,7 @@ func (p *provider) discover(ctx context.Context) (*oidc.Provider, oidc.KeySet, e
 	if err := found.Claims(&metadata); err != nil {
 		return nil, nil, err
 	}
-	p.metadata, p.keys = found, &remoteKeys{KeySet: oidc.NewRemoteKeySet(oidc.ClientContext(context.Background(), p.client), metadata.Keys)}
+	p.metadata, p.keys = found, newRemoteKeys(p, metadata.Keys)
 	return p.metadata, p.keys, nil
 }
 

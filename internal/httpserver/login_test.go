@@ -128,6 +128,9 @@ func TestSessionLastsUntilExpiryOrLogout(t *testing.T) {
 	expect("before", "/  false")
 	get(t, browser, base+LoginPath)
 	expect("logged in", "oidc/ann sre true")
+	if _, got, _ := get(t, browser, strings.Replace(base, "://", "://proxy:secret@", 1)); got != "oidc/ann sre true" {
+		t.Errorf("with the Basic login of a proxy: %s", got)
+	}
 	p.down.Store(true)
 	expect("the provider is down", "oidc/ann sre true")
 	p.down.Store(false)

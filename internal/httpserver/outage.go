@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -34,33 +32,6 @@ func (o *outageLogger) report(err error) {
 
 // errThrottled is returned for a request that throttledTransport has suppressed.
 var errThrottled = fmt.Errorf("request throttled: the previous one was sent less than %s ago", minKeyFetchInterval)
-
-// remoteKeys wraps a provider's key set. If the keys cannot be fetched, it returns errProviderUnavailable, so that
-// the token is not mistaken for an invalid one.
-type remoteKeys struct {
-	oidc.KeySet
-
-	lastFetchErr atomic.Pointer[error] // error of the last request that was sent; nil if it succeeded
-}
-
-// VerifySignature implements oidc.KeySet.
-func (k *remoteKeys) VerifySignature(ctx context.Context, token string) ([]byte, error) {
-	payload, err := k.KeySet.VerifySignature(ctx, token)
-	switch {
-	case err == nil, !strings.HasPrefix(err.Error(), "fetching keys"): // go-oidc has no error type for a failed fetch
-		k.lastFetchErr.Store(nil)
-		return payload, err
-	case ctx.Err() != nil:
-		return nil, err
-	case !errors.Is(err, errThrottled):
-		k.lastFetchErr.Store(&err)
-	}
-
-	if failure := k.lastFetchErr.Load(); failure != nil {
-		return nil, fmt.Errorf("%w: %w", errProviderUnavailable, *failure)
-	}
-	return nil, err
-}
 
 // errorRecorder saves the error from one signature verification, because oidc.IDTokenVerifier converts it to
 // text instead of wrapping it.

@@ -24,6 +24,7 @@ type idp struct {
 	key    ed25519.PrivateKey
 	asked  atomic.Int64 // requests of any kind
 	down   atomic.Bool
+	noKeys atomic.Bool    // the key has been withdrawn
 	claims map[string]any // of the next login
 
 	mu    sync.Mutex // guards what follows
@@ -43,6 +44,8 @@ func newIDP(t *testing.T) *idp {
 		switch {
 		case p.down.Load():
 			http.Error(w, "down", http.StatusBadGateway)
+		case r.URL.Path == "/keys" && p.noKeys.Load():
+			fmt.Fprint(w, `{"keys": []}`)
 		case r.URL.Path == "/auth":
 			p.authorize(w, r)
 		case r.URL.Path == "/token":

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"maps"
 	"net/http"
@@ -104,7 +105,21 @@ func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 			return nil, fmt.Errorf("load certificate %s with key %s: %w", certFile, keyFile, why)
 		}
 	}
-	return settings, err
+	if err != nil {
+		return nil, err
+	}
+
+	// The toolkit's check of client_allowed_sans panics without a certificate. If one is required, crypto/tls
+	// has already ended such a handshake.
+	if checkNames := settings.VerifyPeerCertificate; checkNames != nil {
+		settings.VerifyPeerCertificate = func(presented [][]byte, chains [][]*x509.Certificate) error {
+			if len(presented) == 0 {
+				return nil
+			}
+			return checkNames(presented, chains)
+		}
+	}
+	return settings, nil
 }
 
 // checkNotEmpty rejects a file that should protect the server but does not: an empty file,
