@@ -77,7 +77,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 
 	name := cmp.Or(c.serve.settings.file, "the configuration from flags and variables")
 	fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, display.Count(len(f.Clusters()), "cluster"))
-	printAccess(stdout, f)
+	printAccess(stdout, f, c.serve.listeners(f))
 	printRemedies(stdout, f)
 	for _, note := range config.RoundedLimits(f) {
 		fmt.Fprintf(stdout, "%s: note: %s: %s\n", note.Origin, note.Key, note.Message)

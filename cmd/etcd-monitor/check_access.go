@@ -12,11 +12,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
+// listeners returns the addresses on which serve would listen, or a description if they are unknown.
+func (f *serveFlags) listeners(c *config.File) []string {
+	if f.usesSystemdSocket() {
+		return []string{"systemd's socket"}
+	}
+
+	addresses, _ := f.listenAddresses(c) // The check has already reported any error.
+	short := make([]string, len(addresses))
+	for i, address := range addresses {
+		short[i] = strings.TrimPrefix(address, "0.0.0.0")
+	}
+	return short
+}
+
 // printAccess prints who has access to what.
-func printAccess(w io.Writer, f *config.File) {
-	address, _ := f.ListenAddress()
+func printAccess(w io.Writer, f *config.File, listeners []string) {
 	access, adminEnabled := f.Access(), f.API().Admin
-	anybody := "anyone who can reach " + strings.TrimPrefix(address, "0.0.0.0")
+	anybody := "anyone who can reach " + strings.Join(listeners, " or ")
 
 	table := &strings.Builder{}
 	row := func(who, permissions, clusters string) {
@@ -56,7 +69,8 @@ func printAccess(w io.Writer, f *config.File) {
 
 	// Local callers get extra rights unless the server is behind a local proxy, which makes every request
 	// look local.
-	if u := f.ExternalURL(); u == nil || !etcd.Loopback("http://"+address) || etcd.Loopback(u.String()) {
+	public := slices.ContainsFunc(listeners, func(address string) bool { return !etcd.Loopback("http://" + address) })
+	if u := f.ExternalURL(); u == nil || public || etcd.Loopback(u.String()) {
 		row("programs on this host", "reload; send alerts", "")
 	}
 

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -69,8 +70,7 @@ func (f *diagnoseFlags) exporterAddress(file *config.File, unit unitSettings) st
 		return f.listenAddresses[0]
 	}
 
-	configured, _ := file.ListenAddress()
-	return unit.listenAddress(configured)
+	return unit.listenAddress(file.ListenAddress())
 }
 
 // unitSettings is the text of serviceDefaults, which overrides the exporter's configuration file.
@@ -84,20 +84,43 @@ func readUnitSettings() unitSettings {
 	return unitSettings(text)
 }
 
-// value returns what a flag or its variable is set to, or "".
-func (u unitSettings) value(flag, variable string) string {
-	setting := regexp.MustCompile(`(?m)^[^#;\n]*(?:--` + regexp.QuoteMeta(flag) + `[= ]|ETCD_MONITOR_` + variable + `=)["']?([^\s"']+)`)
-	if match := setting.FindStringSubmatch(string(u)); match != nil {
+// variable returns the value of a variable, or "". As in systemd, the last assignment counts, and a value
+// continues on the next line inside quotes or after a backslash.
+func (u unitSettings) variable(name string) string {
+	assignment := regexp.MustCompile(`(?m)^[ \t]*(\w+)[ \t]*=[ \t]*(?:"((?s:\\.|[^"])*)"|'([^']*)'|((?:\\\r?\n|.)*))`)
+
+	value := ""
+	for _, match := range assignment.FindAllStringSubmatch(string(u), -1) {
+		if match[1] == name {
+			value = strings.TrimSpace(cmp.Or(match[2:]...))
+		}
+	}
+	return value
+}
+
+// flag returns the value of a flag in ARGS, or "".
+func (u unitSettings) flag(name string) string {
+	setting := regexp.MustCompile(`--` + regexp.QuoteMeta(name) + `[=\s][\s\\"']*([^\s\\"']+)`)
+	if match := setting.FindStringSubmatch(u.variable("ARGS")); match != nil {
 		return match[1]
 	}
 	return ""
 }
 
-func (u unitSettings) listenAddress(configured string) string {
+// value returns what a flag or else its variable is set to, or "".
+func (u unitSettings) value(flag, variable string) string {
+	return cmp.Or(u.flag(flag), u.variable("ETCD_MONITOR_"+variable))
+}
+
+// listenAddress follows the precedence of [serveFlags.listenAddresses].
+func (u unitSettings) listenAddress(configured string, source config.Source) string {
+	ownHost, ownPort := u.value("api-host", "API_HOST"), u.value("api-port", "API_PORT")
+	if source == config.Default && ownHost == "" && ownPort == "" {
+		return cmp.Or(u.value("web.listen-address", "WEB_LISTEN_ADDRESS"), configured)
+	}
+
 	host, port, _ := net.SplitHostPort(configured) // The configuration has been validated.
-	host = cmp.Or(u.value("api-host", "API_HOST"), host)
-	port = cmp.Or(u.value("api-port", "API_PORT"), port)
-	return cmp.Or(u.value("web.listen-address", "WEB_LISTEN_ADDRESS"), net.JoinHostPort(host, port))
+	return cmp.Or(u.flag("web.listen-address"), net.JoinHostPort(cmp.Or(ownHost, host), cmp.Or(ownPort, port)))
 }
 
 // externalURL ignores an invalid URL, because the exporter does not start with one.

@@ -144,8 +144,14 @@ func TestServiceEnvFileOverridesListenAddress(t *testing.T) {
 		`ARGS="--config.file=a.yml --web.listen-address=:9379"`: ":9379",
 		"#ARGS=--api-port=1\r\nARGS='--api-port 2'\r\n":         "0.0.0.0:2",
 		`ETCD_MONITOR_API_HOST="::1"`:                           "[::1]:8080",
+		"ARGS=--api-port=1\nARGS=--api-port=2":                  "0.0.0.0:2",
+		"ARGS=--api-port=1\nARGS=\nOLD_ARGS=--api-port=2":       "0.0.0.0:8080",
+		"ARGS=\"--config.file=a.yml \\\n  --api-port=2\"":       "0.0.0.0:2",
+		"ETCD_MONITOR_API_PORT=1\nARGS=--api-port=2":            "0.0.0.0:2",
+		"ETCD_MONITOR_WEB_LISTEN_ADDRESS=:1":                    ":1",
+		"ETCD_MONITOR_WEB_LISTEN_ADDRESS=:1\nARGS=--api-port=2": "0.0.0.0:2",
 	} {
-		if got := unitSettings(defaults).listenAddress("0.0.0.0:8080"); got != want {
+		if got := unitSettings(defaults).listenAddress("0.0.0.0:8080", config.Default); got != want {
 			t.Errorf("%q gives %s, want %s", defaults, got, want)
 		}
 	}

@@ -186,10 +186,9 @@ func (f *serveFlags) load(ctx context.Context, loader cli.Loader) (app.Configura
 // noEffectWarnings returns warnings about flags and environment variables that have no effect. It covers the
 // cases that the config package cannot detect.
 func (f *serveFlags) noEffectWarnings(c *config.File) []config.Warning {
-	systemd := f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket
 	warnings := f.settings.NoEffectWarnings(
 		cli.NoEffectRule{When: f.settings.file == "" && f.pollInterval > 0, Flags: "config.poll-interval", Why: "it needs --config.file"},
-		cli.NoEffectRule{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket overrides it"},
+		cli.NoEffectRule{When: f.usesSystemdSocket(), Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket overrides it"},
 		cli.NoEffectRule{When: !c.Benchmark().Enabled && !c.API().Admin, Flags: "benchmark-type benchmark-ops", Why: "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
 		cli.NoEffectRule{When: !c.Dashboards(), Flags: "prometheus.etcd-selector", Why: "features.grafana_dashboards is false"},
 		// The flags marked with ! are exempt from this warning. Either they also affect the status page and the
@@ -239,7 +238,7 @@ func (f *serveFlags) options(ctx context.Context, configuration app.Configuratio
 		Throttled: cgroup.NewThrottling(os.DirFS("/")).SinceLastCall,
 		Web: httpserver.Options{
 			ListenAddresses: addresses, ConfigFile: *f.web.WebConfigFile,
-			SystemdSocket: f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket,
+			SystemdSocket: f.usesSystemdSocket(),
 			WriteTimeout:  max(app.WriteTimeout, c.API().Timeout+5*time.Second),
 		},
 	}
@@ -268,4 +267,9 @@ func (f *serveFlags) listenAddresses(c *config.File) ([]string, error) {
 		return addresses, nil
 	}
 	return []string{api}, nil
+}
+
+// usesSystemdSocket reports whether --web.systemd-socket is set. That flag exists only on Linux.
+func (f *serveFlags) usesSystemdSocket() bool {
+	return f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket
 }

@@ -22,7 +22,7 @@ const exitTimeout = 2 * time.Second
 type serverLog struct {
 	*slog.Logger
 
-	audit   *slog.Logger // writes to the same output as Logger, but never drops lines
+	audit   *slog.Logger // writes to the same output as Logger, but at a fixed level, and never drops lines
 	level   slog.LevelVar
 	queue   *logging.Queue
 	closers []func() error // called after the last line has been written
@@ -47,9 +47,9 @@ func openLog(ctx context.Context, c config.Logging, stdout, stderr io.Writer) (*
 	l.queue.OnGap = func(dropped uint64) { l.Warn("log lines were dropped because the reader stalled", "lines", dropped) }
 
 	var err error
-	l.Logger, err = l.newLogger(c, l.queue)
+	l.Logger, err = l.newLogger(logging.Options{Writer: l.queue, Format: c.Format, Level: c.Level, LevelVar: &l.level})
 	if err == nil {
-		l.audit, err = l.newLogger(c, l.queue.Lossless(ctx))
+		l.audit, err = l.newLogger(logging.Options{Writer: l.queue.Lossless(ctx), Format: c.Format, Level: "info"})
 	}
 	if err != nil {
 		return nil, errors.Join(err, l.close())
@@ -57,8 +57,8 @@ func openLog(ctx context.Context, c config.Logging, stdout, stderr io.Writer) (*
 	return l, nil
 }
 
-func (l *serverLog) newLogger(c config.Logging, out io.Writer) (*slog.Logger, error) {
-	logger, flush, err := logging.New(logging.Options{Writer: out, Level: c.Level, Format: c.Format, LevelVar: &l.level})
+func (l *serverLog) newLogger(o logging.Options) (*slog.Logger, error) {
+	logger, flush, err := logging.New(o)
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,7 @@ var clusterKeys = []key{
 		doc: "Labels for the cluster. They are added to its targets in `/sd` and to `etcd_monitor_cluster_info`. " +
 			"Labels listed in `prometheus.keep_labels` are added to all of the cluster's series and alerts.",
 	},
-	{path: "dial_timeout", kind: kindDuration, def: "5s", check: durationWithin(10*time.Millisecond, time.Minute), flag: "dial-timeout", doc: "Timeout for establishing a connection."},
+	{path: "dial_timeout", kind: kindDuration, def: defaultDialTimeout.String(), check: durationWithin(10*time.Millisecond, time.Minute), flag: "dial-timeout", doc: "Timeout for establishing a connection."},
 	{
 		path: "discover_members", kind: kindBool, derivedDefault: "true; false with a password", flag: "discover-members",
 		doc: "Also monitor members that are not listed as endpoints, using the client URLs that they advertise.",

@@ -3,6 +3,8 @@ package config
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"maps"
+	"reflect"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
@@ -30,9 +32,23 @@ const hashLength = 8
 func (f *File) KeysNeedingRestart(next *File) []string {
 	var changed []string
 	for _, k := range keys {
-		if k.needsRestart && formatValue(f.c.doc.settings[k.path].value) != formatValue(next.c.doc.settings[k.path].value) {
+		if k.needsRestart && !reflect.DeepEqual(f.c.doc.settings[k.path].value, next.c.doc.settings[k.path].value) {
 			changed = append(changed, k.path)
 		}
 	}
 	return changed
+}
+
+// AfterReload returns the configuration that is in effect when a process that started with f has reloaded
+// next. The keys that need a restart keep their values.
+func (f *File) AfterReload(next *File) *File {
+	doc := *next.c.doc
+	doc.settings = maps.Clone(doc.settings)
+	for _, path := range f.KeysNeedingRestart(next) {
+		doc.settings[path] = f.c.doc.settings[path]
+	}
+
+	active := *next.c
+	active.doc = &doc
+	return &File{&active}
 }

@@ -30,6 +30,9 @@ usage: etcd-monitor ctl [--config.file=FILE] [--cluster=NAME] [--login=monitor] 
   --local             Use the etcd on this host, with its certificates.
   --platform=NAME     Platform that runs the members, used to tailor suggested
                       commands.
+  --tls-server-name=NAME
+                      Name to expect in etcd's certificate. etcdctl's own
+                      commands do not support it.
 
 Put these flags before the command. Everything else works as in etcdctl:
 

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -60,6 +61,7 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	flags, environ := flagsOverridingEnv(args), os.Environ()
 	if t.hasNoConfig(environ) {
 		t.suggestLocalForEtcdctl(ctx, args)
+		warnAboutServerName(stderr, t.serverName)
 		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
 	}
 
@@ -79,10 +81,17 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	if err != nil {
 		return cli.Fail(stderr, err)
 	}
-	if c.TLS.ServerName != "" {
+	if timeout := c.RaisedDialTimeout(); timeout != "" && os.Getenv(variableForFlag("dial-timeout")) == "" {
+		settings["dial-timeout"] = timeout
+	}
+	warnAboutServerName(stderr, cmp.Or(t.serverName, c.TLS.ServerName))
+	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
+}
+
+func warnAboutServerName(stderr io.Writer, name string) {
+	if name != "" {
 		fmt.Fprintln(stderr, "etcd-monitor: etcdctl does not support tls.server_name: the certificate must be valid for the endpoint's host")
 	}
-	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
 }
 
 // suggestLocalForEtcdctl suggests --local, if appropriate, before an etcdctl command connects to etcd. It

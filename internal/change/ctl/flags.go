@@ -76,6 +76,7 @@ func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	cmd.Flag("local", cli.LocalHelp).BoolVar(&t.local)
 	cli.SetFlag(cmd, &t.platform, "platform", "", "Platform that runs the members, used to tailor suggested commands.",
 		cli.OneOf(platform.Names()...))
+	cmd.Flag("tls-server-name", "Name to expect in etcd's certificate, instead of the endpoint's host name.").PlaceHolder("NAME").StringVar(&t.serverName)
 
 	own := len(cmd.Model().Flags)
 	cmd.Flag("endpoints", "Comma-separated list of endpoints. "+

@@ -76,7 +76,7 @@ func unusedConfigFlags(files ...string) cli.NoEffectRule {
 func (t *target) connectionNoEffectRules(c config.Cluster) []cli.NoEffectRule {
 	plain := len(c.Endpoints) > 0 && !slices.ContainsFunc(c.Endpoints, etcd.Secure)
 	return []cli.NoEffectRule{
-		{When: plain, Flags: "cacert cert key", Why: "all endpoints are http"},
+		{When: plain, Flags: "cacert cert key tls-server-name", Why: "all endpoints are http"},
 		{When: plain && t.skipVerify, Flags: "insecure-skip-tls-verify", Why: "all endpoints are http"},
 		{When: plain && !t.insecure, Flags: "insecure-transport", Why: "all endpoints are http"},
 		{When: c.TLS.InsecureSkipVerify, Flags: "cacert", Why: "etcd's certificate is not verified"},

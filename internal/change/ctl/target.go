@@ -29,7 +29,8 @@ type target struct {
 
 	file, name, login string // --config.file, --cluster and --login
 	platform          string
-	local             bool // --local: use the cluster of a member on this host
+	serverName        string // --tls-server-name
+	local             bool   // --local: use the cluster of a member on this host
 
 	endpoints             []string
 	srvDomain, srvService string // --discovery-srv and --discovery-srv-name, which replace the endpoints
@@ -62,7 +63,7 @@ type target struct {
 }
 
 // targetFlags lists etcd-monitor's own global flags, which precede the command.
-var targetFlags = []string{"config.file", "cluster", "login", "platform", "local"}
+var targetFlags = []string{"config.file", "cluster", "login", "platform", "local", "tls-server-name"}
 
 // Values of --login.
 const (
@@ -246,7 +247,8 @@ func (t *target) withFlags(ctx context.Context, c config.Cluster) (_ config.Clus
 	c.TLS.CAFile = cmp.Or(t.cacert, c.TLS.CAFile)
 	c.TLS.CertFile = cmp.Or(t.cert, c.TLS.CertFile)
 	c.TLS.KeyFile = cmp.Or(t.key, c.TLS.KeyFile)
-	c.TLS.Enabled = c.TLS.Enabled || cmp.Or(t.cacert, t.cert, t.key) != "" || t.skipVerify || !t.insecure
+	c.TLS.ServerName = cmp.Or(t.serverName, c.TLS.ServerName)
+	c.TLS.Enabled = c.TLS.Enabled || cmp.Or(t.cacert, t.cert, t.key, t.serverName) != "" || t.skipVerify || !t.insecure
 	c.TLS.InsecureSkipVerify = c.TLS.InsecureSkipVerify || t.skipVerify
 
 	c.QuotaBytes, c.Site.Name = cmp.Or(t.quotaBytes, c.QuotaBytes), cmp.Or(platform.Name(t.platform), c.Site.Name)
@@ -268,7 +270,7 @@ func (t *target) withFlags(ctx context.Context, c config.Cluster) (_ config.Clus
 			// however, every public CA is trusted, so forged SRV records could point to a host with a valid
 			// certificate. In that case, verify it against the domain.
 			if c.TLS.CAFile == "" {
-				c.TLS.ServerName = t.srvDomain
+				c.TLS.ServerName = cmp.Or(t.serverName, t.srvDomain)
 			}
 		}
 	case len(t.endpoints) > 0:
@@ -315,6 +317,8 @@ func (t *target) commandPrefix(c config.Cluster) string {
 		{name: "cacert", value: c.TLS.CAFile, needed: bare || t.cacert != ""},
 		{name: "cert", value: c.TLS.CertFile, needed: bare || t.cert != ""},
 		{name: "key", value: c.TLS.KeyFile, needed: bare || t.key != ""},
+		{name: "tls-server-name", value: c.TLS.ServerName, needed: bare || t.serverName != ""},
+		{name: "dial-timeout", value: c.RaisedDialTimeout(), needed: bare || t.dialTimeout > 0},
 		{name: "insecure-skip-tls-verify", value: "true", needed: bare && c.TLS.InsecureSkipVerify || t.skipVerify},
 		{name: "user", value: c.Auth.Username, needed: bare || t.user != ""},
 	} {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/collector"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -279,16 +278,16 @@ func (a *App) defaultCluster() string {
 	return ""
 }
 
-// ctlCommand returns the "etcd-monitor ctl" command prefix for the named cluster. It passes the configuration file
-// if there is one, because that file may contain credentials for operations.
+// ctlCommand returns the "etcd-monitor ctl" command prefix for the named cluster.
 func (a *App) ctlCommand(name string) string {
-	if a.opts.Path != "" {
-		return "etcd-monitor ctl --config.file=" + display.ShellQuote(a.opts.Path) + " --cluster=" + display.ShellQuote(name)
-	}
 	for _, c := range a.fleet.Configs() {
-		if c.Name == name {
-			return c.Ctl()
+		if c.Name != name {
+			continue
 		}
+		if file := a.activeConfig.Load(); file != nil {
+			return file.Ctl(c)
+		}
+		return c.Ctl()
 	}
 	return "etcd-monitor ctl" // A reload has just removed the cluster.
 }

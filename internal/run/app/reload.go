@@ -26,8 +26,8 @@ type Configuration struct {
 // ErrNoConfigFile is returned by Reload if there is no configuration file.
 var ErrNoConfigFile = errors.New("there is no configuration file to load")
 
-// Reload reads the configuration and applies its clusters, intervals, thresholds and log level. If it fails,
-// nothing changes. Unchanged clusters keep their connections, history and counters. Changes that require a
+// Reload reads the configuration and applies its clusters, intervals, thresholds, access and log level. If it
+// fails, nothing changes. Unchanged clusters keep their connections, history and counters. Changes that require a
 // restart are logged.
 func (a *App) Reload() error { return a.reloadFile(false) }
 
@@ -59,8 +59,9 @@ func (a *App) reloadFile(retry bool) error {
 	}
 
 	a.lastReloadError = ""
-	a.activeConfig.Store(c.File)
 	if c.File != nil {
+		a.activeConfig.Store(a.opts.File.AfterReload(c.File))
+		a.opts.Web.Authenticator.SetTokensFile(c.File.Identity().TokensFile)
 		if err := logging.SetLevel(a.opts.LogLevel, c.File.Logging().Level); err != nil {
 			a.opts.Logger.Error("cannot set the log level", "err", err)
 		}

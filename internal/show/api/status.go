@@ -172,6 +172,7 @@ func (a *api) findings(view *fleet.View) []check.Finding {
 	var connection config.Cluster
 	for _, c := range a.Fleet.Configs() {
 		if c.Name == name {
+			connection.Site = c.Site
 			connection.TLS.CAFile, connection.TLS.CertFile = c.TLS.CAFile, c.TLS.CertFile
 			connection.Auth.Username, connection.Operations.Enabled = c.Auth.Username, c.Operations.Enabled
 		}

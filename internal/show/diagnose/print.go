@@ -111,7 +111,12 @@ func (r Report) withEnvironment(steps []display.Step) []display.Step {
 	if i < 0 {
 		return steps
 	}
-	return slices.Insert(slices.Clone(steps), i, display.Do("For etcdctl, set these variables first:", r.Environment...))
+
+	text := "For etcdctl, set these variables first:"
+	if r.needsServerName {
+		text = "etcdctl does not support tls.server_name, so give it endpoints for which the certificate is valid. " + text
+	}
+	return slices.Insert(slices.Clone(steps), i, display.Do(text, r.Environment...))
 }
 
 func (r Report) remarkSection(remarks []check.Finding) display.Section {

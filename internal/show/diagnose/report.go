@@ -68,7 +68,9 @@ type Report struct {
 	Host                  *Host            `json:"host,omitempty"`
 
 	RequestLatency []RequestLatency `json:"request_latency"` // only for members that measure it
-	Exporter       *Exporter        `json:"exporter,omitempty"`
+
+	needsServerName bool      // etcd's certificate is verified against tls.server_name, which etcdctl cannot do
+	Exporter        *Exporter `json:"exporter,omitempty"`
 }
 
 // Unreachable is an endpoint that did not answer, with the reason.
@@ -102,6 +104,7 @@ func New(in Input) Report {
 		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(), RequestLatency: RequestLatenciesOf(v),
 		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: BackupLocationOf(v),
 		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: etcdctlEnvironment(in.Config),
+		needsServerName: in.Config.TLS.ServerName != "" && !in.Config.TLS.InsecureSkipVerify,
 	}
 
 	more, notes := in.Logs.Beside(e)
@@ -183,6 +186,7 @@ func etcdctlEnvironment(c config.Cluster) []string {
 	set := []string{"export ETCDCTL_ENDPOINTS=" + display.ShellQuote(strings.Join(endpoints, ","))}
 	for _, v := range []struct{ name, value string }{
 		{"CACERT", c.TLS.CAFile}, {"CERT", c.TLS.CertFile}, {"KEY", c.TLS.KeyFile}, {"USER", c.Auth.Username},
+		{"DIAL_TIMEOUT", c.RaisedDialTimeout()},
 	} {
 		if v.value != "" {
 			set = append(set, "export ETCDCTL_"+v.name+"="+display.ShellQuote(v.value))
