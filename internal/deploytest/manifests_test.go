@@ -173,6 +173,7 @@ func TestChartDerivesGroupIntervalFromDedupWindow(t *testing.T) {
 		{pages: "1m", others: "5m"},
 		{window: "5m", pages: "5m", others: "5m"},
 		{window: "1d", pages: "1d", others: "1d"},
+		{window: "0d1.5m", pages: "0d90s", others: "0d90s"},
 		{window: "1.5m", pages: "90s", others: "90s"},
 	} {
 		values := []string{"preset=kubeadm", "alertmanager.receivers.critical.webhookConfigs[0].url=http://127.0.0.1/"}

@@ -141,6 +141,7 @@ port: 9379
 resources:
   requests: {cpu: 20m, memory: 64Mi}
   limits: {memory: 256Mi}
+# These three also apply to the pods of the backup job.
 priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
@@ -182,7 +183,8 @@ alertmanager:
   #   critical: {pagerdutyConfigs: [{routingKey: {name: pagerduty, key: key}}]}
   #   warning: {slackConfigs: [{channel: "#etcd", apiURL: {name: slack, key: url}}]}
   # "watchdog" is for the dead man's switch. Severities without a receiver are not
-  # delivered. The routes follow config.alerts.dedup_window.
+  # delivered. The routes follow dedup_window and repeat_interval in config.alerts, but
+  # not its channels.
   receivers: {}
   # Give the slackConfigs of these receivers a message with the cause, a command and links,
   # and send resolutions. Fields that you set yourself are kept.

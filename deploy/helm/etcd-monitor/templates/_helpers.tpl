@@ -101,6 +101,13 @@ fsGroup: {{ $user }}
 {{- get $places (include "etcd-monitor.preset" .) | default dict | toYaml }}
 {{- end }}
 
+{{/* "yes" if config describes the clusters with their addresses. It then takes nothing from endpoints, clusterName and tls. */}}
+{{- define "etcd-monitor.ownAddress" -}}
+{{- $etcd := .Values.config.etcd | default dict }}
+{{- $byFlag := and $etcd (contains `"--endpoints` (toJson .Values.extraArgs)) }}
+{{- if or .Values.config.clusters $etcd.endpoints $etcd.dns_srv $etcd.file $byFlag }}yes{{ end }}
+{{- end }}
+
 {{/* The configuration file. */}}
 {{- define "etcd-monitor.config" -}}
 {{- $config := deepCopy .Values.config }}
@@ -110,20 +117,29 @@ fsGroup: {{ $user }}
 {{- $place := include "etcd-monitor.place" . | fromYaml }}
 {{- if $place }}
 {{- /* Each node has an exporter that monitors all members, so each one sends fewer requests. */}}
-{{- $config = merge $config (dict "monitoring" (dict "metrics_interval" "30s" "probe" (dict "samples" 3))) }}
+{{- $config = mergeOverwrite (dict "monitoring" (dict "metrics_interval" "30s" "probe" (dict "samples" 3))) $config }}
 {{- end }}
 {{- if and $place (or $config.etcd $config.clusters) }}
-{{- fail (printf "\n\nThis release monitors the control plane's etcd (preset %s), and config.clusters would replace it.\nTo monitor another cluster, install another release with its endpoints and clusterName, or set preset=external.\n" (include "etcd-monitor.preset" .)) }}
+{{- fail (printf "\n\nThis release monitors the control plane's etcd (preset %s), and config.etcd or config.clusters would replace it.\nTo monitor another cluster, install another release with its endpoints and clusterName, or set preset=external.\n" (include "etcd-monitor.preset" .)) }}
 {{- end }}
 {{- if and $config.etcd .Values.operator.enabled }}
 {{- fail "\n\nconfig.etcd cannot be combined with the operator, which needs a list of clusters: use config.clusters instead.\n" }}
 {{- end }}
-{{- if not (or $config.etcd $config.clusters) }}
 {{- $files := dict }}
 {{- if or $place .Values.tls.secretName }}
 {{- $directory := "/etc/etcd-monitor/tls" }}
 {{- $files = dict "ca_file" (print $directory "/ca.crt") "cert_file" (print $directory "/tls.crt") "key_file" (print $directory "/tls.key") }}
 {{- end }}
+{{- if $config.etcd }}
+{{- if and .Values.endpoints (not (include "etcd-monitor.ownAddress" .)) }}
+{{- $cluster := dict "name" (.Values.clusterName | default "default") "endpoints" .Values.endpoints }}
+{{- /* The exporter rejects a CA that it is told not to use. */}}
+{{- if ($config.etcd.tls).insecure_skip_verify }}{{ $files = omit $files "ca_file" }}{{ end }}
+{{- if $files }}{{ $_ := set $cluster "tls" $files }}{{ end }}
+{{- $_ := set $config "etcd" (mergeOverwrite $cluster (omit $config.etcd "endpoints")) }}
+{{- end }}
+{{- else if not $config.clusters }}
+{{- $config = omit $config "etcd" }}
 {{- $clusters := list }}
 {{- range $place.clusters | default (list dict) }}
 {{- $cluster := merge (dict "name" (list $.Values.clusterName .name | compact | join "-")) . }}
@@ -172,8 +188,19 @@ fsGroup: {{ $user }}
 {{- end }}
 {{- end }}
 {{- $metadata := include "etcd-monitor.metadata" .root | fromYaml }}
-{{- $_ := set $metadata "labels" (merge $metadata.labels $labels) }}
+{{- $_ := set $metadata "labels" (mergeOverwrite $metadata.labels $labels) }}
 {{- toYaml $metadata }}
+{{- end }}
+
+{{/* Returns a duration in config.alerts in Alertmanager's format, or "" if it is not set. Takes the root and the key. */}}
+{{- define "etcd-monitor.interval" -}}
+{{- $given := get ((index . 0).Values.config.alerts | default dict) (index . 1) | default "" }}
+{{- if regexMatch "^([0-9]+w)?([0-9]+d)?([0-9]+h)?([0-9]+m)?([0-9]+s)?$" $given }}{{ $given }}
+{{- else }}
+{{- /* The exporter accepts durations such as 1.5m, and Alertmanager does not. Helm parses them only in dates. */}}
+{{- $days := regexFind "^([0-9]+w)?([0-9]+d)?" $given }}
+{{- $days }}{{ with toDate "2006Z07" "1970Z" | dateModify (trimPrefix $days $given) | unixEpoch | atoi }}{{ . }}s{{ end }}
+{{- end }}
 {{- end }}
 
 {{/* Converts a matcher to the Prometheus Operator's format. */}}

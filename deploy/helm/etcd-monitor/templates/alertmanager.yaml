@@ -3,12 +3,8 @@
 {{- if and .Values.alertmanager.receivers .Values.alertmanager.config }}
 {{- fail "\n\nSet either alertmanager.receivers or alertmanager.config, not both.\n" }}
 {{- end }}
-{{- $window := get (.Values.config.alerts | default dict) "dedup_window" | default "" }}
-{{- if not (regexMatch "^([0-9]+d)?([0-9]+h)?([0-9]+m)?([0-9]+s)?$" $window) }}
-{{- /* The exporter accepts durations such as 1.5m, and Alertmanager does not. Helm parses them only in dates. */}}
-{{- $seconds := toDate "2006Z07" "1970Z" | dateModify $window | unixEpoch | atoi }}
-{{- $window = printf "%ds" ($seconds | default 300) }}
-{{- end }}
+{{- $window := include "etcd-monitor.interval" (list . "dedup_window") }}
+{{- $repeat := include "etcd-monitor.interval" (list . "repeat_interval") }}
 {{- with .Values.alertmanager.receivers }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
@@ -30,16 +26,17 @@ spec:
     groupBy: {{ include "etcd-monitor.identity" (list $ $shipped.route.group_by) }}
     groupWait: 30s
     groupInterval: {{ $window | default "5m" }}
-    repeatInterval: 4h
+    repeatInterval: {{ $repeat | default "4h" }}
     routes:
       {{- if .watchdog }}
       - matchers: [{name: alertname, value: EtcdMonitorWatchdog, matchType: "="}]
         receiver: watchdog
         groupWait: 1s
         groupInterval: 1m
-        repeatInterval: 5m
+        # Alertmanager repeats at the first groupInterval after this, so every five minutes.
+        repeatInterval: 270s
       {{- end }}
-      {{- range $severity, $repeat := dict "critical" "1h" "warning" "12h" "info" "24h" }}
+      {{- range $severity, $usual := dict "critical" "1h" "warning" "12h" "info" "24h" }}
       {{- if get $.Values.alertmanager.receivers $severity }}
       - matchers: [{name: severity, value: {{ $severity }}, matchType: "="}]
         receiver: {{ $severity }}
@@ -47,7 +44,7 @@ spec:
         groupWait: 10s
         groupInterval: {{ $window | default "1m" }}
         {{- end }}
-        repeatInterval: {{ $repeat }}
+        repeatInterval: {{ $repeat | default $usual }}
         {{- $waits := and $.Values.prometheusOperator.nativeRules (ne $severity "critical") }}
         {{- if or $waits (ne $severity "info") }}
         routes:
@@ -93,7 +90,7 @@ spec:
     {{- end }}
     {{- end }}
     - name: {{ $name }}
-      {{- toYaml $channels | nindent 6 }}
+      {{- with $channels }}{{ toYaml . | nindent 6 }}{{ end }}
     {{- end }}
 {{- end }}
 {{- with .Values.alertmanager.config }}

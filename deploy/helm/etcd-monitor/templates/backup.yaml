@@ -32,7 +32,17 @@ spec:
           - action: FailJob
             onExitCodes: {operator: In, values: [3]}
       template:
+        {{- /* With this label, the Service and the disruption budget could take the job for an exporter. */}}
+        {{- $labels := omit (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
+        {{- if or $labels .Values.podAnnotations }}
+        metadata:
+          labels: {{ toJson $labels }}
+          annotations: {{ .Values.podAnnotations | default dict | toJson }}
+        {{- end }}
         spec:
+          {{- with .Values.priorityClassName }}
+          priorityClassName: {{ toYaml . }}
+          {{- end }}
           restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false

@@ -2,6 +2,9 @@
 {{- if include "etcd-monitor.exporter" . -}}
 apiVersion: v1
 kind: ConfigMap
+{{- range include "etcd-monitor.unused" . | splitList "\n" | compact }}
+# {{ . }}
+{{- end }}
 metadata:
   {{- include "etcd-monitor.metadata" . | nindent 2 }}
 data:

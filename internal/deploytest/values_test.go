@@ -1,0 +1,104 @@
+package deploytest
+
+import (
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+const ordersValues = "endpoints={https://orders:2379},clusterName=orders,tls.secretName=orders"
+
+func TestChartCombinesConfigWithOtherValues(t *testing.T) {
+	suite.Kubernetes(t)
+	const (
+		orders = "name: orders, endpoints: ['https://orders:2379'], "
+		pair   = "cert_file: /etc/etcd-monitor/tls/tls.crt, key_file: /etc/etcd-monitor/tls/tls.key"
+		files  = "ca_file: /etc/etcd-monitor/tls/ca.crt, " + pair
+	)
+	for _, c := range []struct{ values, section, want string }{
+		{values: "config.etcd.labels.team=a", section: "etcd", want: orders + "labels: {team: a}, tls: {" + files + "}"},
+		{values: "config.etcd.discover_members=false", section: "etcd", want: orders + "discover_members: false, tls: {" + files + "}"},
+		{values: "config.etcd.tls.server_name=a", section: "etcd", want: orders + "tls: {server_name: a, " + files + "}"},
+		{values: "config.etcd.tls.insecure_skip_verify=true", section: "etcd", want: orders + "tls: {insecure_skip_verify: true, " + pair + "}"},
+
+		// These releases must go on monitoring the same cluster under the same name.
+		{values: "config.etcd.endpoints={other:2379}", section: "etcd", want: "endpoints: ['other:2379']"},
+		{values: "config.etcd.dns_srv=example.com", section: "etcd", want: "dns_srv: example.com"},
+		{values: "config.etcd.labels.team=a,extraArgs={--endpoints=other:2379}", section: "etcd", want: "labels: {team: a}"},
+
+		{values: "preset=kubeadm,config.monitoring.probe.samples=0", section: "monitoring", want: "metrics_interval: 30s, probe: {samples: 0}"},
+		{values: "storage.postgresql.host=a,config.storage.postgresql.port=6432", section: "storage", want: "enabled: true, postgresql: {host: a, port: 6432}"},
+	} {
+		configMap := objects(t, template(t, "configmap.yaml", ordersValues, c.values))["ConfigMap"]
+		got := decode(t, in[string](t, configMap, "data", "etcd-monitor.yml"))[c.section]
+		if want := decode(t, "{"+c.want+"}"); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %v, want %v", c.values, got, want)
+		}
+	}
+}
+
+func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
+	suite.Kubernetes(t)
+	subject := regexp.MustCompile(`# WARNING: (\S+)`)
+	for _, c := range []struct{ values, want string }{
+		{values: "config.etcd.labels.team=a,config.alerts.slack.enabled=false,extraArgs={--collector.hash}"},
+		{values: "config.etcd.name=other,tls.hostDirectory=/a,extraArgs={--username=a}", want: "clusterName tls.hostDirectory --username"},
+		{values: "config.etcd.dns_srv=example.com", want: "endpoints clusterName tls.secretName"},
+		{values: "config.clusters[0].name=orders,config.clusters[0].tls.ca_file=/etc/etcd-monitor/tls/ca.crt", want: "endpoints"},
+		{values: "preset=kops,networkPolicy.from[0].ipBlock.cidr=10.0.0.0/8", want: "endpoints networkPolicy.from"},
+		{
+			values: "config.alerts.slack.enabled=true,config.alerts.routes.info={slack},config.alerts.watchdog_url_file=/a,config.alerts.repeat_interval=1h",
+			want:   "config.alerts.slack config.alerts.routes config.alerts.watchdog_url_file config.alerts.repeat_interval",
+		},
+		{
+			values: "alertmanager.formatSlack=true,alertmanager.namespace=a,config.api.port=80,storage.postgresql.secretName=a",
+			want:   "alertmanager.formatSlack alertmanager.namespace config.api.port storage.postgresql.secretName",
+		},
+		{
+			values: "backup.address=s3://a/b,config.backup.directory=/a,storage.postgresql.host=a,config.storage.postgresql.host=b",
+			want:   "backup.address config.storage.postgresql.host",
+		},
+	} {
+		var got []string
+		for _, match := range subject.FindAllSubmatch(template(t, "configmap.yaml", ordersValues, c.values), -1) {
+			got = append(got, string(match[1]))
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: warns about %v, want %s", c.values, got, c.want)
+		}
+	}
+}
+
+func TestChartCarriesValuesToTheirObjects(t *testing.T) {
+	suite.Kubernetes(t)
+	const hook = `{"webhookConfigs": [{"url": "http://127.0.0.1/"}]}`
+	made := objects(t, template(t, "", "preset=kubeadm,backup.enabled=true,podLabels.team=a,podAnnotations.owner=b,priorityClassName=high",
+		`prometheusOperator.enabled=true,prometheusOperator.labels.app\.kubernetes\.io/instance=stack,config.alerts.repeat_interval=1.5h`,
+		`--set-json=alertmanager.receivers={"info": {}, "critical": `+hook+`, "watchdog": `+hook+`}`))
+	route := in[object](t, made["AlertmanagerConfig"], "spec", "route")
+	job := in[object](t, made["CronJob"], "spec", "jobTemplate", "spec", "template")
+	instance := []any{"metadata", "labels", "app.kubernetes.io/instance"}
+
+	for _, c := range []struct {
+		in   object
+		path []any
+		want string
+	}{
+		{in: route, path: []any{"routes", 0, "repeatInterval"}, want: "270s"},
+		{in: route, path: []any{"routes", 1, "repeatInterval"}, want: "5400s"},
+		{in: job, path: []any{"metadata", "labels", "team"}, want: "a"},
+		{in: job, path: []any{"metadata", "annotations", "owner"}, want: "b"},
+		{in: job, path: []any{"spec", "priorityClassName"}, want: "high"},
+		{in: made["PrometheusRule"], path: instance, want: "stack"},
+		{in: made["ServiceMonitor"], path: instance, want: "stack"},
+		{in: made["AlertmanagerConfig"], path: instance, want: "stack"},
+		{in: made["Service"], path: instance, want: "etcd-monitor"},
+	} {
+		if got := in[string](t, c.in, c.path...); got != c.want {
+			t.Errorf("%v is %s, want %s", c.path, got, c.want)
+		}
+	}
+}
