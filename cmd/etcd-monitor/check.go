@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	amrouting "github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -77,6 +78,9 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 
 	name := cmp.Or(c.serve.settings.file, "the configuration from flags and variables")
 	fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, display.Count(len(f.Clusters()), "cluster"))
+	for _, sentence := range amrouting.VersionRequirements(f.Alerts()) {
+		fmt.Fprintln(stdout, sentence)
+	}
 	printAccess(stdout, f, c.serve.listeners(f))
 	printRemedies(stdout, f)
 	for _, note := range config.RoundedLimits(f) {

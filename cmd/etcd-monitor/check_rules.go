@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/collector"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -28,8 +29,10 @@ func addCheckAlertmanager(check *kingpin.CmdClause) command {
 		if err := rules.CheckAlertmanager(file); err != nil {
 			return err
 		}
-		if warning := rules.SlackWarnings(file); warning != nil {
-			fmt.Fprintf(stdout, "WARNING: %v\n", warning)
+		for _, warning := range []error{rules.SlackWarnings(file), filecheck.MailWarnings(file)} {
+			if warning != nil {
+				fmt.Fprintf(stdout, "WARNING: %v\n", warning)
+			}
 		}
 		return nil
 	})

@@ -158,6 +158,23 @@ func TestRenderAllKeepsRoutingOfUnrelatedAlerts(t *testing.T) {
 	}
 }
 
+func TestRenderAllRoutesWatchdogWithoutChannels(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	for _, helpers := range []string{"true", "false", "watchdog"} {
+		r := renderSite(t, "prometheus: {helper_alerts: "+helpers+"}\nalerts: {watchdog_url_file: /pulse}")
+		got := runTool(t, "amtool", "config", "routes", "test", "--config.file="+r.existingAlertmanager(t),
+			"alertname=EtcdMonitorWatchdog", "origin=exporter", "severity=none")
+
+		if got != "etcd-watchdog" || !strings.Contains(r.read(t, "alertmanager/additions.yml"), "url_file: /pulse") {
+			t.Errorf("helper_alerts: %s: the watchdog goes to %s", helpers, got)
+		}
+		if r.steps[1] != "" {
+			t.Errorf("helper_alerts: %s: other routes are printed:\n%s", helpers, r.steps[1])
+		}
+	}
+}
+
 func TestRenderOmitsHelperAlertsIfDisabled(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

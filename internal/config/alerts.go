@@ -85,11 +85,14 @@ var defaultRoutes = map[string][]string{
 }
 
 // Alerts returns the notification settings.
-func (f *File) Alerts() Alerts {
-	d := f.c.doc
+func (f *File) Alerts() Alerts { return f.c.doc.alerts() }
+
+func (d *document) alerts() Alerts {
 	a := decode[Alerts](d, "alerts")
 	a.DedupIsDefault = !d.isExplicit("alerts.dedup_window")
 	a.Console.TokenFile = d.absolutePath("alertmanager.webhook_token_file")
+	a.Email.Server, a.Email.Port = splitMailServer(a.Email.Server, a.Email.Port)
+
 	a.Routes = map[string][]string{}
 	for _, severity := range Severities {
 		channels, configured := d.settings["alerts.routes."+severity].value.([]string)
@@ -104,6 +107,31 @@ func (f *File) Alerts() Alerts {
 		a.Routes[severity] = slices.DeleteFunc(slices.Clone(channels), func(c string) bool { return !d.channelEnabled(c) })
 	}
 	return a
+}
+
+// Enabled reports whether one of the Channels is enabled.
+func (a Alerts) Enabled(channel string) bool {
+	switch channel {
+	case "email":
+		return a.Email.Enabled
+	case "slack":
+		return a.Slack.Enabled
+	case "pagerduty":
+		return a.PagerDuty.Enabled
+	case "webhook":
+		return a.Webhook.Enabled
+	}
+	return a.Console.Enabled
+}
+
+// CatchAll returns the channel for alerts that have no other, or "" if no channel is enabled.
+func (a Alerts) CatchAll() string {
+	for _, channel := range []string{"slack", "email", "webhook", "pagerduty", "console"} {
+		if a.Enabled(channel) {
+			return channel
+		}
+	}
+	return ""
 }
 
 // MaxAlertHistory returns the number of alert state changes to keep in memory.
@@ -139,6 +167,7 @@ var requiredKeys = map[string][][]string{
 // checkAlerts checks the enabled channels and the webhook token file.
 func (d *document) checkAlerts() {
 	d.checkNotBlank("alertmanager.webhook_token_file", "the file is empty")
+	d.maskMisplacedSecrets()
 
 	for _, channel := range Channels {
 		if !d.channelEnabled(channel) {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	promconfig "github.com/prometheus/common/config"
 )
 
 func TestAlertsDecodesChannelsAndRoutes(t *testing.T) {
@@ -14,14 +16,14 @@ func TestAlertsDecodesChannelsAndRoutes(t *testing.T) {
 alerts:
   dedup_window: 10m
   repeat_interval: 2h
-  email: {enabled: true, smtp_server: mail, smtp_port: 25, from: a@b.c, to: [d@e.f, g@h.i], username: u, password_file: secrets/mail, require_tls: false}
+  email: {enabled: true, smtp_server: localhost, smtp_port: 25, from: a@b.c, to: [d@e.f, g@h.i], username: u, password_file: secrets/mail, require_tls: false}
   slack: {enabled: true, webhook_url: "https://chat.example.com/hooks/x", channel: "#etcd", icon_emoji: ":fire:"}
   pagerduty: {enabled: true, integration_key_file: /run/key}
   webhook: {enabled: true, url: "https://hook.example.com/x", headers: {Authorization: Bearer t}}
   console: {enabled: false}
   routes: {warning: [slack], info: []}
 `)
-	if err != nil || len(warnings) > 0 {
+	if err != nil || len(warnings) != 1 || warnings[0].Key != "alerts.routes.info" {
 		t.Fatal(err, warnings)
 	}
 	here, err := filepath.Abs("secrets/mail")
@@ -31,7 +33,7 @@ alerts:
 	want := Alerts{
 		DedupWindow: 10 * time.Minute, RepeatInterval: 2 * time.Hour,
 		Email: Email{
-			Enabled: true, Server: "mail", Port: 25, From: "a@b.c", To: []string{"d@e.f", "g@h.i"}, Username: "u",
+			Enabled: true, Server: "localhost", Port: 25, From: "a@b.c", To: []string{"d@e.f", "g@h.i"}, Username: "u",
 			PasswordFile: here,
 		},
 		Slack:     Slack{Enabled: true, URL: "https://chat.example.com/hooks/x", Channel: "#etcd", Username: "etcd-monitor", Emoji: ":fire:"},
@@ -100,6 +102,74 @@ func TestSlackAppWebhookWarnsAboutIgnoredKeys(t *testing.T) {
 		_, warnings, err := loadText("alerts: {slack: {enabled: true, " + text + "}}")
 		if err != nil || len(warnings) != want {
 			t.Errorf("%s: %v, %v, want %d warnings", text, warnings, err, want)
+		}
+	}
+}
+
+func TestUndeliverableSettingsLoadWithAWarning(t *testing.T) {
+	email := func(keys string) string { return "email: {enabled: true, from: a@b, to: [c@d], " + keys + "}" }
+	header := func(text string) string { return "webhook: {enabled: true, url: 'https://a', headers: {" + text + "}}" }
+	const (
+		login  = ", username: u, password_file: /p, require_tls: false"
+		pager  = "pagerduty: {enabled: true, integration_key_file: /key}, "
+		secret = "0123456789abcdef0123456789abcdef"
+	)
+
+	for _, c := range []struct{ alerts, want string }{
+		{alerts: email("smtp_server: 'mail:25'")},
+		{alerts: email("smtp_server: '::1'" + login)},
+		{alerts: email("smtp_server: '[::1]'" + login)},
+		{alerts: email("smtp_server: '[::1]:25'" + login)},
+		{alerts: email("smtp_server: 'mail:465'" + login)},
+		{alerts: email("smtp_server: mail" + login), want: "require_tls: false turns STARTTLS off"},
+		{alerts: email("smtp_server: 'mail:25', smtp_port: 587"), want: "smtp_port: has no effect"},
+		{alerts: email("smtp_server: 'smtps://mail'"), want: "smtp_server: no email"},
+		{alerts: email("smtp_server: 'mail:70000'"), want: "smtp_server: no email"},
+		{alerts: "email: {enabled: true, smtp_server: s, from: a@b, to: [c@d, e@f@g]}", want: "to: no email"},
+		{alerts: "email: {enabled: true, smtp_server: s, from: a@b>, to: [c@d]}", want: "from: no email"},
+
+		{alerts: header("Content-Type: application/json, Authorization: Basic YTpi, X-Key: a")},
+		{alerts: header("Authorization: " + secret), want: "needs a type"},
+		{alerts: header("Authorization: 'Basic a:" + secret + "'"), want: "base64"},
+		{alerts: header("Authorization: Basic YTpiCg=="), want: "white space"},
+		{alerts: header("content-type: text/plain"), want: "reserved"},
+		{alerts: header("a/b: c"), want: "not a valid name"},
+		{alerts: header("X-Key: ''"), want: "one line"},
+		{alerts: header("X-Key: a, x-key: b"), want: "another spelling"},
+
+		{alerts: pager + "routes: {info: [console]}"},
+		{alerts: pager + "routes: {info: []}", want: "severity info go to pagerduty"},
+		{alerts: pager + "console: {enabled: false}", want: "severity warning go to pagerduty"},
+		{alerts: pager + email("smtp_server: s") + ", routes: {critical: [email]}", want: "sends nothing to pagerduty"},
+		{alerts: "repeat_interval: 120h"},
+		{alerts: "repeat_interval: 168h", want: "--data.retention"},
+		{alerts: "repeat_interval: 10m, dedup_window: 1h", want: "alerts.dedup_window"},
+
+		{alerts: "slack: {enabled: false, webhook_url_file: 'https://a/" + secret + "'}"},
+		{alerts: "watchdog_url_file: 'https://a/" + secret + "'", want: "watchdog_url_file: is a URL"},
+		{alerts: "slack: {enabled: true, webhook_url_file: 'https://a/" + secret + "'}", want: "webhook_url_file: is a URL"},
+		{alerts: "pagerduty: {enabled: true, integration_key_file: " + secret + "}", want: "integration_key_file: is a URL or key"},
+	} {
+		f, _, err := loadText("alerts: {" + c.alerts + "}")
+		if err != nil {
+			t.Errorf("%s: %v", c.alerts, err)
+			continue
+		}
+
+		got := joined(f.Ignored())
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%s: warns %q, want %q", c.alerts, got, c.want)
+		}
+		if strings.Contains(fmt.Sprint(got, f.Values(), f.Alerts()), secret) {
+			t.Errorf("%s: the secret is shown", c.alerts)
+		}
+	}
+}
+
+func TestReservedHeadersCoverThoseOfAlertmanager(t *testing.T) {
+	for name := range promconfig.ReservedHeaders {
+		if !IsReservedHeader(name) {
+			t.Errorf("%s is missing", name)
 		}
 	}
 }

@@ -73,6 +73,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 
 	d.clusters, d.collectors = f.clusters, o.Collectors
 	d.warnUnmetPreconditions(root, "", nil)
+	d.warnUndeliverable(d.alerts())
 	d.warnIneffectivePolicies()
 	return &File{f}, d.warnings, nil
 }

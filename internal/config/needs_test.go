@@ -89,12 +89,20 @@ var (
 		remediation.enabled=true remediation.dry_run=false remediation.policies[].name=database`)
 	// alternatives has the keys that cannot be combined with those of featuresOn.
 	alternatives = spelled{}.with(`etcd.auth.username=u etcd.auth.password=p storage.prometheus.url=https://b
-		alerts.email.enabled=true alerts.email.smtp_server=s alerts.email.from=c@d alerts.email.to=[c@d] alerts.email.username=u alerts.email.password=p
+		alerts.email.enabled=true alerts.email.smtp_server=localhost alerts.email.from=c@d alerts.email.to=[c@d] alerts.email.username=u alerts.email.password=p
 		alerts.slack.enabled=true alerts.slack.webhook_url_file=f alerts.pagerduty.enabled=true alerts.pagerduty.integration_key_file=f`)
 )
 
 // candidates returns values of which some are valid for a key.
 func candidates(k *key) []string {
+	// For these keys, the general values below cause a warning of their own.
+	switch {
+	case k.path == "alerts.repeat_interval":
+		return []string{"2h"}
+	case k.path == "alerts.email.smtp_server", strings.HasPrefix(k.path, "alerts.") && strings.HasSuffix(k.path, "_file"):
+		return []string{"name"}
+	}
+
 	byKind := map[*kind]string{
 		kindBool: "true false", kindInt: "20 2000", kindNumber: "0.85 0.9", kindSize: "1GiB", kindDuration: "20s 2m 2h", kindSeconds: "0.2 3d",
 		kindFile: "x/cert.pem x/key.pem x/secret x/tokens x/targets.yml", kindLocation: "/backups", kindSecret: "https://x", kindWord: "false act",

@@ -47,6 +47,8 @@ func (c *amChecker) check(ctx context.Context, top *yaml.Node) {
 	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkDuration)
 	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkMatchers)
 	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSecretFile)
+	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSmarthost)
+	yamlnode.Walk(top, yaml.MappingNode, "", "", c.checkHTTPConfig)
 	c.checkTemplates(ctx, top)
 }
 
@@ -182,7 +184,7 @@ func (c *amChecker) checkDuration(n *yaml.Node, path, key string) {
 		c.addProblem(n, path, "%q is not a duration like 5m", n.Value)
 	case d == 0 && key != "group_wait":
 		c.addProblem(n, path, "must not be 0")
-	case key == "repeat_interval" && time.Duration(d) > 120*time.Hour:
+	case key == "repeat_interval" && time.Duration(d) > config.AlertmanagerRetention:
 		c.addProblem(n, path, "is longer than Alertmanager's --data.retention (120h), so notifications would repeat sooner than configured")
 	}
 }
@@ -210,6 +212,11 @@ func (c *amChecker) checkSecretFile(n *yaml.Node, path, key string) {
 	if !isFile || name == "" {
 		return
 	}
+	if config.LooksLikeSecret(name) {
+		c.addProblem(n, path, "is a URL or key, not the name of a file")
+		return
+	}
+
 	if !filepath.IsAbs(name) {
 		if !httpConfigPath.MatchString(path) {
 			c.addProblem(n, path, "%s: use an absolute path, because Alertmanager resolves this "+

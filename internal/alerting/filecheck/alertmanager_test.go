@@ -64,6 +64,13 @@ var mistakes = map[string]struct {
 	},
 	"a duplicate key": {"group_wait: 30s", "group_wait: 30s\n  group_wait: 10s", "duplicate key", false},
 	"invalid YAML":    {"global:", "global: {", "invalid YAML", false},
+
+	"a Basic authorization": {old: "authorization:", new: "authorization:\n            type: basic", want: "use basic_auth"},
+	"two logins":            {old: "authorization:", new: "basic_auth: {username: a}\n          authorization:", want: "cannot be combined"},
+	"a reserved header":     {old: "authorization:", new: "http_headers: {user-agent: {values: [a]}}\n          authorization:", want: "user-agent: "},
+	"no mail port":          {old: "smtp.example.com:587", new: "smtp.example.com", want: "smtp_smarthost: "},
+	"two mail ports":        {old: "smtp.example.com:587", new: "'[smtp.example.com:587]:587'", want: "smtp_smarthost: ", late: true},
+	"a URL as a file":       {old: "- url_file: ", new: "- url_file: https://example.com", want: "url_file: is a URL", late: true},
 }
 
 // We find the mistakes that amtool misses, and also reject those that it finds.
@@ -168,6 +175,22 @@ func TestSlackWarnings(t *testing.T) {
 		}
 		if got := fmt.Sprint(filecheck.SlackWarnings(file)); want == "" && got != "<nil>" || !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %q", text, got, want)
+		}
+	}
+}
+
+func TestMailWarnings(t *testing.T) {
+	for _, c := range []struct{ global, email, want string }{
+		{global: "smtp_smarthost: 'mail:587'", email: "auth_username: a", want: "<nil>"},
+		{global: "smtp_smarthost: 'mail:465'", want: "port 465"},
+		{global: "smtp_smarthost: 'mail:465'", email: "auth_username: a, require_tls: false", want: "<nil>"},
+		{global: "smtp_require_tls: false", email: "auth_username: a, smarthost: 'mail:25'", want: "PLAIN"},
+		{global: "smtp_require_tls: false", email: "auth_username: a, smarthost: 'localhost:25'", want: "<nil>"},
+	} {
+		file := filepath.Join(t.TempDir(), "alertmanager.yml")
+		writeFile(t, file, fmt.Sprintf("global: {%s}\nreceivers: [{name: a, email_configs: [{%s}]}]", c.global, c.email))
+		if got := fmt.Sprint(filecheck.MailWarnings(file)); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: %s", c, got)
 		}
 	}
 }

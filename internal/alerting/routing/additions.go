@@ -64,31 +64,57 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 }
 
 // Mutes is like Additions, but for users who deliver the bundled alerts with their own routes and receivers.
-// Its route only discards the helper alerts, which exist to inhibit other alerts.
+// Its routes only call the dead man's switch, if one is configured, and discard the other helper alerts, which
+// exist to inhibit other alerts.
 func (d *Delivery) Mutes() ([]byte, error) {
 	top, err := d.parseConfig()
 	if err != nil {
 		return nil, err
 	}
 
-	route := yamlnode.Mapping("matchers", matchersNode(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...), "receiver", namePrefix+"nobody")
-	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Sequence(yamlnode.Mapping("name", namePrefix+"nobody")),
-		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
-	additions.HeadComment = additionsHeader
-	return yamlnode.Dump(additions)
+	routes, receivers := watchdogEntries(top)
+	helpers := matchersNode(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...)
+	routes = append(routes, yamlnode.Mapping("matchers", helpers, "receiver", namePrefix+"nobody"))
+	receivers = append(receivers, yamlnode.Mapping("name", namePrefix+"nobody"))
+	return d.withInhibitions(top, routes, receivers)
 }
 
-// Inhibitions returns only the inhibition rules. It replaces Mutes for rules rendered without helper alerts,
-// which need no route.
+// Inhibitions returns only the inhibition rules, and the entries for the dead man's switch if one is configured.
+// It replaces Mutes for rules rendered without helper alerts, which need no route.
 func (d *Delivery) Inhibitions() ([]byte, error) {
 	top, err := d.parseConfig()
 	if err != nil {
 		return nil, err
 	}
+	if routes, receivers := watchdogEntries(top); len(routes) > 0 {
+		return d.withInhibitions(top, routes, receivers)
+	}
 
 	additions := yamlnode.Mapping("inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
 	additions.HeadComment = inhibitionsHeader
 	return yamlnode.Dump(additions)
+}
+
+// withInhibitions returns additions that consist of the given entries and the inhibition rules in top.
+func (d *Delivery) withInhibitions(top *yaml.Node, routes, receivers []*yaml.Node) ([]byte, error) {
+	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(routes...)),
+		"receivers", yamlnode.Sequence(receivers...), "inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
+	additions.HeadComment = withRequirements(additionsHeader, d.Requirements)
+	return yamlnode.Dump(additions)
+}
+
+// watchdogEntries returns the route and receiver for alerts.watchdog_url_file, or nothing if that is not set.
+func watchdogEntries(top *yaml.Node) (routes, receivers []*yaml.Node) {
+	pick := func(list *yaml.Node, key string) []*yaml.Node {
+		for _, entry := range yamlnode.Items(list) {
+			if yamlnode.Text(entry, key) == "watchdog" {
+				yamlnode.Set(entry, key, namePrefix+"watchdog")
+				return []*yaml.Node{entry}
+			}
+		}
+		return nil
+	}
+	return pick(yamlnode.Get(yamlnode.Get(top, "route"), "routes"), "receiver"), pick(yamlnode.Get(top, "receivers"), "name")
 }
 
 func (d *Delivery) parseConfig() (*yaml.Node, error) {

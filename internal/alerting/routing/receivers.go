@@ -29,7 +29,7 @@ func (r *renderer) configureReceivers() {
 		case "webhook":
 			kept = append(kept, r.webhookReceivers(n)...)
 		default:
-			if r.enabled(name) {
+			if r.alerts.Enabled(name) {
 				r.configureReceiver(name, n)
 				kept = append(kept, n)
 			}
@@ -68,7 +68,7 @@ func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 		yamlnode.Drop(c, "url", "http_config")
 		c.HeadComment, c.Content[0].HeadComment = "", ""
 		yamlnode.Set(c, "url_file", r.secretFile("", "alerts.webhook.url", "webhook_url", w.URL))
-		if h := r.headers(); h != nil {
+		if h := r.headers(); len(h.Content) > 0 {
 			yamlnode.Set(c, "http_config", h)
 		}
 		made = append(made, n)
@@ -89,32 +89,46 @@ func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 	return made
 }
 
-// splitAuthorization splits an Authorization header into the type and credentials for Alertmanager's authorization
-// setting. ok is false for other headers, and for a value without a type.
-func splitAuthorization(name string, value config.Secret) (kind, credentials string, ok bool) {
-	kind, credentials, ok = strings.Cut(value.Reveal(), " ")
-	return kind, credentials, ok && strings.EqualFold(name, "authorization")
-}
+// authorizationKey is the configuration key of the webhook's login.
+const authorizationKey = "alerts.webhook.headers.Authorization"
 
-// headers returns the http_config that sets the webhook's HTTP headers, or nil if there are none.
+// headers returns the http_config that sets the webhook's HTTP headers.
 func (r *renderer) headers() *yaml.Node {
-	h := r.alerts.Webhook.Headers
-	if len(h) == 0 {
-		return nil
-	}
+	h := r.alerts.Webhook.SplitHeaders()
 	out, others := yamlnode.Mapping(), yamlnode.Mapping()
-	for _, name := range slices.Sorted(maps.Keys(h)) {
-		key := "alerts.webhook.headers." + name
-		if kind, credentials, ok := splitAuthorization(name, h[name]); ok {
-			file := r.secretFile("", key, "webhook_credentials", config.Secret(credentials))
-			yamlnode.Set(out, "authorization", yamlnode.Mapping("type", kind, "credentials_file", file))
-			continue
-		}
-		file := r.secretFile("", key, "webhook_header_"+strings.ToLower(name), h[name])
+
+	if h.Scheme == config.BasicScheme {
+		yamlnode.Set(out, "basic_auth", r.basicAuth(h))
+	} else if h.Scheme != "" {
+		file := r.secretFile("", authorizationKey, "webhook_credentials", h.Credentials)
+		yamlnode.Set(out, "authorization", yamlnode.Mapping("type", h.Scheme, "credentials_file", file))
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(h.Others)) {
+		file := r.secretFile("", "alerts.webhook.headers."+name, "webhook_header_"+strings.ToLower(name), h.Others[name])
 		yamlnode.Set(others, name, yamlnode.Mapping("files", yamlnode.List(file)))
 	}
 	if len(others.Content) > 0 {
 		yamlnode.Set(out, "http_headers", others)
 	}
 	return out
+}
+
+func (r *renderer) basicAuth(h config.WebhookHeaders) *yaml.Node {
+	login := yamlnode.Mapping()
+	if usernameIsSecret(h) {
+		yamlnode.Set(login, "username_file", r.secretFile("", authorizationKey, "webhook_username", h.Username))
+	} else {
+		yamlnode.Set(login, "username", h.Username.Reveal())
+	}
+
+	if h.Credentials != "" {
+		yamlnode.Set(login, "password_file", r.secretFile("", authorizationKey, "webhook_password", h.Credentials))
+	}
+	return login
+}
+
+// usernameIsSecret recognises services that take an API key as the user name, with no password or one like "X".
+func usernameIsSecret(h config.WebhookHeaders) bool {
+	return h.Username != "" && len(h.Credentials) <= 1
 }

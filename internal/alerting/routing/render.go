@@ -59,7 +59,7 @@ func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 		return nil, fmt.Errorf("alertmanager.yml: %w", err)
 	}
 	r := &renderer{root: doc.Content[0], alerts: a, opts: o, secrets: map[string]config.Secret{}}
-	required := versionRequirements(a)
+	required := VersionRequirements(a)
 	doc.HeadComment, r.root.HeadComment, r.root.Content[0].HeadComment = withRequirements(configHeader, required), "", ""
 	if err := applySiteLabels(r.root, o.Site); err != nil {
 		return nil, fmt.Errorf("alertmanager.yml: %w", err)
@@ -110,30 +110,8 @@ func (r *renderer) secretFile(given, key, name string, secret config.Secret) str
 	return path
 }
 
-// enabled reports whether a channel is enabled.
-func (r *renderer) enabled(channel string) bool {
-	switch channel {
-	case "email":
-		return r.alerts.Email.Enabled
-	case "slack":
-		return r.alerts.Slack.Enabled
-	case "pagerduty":
-		return r.alerts.PagerDuty.Enabled
-	case "webhook":
-		return r.alerts.Webhook.Enabled
-	}
-	return r.alerts.Console.Enabled
-}
-
-// catchAllChannel returns the channel for alerts that match none of the per-severity routes.
-func (r *renderer) catchAllChannel() string {
-	for _, channel := range []string{"slack", "email", "webhook", "pagerduty", "console"} {
-		if r.enabled(channel) {
-			return channel
-		}
-	}
-	return "nobody"
-}
+// catchAllChannel returns the receiver for alerts that match none of the per-severity routes.
+func (r *renderer) catchAllChannel() string { return cmp.Or(r.alerts.CatchAll(), "nobody") }
 
 func (r *renderer) configureGlobal() {
 	g := yamlnode.Get(r.root, "global")
@@ -147,7 +125,8 @@ func (r *renderer) configureGlobal() {
 			yamlnode.Set(g, "smtp_auth_username", e.Username)
 			yamlnode.Set(g, "smtp_auth_password_file", r.secretFile(e.PasswordFile, "alerts.email.password", "smtp_password", e.Password))
 		}
-		if !e.RequireTLS {
+		// Alertmanager 0.25 would demand STARTTLS even on a connection that is encrypted already.
+		if !e.RequireTLS || e.Port == config.ImplicitTLSPort {
 			yamlnode.Set(g, "smtp_require_tls", false)
 		}
 	} else {
@@ -188,10 +167,20 @@ func (r *renderer) configureRoutes() {
 			yamlnode.Drop(route, "group_interval")
 		}
 		if severity == "info" {
-			yamlnode.Set(route, "group_interval", formatDuration(max(30*time.Minute, r.alerts.DedupWindow)))
+			yamlnode.Set(route, "group_interval", formatDuration(r.infoInterval()))
 		}
 		r.setRouteChannels(route, r.alerts.Routes[severity])
 	}
+}
+
+// infoInterval returns the group_interval for informational alerts. Alertmanager repeats nothing sooner than that,
+// so a short repeat_interval lowers it.
+func (r *renderer) infoInterval() time.Duration {
+	interval := 30 * time.Minute
+	if r.alerts.RepeatInterval > 0 {
+		interval = min(interval, r.alerts.RepeatInterval)
+	}
+	return max(interval, r.alerts.DedupWindow)
 }
 
 // watchdogReceiver returns the name of the receiver for the watchdog alert.
@@ -225,6 +214,8 @@ func (r *renderer) setRouteChannels(route *yaml.Node, channels []string) {
 	channels = slices.SortedFunc(slices.Values(channels), func(a, b string) int {
 		return cmp.Compare(slices.Index(config.Channels, a), slices.Index(config.Channels, b))
 	})
+	channels = slices.Compact(channels)
+
 	shared := yamlnode.Get(yamlnode.Items(yamlnode.Get(route, "routes"))[0], "routes")
 	shared.Content = nil
 	for i, c := range channels {

@@ -93,6 +93,14 @@ func TestGroupIntervalFollowsDedupWindow(t *testing.T) {
 	}
 }
 
+func TestShortRepeatIntervalAppliesToInfo(t *testing.T) {
+	for repeat, want := range map[string]string{"10m": "10m", "4h": "30m", "1m": "5m"} {
+		if got := groupIntervals(t, "alerts: {repeat_interval: "+repeat+"}")[`[severity = "info"]`]; got != want {
+			t.Errorf("with %s, the group_interval is %s, want %s", repeat, got, want)
+		}
+	}
+}
+
 // groupIntervals renders a configuration, and returns the intervals of the routes below the top, by their matchers.
 func groupIntervals(t *testing.T, text string) map[string]any {
 	t.Helper()
@@ -131,7 +139,7 @@ var renderings = map[string]struct {
 	"nothing":        {only(""), map[string]string{"critical": "nobody", "odd": "nobody", "watchdog": "nobody"}},
 	"webhook and console": {func(a *config.Alerts) {
 		a.Webhook = config.Webhook{Enabled: true, URL: "https://hook.example.com/x", Headers: map[string]config.Secret{"Authorization": "Bearer tttt", "X-Team": "tttt"}}
-		a.Routes["critical"], a.Routes["warning"], a.WatchdogFile = []string{"console", "webhook"}, []string{"webhook"}, ""
+		a.Routes["critical"], a.Routes["warning"], a.WatchdogFile = []string{"console", "webhook"}, []string{"webhook", "webhook"}, ""
 	}, map[string]string{"critical": "webhook,console", "warning": "webhook", "info": "email,console", "odd": "slack", "watchdog": "webhook"}},
 	"mail without a login": {func(a *config.Alerts) {
 		only("email")(a)

@@ -6,10 +6,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// versionRequirements returns a sentence for each setting that does not work in Alertmanager 0.25, the oldest
+// VersionRequirements returns a sentence for each setting that does not work in Alertmanager 0.25, the oldest
 // version that the manual covers. Settings that need url_file are among them: 0.25 would accept an inline URL
 // instead, but the URL is a secret and must not appear in the configuration.
-func versionRequirements(a config.Alerts) []string {
+func VersionRequirements(a config.Alerts) []string {
 	const refused = ": earlier versions fail to start if the configuration contains "
 	var all []string
 
@@ -18,11 +18,12 @@ func versionRequirements(a config.Alerts) []string {
 	}
 	if a.Webhook.Enabled {
 		all = append(all, "alerts.webhook requires Alertmanager 0.26"+refused+"url_file.")
-		for name, value := range a.Webhook.Headers {
-			if _, _, ok := splitAuthorization(name, value); !ok {
-				all = append(all, "alerts.webhook.headers requires Alertmanager 0.28"+refused+"http_headers.")
-				break
-			}
+
+		switch headers := a.Webhook.SplitHeaders(); {
+		case len(headers.Others) > 0:
+			all = append(all, "alerts.webhook.headers requires Alertmanager 0.28"+refused+"http_headers.")
+		case usernameIsSecret(headers):
+			all = append(all, "alerts.webhook.headers requires Alertmanager 0.27"+refused+"username_file.")
 		}
 	}
 	if a.Email.Enabled && a.Email.Username != "" && a.Email.PasswordFile != "" {

@@ -23,7 +23,9 @@ func TestRenderListsRequiredAlertmanagerVersions(t *testing.T) {
 		"a password file": {alerts: config.Alerts{Email: everything().Email}, versions: "0.27"},
 		"the watchdog":    {alerts: config.Alerts{WatchdogFile: "/url"}, versions: "0.26"},
 		"a bearer token":  {alerts: hook("authorization", "Bearer a"), versions: "0.26"},
-		"a bare token":    {alerts: hook("Authorization", "a"), versions: "0.26 0.28"},
+		"a bare token":    {alerts: hook("Authorization", "a"), versions: "0.26"},
+		"a Basic login":   {alerts: hook("Authorization", "Basic b3BzOmE6Yg=="), versions: "0.26"},
+		"a key as user":   {alerts: hook("Authorization", "Basic a2V5Og=="), versions: "0.26 0.27"},
 		"another header":  {alerts: hook("X-Team", "a b"), versions: "0.26 0.28"},
 	} {
 		d, err := routing.Render(bundled, c.alerts, routing.Options{SecretsDir: "/secrets"})

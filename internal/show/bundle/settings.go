@@ -86,6 +86,22 @@ func (d templateData) SecretsDir() string {
 	return ""
 }
 
+// BundledRouteKeys returns the keys that the user has set, and that only the bundled routes follow.
+func (d templateData) BundledRouteKeys() []string {
+	keys := []string{"alerts.dedup_window", "alerts.repeat_interval", "alerts.routes.critical", "alerts.routes.warning", "alerts.routes.info"}
+	if d.Config.Alerts().Console.Enabled {
+		keys = append(keys, "alerts.console.enabled", "alertmanager.webhook_token_file")
+	}
+
+	var set []string
+	for _, v := range d.Config.Values() {
+		if v.Origin.Source != config.Default && slices.Contains(keys, v.Key) {
+			set = append(set, v.Key)
+		}
+	}
+	return set
+}
+
 // TargetLabels returns the keep_labels that have the same value in all clusters. Setting them on the scrape
 // target also adds them to alerts about the exporter itself, which have no cluster to inherit them from.
 func (d templateData) TargetLabels() map[string]string {

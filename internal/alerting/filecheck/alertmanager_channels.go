@@ -1,0 +1,82 @@
+package filecheck
+
+import (
+	"cmp"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// checkHTTPConfig reports logins and headers for which Alertmanager rejects the whole file.
+func (c *amChecker) checkHTTPConfig(n *yaml.Node, path, key string) {
+	if key != "http_config" {
+		return
+	}
+
+	authorization := yamlnode.Get(n, "authorization")
+	if strings.EqualFold(strings.TrimSpace(yamlnode.Text(authorization, "type")), config.BasicScheme) {
+		c.addProblem(authorization, path+".authorization.type", "must not be Basic: use basic_auth")
+	}
+	if authorization != nil && yamlnode.Get(n, "basic_auth") != nil {
+		c.addProblem(authorization, path+".authorization", "cannot be combined with basic_auth")
+	}
+
+	yamlnode.Each(yamlnode.Get(n, "http_headers"), path+".http_headers", func(name, _ *yaml.Node, path string) {
+		if config.IsReservedHeader(name.Value) {
+			c.addProblem(name, path, "Alertmanager does not allow this header to be set")
+		}
+	})
+}
+
+// checkSmarthost checks the address of a mail server.
+func (c *amChecker) checkSmarthost(n *yaml.Node, path, key string) {
+	if strings.TrimPrefix(key, "smtp_") != "smarthost" || n.Value == "" {
+		return
+	}
+
+	host, port, err := net.SplitHostPort(n.Value)
+	_, notIP := netip.ParseAddr(host)
+	invalidHost := notIP != nil && strings.ContainsAny(host, ":/@, ")
+	if err != nil || port == "" || invalidHost {
+		c.addProblem(n, path, "is not an address like smtp.example.com:587")
+	}
+}
+
+// MailWarnings reports TLS settings that keep email from being sent. These are only warnings, because the
+// outcome depends on the mail server or on Alertmanager's version.
+func MailWarnings(file string) error {
+	c := &amChecker{checker: checker{file: file}}
+	for _, top := range c.parseDocuments() {
+		yamlnode.Walk(top, yaml.MappingNode, "", "", func(n *yaml.Node, path, key string) {
+			if key == "email_configs" {
+				c.checkMailTLS(n, yamlnode.Get(top, "global"), path)
+			}
+		})
+	}
+	return c.err()
+}
+
+func (c *amChecker) checkMailTLS(email, global *yaml.Node, path string) {
+	setting := func(key string) string { return cmp.Or(yamlnode.Text(email, key), yamlnode.Text(global, "smtp_"+key)) }
+	host, port, err := net.SplitHostPort(setting("smarthost"))
+	if err != nil || setting("force_implicit_tls") != "" {
+		return // checkSmarthost reports the first, and with the second the port says nothing about TLS.
+	}
+
+	implicitTLS := port == strconv.Itoa(config.ImplicitTLSPort)
+	startTLS := !slices.Contains([]string{"false", "no", "off"}, strings.ToLower(setting("require_tls")))
+	loginNeedsTLS := setting("auth_username") != "" && config.PlainLoginNeedsTLS(host)
+	switch {
+	case implicitTLS && startTLS:
+		c.addProblem(email, path, "older versions of Alertmanager, such as 0.25, send no email to port 465 unless require_tls is false; TLS is used anyway")
+	case !implicitTLS && !startTLS && loginNeedsTLS:
+		c.addProblem(email, path, "require_tls is false, and Alertmanager refuses a PLAIN login without TLS, so most servers will get no email")
+	}
+}
