@@ -1426,12 +1426,27 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # An hour leaves time for the first backup of a new cluster. A location that
-      # cannot be read counts as empty.
+      # Since when the first backup has been awaited. It is -Inf once there was a backup or the alert
+      # has fired, so that backups that vanish are not mistaken for a new cluster.
+      - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
+        expr: >-
+          (
+            -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+            or min by (cluster) (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
+            or time() * group by (cluster) (etcd_monitor_snapshots)
+          )
+          and on (cluster) last_over_time(etcd_monitor_snapshots[15m])
+
+      # The first backup may take as long as a backup may be old, of which `for` is the last hour.
+      # A location that cannot be read gets only that hour.
       - alert: EtcdSnapshotNeverTaken
         expr: >-
           max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])
           or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
+          unless on (cluster) (
+            time() - etcd_monitor:first_snapshot_awaited_timestamp_seconds
+            < on (cluster) etcd_monitor:threshold{name="snapshot_max_age_seconds"} - 3600
+          )
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
         annotations:
@@ -1480,10 +1495,31 @@ groups:
   - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
     rules:
       # The histogram bucket that represents max_latency_seconds: the smallest bound
-      # that is not below it. Prometheus 2 writes whole numbers as 1, Prometheus 3
-      # as 1.0.
+      # that is not below it, or else the last. Prometheus 2 writes whole numbers as 1,
+      # Prometheus 3 as 1.0.
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
+        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0005)
+        labels: {le: "0.0005"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.0005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.001)
+        labels: {le: "0.001"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.001 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.002)
+        labels: {le: "0.002"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.002 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0025)
+        labels: {le: "0.0025"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.0025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.005)
+        labels: {le: "0.005"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.01)
+        labels: {le: "0.01"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.01 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.02)
+        labels: {le: "0.02"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.02 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
         labels: {le: "0.025"}
       - record: etcd_monitor:latency_bound
         expr: max by (cluster) (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
@@ -1492,7 +1528,10 @@ groups:
         expr: max by (cluster) (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
         labels: {le: "0.1"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
+        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.2)
+        labels: {le: "0.2"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
         labels: {le: "0.25"}
       - record: etcd_monitor:latency_bound
         expr: max by (cluster) (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
@@ -1504,8 +1543,20 @@ groups:
         expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
         labels: {le: "1.0"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"})
+        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
+        labels: {le: "2"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
+        labels: {le: "2.0"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2.5)
         labels: {le: "2.5"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "5"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "5.0"}
 
   - name: etcd-monitor-probes
     rules:
@@ -1532,11 +1583,32 @@ groups:
         expr: >-
           etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
             sum by (cluster, member, op) (
-              rate(etcd_monitor_probe_duration_seconds_bucket{le=~"0[.](025|05|1|25|5)|1|1[.]0|2[.]5"}[5m])
+              rate(etcd_monitor_probe_duration_seconds_bucket[5m])
               and on (cluster, le) etcd_monitor:latency_bound
             )
             or ((
               (
+                histogram_fraction(0, 0.0005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.0005"}
+              ) or (
+                histogram_fraction(0, 0.001, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.001"}
+              ) or (
+                histogram_fraction(0, 0.002, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.002"}
+              ) or (
+                histogram_fraction(0, 0.0025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.0025"}
+              ) or (
+                histogram_fraction(0, 0.005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.005"}
+              ) or (
+                histogram_fraction(0, 0.01, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.01"}
+              ) or (
+                histogram_fraction(0, 0.02, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.02"}
+              ) or (
                 histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="0.025"}
               ) or (
@@ -1545,6 +1617,9 @@ groups:
               ) or (
                 histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="0.1"}
+              ) or (
+                histogram_fraction(0, 0.2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.2"}
               ) or (
                 histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="0.25"}
@@ -1555,8 +1630,14 @@ groups:
                 histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="1"}
               ) or (
+                histogram_fraction(0, 2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="2"}
+              ) or (
                 histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              ) or (
+                histogram_fraction(0, 5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="5"}
               )
             ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
             or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
@@ -1620,16 +1701,16 @@ groups:
       # This is per member, to distinguish one slow member from a slow cluster. With only one probe
       # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-      # must be beyond that bucket. That can be checked only for limits above 10 ms.
+      # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
       # The timeouts of a member that was down raise its percentile, but must not fire this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
-          etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
-          and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
-          unless on (cluster, member, op) (
-            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
-            and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+          (
+            etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+            or etcd_monitor:probe_latency_seconds:p99 >= 5
           )
+          and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
+          unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
           unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
@@ -1668,11 +1749,11 @@ groups:
           or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
-          # Otherwise their latency decides.
+          # Otherwise their latency decides. The percentile cannot exceed the last bound, 5 s.
           or on (cluster, op) (
             histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
             or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
-          ) > bool on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+          ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
 
       # There are enough probes and enough history, and no outage page already reports that requests
       # are failing.
@@ -1958,12 +2039,17 @@ groups:
       # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
       # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
+      # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
       - alert: EtcdPeerRoundTripSlow
         expr: >-
           0.0001 * 2 ^ (ceil(log2((
             histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
             or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
           ) / 0.0001)) - 1) >= 0.15
+          unless 0.0001 * 2 ^ (ceil(log2((
+            histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+          ) / 0.0001)) - 1) < on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
         for: 6m
         keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
@@ -2064,9 +2150,25 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # etcd counts an apply as slow if it takes more than 100 ms.
+      # etcd counts a request as slow if it takes more than 100 ms, including the time that a read
+      # waits for the leader. A read may wait for the one before it too, so where hardly any is faster
+      # than 50 ms, distance alone can make all of them count.
       - alert: EtcdSlowApplies
-        expr: max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+        expr: |-
+          max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+          unless on (cluster, member) (
+            # The member is far from a quorum, and the limit allows for that.
+            (
+              histogram_quantile(0.1, rate(etcd_monitor_probe_duration_seconds_bucket{op="read_linearizable"}[5m]))
+              or histogram_quantile(0.1, rate(etcd_monitor_probe_duration_seconds{op="read_linearizable"}[5m]))
+            ) > 0.05
+            and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.1
+            # Reads can account for the slow requests. There are at least as many as our own.
+            and on (cluster, member) rate(etcd_monitor_member_slow_applies_total[5m]) - on (cluster, member) group_left () max by (cluster, member) (
+              sum by (cluster, member) (max by (cluster, member, method, code) (rate(etcd_monitor_member_grpc_requests_total{method=~"Range|RangeStream|Txn"}[5m])))
+              or etcd_monitor:probes_answered:rate5m{op="read_linearizable"}
+            ) <= 0.1
+          )
         for: 10m
         labels: {severity: warning, origin: exporter, kind: slow_applies, type: high_latency}
         annotations:

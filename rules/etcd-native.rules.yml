@@ -638,13 +638,14 @@ groups:
           # A stuck disk has no percentile.
           unless etcd_server:wal_fsync_stuck
 
-      # Whether syncs took over a quarter of a second in the last two minutes, 1 or 0.
+      # Whether syncs took over about half the critical limit in the last two minutes, 1 or 0. For the
+      # default limit, the divisor makes that the bucket bound of 256 ms.
       - record: etcd_server:wal_fsync_slow:ongoing
         expr: >-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
             histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[2m])) >= 0
             or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
-          , "was", "", "job"), "job", "", "cluster", ".+")) > bool 0.256
+          , "was", "", "job"), "job", "", "cluster", ".+")) / 0.512 > bool 0.5
 
       # Tested in rules/tests/native_latency.yml and native_unseen.yml.
       - alert: EtcdServerWALFsyncSlow
@@ -828,11 +829,23 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # etcd counts an apply as slow if it takes more than 100 ms.
+      # etcd counts a request as slow if it takes more than 100 ms, including the up to four round
+      # trips that a read waits for. If a peer is that far away, only the slow requests that reads
+      # cannot account for are counted. Health checks read without gRPC, so one a second is allowed
+      # for. EtcdServerPeerRoundTripSlow judges the distance itself.
       - alert: EtcdServerSlowApplies
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             rate(etcd_server_slow_apply_total[5m]) > 0.1
+            unless (
+              rate(etcd_server_slow_apply_total[5m]) - on (cluster, job, instance) group_left () sum by (cluster, job, instance) (
+                max by (cluster, job, instance, grpc_method, grpc_code) (rate(grpc_server_handled_total{grpc_method=~"Range|RangeStream|Txn"}[5m]))
+              ) <= 1.1
+              and on (cluster, job, instance) (
+                histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
+                or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m]))
+              ) > 0.0256
+            )
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: slow_applies, type: high_latency}
@@ -848,12 +861,17 @@ groups:
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # Each election causes a burst of slow reads. In a rolling restart, these bursts could
-      # together outlast `for`.
+      # together outlast `for`. etcd asks again after half a second, which two long round trips
+      # can exceed. EtcdServerPeerRoundTripSlow judges those.
       - alert: EtcdServerSlowReadIndex
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             increase(etcd_server_slow_read_indexes_total[5m]) > 5
             unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
+            unless on (cluster, job, instance) (
+              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
+              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m]))
+            ) > 0.2048
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 6m
         labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}

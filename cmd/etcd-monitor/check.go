@@ -83,7 +83,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 	printAccess(stdout, f, c.serve.listeners(f))
 	printRemedies(stdout, f)
-	for _, note := range config.RoundedLimits(f) {
+	for _, note := range config.LimitNotes(f) {
 		fmt.Fprintf(stdout, "%s: note: %s: %s\n", note.Origin, note.Key, note.Message)
 	}
 	return nil

@@ -18,3 +18,19 @@ func TestCheckConfigReportsLimitsRoundedToBuckets(t *testing.T) {
 		t.Errorf("exit code %d, want 0 and %q\n%s%s", code, want, stdout, stderr)
 	}
 }
+
+func TestCommandsNameLimitsThatDoNotReachTheRules(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "etcd-monitor.yml")
+	write(t, file, "monitoring: {thresholds: {db_quota_ratio_warning: 0.7}}\nprometheus: {native_limits: {backend_commit_p99_seconds: 25ms}}")
+
+	for want, args := range map[string][]string{
+		"set prometheus.native_limits.db_quota_ratio_warning too": {"render", "rules", "native", "--config.file=" + file},
+		"25ms acts like 32ms":          {"render", "prometheusrule", "native", "--config.file=" + file},
+		"acts like the default of 0.8": {"check", "config", file, "--no-collector.thresholds"},
+	} {
+		code, stdout, stderr := runCommand(t, args...)
+		if code != cli.ExitOK || !strings.Contains(stdout+stderr, want) {
+			t.Errorf("%q: exit code %d, want 0 and %q\n%s", args, code, want, stderr)
+		}
+	}
+}

@@ -79,6 +79,8 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Config, err = r.settings.loadAndWarn(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
 		return b, err
 	}
+	r.settings.Print(stderr, config.NativeLimitNotes(b.Config))
+
 	configFile, err := filepath.Abs(r.settings.file)
 	if err != nil {
 		return b, err

@@ -90,6 +90,10 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 		case *name != rules.APIServer && len(o.Quotas) > 0:
 			return nil, cli.UsageError(fmt.Errorf("--quota applies only to the apiserver rule set: the %s rules read the quota from metrics", *name))
 		}
+
+		if *name == rules.Native {
+			s.Print(stderr, config.NativeLimitNotes(c))
+		}
 		return format(*name, o)
 	})
 }

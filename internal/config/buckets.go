@@ -3,91 +3,86 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
-// sloBucketBounds are the bucket bounds of the probe latency histogram, in seconds. The rules choose one of
-// these bounds for the latency SLO and record it as etcd_monitor:latency_bound.
-var sloBucketBounds = []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5}
+// probeBucketBounds are the bucket bounds of the probe latency histogram, in seconds. The rules choose one of
+// them as the latency limit and record it as etcd_monitor:latency_bound.
+var probeBucketBounds = []float64{0.0005, 0.001, 0.002, 0.0025, 0.005, 0.01, 0.02, 0.025, 0.05, 0.1, 0.2, 0.25, 0.5, 1, 2, 2.5, 5}
 
-// bucketedLimit describes a latency limit in the native rules (the alerts on etcd's own metrics) that is
-// effectively rounded, because its alert compares it with the lower bound of a histogram bucket.
-type bucketedLimit struct {
-	alert string
-	// lastBucketStart is the lower bound of the last finite bucket, in seconds. Each bound is twice the one before it.
-	lastBucketStart float64
-	// alsoChecksMean is true if the alert also fires when the mean reaches the limit.
-	alsoChecksMean bool
+// These are the bounds of etcd's histograms, in seconds. Each lacks the last one, because the alerts use the
+// lower bound of a bucket.
+var (
+	diskBucketBounds = doublingBounds(0.001, 4.096) // etcd 3.7 uses them for requests too
+	peerBucketBounds = doublingBounds(0.0001, 1.6384)
+	grpcBucketBounds = []float64{0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5}
+)
+
+func doublingBounds(first, last float64) (bounds []float64) {
+	for bound := first; bound <= last; bound *= 2 {
+		bounds = append(bounds, bound)
+	}
+	return bounds
 }
 
-var bucketedLimits = map[string]bucketedLimit{
-	ThresholdWALFsyncWarning:  {alert: "EtcdServerWALFsyncSlow", lastBucketStart: 4.096, alsoChecksMean: true},
-	ThresholdWALFsyncCritical: {alert: "EtcdServerWALFsyncSlow", lastBucketStart: 4.096, alsoChecksMean: true},
-	ThresholdBackendCommit:    {alert: "EtcdServerBackendCommitSlow", lastBucketStart: 4.096, alsoChecksMean: true},
-	LimitPeerRoundTrip:        {alert: "EtcdServerPeerRoundTripSlow", lastBucketStart: 1.6384},
-	LimitRequestDuration:      {alert: "EtcdServerGRPCRequestsSlow", lastBucketStart: 4.096},
+// roundingNote explains how the alerts round the named limit, which is in seconds. It returns "" if the limit
+// applies exactly. The names of the rule set's alerts begin with prefix.
+func roundingNote(name string, limit float64, prefix string) string {
+	const unlessMean = ", unless the mean reaches the limit too"
+	switch name {
+	case ThresholdMaxLatency:
+		return actsLike(limit, nextBound(probeBucketBounds, limit), "EtcdProbeLatencyHigh and EtcdLatencySLOBurn")
+	case ThresholdWALFsyncWarning, ThresholdWALFsyncCritical:
+		return lowerBoundNote(diskBucketBounds, limit, prefix+"WALFsyncSlow", unlessMean)
+	case ThresholdBackendCommit:
+		return lowerBoundNote(diskBucketBounds, limit, prefix+"BackendCommitSlow", unlessMean)
+	case LimitPeerRoundTrip:
+		return lowerBoundNote(peerBucketBounds, limit, prefix+"PeerRoundTripSlow", "")
+	case LimitRequestDuration:
+		return lowerBoundNote(diskBucketBounds, limit, prefix+"GRPCRequestsSlow", ", unless etcd runs with --metrics=extensive")
+	}
+	return ""
 }
 
-// RoundedLimits returns a note for each limit that an alert cannot apply exactly, because it is not the bound
-// of a histogram bucket. Limits that have their default value are left out.
-func RoundedLimits(f *File) []Warning {
-	d := f.c.doc
-	var notes []Warning
-	add := func(path, message string) {
-		note := Warning{Origin: d.settings[path].origin, Key: path, Message: message}
-		if message != "" && !slices.Contains(notes, note) {
-			notes = append(notes, note)
-		}
+// grpcRoundingNote is like roundingNote for the request limit, if etcd exports gRPC's histogram. The alert still
+// rounds the limit as for etcd's own, and requests anywhere in the gRPC bucket around the result can reach it.
+func grpcRoundingNote(limit float64) string {
+	rounded := nextBound(doublingBounds(0.001, 16.384), limit)
+	next, _ := slices.BinarySearch(grpcBucketBounds, rounded)
+	if next == 0 || rounded > 10 {
+		return "is outside the buckets that EtcdServerGRPCRequestsSlow uses if etcd runs with --metrics=extensive"
 	}
-
-	for _, cluster := range d.clusterPaths() {
-		path := d.effectivePath(cluster + ".thresholds.max_latency_ms")
-		add(path, sloRoundingNote(d.thresholds(cluster).Value(ThresholdMaxLatency)))
-	}
-
-	for _, spec := range nativeLimitSpecs {
-		path := nativeLimitsKey + "." + spec.Name
-		limit := toFloat(d.settings[path].value)
-		if bucketed, ok := bucketedLimits[spec.Name]; ok && limit != spec.Value {
-			add(path, bucketed.note(limit))
-		}
-	}
-	return notes
+	return actsLike(limit, grpcBucketBounds[next-1], "EtcdServerGRPCRequestsSlow if etcd runs with --metrics=extensive")
 }
 
-// sloRoundingNote explains how the latency SLO rounds limit, which is in seconds. It returns "" if the limit
-// applies exactly.
-func sloRoundingNote(limit float64) string {
-	next, exact := slices.BinarySearch(sloBucketBounds, limit)
-	if exact {
+// lowerBoundNote is the note for an alert that compares its limit with the lower bound of a bucket.
+func lowerBoundNote(bounds []float64, limit float64, alert, exception string) string {
+	const outside = "is %s %s, the %s value that %s can derive from etcd's histogram buckets, so the alert may %s fire"
+	switch first, last := bounds[0], bounds[len(bounds)-1]; {
+	case limit > last:
+		return fmt.Sprintf(outside, "above", formatSeconds(last), "highest", alert, "never")
+	case limit < first:
+		return fmt.Sprintf(outside, "below", formatSeconds(first), "lowest", alert, "always")
+	}
+	return actsLike(limit, nextBound(bounds, limit), alert+exception)
+}
+
+// nextBound returns the smallest bound that is not below limit, or else the last.
+func nextBound(bounds []float64, limit float64) float64 {
+	next, _ := slices.BinarySearch(bounds, limit)
+	return bounds[min(next, len(bounds)-1)]
+}
+
+func actsLike(limit, bound float64, where string) string {
+	written, applied := formatSeconds(limit), formatSeconds(bound)
+	if written == applied {
 		return ""
 	}
-	return roundingNote(limit, sloBucketBounds[min(next, len(sloBucketBounds)-1)], "EtcdLatencySLOBurn")
+	return fmt.Sprintf("%s acts like %s (a histogram bucket boundary) in %s", written, applied, where)
 }
 
-// note explains how the alert rounds limit, which is in seconds. It returns "" if the limit applies exactly.
-func (b bucketedLimit) note(limit float64) string {
-	if limit > b.lastBucketStart {
-		return fmt.Sprintf("is above %s, the highest value that %s can derive from etcd's histogram buckets, so the alert may never fire",
-			formatSeconds(b.lastBucketStart), b.alert)
-	}
-
-	bound := b.lastBucketStart
-	for bound > limit && bound/2 >= limit {
-		bound /= 2
-	}
-
-	switch {
-	case bound-limit < 1e-9: // The conversion of a duration to seconds is not exact.
-		return ""
-	case b.alsoChecksMean:
-		return roundingNote(limit, bound, b.alert) + ", unless the mean reaches the limit too"
-	}
-	return roundingNote(limit, bound, b.alert)
-}
-
-func roundingNote(limit, bound float64, alert string) string {
-	return fmt.Sprintf("%s acts like %s (a histogram bucket boundary) in %s", formatSeconds(limit), formatSeconds(bound), alert)
-}
+// listBounds formats bounds for the reference.
+func listBounds(bounds []float64) string { return strings.Join(mapSlice(bounds, formatSeconds), ", ") }
 
 func formatSeconds(seconds float64) string {
 	if seconds >= 1 {

@@ -10,9 +10,10 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-func TestLimitsBetweenBucketBoundsCauseWarnings(t *testing.T) {
+func TestLimitsThatDoNotApplyAsWrittenGetNotes(t *testing.T) {
 	native := func(limits string) string { return "prometheus: {native_limits: {" + limits + "}}" }
 	latency := func(ms string) string { return "monitoring: {thresholds: {max_latency_ms: " + ms + "}}\n" }
+	exporter := func(limits string) string { return "monitoring: {thresholds: {" + limits + "}}" }
 	const clusters = `clusters:
 - {name: a, endpoints: ["127.0.0.1:1"]}
 - {name: b, endpoints: ["127.0.0.1:2"]}
@@ -21,12 +22,26 @@ func TestLimitsBetweenBucketBoundsCauseWarnings(t *testing.T) {
 	for text, want := range map[string][]string{
 		"{}":            nil,
 		latency("250"):  nil,
-		latency("5"):    {"5ms acts like 25ms"},
-		latency("4000"): {"4s acts like 2.5s"},
-		latency("200") + clusters: {
-			"monitoring.thresholds.max_latency_ms: 200ms acts like 250ms",
+		latency("5"):    nil,
+		latency("200"):  nil,
+		latency("9000"): {"9s acts like 5s"},
+		latency("4000"): {"4s acts like 5s"},
+		latency("300") + clusters: {
+			"monitoring.thresholds.max_latency_ms: 300ms acts like 500ms",
 			"clusters[2].thresholds.max_latency_ms: 60ms acts like 100ms",
 		},
+
+		exporter("wal_fsync_p99_seconds_warning: 10ms"):  {"10ms acts like 16ms"},
+		exporter("wal_fsync_p99_seconds_warning: 0.5ms"): {"is below 1ms"},
+		exporter("wal_fsync_p99_seconds_critical: 500"):  {"is above 4.096s"},
+		exporter("backend_commit_p99_seconds: 25ms"):     {"32ms (a histogram bucket boundary) in EtcdBackendCommitSlow"},
+		exporter("db_quota_ratio_warning: 0.9"):          nil,
+		exporter("db_quota_ratio_warning: 0.93"):         {"0.93 acts like 0.9 "},
+		exporter("min_disk_space_percent: 15"):           {"15 acts like 20 "},
+		exporter("min_disk_space_percent: 20"):           nil,
+		exporter("max_error_rate: 0.01"):                 nil,
+		exporter("max_error_rate: 0.1"):                  {"still pages at 0.0144"},
+		exporter("min_available_nodes: 1"):               {"still fires"},
 
 		native("wal_fsync_p99_seconds_critical: 500ms"): nil,
 		native("wal_fsync_p99_seconds_critical: 300ms"): {"wal_fsync_p99_seconds_critical: 300ms acts like 512ms"},
@@ -37,10 +52,11 @@ func TestLimitsBetweenBucketBoundsCauseWarnings(t *testing.T) {
 		native("peer_round_trip_p99_seconds: 51.2ms"):   nil,
 		native("peer_round_trip_p99_seconds: 2s"):       {"is above 1.6384s"},
 		native("peer_round_trip_p99_seconds: 1.6384s"):  nil,
-		native("request_p99_seconds: 3s"):               {"acts like 4.096s"},
-		native("request_p99_seconds: 1.024s"):           nil,
-		native("request_p99_seconds: 2.048s"):           nil,
-		native("request_p99_seconds: 4.096s"):           nil,
+		native("request_p99_seconds: 3s"):               {"acts like 4.096s", "acts like 2.5s"},
+		native("request_p99_seconds: 500ms"):            {"acts like 512ms"},
+		native("request_p99_seconds: 1.024s"):           {"acts like 1s (a histogram bucket boundary) in EtcdServerGRPCRequestsSlow if"},
+		native("request_p99_seconds: 2.048s"):           {"acts like 1s (a histogram bucket boundary) in EtcdServerGRPCRequestsSlow if"},
+		native("request_p99_seconds: 4.096s"):           {"acts like 2.5s (a histogram bucket boundary) in EtcdServerGRPCRequestsSlow if"},
 		native("watchers: 3"):                           nil,
 	} {
 		f, _, err := loadText(text)
@@ -48,7 +64,7 @@ func TestLimitsBetweenBucketBoundsCauseWarnings(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		got := mapSlice(RoundedLimits(f), Warning.String)
+		got := mapSlice(LimitNotes(f), Warning.String)
 		if !slices.EqualFunc(got, want, strings.Contains) {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
@@ -83,7 +99,7 @@ func TestSLOBucketBoundsMatchRules(t *testing.T) {
 		}
 	}
 
-	if got := slices.Compact(bounds); !slices.Equal(got, sloBucketBounds) {
-		t.Errorf("the rules have the bounds %v, want %v", got, sloBucketBounds)
+	if got := slices.Compact(bounds); !slices.Equal(got, probeBucketBounds) {
+		t.Errorf("the rules have the bounds %v, want %v", got, probeBucketBounds)
 	}
 }

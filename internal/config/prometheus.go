@@ -40,7 +40,7 @@ var prometheusKeys = []key{
 		path: nativeLimitsKey, kind: kindSection,
 		doc: "Limits for the native rules, which cannot read the exporter's thresholds. " +
 			"The limits are written into the rules at render time. " +
-			"A duration is effectively rounded up to the next histogram bucket boundary; " +
+			"A duration is effectively rounded to a histogram bucket boundary; " +
 			"`check config` prints that boundary if you change the duration.",
 	},
 }
@@ -69,11 +69,13 @@ var nativeLimitSpecs = append(
 	},
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: checkPositive,
-		doc: "Maximum round-trip time between members. The alert fires if most round trips take longer.",
+		doc: "Maximum round-trip time between members. The alert fires if most round trips take longer. " +
+			"The bucket boundaries are " + listBounds(peerBucketBounds) + ".",
 	},
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitRequestDuration, Value: 1}, kind: kindSeconds, def: "1s", check: checkPositive,
-		doc: "Maximum 99th percentile request latency.",
+		doc: "Maximum 99th percentile request latency. The bucket boundaries are those of fsyncs or, " +
+			"if etcd exports extensive metrics, " + listBounds(grpcBucketBounds) + ".",
 	},
 )
 

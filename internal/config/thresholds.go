@@ -59,7 +59,8 @@ var thresholdSpecs = []thresholdSpec{
 		key:       "max_latency_ms",
 		flag:      "max-latency-ms",
 		kind:      kindNumber, def: "100", check: checkPositive, toBaseUnit: fromMilliseconds,
-		doc: "Maximum 99th percentile probe latency, in milliseconds.",
+		doc: "Maximum 99th percentile probe latency, in milliseconds. " +
+			"Alerts round it up to a histogram bucket boundary: " + listBounds(probeBucketBounds) + ".",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxDBSize, Value: 8192 << 20},
@@ -80,7 +81,7 @@ var thresholdSpecs = []thresholdSpec{
 		key:       "max_leader_changes_per_hour",
 		flag:      "max-leader-changes",
 		kind:      kindNumber, def: "3", check: checkPositive, toBaseUnit: identity,
-		doc: "Maximum number of leader changes per hour.",
+		doc: "Maximum number of leader changes per hour. It rises by one for each member beyond three, to allow for a rolling restart.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdMaxErrorRatio, Value: 0.05},
@@ -122,7 +123,9 @@ var thresholdSpecs = []thresholdSpec{
 		key:       "wal_fsync_p99_seconds_warning",
 		flag:      "threshold.wal-fsync-p99-seconds-warning",
 		kind:      kindSeconds, def: "100ms", check: checkPositive, toBaseUnit: identity,
-		doc: "Warning threshold for the 99th percentile WAL fsync duration.",
+		doc: "Warning threshold for the 99th percentile WAL fsync duration. " +
+			"Unless the mean reaches them too, alerts round the fsync and commit thresholds up to a histogram bucket boundary: " +
+			listBounds(diskBucketBounds) + ".",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdWALFsyncCritical, Value: 0.5},
@@ -143,7 +146,7 @@ var thresholdSpecs = []thresholdSpec{
 		key:       "watchers",
 		flag:      "threshold.watchers",
 		kind:      kindNumber, def: "10000", check: checkPositive, toBaseUnit: identity,
-		doc: "Maximum number of watchers per member.",
+		doc: "Maximum number of watchers per member. Alerts also require that the number has grown.",
 	},
 	{
 		Threshold: Threshold{Name: ThresholdLeases, Value: 100_000},

@@ -74,6 +74,8 @@ clusters:
 ` + "```" + `
 
 [Configuration](configuration.md#monitoring) lists all thresholds and their flags. The limits for the native rules are written into the rule file. To change them, set ` + "`prometheus.native_limits`" + ` and render the rules again.
+
+A latency limit is exact at the bucket boundaries that the reference lists. If a limit lies between two of them, or a stricter one comes first, ` + "`check config`" + ` and the log name the limit that applies. If Prometheus stores only native histograms, probes up to 16 % faster than their limit may count as slow. [Members in distant regions](tuning.md#members-in-distant-regions) need higher limits.
 `
 
 var sections = []struct{ file, about string }{

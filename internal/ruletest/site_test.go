@@ -35,7 +35,7 @@ func TestEveryNativeLimitAppearsInRenderedRules(t *testing.T) {
 	text := renderFor(t, rules.Native, promql.Site{Limits: limits})
 	for name, value := range limits {
 		want := 1
-		if name == config.ThresholdWatchers { // A jump and a steady leak share the limit.
+		if name == config.ThresholdWatchers || name == config.ThresholdWALFsyncCritical { // Two rules share each of these.
 			want = 2
 		}
 

@@ -22,12 +22,27 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # An hour leaves time for the first backup of a new cluster. A location that
-      # cannot be read counts as empty.
+      # Since when the first backup has been awaited. It is -Inf once there was a backup or the alert
+      # has fired, so that backups that vanish are not mistaken for a new cluster.
+      - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
+        expr: >-
+          (
+            -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+            or min by (cluster) (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
+            or time() * group by (cluster) (etcd_monitor_snapshots)
+          )
+          and on (cluster) last_over_time(etcd_monitor_snapshots[15m])
+
+      # The first backup may take as long as a backup may be old, of which `for` is the last hour.
+      # A location that cannot be read gets only that hour.
       - alert: EtcdSnapshotNeverTaken
         expr: >-
           max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])
           or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
+          unless on (cluster) (
+            time() - etcd_monitor:first_snapshot_awaited_timestamp_seconds
+            < on (cluster) etcd_monitor:threshold{name="snapshot_max_age_seconds"} - 3600
+          )
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
         annotations:

@@ -208,12 +208,17 @@ groups:
       # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
       # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
+      # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
       - alert: EtcdPeerRoundTripSlow
         expr: >-
           0.0001 * 2 ^ (ceil(log2((
             histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
             or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
           ) / 0.0001)) - 1) >= 0.15
+          unless 0.0001 * 2 ^ (ceil(log2((
+            histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+          ) / 0.0001)) - 1) < on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
         for: 6m
         keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}

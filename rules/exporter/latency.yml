@@ -5,10 +5,31 @@ groups:
   - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
     rules:
       # The histogram bucket that represents max_latency_seconds: the smallest bound
-      # that is not below it. Prometheus 2 writes whole numbers as 1, Prometheus 3
-      # as 1.0.
+      # that is not below it, or else the last. Prometheus 2 writes whole numbers as 1,
+      # Prometheus 3 as 1.0.
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
+        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0005)
+        labels: {le: "0.0005"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.0005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.001)
+        labels: {le: "0.001"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.001 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.002)
+        labels: {le: "0.002"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.002 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0025)
+        labels: {le: "0.0025"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.0025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.005)
+        labels: {le: "0.005"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.01)
+        labels: {le: "0.01"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.01 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.02)
+        labels: {le: "0.02"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.02 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
         labels: {le: "0.025"}
       - record: etcd_monitor:latency_bound
         expr: max by (cluster) (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
@@ -17,7 +38,10 @@ groups:
         expr: max by (cluster) (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
         labels: {le: "0.1"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
+        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.2)
+        labels: {le: "0.2"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
         labels: {le: "0.25"}
       - record: etcd_monitor:latency_bound
         expr: max by (cluster) (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
@@ -29,8 +53,20 @@ groups:
         expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
         labels: {le: "1.0"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"})
+        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
+        labels: {le: "2"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
+        labels: {le: "2.0"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2.5)
         labels: {le: "2.5"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "5"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "5.0"}
 
   - name: etcd-monitor-probes
     rules:
@@ -57,11 +93,32 @@ groups:
         expr: >-
           etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
             sum by (cluster, member, op) (
-              rate(etcd_monitor_probe_duration_seconds_bucket{le=~"0[.](025|05|1|25|5)|1|1[.]0|2[.]5"}[5m])
+              rate(etcd_monitor_probe_duration_seconds_bucket[5m])
               and on (cluster, le) etcd_monitor:latency_bound
             )
             or ((
               (
+                histogram_fraction(0, 0.0005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.0005"}
+              ) or (
+                histogram_fraction(0, 0.001, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.001"}
+              ) or (
+                histogram_fraction(0, 0.002, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.002"}
+              ) or (
+                histogram_fraction(0, 0.0025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.0025"}
+              ) or (
+                histogram_fraction(0, 0.005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.005"}
+              ) or (
+                histogram_fraction(0, 0.01, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.01"}
+              ) or (
+                histogram_fraction(0, 0.02, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.02"}
+              ) or (
                 histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="0.025"}
               ) or (
@@ -70,6 +127,9 @@ groups:
               ) or (
                 histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="0.1"}
+              ) or (
+                histogram_fraction(0, 0.2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="0.2"}
               ) or (
                 histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="0.25"}
@@ -80,8 +140,14 @@ groups:
                 histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="1"}
               ) or (
+                histogram_fraction(0, 2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="2"}
+              ) or (
                 histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+              ) or (
+                histogram_fraction(0, 5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on (cluster) etcd_monitor:latency_bound{le="5"}
               )
             ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
             or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
@@ -145,16 +211,16 @@ groups:
       # This is per member, to distinguish one slow member from a slow cluster. With only one probe
       # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-      # must be beyond that bucket. That can be checked only for limits above 10 ms.
+      # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
       # The timeouts of a member that was down raise its percentile, but must not fire this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
-          etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
-          and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
-          unless on (cluster, member, op) (
-            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
-            and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+          (
+            etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+            or etcd_monitor:probe_latency_seconds:p99 >= 5
           )
+          and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
+          unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
           unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
@@ -193,11 +259,11 @@ groups:
           or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
-          # Otherwise their latency decides.
+          # Otherwise their latency decides. The percentile cannot exceed the last bound, 5 s.
           or on (cluster, op) (
             histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
             or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
-          ) > bool on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+          ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
 
       # There are enough probes and enough history, and no outage page already reports that requests
       # are failing.

@@ -70,9 +70,25 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # etcd counts an apply as slow if it takes more than 100 ms.
+      # etcd counts a request as slow if it takes more than 100 ms, including the time that a read
+      # waits for the leader. A read may wait for the one before it too, so where hardly any is faster
+      # than 50 ms, distance alone can make all of them count.
       - alert: EtcdSlowApplies
-        expr: max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+        expr: |-
+          max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+          unless on (cluster, member) (
+            # The member is far from a quorum, and the limit allows for that.
+            (
+              histogram_quantile(0.1, rate(etcd_monitor_probe_duration_seconds_bucket{op="read_linearizable"}[5m]))
+              or histogram_quantile(0.1, rate(etcd_monitor_probe_duration_seconds{op="read_linearizable"}[5m]))
+            ) > 0.05
+            and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.1
+            # Reads can account for the slow requests. There are at least as many as our own.
+            and on (cluster, member) rate(etcd_monitor_member_slow_applies_total[5m]) - on (cluster, member) group_left () max by (cluster, member) (
+              sum by (cluster, member) (max by (cluster, member, method, code) (rate(etcd_monitor_member_grpc_requests_total{method=~"Range|RangeStream|Txn"}[5m])))
+              or etcd_monitor:probes_answered:rate5m{op="read_linearizable"}
+            ) <= 0.1
+          )
         for: 10m
         labels: {severity: warning, origin: exporter, kind: slow_applies, type: high_latency}
         annotations:

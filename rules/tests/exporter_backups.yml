@@ -40,7 +40,7 @@ tests:
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
-  - name: no backup for an hour, or a location that cannot be read
+  - name: no backup for an hour while the limit is unknown, or a location that cannot be read
     interval: 5m
     input_series:
       - {series: 'etcd_monitor_snapshots{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x20 1x20'}
@@ -57,6 +57,45 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing",cluster="prod",severity="warning",origin="exporter",kind="snapshot_never_taken",type="backup"}'}
           - {value: 1, labels: 'ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing",cluster="locked",severity="warning",origin="exporter",kind="snapshot_never_taken",type="backup"}'}
       - {eval_time: 2h, expr: 'count by (cluster) (ALERTS{alertname="EtcdSnapshotNeverTaken"})', exp_samples: [{value: 1, labels: '{cluster="locked"}'}]}
+
+  - name: the first backup may take as long as a backup may be old
+    interval: 5m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="daily",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_snapshots{cluster="daily",instance="a:8080",job="etcd-monitor"}', values: '0x300 1x20'}
+      - {series: 'etcd_monitor_cluster_up{cluster="never",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_snapshots{cluster="never",instance="a:8080",job="etcd-monitor"}', values: '0x320'}
+      - {series: 'etcd_monitor_cluster_up{cluster="deleted",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_snapshots{cluster="deleted",instance="a:8080",job="etcd-monitor"}', values: '2 0x320'}
+      - {series: 'etcd_monitor_cluster_up{cluster="locked",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_snapshots_readable{cluster="locked",instance="a:8080",job="etcd-monitor"}', values: '0x320'}
+      - {series: 'etcd_monitor_threshold{cluster="hourly",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '7200x320'}
+      - {series: 'etcd_monitor_snapshots{cluster="hourly",instance="a:8080",job="etcd-monitor"}', values: '0x320'}
+    promql_expr_test:
+      - eval_time: 1h55m
+        expr: count by (cluster) (ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{cluster="deleted"}'}
+          - {value: 1, labels: '{cluster="locked"}'}
+      - eval_time: 2h
+        expr: count by (cluster) (ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{cluster="deleted"}'}
+          - {value: 1, labels: '{cluster="locked"}'}
+          - {value: 1, labels: '{cluster="hourly"}'}
+      - eval_time: 25h55m
+        expr: count by (cluster) (ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{cluster="deleted"}'}
+          - {value: 1, labels: '{cluster="locked"}'}
+          - {value: 1, labels: '{cluster="hourly"}'}
+      - eval_time: 26h
+        expr: count by (cluster) (ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{cluster="deleted"}'}
+          - {value: 1, labels: '{cluster="locked"}'}
+          - {value: 1, labels: '{cluster="hourly"}'}
+          - {value: 1, labels: '{cluster="never"}'}
 
   - name: backups without a test restore
     interval: 5m

@@ -126,11 +126,12 @@ tests:
           - {value: 1, labels: '{cluster="100ms",le="0.1"}'}
           - {value: 1, labels: '{cluster="26ms",le="0.05"}'}
           - {value: 1, labels: '{cluster="51ms",le="0.1"}'}
-          - {value: 1, labels: '{cluster="101ms",le="0.25"}'}
+          - {value: 1, labels: '{cluster="101ms",le="0.2"}'}
           - {value: 1, labels: '{cluster="251ms",le="0.5"}'}
           - {value: 1, labels: '{cluster="501ms",le="1"}'}
           - {value: 1, labels: '{cluster="501ms",le="1.0"}'}
-          - {value: 1, labels: '{cluster="1001ms",le="2.5"}'}
+          - {value: 1, labels: '{cluster="1001ms",le="2"}'}
+          - {value: 1, labels: '{cluster="1001ms",le="2.0"}'}
 
   # With two samples within five minutes, increase() returns twice the difference.
   - name: exactly five and a half failed proposals

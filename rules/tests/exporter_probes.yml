@@ -132,13 +132,14 @@ tests:
       - eval_time: 5m
         expr: count by (cluster, le) (etcd_monitor:latency_bound)
         exp_samples:
-          - {value: 1, labels: '{cluster="10ms",le="0.025"}'}
+          - {value: 1, labels: '{cluster="10ms",le="0.01"}'}
           - {value: 1, labels: '{cluster="25ms",le="0.025"}'}
           - {value: 1, labels: '{cluster="50ms",le="0.05"}'}
           - {value: 1, labels: '{cluster="100ms",le="0.1"}'}
-          - {value: 1, labels: '{cluster="101ms",le="0.25"}'}
+          - {value: 1, labels: '{cluster="101ms",le="0.2"}'}
           - {value: 1, labels: '{cluster="250ms",le="0.25"}'}
           - {value: 1, labels: '{cluster="500ms",le="0.5"}'}
           - {value: 1, labels: '{cluster="1s",le="1"}'}
           - {value: 1, labels: '{cluster="1s",le="1.0"}'}
-          - {value: 1, labels: '{cluster="2s",le="2.5"}'}
+          - {value: 1, labels: '{cluster="2s",le="2"}'}
+          - {value: 1, labels: '{cluster="2s",le="2.0"}'}

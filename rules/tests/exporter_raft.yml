@@ -1,6 +1,6 @@
 # The queue of proposals.
-rule_files: [../exporter/thresholds.yml, ../exporter/raft.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-raft]
+rule_files: [../exporter/thresholds.yml, ../exporter/latency.yml, ../exporter/raft.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-raft]
 evaluation_interval: 30s
 
 tests:

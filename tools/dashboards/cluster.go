@@ -209,7 +209,7 @@ func backendCommitPanel() *panel {
 }
 
 func peerRoundTrips() *panel {
-	return graph(peerRoundTripTitle, aboutPeerRoundTrip+" Requires the digest collector.",
+	return graph(peerRoundTripTitle, aboutPeerRoundTrip+" If half of max_latency_ms is more, the alert uses that. Requires the digest collector.",
 		rangeQuery("{{cluster}} {{member}} to {{peer}}", memberScope.peerRoundTrip("cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
 		unit("s").logarithmic().fixedThresholdLines(0.15).linkRunbooks("EtcdPeerRoundTripSlow").noDataHint("requires more than one member, and the digest collector")
 }

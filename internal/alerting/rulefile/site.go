@@ -22,7 +22,7 @@ var rulesByLimit = map[string][]string{
 	config.ThresholdDBQuotaRatioWarning:     {"EtcdServerDatabaseNearQuota warning"},
 	config.ThresholdDBQuotaRatioCritical:    {"EtcdServerDatabaseNearQuota critical"},
 	config.ThresholdWALFsyncWarning:         {"EtcdServerWALFsyncSlow warning"},
-	config.ThresholdWALFsyncCritical:        {"EtcdServerWALFsyncSlow critical"},
+	config.ThresholdWALFsyncCritical:        {"EtcdServerWALFsyncSlow critical", "etcd_server:wal_fsync_slow:ongoing"},
 	config.ThresholdBackendCommit:           {"EtcdServerBackendCommitSlow warning"},
 	config.ThresholdWatchers:                {"EtcdServerWatcherExplosion warning", "EtcdServerWatcherLeak warning"},
 	config.ThresholdKeysFallRatio:           {"etcd_server:keys_fell"},

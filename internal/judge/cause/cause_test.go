@@ -79,6 +79,14 @@ func (s *scene) allSlow() {
 	}
 }
 
+// inRegions puts the members 62 ms apart. The followers then count every linearizable read as a slow request.
+func (s *scene) inRegions(readLimit float64) {
+	s.Limits.Read = readLimit
+	s.a.Linearizable = probes(20, 63*ms)
+	s.b.Linearizable, s.c.Linearizable = probes(15, 125*ms, 5, 240*ms), probes(20, 125*ms)
+	s.lb.SlowRequests, s.lc.SlowRequests = cluster.Known(420.0), cluster.Known(420.0)
+}
+
 func slowedDisk(m *Member, l *Load) {
 	l.Fsyncs, l.Commits = syncs(120, 150*ms), syncs(50, 300*ms)
 	m.Serializable, m.Linearizable = probes(5, ms, 15, 200*ms), probes(20, 500*ms)
@@ -121,6 +129,14 @@ func TestJudgeIdentifiesCauseOfSlowness(t *testing.T) {
 		{name: "at rest", change: func(*scene) {}},
 		{name: "a high load that is served quickly", change: func(s *scene) { s.la.Proposals, s.la.SentBytes = cluster.Known(5e3), cluster.Known(1e8) }},
 		{name: "a member that is down is not slow", change: func(s *scene) { *s.c = Member{Label: "c", Down: true, Serializable: Probes{TimedOut: 9}} }},
+
+		{name: "distant regions within the limit", change: func(s *scene) { s.inRegions(500 * ms) }},
+		{name: "distant regions beyond the limit", want: "network:", change: func(s *scene) { s.inRegions(100 * ms) }},
+		{name: "distant regions with some reads beyond the limit", want: "network:", change: func(s *scene) { s.inRegions(200 * ms) }},
+		{name: "distant regions with more slow requests than reads", want: "unknown:", change: func(s *scene) {
+			s.inRegions(500 * ms)
+			s.lb.SlowRequests = cluster.Known(600.0)
+		}},
 
 		{name: "slow disk of a follower", want: "disk:b", says: "150 ms on average", change: func(s *scene) { slowedDisk(s.b, s.lb) }},
 		{name: "slow disk of the leader is not the network", want: "disk:a", change: func(s *scene) { s.allSlow(); slowedDisk(s.a, s.la) }},

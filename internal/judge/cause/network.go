@@ -147,10 +147,27 @@ func (m Member) fastestRead() float64 {
 	return min(m.Serializable.Min, m.Linearizable.Min)
 }
 
-// readsAreSlow reports whether the median read latency of any member exceeds the limit. This is the only
-// symptom that network latency can explain, because that latency is constant.
+// readsAreSlow reports whether the reads of any member exceed the limit in a way that network latency can
+// explain. That latency is constant: it delays every read, and doubles for one that waits for the read before it.
 func (e Evidence) readsAreSlow() bool {
-	return slices.ContainsFunc(e.Members, func(m Member) bool { return m.Linearizable.Count > 0 && m.Linearizable.Median > e.Limits.Read })
+	return slices.ContainsFunc(e.Members, func(m Member) bool {
+		p := m.Linearizable
+		steady := p.P90 <= 2*p.Min
+		return p.Count > 0 && (p.Median > e.Limits.Read || steady && p.P90 > e.Limits.Read)
+	})
+}
+
+// readsSlowedByDistance returns how many of a member's slow requests may be reads that only waited for a distant
+// quorum, which etcd counts too. It returns 0 unless the read limit was raised to allow for that distance.
+func (e Evidence) readsSlowedByDistance(m Member) float64 {
+	distant := m.Linearizable.Min-m.Serializable.Min > slowRequestSeconds/2
+	if !distant || e.Limits.Read <= slowRequestSeconds {
+		return 0
+	}
+
+	l := m.load()
+	ownReads := float64(m.Linearizable.Count + m.Serializable.Count)
+	return ownReads + l.Ranges.Or(0)*l.Period
 }
 
 // peerDelay returns how much longer the fastest linearizable read took than the fastest serializable one, or

@@ -79,7 +79,7 @@ func (e Evidence) describeSlowness() string {
 			return fmt.Sprintf("A read through member %s took %s.", m.Label, display.Seconds(max(p.Max, m.Serializable.Max)))
 		case l.Fsyncs.Longest() >= 1 || l.Commits.Longest() >= 2:
 			return fmt.Sprintf("A disk sync on member %s took about %s.", m.Label, display.Seconds(l.longestSync()))
-		case l.SlowRequests.Or(0) >= slowRequestCountThreshold:
+		case l.SlowRequests.Or(0)-e.readsSlowedByDistance(m) >= slowRequestCountThreshold:
 			return fmt.Sprintf("Member %s took more than 100 ms for each of %.0f requests.", m.Label, l.SlowRequests.Or(0))
 		case l.fsyncP99Above(e.Limits.FsyncP99), e.Limits.FsyncP99 > 0 && mostlySlow(l.Fsyncs) && mean(l.Fsyncs) > e.Limits.FsyncP99:
 			return fmt.Sprintf("Disk syncs on member %s are slow.", m.Label)

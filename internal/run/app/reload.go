@@ -90,7 +90,15 @@ func (a *App) logConfiguration(c Configuration) {
 			log.Warn("etcd's certificates are not verified", "cluster", cluster.Name)
 		}
 	}
-	if c.File == nil || !log.Enabled(context.Background(), slog.LevelDebug) {
+	if c.File == nil {
+		return
+	}
+
+	for _, note := range config.LimitNotes(c.File) {
+		log.Warn("a limit does not apply as written", "at", note.Origin.String(), "key", note.Key, "note", note.Message)
+	}
+
+	if !log.Enabled(context.Background(), slog.LevelDebug) {
 		return
 	}
 	for _, v := range c.File.Values() {

@@ -1030,9 +1030,19 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
+        expr: |-
+          (
+            -Inf * group by («cluster:»«keep:, LABEL») (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+            or min by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
+            or time() * group by («cluster:»«keep:, LABEL») (etcd_monitor_snapshots)
+          ) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_snapshots[15m])
       - alert: EtcdSnapshotNeverTaken
         expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots[15m]) or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots[15m]) or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0 unless on («cluster:»«keep:, LABEL») (
+            time() - etcd_monitor:first_snapshot_awaited_timestamp_seconds
+            < on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="snapshot_max_age_seconds"} - 3600
+          )
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
         annotations:
@@ -1075,7 +1085,35 @@ groups:
     rules:
       - record: etcd_monitor:latency_bound
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
+          max by («cluster:»«keep:, LABEL») (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0005)
+        labels: {le: "0.0005"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.0005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.001)
+        labels: {le: "0.001"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.001 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.002)
+        labels: {le: "0.002"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.002 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0025)
+        labels: {le: "0.0025"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.0025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.005)
+        labels: {le: "0.005"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.01)
+        labels: {le: "0.01"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.01 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.02)
+        labels: {le: "0.02"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.02 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
         labels: {le: "0.025"}
       - record: etcd_monitor:latency_bound
         expr: |-
@@ -1087,7 +1125,11 @@ groups:
         labels: {le: "0.1"}
       - record: etcd_monitor:latency_bound
         expr: |-
-          max by («cluster:»«keep:, LABEL») (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
+          max by («cluster:»«keep:, LABEL») (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.2)
+        labels: {le: "0.2"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
         labels: {le: "0.25"}
       - record: etcd_monitor:latency_bound
         expr: |-
@@ -1103,8 +1145,24 @@ groups:
         labels: {le: "1.0"}
       - record: etcd_monitor:latency_bound
         expr: |-
-          max by («cluster:»«keep:, LABEL») (1 < etcd_monitor:threshold{name="max_latency_seconds"})
+          max by («cluster:»«keep:, LABEL») (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
+        labels: {le: "2"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
+        labels: {le: "2.0"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2.5)
         labels: {le: "2.5"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "5"}
+      - record: etcd_monitor:latency_bound
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "5.0"}
   - name: etcd-monitor-probes
     rules:
       - record: etcd_monitor:probe_latency_seconds:p99
@@ -1122,11 +1180,32 @@ groups:
         expr: |-
           etcd_monitor:probes_answered:rate5m - on («cluster:», member, op«keep:, LABEL») (
             sum by («cluster:», member, op«keep:, LABEL») (
-              rate(etcd_monitor_probe_duration_seconds_bucket{le=~"0[.](025|05|1|25|5)|1|1[.]0|2[.]5"}[5m])
+              rate(etcd_monitor_probe_duration_seconds_bucket[5m])
               and on («cluster:», le«keep:, LABEL») etcd_monitor:latency_bound
             )
             or ((
               (
+                histogram_fraction(0, 0.0005, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.0005"}
+              ) or (
+                histogram_fraction(0, 0.001, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.001"}
+              ) or (
+                histogram_fraction(0, 0.002, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.002"}
+              ) or (
+                histogram_fraction(0, 0.0025, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.0025"}
+              ) or (
+                histogram_fraction(0, 0.005, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.005"}
+              ) or (
+                histogram_fraction(0, 0.01, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.01"}
+              ) or (
+                histogram_fraction(0, 0.02, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.02"}
+              ) or (
                 histogram_fraction(0, 0.025, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.025"}
               ) or (
@@ -1135,6 +1214,9 @@ groups:
               ) or (
                 histogram_fraction(0, 0.1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.1"}
+              ) or (
+                histogram_fraction(0, 0.2, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.2"}
               ) or (
                 histogram_fraction(0, 0.25, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.25"}
@@ -1145,8 +1227,14 @@ groups:
                 histogram_fraction(0, 1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="1"}
               ) or (
+                histogram_fraction(0, 2, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2"}
+              ) or (
                 histogram_fraction(0, 2.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2.5"}
+              ) or (
+                histogram_fraction(0, 5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="5"}
               )
             ) >= 0) * on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m
             or on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m == 0
@@ -1191,10 +1279,10 @@ groups:
           quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
       - alert: EtcdProbeLatencyHigh
         expr: |-
-          etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») (
-            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
-            and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
-          ) unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
+          (
+            etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+            or etcd_monitor:probe_latency_seconds:p99 >= 5
+          ) and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -1219,11 +1307,11 @@ groups:
           or group by («cluster:», op«keep:, LABEL») (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_bad:rate5m > 0
           )
-          # Otherwise their latency decides.
+          # Otherwise their latency decides. The percentile cannot exceed the last bound, 5 s.
           or on («cluster:», op«keep:, LABEL») (
             histogram_quantile(0.99, sum by («cluster:», op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
             or histogram_quantile(0.99, sum by («cluster:», op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
-          ) > bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+          ) > bool on («cluster:»«keep:, LABEL») group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
       - record: etcd_monitor:probes_conclusive
         expr: |-
           sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02
@@ -1439,7 +1527,10 @@ groups:
           0.0001 * 2 ^ (ceil(log2((
             histogram_quantile(0.25, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
             or histogram_quantile(0.25, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-          ) / 0.0001)) - 1) >= 0.15
+          ) / 0.0001)) - 1) >= 0.15 unless 0.0001 * 2 ^ (ceil(log2((
+            histogram_quantile(0.25, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.25, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+          ) / 0.0001)) - 1) < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
         for: 6m
         keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
@@ -1518,6 +1609,19 @@ groups:
       - alert: EtcdSlowApplies
         expr: |-
           max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+          unless on («cluster:», member«keep:, LABEL») (
+            # The member is far from a quorum, and the limit allows for that.
+            (
+              histogram_quantile(0.1, rate(etcd_monitor_probe_duration_seconds_bucket{op="read_linearizable"}[5m]))
+              or histogram_quantile(0.1, rate(etcd_monitor_probe_duration_seconds{op="read_linearizable"}[5m]))
+            ) > 0.05
+            and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_latency_seconds"} > 0.1
+            # Reads can account for the slow requests. There are at least as many as our own.
+            and on («cluster:», member«keep:, LABEL») rate(etcd_monitor_member_slow_applies_total[5m]) - on («cluster:», member«keep:, LABEL») group_left () max by («cluster:», member«keep:, LABEL») (
+              sum by («cluster:», member«keep:, LABEL») (max by («cluster:», member, method, code«keep:, LABEL») (rate(etcd_monitor_member_grpc_requests_total{method=~"Range|RangeStream|Txn"}[5m])))
+              or etcd_monitor:probes_answered:rate5m{op="read_linearizable"}
+            ) <= 0.1
+          )
         for: 10m
         labels: {severity: warning, origin: exporter, kind: slow_applies, type: high_latency}
         annotations:

@@ -460,7 +460,7 @@ groups:
           max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[2m])) >= 0
             or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[2m])) >= 0
-          , "was", "", "job"), "job", "", "«cluster:»", ".+")) > bool 0.256
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) / 0.512 > bool «limit:wal_fsync_p99_seconds_critical=0.5»
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
@@ -616,6 +616,15 @@ groups:
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             rate(etcd_server_slow_apply_total«selector:{SELECTOR}»[5m]) > 0.1
+            unless (
+              rate(etcd_server_slow_apply_total«selector:{SELECTOR}»[5m]) - on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (
+                max by («cluster:», job, instance, grpc_method, grpc_code«keep:, LABEL») (rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_method=~"Range|RangeStream|Txn"}[5m]))
+              ) <= 1.1
+              and on («cluster:», job, instance«keep:, LABEL») (
+                histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket«selector:{SELECTOR}»[5m]))
+                or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m]))
+              ) > 0.0256
+            )
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: slow_applies, type: high_latency}
@@ -634,6 +643,10 @@ groups:
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             increase(etcd_server_slow_read_indexes_total«selector:{SELECTOR}»[5m]) > 5
             unless on («cluster:», job, instance«keep:, LABEL») changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[5m]) > 0
+            unless on («cluster:», job, instance«keep:, LABEL») (
+              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket«selector:{SELECTOR}»[5m]))
+              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m]))
+            ) > 0.2048
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 6m
         labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}

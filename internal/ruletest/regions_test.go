@@ -1,0 +1,62 @@
+package ruletest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// regionCases are followers that serve 600 reads a minute, each of which takes two round trips.
+var regionCases = []struct {
+	name         string
+	roundTrip    float64 // seconds
+	maxLatency   int     // milliseconds
+	slowRequests float64 // per minute
+}{
+	{name: "coasts", roundTrip: 0.062, maxLatency: 500, slowRequests: 600},
+	{name: "continents", roundTrip: 0.3, maxLatency: 2000, slowRequests: 600},
+	{name: "slow writes", roundTrip: 0.062, maxLatency: 500, slowRequests: 720},
+	{name: "large reads nearby", roundTrip: 0.002, maxLatency: 250, slowRequests: 60},
+	{name: "broken link", roundTrip: 0.45, maxLatency: 500, slowRequests: 600},
+}
+
+const latencyAlerts = `group by (cluster, kind) (ALERTS{type="high_latency"})`
+
+func TestExporterRulesAllowForDistantRegions(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	roundTrips := durationsOf("etcd_monitor_member_peer_round_trip_duration_seconds", `,peer="b"`, peerBounds)
+	requests := seriesWith("etcd_monitor_member_slow_applies_total", "0+VALUEx8", `etcd_monitor_member_grpc_requests_total method="Range"`, "0+600x8")
+
+	var inputs strings.Builder
+	for _, c := range regionCases {
+		labels := fmt.Sprintf(`cluster=%q,member="a"`, c.name)
+		inputs.WriteString(exportedThresholds(t, labels, fmt.Sprint("max_latency_ms: ", c.maxLatency)))
+		inputs.WriteString(roundTrips(labels, c.roundTrip) + probeDurations(labels, 2*c.roundTrip) + requests(labels, c.slowRequests))
+	}
+
+	judge(t, rulesOf(t, exporterRules), "1m", inputs.String(), expectation("8m", latencyAlerts,
+		`cluster="slow writes",kind="slow_applies"`, `cluster="large reads nearby",kind="slow_applies"`,
+		`cluster="broken link",kind="peer_round_trip_slow"`, `cluster="broken link",kind="latency_high"`))
+}
+
+func TestNativeRulesAllowForDistantRegions(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	requests := seriesWith("etcd_server_slow_apply_total", "0+VALUEx8", `grpc_server_handled_total grpc_method="Range"`, "0+600x8")
+
+	var inputs strings.Builder
+	for _, c := range regionCases {
+		labels := fmt.Sprintf(`cluster=%q,job="etcd",instance="a"`, c.name)
+		inputs.WriteString(nativeRoundTrips(labels, c.roundTrip) + requests(labels, c.slowRequests))
+		if 2*c.roundTrip > 0.5 { // etcd asks the leader again after half a second.
+			inputs.WriteString(input("etcd_server_slow_read_indexes_total", labels, "0+60x8"))
+		}
+	}
+
+	judge(t, nativeRulesWith(t, "peer_round_trip_p99_seconds: 409.6ms"), "1m", inputs.String(), expectation("8m", latencyAlerts,
+		`cluster="slow writes",kind="slow_applies"`, `cluster="large reads nearby",kind="slow_applies"`,
+		`cluster="broken link",kind="peer_round_trip_slow"`))
+}
