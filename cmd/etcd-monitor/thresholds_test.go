@@ -62,10 +62,10 @@ func TestEveryThresholdIsExportedAtStartAndAfterReload(t *testing.T) {
 	_, metrics := get(t, p.url+"/metrics")
 	contains(t, metrics, exported("east"), exported("west"))
 
-	write(t, file, fmt.Sprintf(layout, thresholds, ""))
+	write(t, file, fmt.Sprintf(layout, thresholds, "")+"\nprometheus: {native_limits: {watchers: 500}}")
 	p.signal(syscall.SIGHUP)
 	await(t, "the new configuration", func() bool { return strings.Contains(p.log.String(), "configuration loaded") })
 	_, metrics = get(t, p.url+"/metrics")
 	contains(t, metrics, append(exported("east"), exported("west")...), nil)
-	contains(t, p.log.String(), []string{"clusters[0]" + note, "monitoring" + note}, nil)
+	contains(t, p.log.String(), []string{"clusters[0]" + note, "monitoring" + note, "once the rules are rendered again"}, nil)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"os"
 	"strings"
 	"time"
@@ -60,7 +61,7 @@ func (a *App) reloadFile(retry bool) error {
 
 	a.lastReloadError = ""
 	if c.File != nil {
-		a.activeConfig.Store(a.opts.File.AfterReload(c.File))
+		previous := a.activeConfig.Swap(a.opts.File.AfterReload(c.File))
 		a.opts.Web.Authenticator.SetTokensFile(c.File.Identity().TokensFile)
 		if err := logging.SetLevel(a.opts.LogLevel, c.File.Logging().Level); err != nil {
 			a.opts.Logger.Error("cannot set the log level", "err", err)
@@ -68,6 +69,9 @@ func (a *App) reloadFile(retry bool) error {
 		a.logConfiguration(c)
 		if changed := a.opts.File.KeysNeedingRestart(c.File); len(changed) > 0 {
 			a.opts.Logger.Warn("changed keys take effect after a restart", "keys", strings.Join(changed, ", "))
+		}
+		if !maps.Equal(previous.Prometheus().Limits, c.File.Prometheus().Limits) {
+			a.opts.Logger.Warn("changed keys take effect once the rules are rendered again", "keys", "prometheus.native_limits")
 		}
 	}
 
