@@ -52,6 +52,9 @@ const memoryLimitSelector = `etcd_monitor_threshold{name="memory_bytes"}`
 // stores native histograms.
 const probeDurationMetric = "etcd_monitor_probe_duration_seconds"
 
+// writeHistograms is the prerequisite for etcd to measure how long its clients' writes take.
+const writeHistograms = "etcd 3.7, or --metrics=extensive"
+
 // inputExceptions lists the input metrics that may be absent. The first matching entry applies.
 var inputExceptions = []inputException{
 	{prefixes: "etcd_debugging_server_alarms", prerequisite: "etcd 3.6", applies: (*scrapedCluster).hasMemberOlderThanV36},
@@ -62,10 +65,12 @@ var inputExceptions = []inputException{
 		prefixes:     "etcd_network_peer_ etcd_network_active_peers etcd_monitor_member_peer_ etcd_monitor_member_data_differs",
 		prerequisite: "a second member", applies: (*scrapedCluster).isSingleMember,
 	},
-	{prefixes: "grpc_server_handling_seconds etcd_server_request_duration_seconds", prerequisite: "etcd 3.7, or --metrics=extensive"},
+	{prefixes: "grpc_server_handling_seconds etcd_server_request_duration_seconds", prerequisite: writeHistograms},
+	// Since etcd 3.6, this histogram always exists, although it may cover only reads.
+	{prefixes: "etcd_monitor_member_request_duration_seconds", prerequisite: writeHistograms, applies: (*scrapedCluster).mayBeOlderThanV36},
 	{
 		prefixes:     "go_sched_gomaxprocs_threads etcd_monitor_member_gomaxprocs etcd_monitor_member_downgrade_enabled",
-		prerequisite: "etcd 3.6", applies: func(c *scrapedCluster) bool { return c.hasMemberOlderThanV36() || len(c.versions) == 0 },
+		prerequisite: "etcd 3.6", applies: (*scrapedCluster).mayBeOlderThanV36,
 	},
 	{prefixes: "etcd_monitor_member_advertised_reachable", prerequisite: "member discovery"},
 	{

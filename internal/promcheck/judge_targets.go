@@ -99,16 +99,18 @@ func (j *judgement) reportDownTarget(t *Target, listed target, severity cluster.
 
 // judgeEmptyTargets reports targets that are up but expose none of the series that identify a cluster.
 func (j *judgement) judgeEmptyTargets() {
-	var witnesses []sample
+	useful := map[string]bool{}
 	for _, set := range j.sets {
 		if set.err != nil {
 			return // judgeSeries reports this error.
 		}
-		witnesses = append(witnesses, set.markers...)
+		exporters, _ := set.probeLayout()
+		maps.Copy(useful, exporters)
+		maps.Copy(useful, targetAddressSet(set.markers))
 	}
 
 	up := j.up.value
-	useful, ours, guessed := targetAddressSet(witnesses), targetAddressSet(slices.Concat(up.recentlySeen, up.selected)), targetAddressSet(up.likelyEtcd)
+	ours, guessed := targetAddressSet(slices.Concat(up.recentlySeen, up.selected)), targetAddressSet(up.likelyEtcd)
 	for _, s := range slices.Concat(up.selected, up.likelyEtcd, up.inSameJobs) {
 		address := s.Labels.address()
 		if s.Value == 0 || useful[address] || !ours[address] && !guessed[address] {

@@ -81,6 +81,19 @@ func (f *facts) scrape(set int, own labels, id string, started sampleValue) {
 	}
 }
 
+// scrapeExporterSeparately moves the exporter's own metrics to a target without clusters.
+func (f *facts) scrapeExporterSeparately() {
+	own := sample{labels{"job": "itself", "instance": "monitor:8080"}, 1}
+	set := f.sets[ofExporter]
+	for _, input := range filter(set.inputs, isProcessMetric) {
+		set.presentInputs[input] = []sample{own}
+	}
+
+	up := &f.up.value
+	up.recentlySeen = append(up.recentlySeen, own)
+	up.inSameJobs = append(up.inSameJobs, own)
+}
+
 func (f *facts) route(tree string) {
 	f.routing = new(answerOf(parseRouting("receivers: [{name: nobody}, {name: pager, slack_configs: [{}]}]\nroute: " + tree)))
 	f.routing.value.Inhibitions = f.inhibitions
@@ -254,6 +267,19 @@ func TestJudgeSeries(t *testing.T) {
 			name: "no alarm yet", says: "exported only during a fault",
 			change: func(f *facts) { f.drop(ofNative, "etcd_debugging_server_alarms") },
 		},
+		{name: "no request histogram in etcd 3.5", says: "--metrics=extensive: EtcdWritesSlow", change: func(f *facts) {
+			f.drop(ofExporter, "etcd_monitor_member_request_")
+			f.sets[ofExporter].markers[0].Labels["version"] = "3.5.1"
+		}},
+		{name: "no request histogram in etcd 3.7", codes: "series_missing", change: func(f *facts) {
+			f.drop(ofExporter, "etcd_monitor_member_request_")
+			f.sets[ofExporter].markers[0].Labels["version"] = "3.7.1"
+		}},
+		{name: "one scrape per cluster", change: (*facts).scrapeExporterSeparately},
+		{name: "one scrape per cluster, with a filter", codes: "series_missing", change: func(f *facts) {
+			f.scrapeExporterSeparately()
+			f.drop(ofExporter, "etcd_monitor_config_")
+		}},
 		{name: "etcd 3.5", says: "only with etcd 3.6: EtcdServerAlarmActive", change: func(f *facts) {
 			f.drop(ofNative, "etcd_debugging_server_alarms")
 			version := &f.sets[ofNative].presentInputs[serverVersion][0]

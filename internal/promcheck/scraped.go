@@ -57,6 +57,32 @@ func (c *scrapedCluster) hasMemberOlderThanV36() bool {
 	return slices.ContainsFunc(c.versions, func(version string) bool { return hasPrefix(version, "3.3.", "3.4.", "3.5.") })
 }
 
+// mayBeOlderThanV36 is like hasMemberOlderThanV36, but is also true if no version is known.
+func (c *scrapedCluster) mayBeOlderThanV36() bool {
+	return c.hasMemberOlderThanV36() || len(c.versions) == 0
+}
+
+// probeLayout recognises clusters that are scraped through /probe. It returns the addresses of the exporters
+// that are scraped without clusters, and of the clusters that are scraped without an exporter. Both are empty
+// unless there are some of each.
+func (s *setFacts) probeLayout() (exporters, probes map[string]bool) {
+	if s.name != rules.Exporter {
+		return nil, nil
+	}
+
+	exporters, probes = targetAddressSet(s.presentInputs[buildInfo]), targetAddressSet(s.markers)
+	for address := range exporters {
+		if probes[address] {
+			delete(exporters, address)
+			delete(probes, address)
+		}
+	}
+	if len(exporters) == 0 || len(probes) == 0 {
+		return nil, nil
+	}
+	return exporters, probes
+}
+
 // identity returns the labels that the given rule set uses to identify the cluster of a series.
 func (f *facts) identity(set string, l labels) labels {
 	identity := l.only(f.site.Identity()...)
@@ -107,6 +133,14 @@ func (f *facts) markPresentInputs(set *setFacts, clusters map[string]*scrapedClu
 		named[name] = append(named[name], c)
 		for address := range c.targets {
 			atAddress[address] = append(atAddress[address], c)
+		}
+	}
+
+	// No label says which exporter serves a /probe target, so the process metrics of any of them count.
+	exporters, probes := set.probeLayout()
+	for exporter := range exporters {
+		for probe := range probes {
+			atAddress[exporter] = append(atAddress[exporter], atAddress[probe]...)
 		}
 	}
 
