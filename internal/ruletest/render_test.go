@@ -123,6 +123,20 @@ func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 	if meta := decode(t, got)["metadata"]; !reflect.DeepEqual(meta, want) {
 		t.Errorf("metadata %v, want %v", meta, want)
 	}
+
+	// Kubernetes reads YAML 1.1, in which words such as "no" are not strings either.
+	for _, word := range []string{"2024", "1e3", "null", "true", "no"} {
+		m := rules.Manifest{Name: word, Namespace: word, Labels: map[string]string{word: word}}
+		got, err := rules.PrometheusRule(rules.Native, rules.Links{}, m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		quoted := strings.ReplaceAll("  name: X\n  namespace: X\n  labels:\n    X: X\n", "X", `"`+word+`"`)
+		if !strings.Contains(string(got), quoted) {
+			t.Errorf("%s is not quoted in the metadata", word)
+		}
+	}
+
 	for _, bad := range []rules.Manifest{
 		{Name: "X"}, {Name: "a\nb"}, {Namespace: "a b"}, {Labels: map[string]string{"a b": ""}}, {Labels: map[string]string{"a": "b\nc"}},
 	} {

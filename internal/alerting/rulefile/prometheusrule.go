@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -123,14 +124,14 @@ func splitGroups(groups string) (main, additional string) {
 // wrapGroups wraps the text of rule groups in a PrometheusRule.
 func (m Manifest) wrapGroups(groups string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: %s\n", m.Name)
+	fmt.Fprintf(&b, "apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: %s\n", yamlString(m.Name))
 	if m.Namespace != "" {
-		fmt.Fprintf(&b, "  namespace: %s\n", m.Namespace)
+		fmt.Fprintf(&b, "  namespace: %s\n", yamlString(m.Namespace))
 	}
 	if len(m.Labels) > 0 {
 		b.WriteString("  labels:\n")
 		for _, k := range slices.Sorted(maps.Keys(m.Labels)) {
-			fmt.Fprintf(&b, "    %s: %s\n", k, strconv.Quote(m.Labels[k]))
+			fmt.Fprintf(&b, "    %s: %s\n", yamlString(k), strconv.Quote(m.Labels[k]))
 		}
 	}
 
@@ -142,4 +143,14 @@ func (m Manifest) wrapGroups(groups string) string {
 		b.WriteString(line)
 	}
 	return b.String()
+}
+
+// yamlString quotes a valid Kubernetes name if YAML 1.1, which Kubernetes reads, could take it for a number, a
+// date, a boolean or null.
+func yamlString(name string) string {
+	keywords := []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
+	if unicode.IsDigit(rune(name[0])) || slices.Contains(keywords, strings.ToLower(name)) {
+		return strconv.Quote(name)
+	}
+	return name
 }
