@@ -422,7 +422,8 @@ spec:
             , "cluster", "", "either", ";.*"))
 
         # Catching up takes minutes. A learner that is still one after an hour was
-        # forgotten. The range bridges failed scrapes.
+        # forgotten. The range bridges failed scrapes. In etcd 3.5, a learner that joined
+        # through a snapshot reports 0, so only the exporter can detect it.
         - alert: EtcdServerLearnerStuck
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -441,11 +442,12 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # An upgrade should be finished within a day.
+        # An upgrade should be finished within a day. Programs that only link etcd's packages
+        # export a version too, but no ID.
         - alert: EtcdServerVersionSkew
           expr: >-
             count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
-              last_over_time(etcd_server_version[5m])
+              last_over_time(etcd_server_version[5m]) and on (cluster, job, instance) last_over_time(etcd_server_id[5m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) > 1
           for: 24h
           labels: {severity: info, origin: native, kind: version_skew, type: version}
@@ -988,7 +990,8 @@ spec:
             sum by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
 
         # Requests that failed because of etcd. Errors that clients cause themselves,
-        # such as FailedPrecondition and Canceled, do not count.
+        # such as FailedPrecondition, do not count. etcd 3.5 and 3.6 may report a cancelled
+        # request as Unknown, which still counts because real timeouts may have that code too.
         - record: etcd_server:grpc_errors:rate5m
           expr: >-
             sum by (cluster, job, via) (
@@ -1808,18 +1811,19 @@ spec:
       rules:
         # The revision and applied index of each member that has a leader. A pod keeps its name
         # through a restore, but not its address. A new cluster ID comes with new member IDs.
+        # `was` includes the instance, because one pod may be scraped at two addresses.
         - record: etcd_server:revision
           expr: >-
             max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
               etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
               and on (cluster, job, instance) etcd_server_has_leader == 1
-            , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
+            , "was", ";", "job", "instance"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
         - record: etcd_server:applied
           expr: >-
             max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
               etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
               and on (cluster, job, instance) etcd_server_has_leader == 1
-            , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
+            , "was", ";", "job", "instance"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
 
         # The highest of those values among the peers of each member. One job may have several clusters.
         - record: etcd_server:peer_revision

@@ -14,7 +14,8 @@
 #   counter reset would look like an increase.
 # * The labels `endpoint` and `service` collide with those that the Prometheus Operator
 #   gives to targets. Without honorLabels, ours are renamed to exported_endpoint and
-#   exported_service, so the rules read both.
+#   exported_service, so the rules read both. The target's label is first copied to `was`,
+#   because it may be all that distinguishes two scrapes of one exporter.
 # * Values go into annotations, never into labels. A label that changes with the
 #   value creates a new alert at every evaluation, and `for` never elapses.
 # * People paste the `command` annotation into a shell on the machine that `run_on` names.
@@ -607,9 +608,9 @@ spec:
         - record: etcd_monitor:member_never_reached
           expr: >-
             max by (cluster, member) (
-              label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
+              label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
               unless on (cluster, endpoint)
-              label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "endpoint", "$1", "exported_endpoint", "(.+)")
+              label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
             )
             and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
             unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
@@ -646,12 +647,12 @@ spec:
         # advertise other addresses, it is unknown which member such an endpoint is.
         - record: etcd_monitor:endpoint_never_reached
           expr: >-
-            max by (cluster, endpoint) (label_replace(
+            max by (cluster, endpoint) (label_replace(label_join(
               etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
               or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
-            , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
             unless on (cluster, endpoint)
-            label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+            label_replace(label_join(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
 
         # If all members are up, the endpoint is out of date, or its member never joined. That matters
         # only if it leaves the cluster with fewer than three.
@@ -1355,9 +1356,9 @@ spec:
         # and stops muting it.
         - alert: EtcdCertificateExpiring
           expr: >-
-            min by (cluster, endpoint, file, subject) (label_replace(
+            min by (cluster, endpoint, file, subject) (label_replace(label_join(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-            , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
             < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
           for: 1h
           labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
@@ -1380,9 +1381,9 @@ spec:
           expr: |-
             # starts
             # The time left is below the critical limit.
-            min by (cluster, endpoint, file, subject) (label_replace(
+            min by (cluster, endpoint, file, subject) (label_replace(label_join(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-            , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
             < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
             or (
               # holds
@@ -1391,7 +1392,7 @@ spec:
               # clears
               unless on (cluster, endpoint, file) (
                 # Both the certificate and its limit are known again.
-                label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+                label_replace(label_join(etcd_monitor_certificate_not_after_timestamp_seconds, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
                 and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
               )
             )
@@ -2194,7 +2195,8 @@ spec:
     # Requests of real clients: unary calls of etcd's own services. Streams are left
     # out, because a watch or lease stream that a client closes ends with an error
     # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
-    # etcd's failures.
+    # etcd's failures. etcd 3.5 and 3.6 may report a cancelled request as Unknown, which
+    # still counts because real timeouts may have that code too.
     - name: etcd-monitor-requests
       rules:
         - record: etcd_monitor:grpc_requests:rate5m
@@ -2203,9 +2205,9 @@ spec:
               rate(etcd_monitor_member_grpc_requests_total{
                 service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
               }[5m])
-              or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+              or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
                 exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
-              }[5m]), "service", "$1", "exported_service", "(.+)")
+              }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
             ))
         - record: etcd_monitor:grpc_errors:rate5m
           expr: >-
@@ -2214,10 +2216,10 @@ spec:
                 service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
                 code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
               }[5m])
-              or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+              or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
                 exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
                 code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-              }[5m]), "service", "$1", "exported_service", "(.+)")
+              }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
             ))
             or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
         - record: etcd_monitor:grpc_errors:ratio5m
@@ -2674,12 +2676,16 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # From the Pushgateway's own metrics: it records when it last rejected a push.
+        # From the Pushgateway's own metrics: it records when it last rejected a push. A job with
+        # another name is recognised by the results that it has pushed before.
         - alert: EtcdBenchmarkPushFailing
           expr: >-
             max by (cluster, benchmark) (
               label_replace(
-                push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"} > push_time_seconds,
+                (
+                  push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"}
+                  or (push_failure_time_seconds and on (job, type) etcd_monitor_benchmark_last_run_timestamp_seconds)
+                ) > push_time_seconds,
                 "benchmark", "$1", "type", "(.*)"
               )
             )
@@ -2702,10 +2708,19 @@ spec:
         # The clusters that each exporter monitors. While an exporter is down, its entries
         # are carried over from the previous evaluation, however long that lasts.
         - record: etcd_monitor:exporter_cluster
-          expr: >-
+          expr: |-
             group by (cluster, job, instance) (
               etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown
               or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+              or (
+                # A /probe target belongs to an exporter that stopped responding at about the same time.
+                group by (cluster) (etcd_monitor:probe_target > time() - 240 unless on (cluster, job, instance) etcd_monitor_cluster_up)
+                * on () group_left (job, instance) topk(1,
+                  group by (job, instance) (last_over_time(etcd_monitor_build_info[4m]) or etcd_monitor_build_info offset 4m)
+                  unless group by (job, instance) (etcd_monitor_build_info)
+                  unless on (job, instance) last_over_time(etcd_monitor_cluster_up[15m])
+                )
+              )
             )
 
         # The clusters of exporters that are not responding. Exporters in two sites may have the same
@@ -2730,7 +2745,11 @@ spec:
             group by (cluster) (
               etcd_monitor:exporter_lost
               # The exporter disappeared within the last hour.
-              or (last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info)
+              or (
+                last_over_time(etcd_monitor_cluster_up[1h])
+                unless on (job, instance) etcd_monitor_build_info
+                unless on (cluster, job, instance) (etcd_monitor:probe_target unless on (cluster) etcd_monitor:exporter_missed)
+              )
             )
             unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
@@ -2773,11 +2792,20 @@ spec:
           expr: |-
             (
               # The exporter is still a target, but is down.
-              (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
+              (
+                time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
+                # A /probe target gives way to its exporter just before both would page.
+                unless (
+                  etcd_monitor:probe_target < time() - 240
+                  and on (cluster) (etcd_monitor:exporter_missed unless etcd_monitor:probe_target)
+                )
+              )
               or (
                 # A vanished exporter counts for a day, unless it has a successor.
                 (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
                 unless on (job, instance) etcd_monitor:exporter_superseded
+                # A /probe target that vanishes without its exporter was retired.
+                unless etcd_monitor:probe_target
                 # It no longer counts once it is back in every site.
                 unless on (job, instance) (
                   etcd_monitor_build_info unless on (job, instance) (
@@ -2796,12 +2824,14 @@ spec:
 
         # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
         # rules use this to end their pages too. It lasts only a quarter of an hour, because the
-        # cluster may still be running.
+        # cluster may still be running. A /probe target waits a minute, in case its exporter vanishes too.
         - record: etcd_monitor:cluster_removed
           expr: >-
             group by (cluster) (
               (last_over_time(etcd_monitor:exporter_cluster[15m]) or last_over_time(etcd_monitor:exporter_missed[15m]))
-              and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]))
+              and on (job, instance) (
+                etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]) or etcd_monitor:probe_target < time() - 60
+              )
             )
             unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
 
@@ -2874,9 +2904,11 @@ spec:
         # for example when one of three control-plane nodes is down. No fault can go
         # unnoticed, so nobody needs to be paged.
         - record: etcd_monitor:exporter_replaced
-          expr: >-
+          expr: |-
             group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
             unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+            # A /probe target gives way to its exporter.
+            unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
 
         # One alert for each exporter, however many clusters it has and whatever its job is called.
         # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
@@ -3081,13 +3113,13 @@ spec:
         # unreachable endpoint without a member is assumed to be left over from that member.
         - record: etcd_monitor:endpoint_unseen
           expr: |-
-            group by (cluster, endpoint) (label_replace(
+            group by (cluster, endpoint) (label_replace(label_join(
               etcd_monitor_member_unreachable{member!=""}
               # An endpoint without a member counts unless it is left over.
               or (etcd_monitor_member_unreachable unless on (cluster) (etcd_monitor:member_removed unless on (cluster) etcd_monitor:member_unseen))
               # It has a page, and its cluster cannot be measured.
               or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
-            , "endpoint", "$1", "exported_endpoint", "(.+)"))
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)"))
 
     # What the exporter does besides monitoring.
     - name: etcd-monitor-duties
@@ -3279,6 +3311,22 @@ spec:
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+        # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
+        # and no label connects them. These are the clusters' targets, until an hour after their removal.
+        # The value is the time when they last responded.
+        # Tested in internal/ruletest/probe_targets_test.go.
+        - record: etcd_monitor:probe_target
+          expr: |-
+            max by (cluster, job, instance) (
+              (
+                time() * group by (cluster, job, instance) (etcd_monitor_cluster_up)
+                # Some exporter is scraped without its clusters.
+                and on () (etcd_monitor_build_info unless on (job, instance) last_over_time(etcd_monitor_cluster_up[5m]))
+              )
+              or (etcd_monitor:probe_target and last_over_time(etcd_monitor:exporter_cluster[1h]))
+            )
+            unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
 
         # A target that has never been up can be recognised as an exporter only by its job name.
         # EtcdMonitorDown covers exporters that were up before, and the case that there is none at all.

@@ -108,12 +108,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # From the Pushgateway's own metrics: it records when it last rejected a push.
+      # From the Pushgateway's own metrics: it records when it last rejected a push. A job with
+      # another name is recognised by the results that it has pushed before.
       - alert: EtcdBenchmarkPushFailing
         expr: >-
           max by (cluster, benchmark) (
             label_replace(
-              push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"} > push_time_seconds,
+              (
+                push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"}
+                or (push_failure_time_seconds and on (job, type) etcd_monitor_benchmark_last_run_timestamp_seconds)
+              ) > push_time_seconds,
               "benchmark", "$1", "type", "(.*)"
             )
           )

@@ -7,9 +7,9 @@ groups:
       # and stops muting it.
       - alert: EtcdCertificateExpiring
         expr: >-
-          min by (cluster, endpoint, file, subject) (label_replace(
+          min by (cluster, endpoint, file, subject) (label_replace(label_join(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
         for: 1h
         labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
@@ -32,9 +32,9 @@ groups:
         expr: |-
           # starts
           # The time left is below the critical limit.
-          min by (cluster, endpoint, file, subject) (label_replace(
+          min by (cluster, endpoint, file, subject) (label_replace(label_join(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
           or (
             # holds
@@ -43,7 +43,7 @@ groups:
             # clears
             unless on (cluster, endpoint, file) (
               # Both the certificate and its limit are known again.
-              label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+              label_replace(label_join(etcd_monitor_certificate_not_after_timestamp_seconds, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
               and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
             )
           )

@@ -19,10 +19,10 @@ groups:
       # unreachable endpoint without a member is assumed to be left over from that member.
       - record: etcd_monitor:endpoint_unseen
         expr: |-
-          group by (cluster, endpoint) (label_replace(
+          group by (cluster, endpoint) (label_replace(label_join(
             etcd_monitor_member_unreachable{member!=""}
             # An endpoint without a member counts unless it is left over.
             or (etcd_monitor_member_unreachable unless on (cluster) (etcd_monitor:member_removed unless on (cluster) etcd_monitor:member_unseen))
             # It has a page, and its cluster cannot be measured.
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
-          , "endpoint", "$1", "exported_endpoint", "(.+)"))
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)"))

@@ -81,6 +81,22 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
+      # and no label connects them. These are the clusters' targets, until an hour after their removal.
+      # The value is the time when they last responded.
+      # Tested in internal/ruletest/probe_targets_test.go.
+      - record: etcd_monitor:probe_target
+        expr: |-
+          max by (cluster, job, instance) (
+            (
+              time() * group by (cluster, job, instance) (etcd_monitor_cluster_up)
+              # Some exporter is scraped without its clusters.
+              and on () (etcd_monitor_build_info unless on (job, instance) last_over_time(etcd_monitor_cluster_up[5m]))
+            )
+            or (etcd_monitor:probe_target and last_over_time(etcd_monitor:exporter_cluster[1h]))
+          )
+          unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
+
       # A target that has never been up can be recognised as an exporter only by its job name.
       # EtcdMonitorDown covers exporters that were up before, and the case that there is none at all.
       - alert: EtcdMonitorNeverUp

@@ -8,9 +8,9 @@ groups:
       - record: etcd_monitor:member_never_reached
         expr: >-
           max by (cluster, member) (
-            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
+            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
             unless on (cluster, endpoint)
-            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "endpoint", "$1", "exported_endpoint", "(.+)")
+            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
           )
           and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
           unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
@@ -47,12 +47,12 @@ groups:
       # advertise other addresses, it is unknown which member such an endpoint is.
       - record: etcd_monitor:endpoint_never_reached
         expr: >-
-          max by (cluster, endpoint) (label_replace(
+          max by (cluster, endpoint) (label_replace(label_join(
             etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
             or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
           unless on (cluster, endpoint)
-          label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+          label_replace(label_join(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
 
       # If all members are up, the endpoint is out of date, or its member never joined. That matters
       # only if it leaves the cluster with fewer than three.

@@ -5,10 +5,19 @@ groups:
       # The clusters that each exporter monitors. While an exporter is down, its entries
       # are carried over from the previous evaluation, however long that lasts.
       - record: etcd_monitor:exporter_cluster
-        expr: >-
+        expr: |-
           group by (cluster, job, instance) (
             etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown
             or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+            or (
+              # A /probe target belongs to an exporter that stopped responding at about the same time.
+              group by (cluster) (etcd_monitor:probe_target > time() - 240 unless on (cluster, job, instance) etcd_monitor_cluster_up)
+              * on () group_left (job, instance) topk(1,
+                group by (job, instance) (last_over_time(etcd_monitor_build_info[4m]) or etcd_monitor_build_info offset 4m)
+                unless group by (job, instance) (etcd_monitor_build_info)
+                unless on (job, instance) last_over_time(etcd_monitor_cluster_up[15m])
+              )
+            )
           )
 
       # The clusters of exporters that are not responding. Exporters in two sites may have the same
@@ -33,7 +42,11 @@ groups:
           group by (cluster) (
             etcd_monitor:exporter_lost
             # The exporter disappeared within the last hour.
-            or (last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info)
+            or (
+              last_over_time(etcd_monitor_cluster_up[1h])
+              unless on (job, instance) etcd_monitor_build_info
+              unless on (cluster, job, instance) (etcd_monitor:probe_target unless on (cluster) etcd_monitor:exporter_missed)
+            )
           )
           unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
@@ -76,11 +89,20 @@ groups:
         expr: |-
           (
             # The exporter is still a target, but is down.
-            (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
+            (
+              time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
+              # A /probe target gives way to its exporter just before both would page.
+              unless (
+                etcd_monitor:probe_target < time() - 240
+                and on (cluster) (etcd_monitor:exporter_missed unless etcd_monitor:probe_target)
+              )
+            )
             or (
               # A vanished exporter counts for a day, unless it has a successor.
               (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
               unless on (job, instance) etcd_monitor:exporter_superseded
+              # A /probe target that vanishes without its exporter was retired.
+              unless etcd_monitor:probe_target
               # It no longer counts once it is back in every site.
               unless on (job, instance) (
                 etcd_monitor_build_info unless on (job, instance) (
@@ -99,12 +121,14 @@ groups:
 
       # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
       # rules use this to end their pages too. It lasts only a quarter of an hour, because the
-      # cluster may still be running.
+      # cluster may still be running. A /probe target waits a minute, in case its exporter vanishes too.
       - record: etcd_monitor:cluster_removed
         expr: >-
           group by (cluster) (
             (last_over_time(etcd_monitor:exporter_cluster[15m]) or last_over_time(etcd_monitor:exporter_missed[15m]))
-            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]))
+            and on (job, instance) (
+              etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]) or etcd_monitor:probe_target < time() - 60
+            )
           )
           unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
 
@@ -177,9 +201,11 @@ groups:
       # for example when one of three control-plane nodes is down. No fault can go
       # unnoticed, so nobody needs to be paged.
       - record: etcd_monitor:exporter_replaced
-        expr: >-
+        expr: |-
           group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
           unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+          # A /probe target gives way to its exporter.
+          unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
 
       # One alert for each exporter, however many clusters it has and whatever its job is called.
       # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The

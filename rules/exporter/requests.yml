@@ -2,7 +2,8 @@ groups:
   # Requests of real clients: unary calls of etcd's own services. Streams are left
   # out, because a watch or lease stream that a client closes ends with an error
   # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
-  # etcd's failures.
+  # etcd's failures. etcd 3.5 and 3.6 may report a cancelled request as Unknown, which
+  # still counts because real timeouts may have that code too.
   - name: etcd-monitor-requests
     rules:
       - record: etcd_monitor:grpc_requests:rate5m
@@ -11,9 +12,9 @@ groups:
             rate(etcd_monitor_member_grpc_requests_total{
               service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
             }[5m])
-            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
               exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
-            }[5m]), "service", "$1", "exported_service", "(.+)")
+            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           ))
       - record: etcd_monitor:grpc_errors:rate5m
         expr: >-
@@ -22,10 +23,10 @@ groups:
               service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m])
-            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
               exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-            }[5m]), "service", "$1", "exported_service", "(.+)")
+            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           ))
           or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
       - record: etcd_monitor:grpc_errors:ratio5m

@@ -355,7 +355,8 @@ groups:
           , "cluster", "", "either", ";.*"))
 
       # Catching up takes minutes. A learner that is still one after an hour was
-      # forgotten. The range bridges failed scrapes.
+      # forgotten. The range bridges failed scrapes. In etcd 3.5, a learner that joined
+      # through a snapshot reports 0, so only the exporter can detect it.
       - alert: EtcdServerLearnerStuck
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -374,11 +375,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # An upgrade should be finished within a day.
+      # An upgrade should be finished within a day. Programs that only link etcd's packages
+      # export a version too, but no ID.
       - alert: EtcdServerVersionSkew
         expr: >-
           count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
-            last_over_time(etcd_server_version[5m])
+            last_over_time(etcd_server_version[5m]) and on (cluster, job, instance) last_over_time(etcd_server_id[5m])
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) > 1
         for: 24h
         labels: {severity: info, origin: native, kind: version_skew, type: version}

@@ -94,7 +94,8 @@ groups:
           sum by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
 
       # Requests that failed because of etcd. Errors that clients cause themselves,
-      # such as FailedPrecondition and Canceled, do not count.
+      # such as FailedPrecondition, do not count. etcd 3.5 and 3.6 may report a cancelled
+      # request as Unknown, which still counts because real timeouts may have that code too.
       - record: etcd_server:grpc_errors:rate5m
         expr: >-
           sum by (cluster, job, via) (

@@ -6,18 +6,19 @@ groups:
     rules:
       # The revision and applied index of each member that has a leader. A pod keeps its name
       # through a restore, but not its address. A new cluster ID comes with new member IDs.
+      # `was` includes the instance, because one pod may be scraped at two addresses.
       - record: etcd_server:revision
         expr: >-
           max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
             etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
             and on (cluster, job, instance) etcd_server_has_leader == 1
-          , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
+          , "was", ";", "job", "instance"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
       - record: etcd_server:applied
         expr: >-
           max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
             etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
             and on (cluster, job, instance) etcd_server_has_leader == 1
-          , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
+          , "was", ";", "job", "instance"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
 
       # The highest of those values among the peers of each member. One job may have several clusters.
       - record: etcd_server:peer_revision

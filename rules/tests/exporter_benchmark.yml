@@ -77,6 +77,23 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing",cluster="prod",benchmark="write",severity="warning",origin="exporter",kind="benchmark_push_failing",type="benchmark"}'}
       - {eval_time: 80m, expr: 'count(count_over_time(ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing"}[80m]))', exp_samples: [{value: 1}]}
 
+  - name: a rejected push under another job name
+    interval: 5m
+    input_series:
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",instance="",job="nightly"}', values: '0x6'}
+      - {series: 'push_time_seconds{cluster="prod",type="write",instance="",job="nightly"}', values: '0x6'}
+      - {series: 'push_failure_time_seconds{cluster="prod",type="write",instance="",job="nightly"}', values: '60x6'}
+      # Other programs share the job's name or the type.
+      - {series: 'push_time_seconds{cluster="prod",type="dump",instance="",job="nightly"}', values: '0x6'}
+      - {series: 'push_failure_time_seconds{cluster="prod",type="dump",instance="",job="nightly"}', values: '60x6'}
+      - {series: 'push_time_seconds{cluster="sql",type="write",instance="",job="load"}', values: '0x6'}
+      - {series: 'push_failure_time_seconds{cluster="sql",type="write",instance="",job="load"}', values: '60x6'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing",cluster="prod",benchmark="write",severity="warning",origin="exporter",kind="benchmark_push_failing",type="benchmark"}'}
+
   - name: a missed objective, three failed runs and a good one
     interval: 5m
     input_series:

@@ -112,6 +112,24 @@ tests:
       - {series: 'etcd_server_version{cluster="same",instance="3",job="etcd",server_version="3.6.16"}', values: '1x1500'}
       - {series: 'etcd_server_version{cluster="same-not",instance="1",job="etcd",server_version="3.4.23"}', values: '1x1500'}
       - {series: 'etcd_server_version{cluster="same",instance="1",job="etcd",server_version="3.4.23",via="proxy"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",server_id="1"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",server_id="1"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="prod",endpoint="metrics",instance="prod/m2",job="etcd",member="m2",pod="etcd-2",replica="a",via="proxy",server_id="2"}', values: '1x601 stale _x3 1x900'}
+      - {series: 'etcd_server_id{cluster="prod",endpoint="metrics",instance="prod/m2",job="etcd",member="m2",pod="etcd-2",replica="b",via="proxy",server_id="2"}', values: '1x601 stale _x3 1x900'}
+      - {series: 'etcd_server_id{instance="10.0.0.1:2379",job="east",server_id="1"}', values: '1x1500'}
+      - {series: 'etcd_server_id{instance="10.0.0.2:2379",job="east",server_id="2"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="upgraded",instance="1",job="etcd",server_id="1"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="upgraded",instance="2",job="etcd",server_id="2"}', values: '1x1380 stale'}
+      - {series: 'etcd_server_id{cluster="gone",instance="1",job="etcd",server_id="1"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="gone",instance="2",job="etcd",server_id="2"}', values: '1x601 stale _x8 1x900'}
+      - {series: 'etcd_server_id{cluster="same",instance="1",job="etcd",server_id="1"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="same",instance="2",job="etcd",server_id="2"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="same",instance="3",job="etcd",server_id="3"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="same-not",instance="1",job="etcd",server_id="1"}', values: '1x1500'}
+      - {series: 'etcd_server_id{cluster="same",instance="1",job="etcd",server_id="1",via="proxy"}', values: '1x1500'}
+      # A program that only links etcd's packages has a version, but no ID.
+      - {series: 'etcd_server_version{cluster="same",instance="1",job="logs",server_version="3.5.4"}', values: '1x1500'}
+      - {series: 'etcd_server_version{cluster="same",instance="4",job="etcd",server_version="3.5.4"}', values: '1x1500'}
     promql_expr_test:
       - {eval_time: 23h55m, expr: 'ALERTS{alertname="EtcdServerVersionSkew",alertstate="firing"}', exp_samples: []}
       - eval_time: 24h

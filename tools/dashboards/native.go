@@ -137,7 +137,7 @@ func nativeRequests() []*panel {
 	return []*panel{
 		graph("Request rate", "Unary gRPC requests per second by method.", rangeQuery("{{cluster}} {{grpc_method}}", handled("cluster, grpc_method", only)+" > 0")).
 			unit("reqps").legendValues(),
-		graph("Error rate", "Percentage of unary requests that failed with a server error. Requests that a client cancels do not count. Dashed line: the alert threshold, which applies to both the last five minutes and the last hour.",
+		graph("Error rate", "Percentage of unary requests that failed with a server error. In etcd 3.5 and 3.6, requests that a client cancels may count too, with the code Unknown. Dashed line: the alert threshold, which applies to both the last five minutes and the last hour.",
 			rangeQuery("{{cluster}}", sumOfMembers(perCluster, faults)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedThresholdLines(0.0144).
 			linkRunbooks("EtcdServerGRPCErrorBudgetBurn", "EtcdServerGRPCErrorsSlowBurn"),
 		graph("Errors by method and code", "Errors per second, including those caused by clients.",

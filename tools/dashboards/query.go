@@ -139,7 +139,9 @@ func (s scope) unaryRequests(by string, matchers ...string) string {
 	rate := func(label string) string {
 		return s.perSecond("etcd_monitor_member_grpc_requests_total", append([]string{label + `=~"etcdserverpb[.].+"`, unaryMethods}, matchers...)...)
 	}
-	renamed := "label_replace(" + rate("exported_service") + `, "service", "$1", "exported_service", "(.+)")`
+	// The target's own service label may be all that distinguishes two scrapes of one exporter.
+	distinct := "label_join(" + rate("exported_service") + `, "was", "", "service")`
+	renamed := "label_replace(" + distinct + `, "service", "$1", "exported_service", "(.+)")`
 
 	return aggregate("sum", by, aggregate("max", "cluster, member, service, method, code", rate("service")+" or "+renamed))
 }

@@ -48,10 +48,10 @@ func (m Manifest) validate() error {
 var additionalGroups = []string{"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "members", "raft", "resources", "returns", "writes"}
 
 // maxAppliedSize is the maximum size of a PrometheusRule object as JSON, in bytes. kubectl apply stores that
-// JSON in an annotation, and Kubernetes limits annotations to 256 KiB (TotalAnnotationSizeLimitB). An eighth
+// JSON in an annotation, and Kubernetes limits annotations to 256 KiB (TotalAnnotationSizeLimitB). A twelfth
 // of that is left for the user's changes. Rules that fitted in one object in an earlier release must continue
 // to fit.
-const maxAppliedSize = 262144 * 7 / 8
+const maxAppliedSize = 262144 * 11 / 12
 
 // Render returns a rule file as a PrometheusRule object. If long labels and links make the
 // exporter's rules too large for kubectl apply, it returns two objects.

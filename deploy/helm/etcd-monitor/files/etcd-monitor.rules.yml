@@ -409,9 +409,9 @@ groups:
       - record: etcd_monitor:member_never_reached
         expr: |-
           max by («cluster:», member«keep:, LABEL») (
-            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
+            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
             unless on («cluster:», endpoint«keep:, LABEL»)
-            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "endpoint", "$1", "exported_endpoint", "(.+)")
+            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
           ) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1 unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m])
       - alert: EtcdMemberDown
         expr: |-
@@ -434,10 +434,10 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - record: etcd_monitor:endpoint_never_reached
         expr: |-
-          max by («cluster:», endpoint«keep:, LABEL») (label_replace(
+          max by («cluster:», endpoint«keep:, LABEL») (label_replace(label_join(
             etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
             or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on («cluster:», endpoint«keep:, LABEL») label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on («cluster:», endpoint«keep:, LABEL») label_replace(label_join(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
       - alert: EtcdMemberDown
         expr: |-
           etcd_monitor:endpoint_never_reached and on («cluster:»«keep:, LABEL») (
@@ -967,9 +967,9 @@ groups:
     rules:
       - alert: EtcdCertificateExpiring
         expr: |-
-          min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(
+          min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
         for: 1h
         labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
@@ -986,9 +986,9 @@ groups:
         expr: |-
           # starts
           # The time left is below the critical limit.
-          min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(
+          min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
           or (
             # holds
@@ -997,7 +997,7 @@ groups:
             # clears
             unless on («cluster:», endpoint, file«keep:, LABEL») (
               # Both the certificate and its limit are known again.
-              label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+              label_replace(label_join(etcd_monitor_certificate_not_after_timestamp_seconds, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
               and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="certificate_critical_seconds"}
             )
           )
@@ -1642,9 +1642,9 @@ groups:
             rate(etcd_monitor_member_grpc_requests_total{
               service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
             }[5m])
-            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
               exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
-            }[5m]), "service", "$1", "exported_service", "(.+)")
+            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           ))
       - record: etcd_monitor:grpc_errors:rate5m
         expr: |-
@@ -1653,10 +1653,10 @@ groups:
               service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m])
-            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
               exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-            }[5m]), "service", "$1", "exported_service", "(.+)")
+            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           )) or on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m * 0
       - record: etcd_monitor:grpc_errors:ratio5m
         expr: |-
@@ -2011,7 +2011,10 @@ groups:
         expr: |-
           max by («cluster:», benchmark«keep:, LABEL») (
             label_replace(
-              push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"} > push_time_seconds,
+              (
+                push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"}
+                or (push_failure_time_seconds and on (job, type) etcd_monitor_benchmark_last_run_timestamp_seconds)
+              ) > push_time_seconds,
               "benchmark", "$1", "type", "(.*)"
             )
           )
@@ -2034,6 +2037,15 @@ groups:
           group by («cluster:», job, instance«keep:, LABEL») (
             etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown
             or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+            or (
+              # A /probe target belongs to an exporter that stopped responding at about the same time.
+              group by («cluster:»«keep:, LABEL») (etcd_monitor:probe_target > time() - 240 unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up)
+              * on () group_left (job, instance) topk(1,
+                group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[4m]) or etcd_monitor_build_info offset 4m)
+                unless group by (job, instance«keep:, LABEL») (etcd_monitor_build_info)
+                unless on (job, instance) last_over_time(etcd_monitor_cluster_up[15m])
+              )
+            )
           )
       - record: etcd_monitor:exporter_lost
         expr: |-
@@ -2051,7 +2063,11 @@ groups:
           group by («cluster:»«keep:, LABEL») (
             etcd_monitor:exporter_lost
             # The exporter disappeared within the last hour.
-            or (last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info)
+            or (
+              last_over_time(etcd_monitor_cluster_up[1h])
+              unless on (job, instance) etcd_monitor_build_info
+              unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor:probe_target unless on («cluster:»«keep:, LABEL») etcd_monitor:exporter_missed)
+            )
           )
           unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
       - record: etcd_monitor:exporter_superseded
@@ -2087,11 +2103,20 @@ groups:
         expr: |-
           (
             # The exporter is still a target, but is down.
-            (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
+            (
+              time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
+              # A /probe target gives way to its exporter just before both would page.
+              unless (
+                etcd_monitor:probe_target < time() - 240
+                and on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_missed unless etcd_monitor:probe_target)
+              )
+            )
             or (
               # A vanished exporter counts for a day, unless it has a successor.
               (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
               unless on (job, instance) etcd_monitor:exporter_superseded
+              # A /probe target that vanishes without its exporter was retired.
+              unless etcd_monitor:probe_target
               # It no longer counts once it is back in every site.
               unless on (job, instance) (
                 etcd_monitor_build_info unless on (job, instance) (
@@ -2109,7 +2134,9 @@ groups:
         expr: |-
           group by («cluster:»«keep:, LABEL») (
             (last_over_time(etcd_monitor:exporter_cluster[15m]) or last_over_time(etcd_monitor:exporter_missed[15m]))
-            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]))
+            and on (job, instance) (
+              etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]) or etcd_monitor:probe_target < time() - 60
+            )
           ) unless on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
       - record: etcd_monitor:cluster_unseen
         expr: |-
@@ -2161,7 +2188,10 @@ groups:
           status_url: /
       - record: etcd_monitor:exporter_replaced
         expr: |-
-          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0) unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
+          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0)
+          unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
+          # A /probe target gives way to its exporter.
+          unless on (job, instance) (etcd_monitor:probe_target and on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
       - alert: EtcdMonitorDown
         expr: |-
           # starts
@@ -2328,13 +2358,13 @@ groups:
           ) unless on («cluster:», member_id«keep:, LABEL») etcd_monitor_member_info
       - record: etcd_monitor:endpoint_unseen
         expr: |-
-          group by («cluster:», endpoint«keep:, LABEL») (label_replace(
+          group by («cluster:», endpoint«keep:, LABEL») (label_replace(label_join(
             etcd_monitor_member_unreachable{member!=""}
             # An endpoint without a member counts unless it is left over.
             or (etcd_monitor_member_unreachable unless on («cluster:»«keep:, LABEL») (etcd_monitor:member_removed unless on («cluster:»«keep:, LABEL») etcd_monitor:member_unseen))
             # It has a page, and its cluster cannot be measured.
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
-          , "endpoint", "$1", "exported_endpoint", "(.+)"))
+          , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)"))
   - name: etcd-monitor-duties
     rules:
       - alert: EtcdMonitorStorageFailing
@@ -2502,6 +2532,17 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_monitor:probe_target
+        expr: |-
+          max by («cluster:», job, instance«keep:, LABEL») (
+            (
+              time() * group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up)
+              # Some exporter is scraped without its clusters.
+              and on () (etcd_monitor_build_info unless on (job, instance) last_over_time(etcd_monitor_cluster_up[5m]))
+            )
+            or (etcd_monitor:probe_target and last_over_time(etcd_monitor:exporter_cluster[1h]))
+          )
+          unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
       - alert: EtcdMonitorNeverUp
         expr: |-
           max by (job, instance«keep:, LABEL») (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0 and on () etcd_monitor_build_info unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}

@@ -300,7 +300,7 @@ groups:
       - alert: EtcdServerVersionSkew
         expr: |-
           count by («cluster:», via«keep:, LABEL») (group by («cluster:», via, server_version«keep:, LABEL») (label_replace(label_join(
-            last_over_time(etcd_server_version«selector:{SELECTOR}»[5m])
+            last_over_time(etcd_server_version«selector:{SELECTOR}»[5m]) and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server_id«selector:{SELECTOR}»[5m])
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))) > 1
         for: 24h
         labels: {severity: info, origin: native, kind: version_skew, type: version}
@@ -1407,13 +1407,13 @@ groups:
           max by («cluster:», job, via, instance, pod, member, server_id«keep:, LABEL») (label_replace(label_replace(label_join(
             etcd_server_id«selector:{SELECTOR}» * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_mvcc_current_revision«selector:{SELECTOR}»)
             and on («cluster:», job, instance«keep:, LABEL») etcd_server_has_leader«selector:{SELECTOR}» == 1
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"), "instance", "", "pod", ".+"))
+          , "was", ";", "job", "instance"), "job", "", "«cluster:»", ".+"), "instance", "", "pod", ".+"))
       - record: etcd_server:applied
         expr: |-
           max by («cluster:», job, via, instance, pod, member, server_id«keep:, LABEL») (label_replace(label_replace(label_join(
             etcd_server_id«selector:{SELECTOR}» * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (etcd_server_proposals_applied_total«selector:{SELECTOR}»)
             and on («cluster:», job, instance«keep:, LABEL») etcd_server_has_leader«selector:{SELECTOR}» == 1
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"), "instance", "", "pod", ".+"))
+          , "was", ";", "job", "instance"), "job", "", "«cluster:»", ".+"), "instance", "", "pod", ".+"))
       - record: etcd_server:peer_revision
         expr: |-
           max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_replace(label_join(
