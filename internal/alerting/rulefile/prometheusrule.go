@@ -45,7 +45,10 @@ func (m Manifest) validate() error {
 // additionalGroups lists the exporter's rule groups that move to a second PrometheusRule object if one object
 // would be too large. The names omit their common prefix. The list is fixed, because moving a group resets
 // the state of its alerts. The chart's prometheusrule.yaml contains the same list.
-var additionalGroups = []string{"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "members", "raft", "resources", "returns", "writes"}
+var additionalGroups = []string{
+	"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "latency-bounds",
+	"members", "raft", "resources", "returns", "thresholds", "writes",
+}
 
 // maxAppliedSize is the maximum size of a PrometheusRule object as JSON, in bytes. kubectl apply stores that
 // JSON in an annotation, and Kubernetes limits annotations to 256 KiB (TotalAnnotationSizeLimitB). A twelfth
