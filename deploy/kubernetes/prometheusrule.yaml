@@ -2794,18 +2794,24 @@ spec:
               # The exporter is still a target, but is down.
               (
                 time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
-                # A /probe target gives way to its exporter just before both would page.
+                # A /probe target gives way to its exporter just before both would page, but not for a short restart.
                 unless (
                   etcd_monitor:probe_target < time() - 240
-                  and on (cluster) (etcd_monitor:exporter_missed unless etcd_monitor:probe_target)
+                  and on (cluster) (
+                    etcd_monitor:exporter_missed unless etcd_monitor:probe_target
+                    unless on (job, instance) last_over_time(etcd_monitor_build_info[210s])
+                  )
                 )
               )
               or (
                 # A vanished exporter counts for a day, unless it has a successor.
                 (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
                 unless on (job, instance) etcd_monitor:exporter_superseded
-                # A /probe target that vanishes without its exporter was retired.
-                unless etcd_monitor:probe_target
+                # A /probe target that vanishes without its exporter was retired, unless no cluster is left.
+                unless (
+                  etcd_monitor:probe_target
+                  and on () (etcd_monitor_cluster_up or etcd_monitor:exporter_lost or (etcd_monitor:exporter_missed unless etcd_monitor:probe_target))
+                )
                 # It no longer counts once it is back in every site.
                 unless on (job, instance) (
                   etcd_monitor_build_info unless on (job, instance) (
@@ -2924,6 +2930,12 @@ spec:
               # An exporter is down, and its clusters are unknown.
               (up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d]))
               unless on (job, instance) etcd_monitor:exporter_cluster
+            )
+            or on (job, instance) group by (job, instance) (
+              # The exporter may be scraped last, so `for` starts with its /probe targets. This lasts two minutes, too short to page.
+              (etcd_monitor_build_info unless on (job, instance) etcd_monitor_cluster_up)
+              and on () (etcd_monitor:exporter_missed and etcd_monitor:probe_target > time() - 240)
+              unless on () (etcd_monitor:exporter_missed offset 2m and etcd_monitor:probe_target > time() - 360)
             )
             or (
               # holds
@@ -3348,8 +3360,12 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-cluster
 
+        # A round includes a linearizable read, so a raised latency limit allows for longer rounds.
         - alert: EtcdMonitorScrapeSlow
-          expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+          expr: >-
+            max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+            unless max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m]))
+            <= on (cluster) 1.5 * etcd_monitor:threshold{name="max_latency_seconds"}
           for: 15m
           labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
           annotations:

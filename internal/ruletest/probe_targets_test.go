@@ -25,6 +25,11 @@ func (l targetLife) probe(job, cluster string) string {
       - {series: 'up{job=%[1]q,instance=%[2]q}', values: '%[4]s'}`, job, cluster, l.metrics, l.up)
 }
 
+// withTeamOnExporters adds the clusters' kept label to the exporters' targets.
+func withTeamOnExporters(series string) string {
+	return strings.ReplaceAll(series, `job="monitor"`, `job="monitor",team="db"`)
+}
+
 // In the manual's "One scrape per cluster", the exporter and each of its clusters are separate targets.
 func TestProbeTargetsPageOnceForEachExporter(t *testing.T) {
 	suite.Rules(t)
@@ -35,6 +40,9 @@ func TestProbeTargetsPageOnceForEachExporter(t *testing.T) {
 		failsNext  = targetLife{metrics: "1x11 stale", up: "1x11 0x18"}
 		failsLater = targetLife{metrics: "1x19 stale", up: "1x19 0x10"}
 		restarts   = targetLife{metrics: "1x9 stale 1x19", up: "1x9 0 1x19"}
+		pauses     = targetLife{metrics: "1x11 stale _ _ 1x15", up: "1x11 0 0 0 1x15"}
+		pausesSoon = targetLife{metrics: "1x9 stale _x3 1x16", up: "1x9 0x3 1x16"}
+		pausesLate = targetLife{metrics: "1x12 stale _x3 1x13", up: "1x12 0x3 1x13"}
 		vanishes   = targetLife{metrics: "1x9 stale", up: "1x9 stale"}
 		expires    = targetLife{metrics: "1x9", up: "1x9"}
 	)
@@ -53,12 +61,16 @@ func TestProbeTargetsPageOnceForEachExporter(t *testing.T) {
 		{name: "cluster retired", series: fleet(steady, steady, vanishes)},
 		{name: "cluster retired by a restart", series: fleet(restarts, restarts, vanishes)},
 		{name: "exporter stops", series: fleet(fails, fails, failsNext), pages: "a@15", unseen: 2},
-		{name: "exporter is scraped last", series: fleet(failsNext, fails, fails), pages: "a@17", unseen: 2},
+		{name: "exporter is scraped last", series: withTeamOnExporters(fleet(failsNext, fails, fails)), pages: "a@15", unseen: 2},
+		{name: "exporter is scraped last and lacks the team", series: fleet(failsNext, fails, fails), pages: "a@17", unseen: 2},
 		{name: "exporter vanishes", series: fleet(vanishes, fails, fails), pages: "a@15", unseen: 2},
 		{name: "all its targets vanish", series: fleet(vanishes, vanishes, vanishes), pages: "a@15", unseen: 2},
 		{name: "remote write ends", series: fleet(expires, expires, expires), pages: "a@19", unseen: 2},
 		{name: "one scrape fails", series: fleet(steady, steady, fails), pages: "west@15", unseen: 1},
 		{name: "one scrape fails after a restart", series: fleet(restarts, restarts, fails), pages: "west@15", unseen: 1},
+		{name: "the exporter pauses after a scrape fails", series: fleet(pauses, steady, fails), pages: "west@15", unseen: 1},
+		{name: "scrapes fail briefly in turn", series: fleet(steady, pausesSoon, pausesLate)},
+		{name: "no cluster is scraped any more", series: fleet(steady, vanishes, vanishes), pages: "east@15 west@15", unseen: 2},
 		{name: "a later fault", series: fleet(fails, fails, fails) + failsLater.probe("b", "north"), pages: "a@15 north@25", unseen: 3},
 		{name: "one of a pair stops", series: fleet(fails, fails, fails) + steady.probe("b", "east") + steady.probe("b", "west"), warnings: "a@25"},
 	} {

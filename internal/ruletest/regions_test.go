@@ -42,6 +42,25 @@ func TestExporterRulesAllowForDistantRegions(t *testing.T) {
 		`cluster="broken link",kind="peer_round_trip_slow"`, `cluster="broken link",kind="latency_high"`))
 }
 
+func TestSlowRoundsAllowForDistantRegions(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+
+	var inputs strings.Builder
+	for _, c := range []struct{ name, maxLatency, round string }{
+		{name: "nearby", maxLatency: "100", round: "1.1"},
+		{name: "continents", maxLatency: "2000", round: "2.3"},
+		{name: "hung member", maxLatency: "1000", round: "2"},
+	} {
+		labels := fmt.Sprintf(`cluster=%q`, c.name)
+		inputs.WriteString(exportedThresholds(t, labels, "max_latency_ms: "+c.maxLatency))
+		inputs.WriteString(input("etcd_monitor_scrape_duration_seconds", labels, c.round+"x8"))
+	}
+
+	judge(t, rulesOf(t, exporterRules), "1m", inputs.String(),
+		expectation("8m", `group by (cluster) (ALERTS{kind="scrape_slow"})`, `cluster="nearby"`, `cluster="hung member"`))
+}
+
 func TestNativeRulesAllowForDistantRegions(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()

@@ -117,8 +117,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-cluster
 
+      # A round includes a linearizable read, so a raised latency limit allows for longer rounds.
       - alert: EtcdMonitorScrapeSlow
-        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+        expr: >-
+          max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+          unless max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m]))
+          <= on (cluster) 1.5 * etcd_monitor:threshold{name="max_latency_seconds"}
         for: 15m
         labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
         annotations:
