@@ -186,7 +186,6 @@ func etcdctlEnvironment(c config.Cluster) []string {
 	set := []string{"export ETCDCTL_ENDPOINTS=" + display.ShellQuote(strings.Join(endpoints, ","))}
 	for _, v := range []struct{ name, value string }{
 		{"CACERT", c.TLS.CAFile}, {"CERT", c.TLS.CertFile}, {"KEY", c.TLS.KeyFile}, {"USER", c.Auth.Username},
-		{"DIAL_TIMEOUT", c.RaisedDialTimeout()},
 	} {
 		if v.value != "" {
 			set = append(set, "export ETCDCTL_"+v.name+"="+display.ShellQuote(v.value))
