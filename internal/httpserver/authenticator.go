@@ -44,7 +44,7 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 
 	if c.OIDC.IssuerURL != "" {
 		throttled := &throttledTransport{next: http.DefaultTransport, now: now, lastRequestByURL: map[string]time.Time{}}
-		provider := &provider{url: c.OIDC.IssuerURL, client: newProviderClient(throttled), now: now, outages: a.outages}
+		provider := &provider{url: c.OIDC.IssuerURL, client: newProviderClient(throttled), throttle: throttled, now: now, outages: a.outages}
 		bearer := &issuer{
 			method: ByOIDC, keys: provider.keySet, claims: claims, name: c.OIDC.IssuerURL, audience: c.OIDC.Audience,
 			algorithms: c.OIDC.Algorithms, leeway: c.Leeway, maxLifetime: c.MaxLifetime, now: now,

@@ -127,6 +127,33 @@ func TestWithdrawnKeyIsRejectedAfterAMinute(t *testing.T) {
 	t.Error("the token is still accepted")
 }
 
+func TestRenewalDoesNotDelayNewKey(t *testing.T) {
+	t.Parallel()
+	p := newIDP(t)
+	a := NewAuthenticator(identityOf(p), "", slog.New(slog.DiscardHandler))
+	start := time.Now()
+	a.now = func() time.Time { return start }
+	keys, err := a.issuers[0].keys(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	p.noKeys.Store(true)
+	token := p.sign(nil)
+	remote := keys.(*remoteKeys)
+	remote.fetchedAt = time.Time{}
+	<-remote.renewIfOld(token)
+
+	// The throttle's clock stands still. go-oidc briefly hands out the result of its last request again.
+	p.noKeys.Store(false)
+	for time.Since(start) < time.Minute {
+		if _, err = a.verifyBearer(t.Context(), token); err == nil {
+			return
+		}
+	}
+	t.Error(err)
+}
+
 // Forged tokens cause at most one request to the provider every 30 seconds. While it is
 // down, the known keys remain valid.
 func TestForgedTokensDoNotFloodProvider(t *testing.T) {

@@ -177,10 +177,11 @@ func claimAt(claims map[string]any, name string) any {
 // provider is an OpenID Connect provider. Its discovery document is fetched on first use, and the request is
 // repeated on later uses until it succeeds.
 type provider struct {
-	url     string
-	client  *http.Client // fetches the discovery document and the signing keys
-	now     func() time.Time
-	outages *outageLogger
+	url      string
+	client   *http.Client        // fetches the discovery document and the signing keys
+	throttle *throttledTransport // the client's transport
+	now      func() time.Time
+	outages  *outageLogger
 
 	mu       sync.Mutex // guards the fields below, and is held during discovery
 	metadata *oidc.Provider
@@ -242,4 +243,11 @@ func (s *throttledTransport) RoundTrip(r *http.Request) (*http.Response, error) 
 	s.lastRequestByURL[address] = now
 	s.mu.Unlock()
 	return s.next.RoundTrip(r)
+}
+
+// allow lets the next request to a URL pass at once.
+func (s *throttledTransport) allow(address string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.lastRequestByURL, address)
 }

@@ -99,6 +99,7 @@ func (k *remoteKeys) renew(token string) {
 	case !isFetchError(err):
 		k.current, k.fetchedAt = fresh, k.provider.now()
 		k.lastFetchErr.Store(nil)
+		k.provider.throttle.allow(k.url) // A routine renewal must not delay the first use of a new key.
 	case !errors.Is(err, errThrottled):
 		k.lastFetchErr.Store(&err)
 		k.provider.outages.report(err)

@@ -135,7 +135,7 @@ func sweepProviderRows() []sweepRow {
 		kind: "/.well-known/openid-configuration", sites: []string{"internal/httpserver/issuer.go oidc.NewProvider", "internal/httpserver/issuer.go webclient.New"},
 		setUp: sweepProvider, act: bearer, told: accepted, faults: webFaults(nil, loggedAs(outage, "^503")),
 	}, {
-		kind: "/keys", sites: []string{"internal/httpserver/issuer.go oidc.NewRemoteKeySet"},
+		kind: "/keys", sites: []string{"internal/httpserver/remotekeys.go oidc.NewRemoteKeySet"},
 		setUp: sweepProvider, act: bearer, told: accepted,
 		// The library takes any JSON for a set without keys, and then the token is rejected.
 		faults: webFaults(func(f fake.WebFault) bool { return f.ValidJSON }, loggedAs(outage, "^503")),

@@ -96,7 +96,11 @@ func (bothRuns) Ended(string) <-chan struct{} { return nil }
 func changing(name string) ops.Job {
 	return ops.Job{ID: name, Cluster: name, State: ops.Running, Plan: ops.Plan{
 		Cluster: name, Steps: []ops.Step{}, LeftOut: []ops.LeftOut{}, Refusals: []string{}, Advice: []string{},
-		Prefixes: []ops.Prefix{{Prefix: "/secrets/of-" + name}},
+		KeyUsage: ops.KeyUsage{
+			Prefixes:  []ops.Prefix{{Prefix: "/secrets/of-" + name}},
+			KeyGroups: []ops.UsageGroup{{Name: "/secrets/of-" + name}},
+			Omitted:   &ops.KeyAmount{},
+		},
 	}}
 }
 
