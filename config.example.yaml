@@ -248,6 +248,8 @@ prometheus:
   # "false" omits the alerts with severity none, so that Alertmanager needs no change.
   # "watchdog" does the same but keeps the dead man's switch alert for you to route.
   helper_alerts: true
+  # Turns alerts off, delays them, or changes their severity, labels or annotations.
+  #custom_rules: {EtcdPeerRoundTripSlow: {enabled: false}, EtcdMemberDown: {severity: critical}}
   # The rest is for the native rules, which read etcd's own metrics.
   #etcd_selector: job="kube-etcd"
   #native_limits:

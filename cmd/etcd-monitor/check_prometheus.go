@@ -91,6 +91,7 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 		return err
 	}
 	c.options.Site, c.options.Watchdog = file.Prometheus(), file.WatchdogHasReceiver()
+	c.options.CustomRules = file.CustomRules()
 	return nil
 }
 

@@ -88,6 +88,8 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Rules, err = r.rules.options(b.Config, configFile); err != nil {
 		return b, err
 	}
+	printCustomRuleNotes(stderr, b.Config, b.RuleSets()...)
+
 	if b.Exporter, err = exporterURL(b.Config); err != nil {
 		return b, err
 	}

@@ -51,6 +51,7 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 	o := rules.Options{
 		Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas,
 		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(), ExporterURL: exporter.String(),
+		CustomRules: c.CustomRules(),
 	}
 	if u := c.ExternalURL(); u != nil {
 		o.StatusPage = u.String()
@@ -94,8 +95,15 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 		if *name == rules.Native {
 			s.Print(stderr, config.NativeLimitNotes(c))
 		}
+		printCustomRuleNotes(stderr, c, *name)
 		return format(*name, o)
 	})
+}
+
+func printCustomRuleNotes(stderr io.Writer, c *config.File, sets ...string) {
+	for _, note := range config.CustomRuleNotes(c, sets...) {
+		fmt.Fprintln(stderr, "etcd-monitor: "+note)
+	}
 }
 
 func addRenderRules(render *kingpin.CmdClause, runbooks *string) command {

@@ -35,7 +35,7 @@ type settings struct {
 var labelKeys = []string{"prometheus.cluster_label", "prometheus.keep_labels"}
 
 // ruleKeys are the configuration keys that affect only the generated Prometheus rules.
-var ruleKeys = []string{"prometheus.helper_alerts", "prometheus.native_limits"}
+var ruleKeys = []string{"prometheus.custom_rules", "prometheus.helper_alerts", "prometheus.native_limits"}
 
 // addSettings adds --config.file to a command, along with the flags for the given configuration sections or
 // keys. If none are given, it adds the flags for every key that the exporter uses.

@@ -216,6 +216,8 @@ func (k documentedKey) random(random *rand.Rand) any {
 		return one("auto", "true", "false")
 	case "list of strings":
 		return slices.Repeat([]string{text()}, random.IntN(3))
+	case "mapping of alerts":
+		return map[string]any{one("EtcdMemberDown", "EtcdQuorumLost", "a"): map[string]string{"for": one("1m", "15m")}}
 	case "mapping of strings", "mapping of secrets":
 		return map[string]string{one("a", "env", "a-b"): text()}
 	}

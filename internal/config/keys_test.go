@@ -38,6 +38,7 @@ var samples = map[string]sample{
 
 	"prometheus.cluster_label": {"etcd_cluster | namespace", "'' | a-b | __a | job | member | inf", "label"},
 	"prometheus.keep_labels":   {"[] | [team, namespace]", "[a.b] | [le] | [cluster] | [a, a]", ""},
+	"prometheus.custom_rules":  {"{} | {EtcdMemberDown: {for: 15m}}", "{EtcdMemberDwon: {}}", "did you mean"},
 	"prometheus.helper_alerts": {"true | false | watchdog", "maybe", "is not one of"},
 	"prometheus.etcd_selector": {`'' | job="etcd" | '{a=~"b.*", c!=""}'`, `etcd | job=etcd | a=~"(" | __name__="up"`, ""},
 

@@ -47,6 +47,8 @@ var (
 	kindList        = &kind{name: "list of texts", expected: "a list of strings", nodeKind: yaml.SequenceNode, tags: []string{"!!str"}, parse: parseList}
 	kindMap         = &kind{name: "mapping of texts", expected: "a mapping of strings", nodeKind: yaml.MappingNode, tags: []string{"!!str"}}
 	kindSecrets     = &kind{name: "mapping of secrets", expected: "a mapping of strings", nodeKind: yaml.MappingNode, tags: []string{"!!str"}, secret: true}
+	kindTemplates   = &kind{name: "mapping of templates", expected: "a mapping of strings", nodeKind: yaml.MappingNode}
+	kindCustomRules = &kind{name: "mapping of alerts", expected: "a mapping of alert names", nodeKind: yaml.MappingNode}
 	kindSection     = &kind{name: "section", expected: "a mapping", nodeKind: yaml.MappingNode}
 	kindSectionList = &kind{name: "list of sections", expected: "a list of mappings", nodeKind: yaml.SequenceNode}
 )
@@ -153,6 +155,8 @@ func formatValue(v any) string {
 		return formatDuration(time.Duration(float64(v) * float64(time.Second)))
 	case []string:
 		return "[" + strings.Join(mapSlice(v, func(e string) string { return formatValue(e) }), ", ") + "]"
+	case []CustomRule:
+		return "{" + strings.Join(mapSlice(v, CustomRule.String), ", ") + "}"
 	case map[string]string:
 		return formatMap(v)
 	case map[string]Secret:

@@ -106,7 +106,7 @@ func candidates(k *key) []string {
 	byKind := map[*kind]string{
 		kindBool: "true false", kindInt: "20 2000", kindNumber: "0.85 0.9", kindSize: "1GiB", kindDuration: "20s 2m 2h", kindSeconds: "0.2 3d",
 		kindFile: "x/cert.pem x/key.pem x/secret x/tokens x/targets.yml", kindLocation: "/backups", kindSecret: "https://x", kindWord: "false act",
-		kindMap: `{"env":"prod"} {"a":"b"}`, kindSecrets: `{"a":"b"}`,
+		kindMap: `{"env":"prod"} {"a":"b"}`, kindSecrets: `{"a":"b"}`, kindCustomRules: `{"EtcdMemberDown":{"for":"15m"}}`,
 		kindList: "[https://x:1] [oidc:ann] [default] [a@b] [PUT] [ES256] [openid] [1h] [console] []",
 		kindText: "https://x x.example a@b /x 22:00-05:30 debug json stdout write timescaledb require authenticated admin nospace defragment default k3s " +
 			`job="a"`,

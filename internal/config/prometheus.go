@@ -37,6 +37,12 @@ var prometheusKeys = []key{
 			"With `watchdog`, that alert is always kept so that you can route it yourself.",
 	},
 	{
+		path: customRulesKey, kind: kindCustomRules,
+		doc: "Changes to the rendered alerts, by name. If a page and a warning share a name, append `/critical` or `/warning`. " +
+			"An entry can set `enabled`, a longer `for`, `severity` (`critical` or `warning`), `labels` and `annotations`. " +
+			"See [Change one alert](alerting.md#change-one-alert).",
+	},
+	{
 		path: nativeLimitsKey, kind: kindSection,
 		doc: "Limits for the native rules, which cannot read the exporter's thresholds. " +
 			"The limits are written into the rules at render time. " +
@@ -177,6 +183,8 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 			d.fail(d.settings[kept].itemOrigin(i), kept, "%s is in the list twice", name)
 		}
 	}
+
+	d.checkCustomLabels(append([]string{label}, keep...))
 
 	for i, path := range d.clusterPaths() {
 		if _, has := clusters[i].Labels[label]; has {

@@ -168,6 +168,10 @@ func (d *document) readLeaf(n *yaml.Node, k *key, path string, pos Origin) {
 	case k.kind == kindList:
 		got.value, got.itemOrigins = d.readList(n, path)
 		d.checkElements(k, path, got)
+	case k.kind == kindCustomRules:
+		got.value = d.readCustomRules(n)
+	case k.kind == kindTemplates:
+		got.value = d.readTemplates(n, path)
 	case k.kind.nodeKind == yaml.MappingNode:
 		got.value = d.readStringMap(n, path, k.kind.secret)
 		d.checkElements(k, path, got)

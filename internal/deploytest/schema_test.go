@@ -28,6 +28,7 @@ var types = map[string]object{
 	"number":             {"type": "number"},
 	"integer":            {"type": "integer"},
 	"list of strings":    {"type": "array", "items": object{"type": "string"}},
+	"mapping of alerts":  {"type": "object"},
 	"mapping of strings": {"type": "object", "additionalProperties": object{"type": "string"}},
 	"mapping of secrets": {"type": "object", "additionalProperties": object{"type": "string"}},
 }
@@ -53,6 +54,7 @@ func TestHelmSchemaCoversAllConfigKeys(t *testing.T) {
 	keys["clusters"] = object{"type": "array", "items": keys["etcd"]}
 	site := in[object](t, config, "properties", "prometheus", "properties")
 	limitLabels(site)
+	site["custom_rules"] = customRulesSchema(t)
 	// Helm would take any other word for false.
 	in[object](t, site, "helper_alerts")["enum"] = []any{true, false, "true", "false", "watchdog"}
 

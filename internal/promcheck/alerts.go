@@ -178,7 +178,9 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 		}
 		alert[name] = labelTemplate.ReplaceAllStringFunc(value, copied)
 		if strings.Contains(alert[name], "{{") {
-			j.reportUnchecked(subjectAlertLabels, "this check cannot evaluate the template in the rules' %s label", name)
+			if !j.isUnreadCustomLabel(r, name) {
+				j.reportUnchecked(subjectAlertLabels, "this check cannot evaluate the template in the rules' %s label", name)
+			}
 			alert[name] = result[name]
 		}
 	}

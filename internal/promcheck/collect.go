@@ -33,6 +33,8 @@ type Options struct {
 	// Watchdog is true if the watchdog alert has a receiver. That alert must then be loaded even if no other
 	// helper alert is.
 	Watchdog bool
+	// CustomRules has the changes to single alerts that the loaded rules must have.
+	CustomRules []config.CustomRule
 	// AllowUnchecked lists the Subjects that may remain unchecked without making the health unknown.
 	AllowUnchecked []string
 }
@@ -40,7 +42,7 @@ type Options struct {
 // Check inspects the servers without changing anything. It returns an error if the first query to Prometheus
 // fails. Later failures are recorded in the report.
 func Check(ctx context.Context, o Options) (Report, error) {
-	f, err := newFacts(o.Site)
+	f, err := newFacts(o.Site, o.CustomRules...)
 	if err != nil {
 		return Report{}, err
 	}
@@ -53,10 +55,10 @@ func Check(ctx context.Context, o Options) (Report, error) {
 }
 
 // newFacts returns the facts that need no server: the bundled rule sets and inhibition rules.
-func newFacts(site promql.Site) (*facts, error) {
+func newFacts(site promql.Site, custom ...config.CustomRule) (*facts, error) {
 	f := &facts{site: site}
 	for _, name := range rules.Names {
-		set, err := readSet(name, site)
+		set, err := readSet(name, site, custom...)
 		if err != nil {
 			return nil, err
 		}

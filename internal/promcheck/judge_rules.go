@@ -16,7 +16,7 @@ import (
 // owns reports whether a loaded rule belongs to any version of the set. The alert name alone is not enough,
 // because other projects also use names such as EtcdMemberDown.
 func (s *ruleSet) owns(l loadedRule) bool {
-	return slices.ContainsFunc(s.rules, func(r *rule) bool {
+	return s.customRule(l.Name, l.Labels).Off || slices.ContainsFunc(s.rules, func(r *rule) bool {
 		ourAlert := r.Alert != "" && l.Labels["origin"] == r.Labels["origin"]
 		return l.Name == r.name() && (r.Record != "" || ourAlert || l.group == r.group) || ourAlert && l.group == r.group
 	})
@@ -180,6 +180,7 @@ func (j *judgement) expectedRules(set *ruleSet) []*rule {
 }
 
 func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
+	loaded = j.judgeRulesTurnedOff(set.ruleSet, loaded)
 	copies := set.matchLoadedRules(loaded)
 	maps.Copy(j.loadedCopies, copies)
 	expected := j.expectedRules(set.ruleSet)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -37,12 +38,12 @@ type rule struct {
 
 func (r *rule) name() string { return cmp.Or(r.Alert, r.Record) }
 
-// title returns the rule's name. For an alert it appends the severity, to distinguish alerts with the same name.
+// title returns the rule's name. For an alert it appends the bundled severity, to distinguish alerts with the same name.
 func (r *rule) title() string {
 	if r.Alert == "" {
 		return r.Record
 	}
-	return r.Alert + " (" + r.Labels["severity"] + ")"
+	return r.Alert + " (" + bundledSeverity(r.Labels) + ")"
 }
 
 func (r *rule) severity() cluster.Severity { return cluster.Severity(r.Labels["severity"]) }
@@ -57,7 +58,7 @@ func (r *rule) isHelper() bool { return r.Alert != "" && r.Labels["severity"] ==
 
 // prepare parses the expression and sets the derived fields.
 func (r *rule) prepare(group string) (err error) {
-	r.group, r.fixedLabels = group, labels{nameLabel: cmp.Or(r.Record, alertsMetric), "alertname": r.Alert}
+	r.group, r.fixedLabels = group, labels{nameLabel: cmp.Or(r.Record, alertsMetric), "alertname": r.Alert, config.DefaultSeverityLabel: ""}
 	maps.Copy(r.fixedLabels, r.Labels)
 
 	query := r.Expr
@@ -72,8 +73,8 @@ func (r *rule) prepare(group string) (err error) {
 }
 
 // readRules returns the rules of a set, as they are rendered for a site.
-func readRules(set string, site promql.Site) ([]*rule, error) {
-	text, err := rules.Render(set, rules.Options{Site: site})
+func readRules(set string, site promql.Site, custom ...config.CustomRule) ([]*rule, error) {
+	text, err := rules.Render(set, rules.Options{Site: site, CustomRules: custom})
 	if err != nil {
 		return nil, err
 	}
@@ -103,6 +104,8 @@ func readRules(set string, site promql.Site) ([]*rule, error) {
 type ruleSet struct {
 	name  string
 	rules []*rule
+	// custom has the changes from the configuration, which are already applied to rules.
+	custom []config.CustomRule
 	// inputs is the sorted list of scraped series that the set's rules, annotations and dashboards read.
 	inputs []string
 	// readers maps each input to the alerts that read it, directly or through recorded series.
@@ -111,8 +114,8 @@ type ruleSet struct {
 	writers map[string][]*rule
 }
 
-func readSet(name string, site promql.Site) (*ruleSet, error) {
-	all, err := readRules(name, site)
+func readSet(name string, site promql.Site, custom ...config.CustomRule) (*ruleSet, error) {
+	all, err := readRules(name, site, custom...)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +124,7 @@ func readSet(name string, site promql.Site) (*ruleSet, error) {
 		return nil, err
 	}
 
-	s := &ruleSet{name: name, rules: all, readers: map[string][]string{}, writers: map[string][]*rule{}}
+	s := &ruleSet{name: name, rules: all, custom: custom, readers: map[string][]string{}, writers: map[string][]*rule{}}
 	for _, r := range all {
 		s.writers[r.fixedLabels[nameLabel]] = append(s.writers[r.fixedLabels[nameLabel]], r)
 	}

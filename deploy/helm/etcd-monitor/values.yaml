@@ -32,6 +32,8 @@ tls:
 #   prometheus: {cluster_label: etcd_cluster, keep_labels: [team]}
 # If your own routes deliver the alerts, leave out those of severity none:
 #   prometheus: {helper_alerts: false}
+# To turn off, delay or relabel one alert:
+#   prometheus: {custom_rules: {EtcdPeerRoundTripSlow: {enabled: false}}}
 config: {}
 
 # Additional flags for "etcd-monitor serve".

@@ -7,12 +7,9 @@ import (
 
 	alertmanager "github.com/prometheus/alertmanager/template"
 	"go.yaml.in/yaml/v4"
-)
 
-// prometheusFuncNames lists the template functions that Prometheus adds to Go's built-in ones.
-var prometheusFuncNames = strings.Fields(`args title toUpper toLower match reReplaceAll graphLink tableLink safeHtml externalURL
-	pathPrefix stripPort stripDomain humanize humanize1024 humanizeDuration humanizePercentage humanizeTimestamp
-	parseDuration toTime toDuration query first label value strvalue sortByLabel tmpl now`)
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+)
 
 // templatePreamble defines the variables that Prometheus provides in alert templates, such as $labels.
 const templatePreamble = `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}` +
@@ -37,7 +34,7 @@ func (c *ruleChecker) prepareTemplates(ctx context.Context) (err error) {
 	}
 
 	c.stubFuncs = template.FuncMap{}
-	for _, name := range prometheusFuncNames {
+	for _, name := range promql.TemplateFunctions {
 		c.stubFuncs[name] = last
 		if same, ok := alertmanager.DefaultFuncs[name]; ok {
 			c.stubFuncs[name] = same

@@ -14,19 +14,27 @@ const WatchdogAlert = "EtcdMonitorWatchdog"
 
 // withoutHelpers removes the helper alerts (severity none) from a rule file, along with any groups that become empty.
 func withoutHelpers(file []byte, keepWatchdog bool) ([]byte, error) {
+	return editRules(file, func(rule *yaml.Node) bool {
+		alert := yamlnode.Text(rule, "alert")
+		return alert == "" || alert == WatchdogAlert && keepWatchdog || severityOf(rule) != "none"
+	})
+}
+
+func severityOf(rule *yaml.Node) string {
+	return yamlnode.Text(yamlnode.Get(rule, "labels"), "severity")
+}
+
+// editRules calls edit for each rule of a file. It removes the rules that edit does not keep, and empty groups.
+func editRules(file []byte, edit func(rule *yaml.Node) (keep bool)) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(file, &doc); err != nil {
-		return nil, fmt.Errorf("remove the helper alerts: %w", err)
+		return nil, fmt.Errorf("edit the rules: %w", err)
 	}
 
 	groups := yamlnode.Get(doc.Content[0], "groups")
 	for _, group := range yamlnode.Items(groups) {
 		rules := yamlnode.Get(group, "rules")
-		rules.Content = slices.DeleteFunc(rules.Content, func(rule *yaml.Node) bool {
-			alert := yamlnode.Text(rule, "alert")
-			stays := alert == "" || alert == WatchdogAlert && keepWatchdog
-			return !stays && yamlnode.Text(yamlnode.Get(rule, "labels"), "severity") == "none"
-		})
+		rules.Content = slices.DeleteFunc(rules.Content, func(rule *yaml.Node) bool { return !edit(rule) })
 	}
 	groups.Content = slices.DeleteFunc(groups.Content, func(group *yaml.Node) bool { return len(yamlnode.Items(yamlnode.Get(group, "rules"))) == 0 })
 

@@ -54,7 +54,9 @@ var additionalGroups = []string{
 // JSON in an annotation, and Kubernetes limits annotations to 256 KiB (TotalAnnotationSizeLimitB). A twelfth
 // of that is left for the user's changes. Rules that fitted in one object in an earlier release must continue
 // to fit.
-const maxAppliedSize = 262144 * 11 / 12
+const maxAppliedSize = maxAnnotationsSize * 11 / 12
+
+const maxAnnotationsSize = 262144
 
 // Render returns a rule file as a PrometheusRule object. If long labels and links make the
 // exporter's rules too large for kubectl apply, it returns two objects.
@@ -83,7 +85,7 @@ func (m Manifest) Render(files fs.FS, name string, o Options) ([]byte, error) {
 		return nil, fmt.Errorf("rules %s: %w", name, err)
 	}
 	if name != Exporter || size <= maxAppliedSize {
-		return []byte(comment + whole), nil
+		return joinObjects(o, comment+whole)
 	}
 
 	second := m
@@ -93,7 +95,27 @@ func (m Manifest) Render(files fs.FS, name string, o Options) ([]byte, error) {
 	}
 
 	main, additional := splitGroups(string(groups))
-	return []byte(comment + m.wrapGroups(main) + "---\n" + second.wrapGroups(additional)), nil
+	return joinObjects(o, comment+m.wrapGroups(main), second.wrapGroups(additional))
+}
+
+// joinObjects returns the objects as one file. It fails if custom rules make one of them too large.
+func joinObjects(o Options, objects ...string) ([]byte, error) {
+	file := []byte(strings.Join(objects, "---\n"))
+	if len(o.CustomRules) == 0 {
+		return file, nil
+	}
+
+	for _, object := range objects {
+		size, err := sizeAsJSON(object)
+		if err != nil {
+			return nil, err
+		}
+		if size > maxAnnotationsSize {
+			return nil, fmt.Errorf("the PrometheusRule has %d bytes, but kubectl apply accepts only %d: "+
+				"shorten the texts in prometheus.custom_rules", size, maxAnnotationsSize)
+		}
+	}
+	return file, nil
 }
 
 func sizeAsJSON(document string) (int, error) {

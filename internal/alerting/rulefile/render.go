@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Names of the rule files. Exporter needs only the exporter's metrics, and Native only etcd's own metrics.
@@ -38,6 +39,8 @@ type Options struct {
 	NoHelpers bool
 	// Watchdog keeps the watchdog alert even if NoHelpers is set. Use it if that alert has a receiver.
 	Watchdog bool
+	// CustomRules has the changes to single alerts from a configuration. Those for other rule files are skipped.
+	CustomRules []config.CustomRule
 }
 
 // Render returns a rule file for Prometheus.
@@ -60,10 +63,15 @@ func Render(files fs.FS, name string, o Options) ([]byte, error) {
 		text = withExporterURL(text, o.ExporterURL)
 	}
 	text, err = o.Links.replace(text)
-	if err != nil || len(o.Quotas) == 0 {
+	if err == nil && len(o.Quotas) > 0 {
+		text, err = o.Quotas.Apply(text)
+	}
+	if err != nil || len(o.CustomRules) == 0 {
 		return text, err
 	}
-	return o.Quotas.Apply(text)
+
+	// This comes last, so that the replacements above cannot alter the site's own texts.
+	return withCustomRules(text, o.CustomRules)
 }
 
 // FileName returns the conventional file name for a rule set, or "" if the set is unknown.

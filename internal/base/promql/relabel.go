@@ -2,6 +2,7 @@ package promql
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
@@ -32,4 +33,12 @@ func (r *Relabelling) Apply(to map[string]string) (map[string]string, bool) {
 	builder := labels.NewBuilder(labels.FromMap(to))
 	kept := relabel.ProcessBuilder(builder, r.steps...)
 	return builder.Labels().Map(), kept
+}
+
+// Reads reports whether the value of a label can affect other labels, or whether the alert or series is kept.
+func (r *Relabelling) Reads(label string) bool {
+	return slices.ContainsFunc(r.steps, func(step *relabel.Config) bool {
+		copied := step.Action == relabel.LabelMap && step.Regex.MatchString(label)
+		return copied || step.TargetLabel == label || slices.Contains(step.SourceLabels, model.LabelName(label))
+	})
 }

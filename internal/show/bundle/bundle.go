@@ -45,9 +45,9 @@ func (b Bundle) Files() ([]File, error) {
 	return all, nil
 }
 
-// ruleSets returns the names of the bundle's rule sets. The API server rules are included only if a quota is
+// RuleSets returns the names of the bundle's rule sets. The API server rules are included only if a quota is
 // given, because they cannot work without one.
-func (b Bundle) ruleSets() []string {
+func (b Bundle) RuleSets() []string {
 	if len(b.Rules.Quotas) > 0 {
 		return rules.Names
 	}
@@ -59,7 +59,7 @@ func (b Bundle) Path(name string) string { return filepath.Join(b.Dir, filepath.
 
 func (b Bundle) ruleFiles() ([]File, error) {
 	var files []File
-	for _, set := range b.ruleSets() {
+	for _, set := range b.RuleSets() {
 		options := b.Rules
 		if set != rules.APIServer {
 			options.Quotas = nil

@@ -24,7 +24,7 @@ var settingsFiles = []string{
 }
 
 func (b Bundle) renderSettings() ([]File, error) {
-	series, err := promcheck.Series(b.ruleSets()...)
+	series, err := promcheck.Series(b.RuleSets()...)
 	if err != nil {
 		return nil, err
 	}

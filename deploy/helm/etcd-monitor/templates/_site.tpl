@@ -83,10 +83,11 @@ compares the two.
 {{- if and (eq $wanted "false") $received }}watchdog{{ else }}{{ $wanted }}{{ end }}
 {{- end }}
 
-{{/* Returns the rule groups in .file, for a PrometheusRule. */}}
+{{/* Returns the rule groups in .file, for a PrometheusRule. The API server's rules also need .quota. */}}
 {{- define "etcd-monitor.groups" -}}
 {{- $values := .root.Values }}
 {{- $text := include "etcd-monitor.fill" . }}
+{{- with .quota }}{{ $text = replace "vector(0)" (printf "vector(%s)" .) $text }}{{ end }}
 {{- with $values.prometheusOperator.runbooks }}
 {{- $text = replace "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/" (print (trimSuffix "/" .) "/") $text }}
 {{- end }}
@@ -122,6 +123,9 @@ compares the two.
 {{- if $page }}{{ $_ := set .annotations "status_url" (print $page .annotations.status_url) }}
 {{- else }}{{ $_ := unset .annotations "status_url" }}{{ end }}
 {{- end }}{{ end }}{{ end }}
+
+{{- /* This follows all replacements, so that they cannot alter the site's own texts. */}}
+{{- include "etcd-monitor.customRules" (dict "root" .root "groups" $rules.groups "reserved" (concat (list $site.cluster) $site.keep (keys $labels))) }}
 
 {{- $helpers := include "etcd-monitor.helperAlerts" .root }}
 {{- $groups := list }}

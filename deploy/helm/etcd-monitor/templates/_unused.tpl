@@ -80,6 +80,11 @@ WARNING: alertmanager.namespace has no effect without alertmanager.config.
 {{- range $key, $_ := pick ($v.config.api | default dict) "host" "port" }}
 WARNING: config.api.{{ $key }} has no effect: the pods listen on all addresses, at the chart's value port.
 {{- end }}
+{{- range $key, $change := ($v.config.prometheus).custom_rules }}
+{{- if and (not (dig "enabled" true ($change | default dict))) (omit ($change | default dict) "enabled") }}
+WARNING: the other keys of config.prometheus.custom_rules.{{ $key }} have no effect: enabled is false.
+{{- end }}
+{{- end }}
 {{- if and $v.backup.address ($v.config.backup).directory }}
 WARNING: backup.address is overridden by config.backup.directory.
 {{- end }}

@@ -16,6 +16,7 @@ metadata:
   {{- toYaml $metadata | nindent 2 }}
 spec:
   groups:
-    {{- $groups := include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-apiserver.rules.yml") }}
-    {{- replace "vector(0)" (printf "vector(%s)" (include "etcd-monitor.quota" .)) $groups | nindent 4 }}
+    {{- $text := include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-apiserver.rules.yml" "quota" (include "etcd-monitor.quota" .)) }}
+    {{- include "etcd-monitor.customRules.fit" (list . $text) }}
+    {{- $text | nindent 4 }}
 {{- end }}

@@ -25,6 +25,7 @@ state of its alerts. internal/alerting/rulefile/prometheusrule.go has the same l
 {{- if and $scoped (gt (len $text) 500000) }}
 {{- fail "\n\nThe rules are too large for the Prometheus Operator, because prometheusOperator.ownClustersOnly lists every cluster or namespace in them.\nSplit the clusters across several releases, or disable ownClustersOnly.\n" }}
 {{- end }}
+{{- include "etcd-monitor.customRules.fit" (list $ $text) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

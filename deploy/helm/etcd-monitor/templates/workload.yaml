@@ -12,7 +12,7 @@
 {{- if and $access.webConfig (not $access.secretName) }}
 {{- fail "\n\naccess.webConfig refers to a file in a Secret: set access.secretName.\n" }}
 {{- end }}
-{{- if and (contains "/etc/etcd-monitor/access/" (toJson .Values.config)) (not $access.secretName) }}
+{{- if and (contains "/etc/etcd-monitor/access/" (toJson (omit .Values.config "prometheus"))) (not $access.secretName) }}
 {{- fail "\n\nconfig refers to files in /etc/etcd-monitor/access, which are mounted from a Secret: set access.secretName.\n" }}
 {{- end }}
 {{- if and $access.tls (not $access.webConfig) }}
@@ -75,7 +75,7 @@ spec:
       {{- /* Unlike the rest of the configuration, these two sections require a restart. */}}
       {{- $annotations = merge (dict "checksum/storage" (toYaml . | sha256sum)) $annotations }}
       {{- end }}
-      {{- with omit (.Values.config.prometheus | default dict) "helper_alerts" "native_limits" }}
+      {{- with omit (.Values.config.prometheus | default dict) "custom_rules" "helper_alerts" "native_limits" }}
       {{- $annotations = merge (dict "checksum/prometheus" (toYaml . | sha256sum)) $annotations }}
       {{- end }}
       {{- with $annotations }}

@@ -1,0 +1,61 @@
+package rulefile
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// withCustomRules applies a site's changes to the alerts of a rule file. The chart's _custom.tpl does the same,
+// and a test compares the two.
+func withCustomRules(file []byte, changes []config.CustomRule) ([]byte, error) {
+	return editRules(file, func(rule *yaml.Node) bool {
+		name, severity := yamlnode.Text(rule, "alert"), severityOf(rule)
+		for _, change := range changes {
+			if change.Alert.Name == name && change.Alert.Severity == severity {
+				customize(rule, change)
+				return !change.Off
+			}
+		}
+		return true
+	})
+}
+
+func customize(rule *yaml.Node, change config.CustomRule) {
+	if change.For != "" {
+		yamlnode.Set(rule, "for", change.For)
+	}
+
+	labels := yamlnode.Get(rule, "labels")
+	if change.ChangesSeverity() {
+		yamlnode.Set(labels, "severity", change.Severity)
+		yamlnode.Set(labels, config.DefaultSeverityLabel, change.Alert.Severity)
+
+		// A page selects itself by its severity, and must not find the warning of the same name instead.
+		expr := yamlnode.Get(rule, "expr")
+		expr.Value = strings.ReplaceAll(expr.Value, `,severity="critical"`, `,`+config.DefaultSeverityLabel+`="critical"`)
+	}
+
+	setQuoted(labels, change.Labels)
+	setQuoted(yamlnode.Get(rule, "annotations"), change.Annotations)
+}
+
+// setQuoted adds a site's texts to a mapping. It quotes them, because kubectl reads words such as "yes" and
+// "on" as booleans.
+func setQuoted(mapping *yaml.Node, texts map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		key, value := yamlnode.Of(name), yamlnode.Of(texts[name])
+		key.Style, value.Style = yaml.DoubleQuotedStyle, yaml.DoubleQuotedStyle
+
+		if yamlnode.Index(mapping, name) >= 0 {
+			yamlnode.Set(mapping, name, value)
+		} else {
+			mapping.Content = append(mapping.Content, key, value)
+		}
+	}
+}
