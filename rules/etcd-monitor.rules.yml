@@ -724,7 +724,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
           description: >-
-            {{ $labels.member }} in {{ $labels.cluster }} has been a learner for an hour. A learner does not vote, so
+            {{ $labels.member }} in {{ $labels.cluster }} is still a learner. A learner does not vote, so
             it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
@@ -741,7 +741,7 @@ groups:
         for: 24h
         labels: {severity: info, origin: exporter, kind: version_skew, type: version}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          summary: 'etcd cluster {{ $labels.cluster }} is still running {{ $value | humanize }} different versions.'
           description: >-
             An upgrade of {{ $labels.cluster }} was probably left unfinished {{- range $i, $v := printf
             "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))"
@@ -758,7 +758,7 @@ groups:
         for: 24h
         labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
         annotations:
-          summary: 'A downgrade of etcd cluster {{ $labels.cluster }} has been pending for a day.'
+          summary: 'A downgrade of etcd cluster {{ $labels.cluster }} is still pending.'
           description: >-
             A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. While it is pending, no
             upgrade takes effect, and new members can join only with the older version.
@@ -2095,8 +2095,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            At least {{ $value | printf "%.0f" }} writes have been pending on {{ $labels.member }} in {{ $labels.cluster }}
-            for several minutes.
+            At least {{ $value | printf "%.0f" }} writes are persistently pending on {{ $labels.member }} in {{ $labels.cluster }}.
           resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2447,8 +2446,8 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} have been behind
-            for more than ten minutes. Their clients are acting on stale data, and the member is holding the pending events in memory.
+            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} are persistently
+            behind. Their clients are acting on stale data, and the member is holding the pending events in memory.
           resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -3141,7 +3140,7 @@ groups:
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
           description: >-
-            For ten minutes, every attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
+            Every recent attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
             database has failed. History is buffered in memory. Once the buffer is full, the oldest rows are lost.
           resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
           command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
@@ -3345,7 +3344,7 @@ groups:
         annotations:
           summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
           description: >-
-            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, with no record of an
+            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an
             earlier success. Clusters that only this exporter monitors could fail without an alert.
           resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
           command: etcd-monitor check prometheus http://localhost:9090
@@ -3364,7 +3363,7 @@ groups:
         annotations:
           summary: 'Checking etcd cluster {{ $labels.cluster }} is taking {{ $value | printf "%.3g" | humanizeDuration }}.'
           description: >-
-            For at least 15 minutes, every round of checks on {{ $labels.cluster }} has taken
+            Every recent round of checks on {{ $labels.cluster }} has taken
             {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
             timeout, which delays alerts by the same amount.
           resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
@@ -3425,7 +3424,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
             $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.code }} has lasted for ten minutes{{ with $labels.member }} on {{ . }}{{ end }} in
+            {{ $labels.code }} persists{{ with $labels.member }} on {{ . }}{{ end }} in
             {{ $labels.cluster }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a persistent {{ $labels.code }} finding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -3518,7 +3517,7 @@ groups:
           description: >-
             {{ $labels.name }} has returned{{ with or $labels.member $labels.endpoint $labels.file $labels.subject $labels.instance }}
             for {{ . }}{{ end }}{{ with $labels.cluster }} in {{ . }}{{ end }}.
-            Another alert covered it when it last ended, so Alertmanager may not send it this time.
+            If it was muted when it last ended, Alertmanager may not send it this time.
           resolved: '{{ $labels.name }} was firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

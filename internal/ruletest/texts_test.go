@@ -14,6 +14,19 @@ func alertsForPeople(t *testing.T) []rule {
 	return slices.DeleteFunc(all, func(r rule) bool { return r.Alert == "" || r.Labels["severity"] == "none" })
 }
 
+// A site can change `for`, so no text may say how long a fault has lasted. The window of a measurement, as in
+// "within five minutes", comes from the expression and stays true.
+func TestAnnotationsDoNotRestateTheDelay(t *testing.T) {
+	delay := regexp.MustCompile(`(?i)\b(for|after|lasted) (more than |at least |over |about |the (last|past) )?(\w+ (second|minute|hour|day)s?|\d+[smhd])\b`)
+	for _, r := range alertsForPeople(t) {
+		for name, text := range r.Annotations {
+			if stated := delay.FindString(text); r.For != "" && stated != "" {
+				t.Errorf("the %s of %s says %q, which prometheus.custom_rules can make untrue", name, r.Alert, stated)
+			}
+		}
+	}
+}
+
 // Prometheus expands an annotation while the alert fires, so a figure would be out of date at its end.
 func TestResolvedAnnotationsUsePastTense(t *testing.T) {
 	past := regexp.MustCompile(`\b(was|were|had|did|held|fell|went|\w+ed)\b`)

@@ -38,7 +38,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
             $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.code }} has lasted for ten minutes{{ with $labels.member }} on {{ . }}{{ end }} in
+            {{ $labels.code }} persists{{ with $labels.member }} on {{ . }}{{ end }} in
             {{ $labels.cluster }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a persistent {{ $labels.code }} finding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

@@ -14,7 +14,7 @@ groups:
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
           description: >-
-            For ten minutes, every attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
+            Every recent attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
             database has failed. History is buffered in memory. Once the buffer is full, the oldest rows are lost.
           resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
           command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3

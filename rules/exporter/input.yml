@@ -109,7 +109,7 @@ groups:
         annotations:
           summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
           description: >-
-            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, with no record of an
+            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an
             earlier success. Clusters that only this exporter monitors could fail without an alert.
           resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
           command: etcd-monitor check prometheus http://localhost:9090
@@ -128,7 +128,7 @@ groups:
         annotations:
           summary: 'Checking etcd cluster {{ $labels.cluster }} is taking {{ $value | printf "%.3g" | humanizeDuration }}.'
           description: >-
-            For at least 15 minutes, every round of checks on {{ $labels.cluster }} has taken
+            Every recent round of checks on {{ $labels.cluster }} has taken
             {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
             timeout, which delays alerts by the same amount.
           resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'

@@ -131,7 +131,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
           description: >-
-            {{ $labels.member }} in {{ $labels.cluster }} has been a learner for an hour. A learner does not vote, so
+            {{ $labels.member }} in {{ $labels.cluster }} is still a learner. A learner does not vote, so
             it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
@@ -148,7 +148,7 @@ groups:
         for: 24h
         labels: {severity: info, origin: exporter, kind: version_skew, type: version}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          summary: 'etcd cluster {{ $labels.cluster }} is still running {{ $value | humanize }} different versions.'
           description: >-
             An upgrade of {{ $labels.cluster }} was probably left unfinished {{- range $i, $v := printf
             "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))"
@@ -165,7 +165,7 @@ groups:
         for: 24h
         labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
         annotations:
-          summary: 'A downgrade of etcd cluster {{ $labels.cluster }} has been pending for a day.'
+          summary: 'A downgrade of etcd cluster {{ $labels.cluster }} is still pending.'
           description: >-
             A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. While it is pending, no
             upgrade takes effect, and new members can join only with the older version.

@@ -71,8 +71,8 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} have been behind
-            for more than ten minutes. Their clients are acting on stale data, and the member is holding the pending events in memory.
+            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} are persistently
+            behind. Their clients are acting on stale data, and the member is holding the pending events in memory.
           resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -65,7 +65,7 @@ groups:
           description: >-
             {{ $labels.name }} has returned{{ with or $labels.member $labels.endpoint $labels.file $labels.subject $labels.instance }}
             for {{ . }}{{ end }}{{ with $labels.cluster }} in {{ . }}{{ end }}.
-            Another alert covered it when it last ended, so Alertmanager may not send it this time.
+            If it was muted when it last ended, Alertmanager may not send it this time.
           resolved: '{{ $labels.name }} was firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -94,7 +94,7 @@ groups:
         annotations:
           summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            Every scrape of {{ $labels.instance }} has failed for 15 minutes, with no record of an earlier success. Its address,
+            Every scrape of {{ $labels.instance }} is failing, with no record of an earlier success. Its address,
             scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
           resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus http://localhost:9090

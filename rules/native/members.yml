@@ -367,8 +367,8 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has been a learner for more
-            than an hour. A learner does not vote, so it adds no fault tolerance until it is promoted.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is still a
+            learner. A learner does not vote, so it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -385,10 +385,10 @@ groups:
         for: 24h
         labels: {severity: info, origin: native, kind: version_skew, type: version}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          summary: 'etcd cluster {{ $labels.cluster }} is still running {{ $value | humanize }} different versions.'
           description: >-
-            Members of {{ $labels.cluster }} have been running {{ $value | humanize }} different versions of etcd for
-            more than 24 hours. An upgrade was probably left unfinished.
+            Members of {{ $labels.cluster }} are still running {{ $value | humanize }} different versions of
+            etcd. An upgrade was probably left unfinished.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: any etcd host in {{ $labels.cluster }}, as root

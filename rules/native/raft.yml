@@ -16,8 +16,8 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            At least {{ $value | printf "%.0f" }} writes have been pending on
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} for several minutes.
+            At least {{ $value | printf "%.0f" }} writes are persistently pending on
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root

@@ -55,7 +55,7 @@ groups:
           summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
           description: >-
             At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} in
-            {{ $labels.cluster }} have been behind for several minutes. The member is holding their pending events in memory.
+            {{ $labels.cluster }} are persistently behind. The member is holding their pending events in memory.
           resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root

@@ -62,7 +62,7 @@ groups:
           summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.cluster }}.'
           description: >-
             {{ $labels.name }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
-            Another alert covered it when it last ended, so Alertmanager may not send it this time.
+            If it was muted when it last ended, Alertmanager may not send it this time.
           resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root

@@ -54,7 +54,7 @@ tests:
             exp_annotations:
               summary: EtcdExample is firing again for a:8080.
               description: >-
-                EtcdExample has returned for a:8080. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+                EtcdExample has returned for a:8080. If it was muted when it last ended, Alertmanager may not send it this time.
               resolved: EtcdExample was firing again for a:8080.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster=''
               run_on: the exporter's host, as root

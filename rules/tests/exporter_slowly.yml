@@ -43,7 +43,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, severity: info, origin: exporter, kind: version_skew, type: version}
             exp_annotations:
-              summary: etcd cluster prod has been running 2 different versions for a day.
+              summary: etcd cluster prod is still running 2 different versions.
               description: >-
                 An upgrade of prod was probably left unfinished. Members by version: 3.5.35 (1), 3.6.16 (1).
               resolved: The members of etcd cluster prod were running different versions.

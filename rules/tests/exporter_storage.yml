@@ -27,7 +27,7 @@ tests:
             exp_annotations:
               summary: etcd-monitor a:8080 cannot write history to its database.
               description: >-
-                For ten minutes, every attempt by etcd-monitor a:8080 (job monitoring) to write to its database has failed.
+                Every recent attempt by etcd-monitor a:8080 (job monitoring) to write to its database has failed.
                 History is buffered in memory. Once the buffer is full, the oldest rows are lost.
               resolved: etcd-monitor a:8080 was unable to write history to its database.
               command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3

@@ -143,9 +143,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", severity: info, origin: native, kind: version_skew, type: version}
             exp_annotations:
-              summary: etcd cluster east has been running 2 different versions for a day.
+              summary: etcd cluster east is still running 2 different versions.
               description: >-
-                Members of east have been running 2 different versions of etcd for more than 24 hours. An upgrade was
+                Members of east are still running 2 different versions of etcd. An upgrade was
                 probably left unfinished.
               resolved: The members of etcd cluster east were running different versions.
               command: etcd-monitor ctl --local endpoint status --cluster -w table
@@ -154,9 +154,9 @@ tests:
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: info, origin: native, kind: version_skew, type: version}
             exp_annotations:
-              summary: etcd cluster prod has been running 2 different versions for a day.
+              summary: etcd cluster prod is still running 2 different versions.
               description: >-
-                Members of prod have been running 2 different versions of etcd for more than 24 hours. An upgrade was
+                Members of prod are still running 2 different versions of etcd. An upgrade was
                 probably left unfinished.
               resolved: The members of etcd cluster prod were running different versions.
               command: etcd-monitor ctl --local endpoint status --cluster -w table

@@ -256,7 +256,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is still a learner.'
               description: >-
-                10.0.0.1:2379 in east has been a learner for more than an hour. A learner does not vote, so it adds
+                10.0.0.1:2379 in east is still a learner. A learner does not vote, so it adds
                 no fault tolerance until it is promoted.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was a learner for too long.
               command: etcd-monitor ctl --local endpoint status --cluster -w table
@@ -267,7 +267,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is still a learner.
               description: >-
-                m1 in prod has been a learner for more than an hour. A learner does not vote, so it adds no fault
+                m1 in prod is still a learner. A learner does not vote, so it adds no fault
                 tolerance until it is promoted.
               resolved: Member m1 of etcd cluster prod was a learner for too long.
               command: etcd-monitor ctl --local endpoint status --cluster -w table

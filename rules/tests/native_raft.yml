@@ -29,7 +29,7 @@ tests:
             exp_annotations:
               summary: Writes are queuing up on member 10.0.0.1:2379 of etcd cluster east.
               description: >-
-                At least 101 writes have been pending on 10.0.0.1:2379 in east for several minutes.
+                At least 101 writes are persistently pending on 10.0.0.1:2379 in east.
               resolved: Writes were queuing up on member 10.0.0.1:2379 of etcd cluster east.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -39,7 +39,7 @@ tests:
             exp_annotations:
               summary: Writes are queuing up on member m1 of etcd cluster prod.
               description: >-
-                At least 105 writes have been pending on m1 in prod for several minutes.
+                At least 105 writes are persistently pending on m1 in prod.
               resolved: Writes were queuing up on member m1 of etcd cluster prod.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 in prod, as root

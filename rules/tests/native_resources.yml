@@ -136,7 +136,7 @@ tests:
             exp_annotations:
               summary: Watchers on member 10.0.0.1:2379 of etcd cluster east cannot keep up.
               description: >-
-                At least 1 watchers on 10.0.0.1:2379 in east have been behind for several minutes. The member is holding their
+                At least 1 watchers on 10.0.0.1:2379 in east are persistently behind. The member is holding their
                 pending events in memory.
               resolved: Watchers on member 10.0.0.1:2379 of etcd cluster east were not keeping up.
               command: etcd-monitor diagnose
@@ -147,7 +147,7 @@ tests:
             exp_annotations:
               summary: Watchers on member m1 of etcd cluster prod cannot keep up.
               description: >-
-                At least 2 watchers on m1 in prod have been behind for several minutes. The member is holding their pending events
+                At least 2 watchers on m1 in prod are persistently behind. The member is holding their pending events
                 in memory.
               resolved: Watchers on member m1 of etcd cluster prod were not keeping up.
               command: etcd-monitor diagnose

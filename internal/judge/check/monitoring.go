@@ -29,6 +29,6 @@ var monitoring = subject{name: Monitoring, checks: []Check{
 	ruleOnlyCheck("remedy_proposed", "EtcdRemedyProposed", "A policy has proposed a remedy."),
 	ruleOnlyCheck("remedy_failed", "EtcdRemedyFailed", "A remedy has failed."),
 	ruleOnlyCheck("lock_left_behind", "EtcdLockLeftBehind", "An operation has held the lock for too long."),
-	ruleOnlyCheck(CatchAllKind, CatchAll, "A finding without a dedicated alert has lasted for ten minutes."),
+	ruleOnlyCheck(CatchAllKind, CatchAll, "A finding without a dedicated alert persists."),
 	ruleOnlyCheck("watchdog", "EtcdMonitorWatchdog", "This alert always fires, to show that alerts are being delivered."),
 }}

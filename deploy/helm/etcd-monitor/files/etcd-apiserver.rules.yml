@@ -315,7 +315,7 @@ groups:
         annotations:
           summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $labels.name }} has returned{{ with $labels.storage }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+            {{ $labels.name }} has returned{{ with $labels.storage }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. If it was muted when it last ended, Alertmanager may not send it this time.
           resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
           command: kubectl get --raw /readyz/etcd
           run_on: a machine with kubectl access to {{ $labels.«cluster:» }}

@@ -290,7 +290,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is still a learner.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} has been a learner for more than an hour. A learner does not vote, so it adds no fault tolerance until it is promoted.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} is still a learner. A learner does not vote, so it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was a learner for too long.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
@@ -305,9 +305,9 @@ groups:
         for: 24h
         labels: {severity: info, origin: native, kind: version_skew, type: version}
         annotations:
-          summary: 'etcd cluster {{ $labels.«cluster:» }} has been running {{ $value | humanize }} different versions for a day.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is still running {{ $value | humanize }} different versions.'
           description: >-
-            Members of {{ $labels.«cluster:» }} have been running {{ $value | humanize }} different versions of etcd for more than 24 hours. An upgrade was probably left unfinished.
+            Members of {{ $labels.«cluster:» }} are still running {{ $value | humanize }} different versions of etcd. An upgrade was probably left unfinished.
           resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} were running different versions.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
@@ -875,7 +875,7 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            At least {{ $value | printf "%.0f" }} writes have been pending on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} for several minutes.
+            At least {{ $value | printf "%.0f" }} writes are persistently pending on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }}.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
@@ -1323,7 +1323,7 @@ groups:
         annotations:
           summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} cannot keep up.'
           description: >-
-            At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} have been behind for several minutes. The member is holding their pending events in memory.
+            At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} are persistently behind. The member is holding their pending events in memory.
           resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were not keeping up.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
@@ -1619,7 +1619,7 @@ groups:
         annotations:
           summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            Every scrape of {{ $labels.instance }} has failed for 15 minutes, with no record of an earlier success. Its address, scheme or certificate is probably wrong. If it is a member of {{ $labels.«cluster:» }}, it could fail without an alert.
+            Every scrape of {{ $labels.instance }} is failing, with no record of an earlier success. Its address, scheme or certificate is probably wrong. If it is a member of {{ $labels.«cluster:» }}, it could fail without an alert.
           resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
@@ -1693,7 +1693,7 @@ groups:
         annotations:
           summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $labels.name }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+            {{ $labels.name }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. If it was muted when it last ended, Alertmanager may not send it this time.
           resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
