@@ -205,6 +205,8 @@ alerts:
   #dedup_window: 5m
   #repeat_interval: 4h
   #watchdog_url_file: /etc/alertmanager/secrets/watchdog_url
+  # Clusters whose critical alerts go only to the channels for warnings.
+  #no_paging: [staging]
   email:
     enabled: false
     #smtp_server: smtp.example.com

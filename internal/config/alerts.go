@@ -12,6 +12,7 @@ type Alerts struct {
 	DedupWindow    time.Duration `key:"dedup_window"`
 	RepeatInterval time.Duration `key:"repeat_interval"`            // 0 for the default of each severity
 	WatchdogFile   string        `key:"watchdog_url_file,absolute"` // file containing the dead man's switch URL; "" for none
+	NoPaging       []string      `key:"no_paging"`                  // names of the clusters that page nobody
 
 	// DedupIsDefault is true if the user has not set DedupWindow. The default window does not apply to alerts
 	// that page someone.

@@ -173,3 +173,32 @@ func TestReservedHeadersCoverThoseOfAlertmanager(t *testing.T) {
 		}
 	}
 }
+
+func TestNoPagingNeedsAChannelAndKnownClusters(t *testing.T) {
+	const (
+		pager = "pagerduty: {enabled: true, integration_key_file: /key}, "
+		slack = "slack: {enabled: true, webhook_url_file: /url}, "
+	)
+	for _, c := range []struct {
+		alerts, warning string
+		refused         bool
+	}{
+		{alerts: pager + slack + "no_paging: [staging]"},
+		{alerts: pager + "no_paging: []"},
+		{alerts: pager + "no_paging: [staging], routes: {warning: [console]}"},
+		{alerts: pager + "no_paging: [staging]", refused: true},
+		{alerts: pager + "no_paging: [staging], console: {enabled: false}", refused: true},
+		{alerts: pager + "no_paging: [staging], routes: {warning: []}", refused: true},
+		{alerts: pager + slack + "no_paging: [staging], routes: {warning: [pagerduty]}", refused: true},
+		{alerts: pager + slack + "no_paging: [stagign]", warning: `did you mean "staging"`},
+		{alerts: "no_paging: [staging]", warning: "only the bundled routes"},
+	} {
+		_, warnings, err := loadText("etcd: {name: staging}\nalerts: {" + c.alerts + "}")
+		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "alerts.no_paging: leaves no channel") {
+			t.Errorf("%s: %v, want refused: %t", c.alerts, err, c.refused)
+		}
+		if got := joined(warnings); (got == "") != (c.warning == "") || !strings.Contains(got, c.warning) {
+			t.Errorf("%s: warns %q, want %q", c.alerts, got, c.warning)
+		}
+	}
+}

@@ -17,6 +17,7 @@ func (d *document) warnUndeliverable(a Alerts) {
 	d.warnEmptyRoutes(a)
 	d.warnUnroutedChannels(a)
 	d.warnRepeatInterval(a)
+	d.warnNoPaging(a)
 }
 
 // warnEmptyRoutes says where alerts go if their severity has no channel. It does so if the user wrote an empty

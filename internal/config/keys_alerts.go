@@ -31,6 +31,11 @@ var alertKeys = []key{
 			"raises an alarm when the calls stop. If not set, these calls go to the `alerts.webhook` channel, provided that it is enabled. " +
 			"This is a path on the Alertmanager host. Requires Alertmanager 0.26.",
 	},
+	{
+		path: noPagingKey, kind: kindList, check: each(notEmpty),
+		doc: "Exact names of clusters, such as staging, whose critical alerts go only to the channels for warnings. " +
+			"None of their alerts reaches PagerDuty, so warnings must have another channel.",
+	},
 	{path: "alerts.email", kind: kindSection, precondition: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Email notifications."},
 	{path: "alerts.email.enabled", kind: kindBool, def: "false", doc: "Send alerts by email."},
 	{path: "alerts.email.smtp_server", kind: kindText, doc: "The SMTP server, as `HOST` or `HOST:PORT`."},

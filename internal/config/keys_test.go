@@ -97,6 +97,7 @@ var samples = map[string]sample{
 	"alertmanager.urls":                      {"[]", "[a] | ['http://u:p@a']", ""},
 	"alerts.dedup_window":                    {"5m", "1ms | 25h", "than"},
 	"alerts.repeat_interval":                 {"4h", "1s | 31d", "than"},
+	"alerts.no_paging":                       {"[default]", `[""]`, "empty"},
 	"alerts.email.smtp_port":                 {"25", "0 | 65536", "is not between"},
 	"alerts.email.from":                      {"a@b | ''", "a | '@b' | a@ | 'a b@c'", "is not an address"},
 	"alerts.email.to":                        {"[a@b]", "[''] | [a] | ['a@b, c@d']", ""},

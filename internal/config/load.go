@@ -56,6 +56,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	d.crossCheck(f.clusters)
 	d.checkPrometheus(f.clusters)
 	d.checkAlerts()
+	d.checkNoPaging()
 	d.checkPlaceholders()
 	d.checkPushgatewayFiles()
 	d.checkAllowedOrigins()

@@ -99,6 +99,8 @@ func candidates(k *key) []string {
 	switch {
 	case k.path == "alerts.repeat_interval":
 		return []string{"2h"}
+	case k.path == noPagingKey:
+		return []string{"[default]"}
 	case k.path == "alerts.email.smtp_server", strings.HasPrefix(k.path, "alerts.") && strings.HasSuffix(k.path, "_file"):
 		return []string{"name"}
 	}

@@ -29,6 +29,7 @@ func TestChartCombinesConfigWithOtherValues(t *testing.T) {
 		{values: "config.etcd.dns_srv=example.com", section: "etcd", want: "dns_srv: example.com"},
 		{values: "config.etcd.labels.team=a,extraArgs={--endpoints=other:2379}", section: "etcd", want: "labels: {team: a}"},
 
+		{values: "config.alerts.no_paging={orders},config.alerts.console.enabled=false", section: "alerts", want: "console: {enabled: false}"},
 		{values: "preset=kubeadm,config.monitoring.probe.samples=0", section: "monitoring", want: "metrics_interval: 30s, probe: {samples: 0}"},
 		{values: "storage.postgresql.host=a,config.storage.postgresql.port=6432", section: "storage", want: "enabled: true, postgresql: {host: a, port: 6432}"},
 	} {
@@ -48,6 +49,8 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 		{values: "config.etcd.name=other,tls.hostDirectory=/a,extraArgs={--username=a}", want: "clusterName tls.hostDirectory --username"},
 		{values: "config.etcd.dns_srv=example.com", want: "endpoints clusterName tls.secretName"},
 		{values: "config.clusters[0].name=orders,config.clusters[0].tls.ca_file=/etc/etcd-monitor/tls/ca.crt", want: "endpoints"},
+		{values: "config.alerts.no_paging={orders}", want: "config.alerts.no_paging"},
+		{values: "config.alerts.no_paging={orders,order},alertmanager.receivers.warning.slackConfigs[0].channel=a", want: "config.alerts.no_paging"},
 		{values: "preset=kops,networkPolicy.from[0].ipBlock.cidr=10.0.0.0/8", want: "endpoints networkPolicy.from"},
 		{
 			values: "config.alerts.slack.enabled=true,config.alerts.routes.info={slack},config.alerts.watchdog_url_file=/a,config.alerts.repeat_interval=1h",

@@ -185,8 +185,8 @@ alertmanager:
   #   critical: {pagerdutyConfigs: [{routingKey: {name: pagerduty, key: key}}]}
   #   warning: {slackConfigs: [{channel: "#etcd", apiURL: {name: slack, key: url}}]}
   # "watchdog" is for the dead man's switch. Severities without a receiver are not
-  # delivered. The routes follow dedup_window and repeat_interval in config.alerts, but
-  # not its channels.
+  # delivered. The routes follow dedup_window, repeat_interval and no_paging in
+  # config.alerts, but not its channels.
   receivers: {}
   # Give the slackConfigs of these receivers a message with the cause, a command and links,
   # and send resolutions. Fields that you set yourself are kept.

@@ -67,6 +67,7 @@ func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 
 	r.configureGlobal()
 	r.configureRoutes()
+	r.addNoPagingRoutes()
 	r.configureReceivers()
 	if len(r.inlineSecretKeys) > 0 {
 		return nil, fmt.Errorf("%w (%s)", ErrSecrets, strings.Join(r.inlineSecretKeys, ", "))
@@ -169,7 +170,7 @@ func (r *renderer) configureRoutes() {
 		if severity == "info" {
 			yamlnode.Set(route, "group_interval", formatDuration(r.infoInterval()))
 		}
-		r.setRouteChannels(route, r.alerts.Routes[severity])
+		setRouteChannels(route, r.alerts.ChannelsFor(severity))
 	}
 }
 
@@ -206,26 +207,31 @@ func severityOf(route *yaml.Node) string {
 	return ""
 }
 
-// setRouteChannels makes a per-severity route deliver to the given channels, or to the catch-all receiver if there are none.
-func (r *renderer) setRouteChannels(route *yaml.Node, channels []string) {
+// setRouteChannels makes a per-severity route deliver to the given channels.
+func setRouteChannels(route *yaml.Node, channels []string) {
+	shared := yamlnode.Get(yamlnode.Items(yamlnode.Get(route, "routes"))[0], "routes")
+	shared.Content = channelRoutes(channels)
+}
+
+// channelRoutes returns sibling routes that deliver an alert to all the given channels.
+func channelRoutes(channels []string) (leaves []*yaml.Node) {
 	if len(channels) == 0 {
-		channels = []string{r.catchAllChannel()}
+		channels = []string{"nobody"}
 	}
 	channels = slices.SortedFunc(slices.Values(channels), func(a, b string) int {
 		return cmp.Compare(slices.Index(config.Channels, a), slices.Index(config.Channels, b))
 	})
 	channels = slices.Compact(channels)
 
-	shared := yamlnode.Get(yamlnode.Items(yamlnode.Get(route, "routes"))[0], "routes")
-	shared.Content = nil
 	for i, c := range channels {
 		leaf := yamlnode.Mapping("receiver", c)
 		if i < len(channels)-1 {
 			yamlnode.Set(leaf, "continue", true)
 		}
 		leaf.Style = yaml.FlowStyle
-		shared.Content = append(shared.Content, leaf)
+		leaves = append(leaves, leaf)
 	}
+	return leaves
 }
 
 // formatDuration formats d for Alertmanager, using the largest unit that divides it evenly.

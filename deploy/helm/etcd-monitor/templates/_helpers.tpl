@@ -111,6 +111,8 @@ fsGroup: {{ $user }}
 {{/* The configuration file. */}}
 {{- define "etcd-monitor.config" -}}
 {{- $config := deepCopy .Values.config }}
+{{- /* The exporter does not know the chart's receivers, so it would conclude that no_paging leaves no channel. */}}
+{{- with $config.alerts }}{{ $_ := unset . "no_paging" }}{{ end }}
 {{- if regexMatch "^[a-z]+://[^/]+/." (dig "api" "external_url" "" $config) }}
 {{- fail "\n\nconfig.api.external_url must not have a path: probes and the ServiceMonitor would not find the pods. Configure your proxy to strip the path instead.\n" }}
 {{- end }}

@@ -60,8 +60,15 @@ WARNING: config.alerts.{{ . }} has no effect on the chart's routes: {{ $advice }
 WARNING: config.alerts.{{ $key }} has no effect on the chart's routes: {{ $advice }}.
 {{- end }}
 
-{{- if not $alertmanager.receivers }}
-{{- range $key, $_ := pick $alerts "dedup_window" "repeat_interval" }}
+{{- if $alertmanager.receivers }}
+{{- range $alerts.no_paging }}
+{{- $known := include "etcd-monitor.clusters" $ | fromJsonArray | join "|" }}
+{{- if not (regexMatch (printf "^(%s)$" $known) (toString .)) }}
+WARNING: config.alerts.no_paging lists {{ quote . }}, which is not a cluster of this release: it applies only if alerts have exactly this cluster name.
+{{- end }}
+{{- end }}
+{{- else }}
+{{- range $key, $_ := pick $alerts "dedup_window" "no_paging" "repeat_interval" }}
 WARNING: config.alerts.{{ $key }} has no effect without alertmanager.receivers.
 {{- end }}
 {{- range list "formatSlack" "labels" }}

@@ -6,6 +6,7 @@
 {{- $window := include "etcd-monitor.interval" (list . "dedup_window") }}
 {{- $repeat := include "etcd-monitor.interval" (list . "repeat_interval") }}
 {{- with .Values.alertmanager.receivers }}
+{{- $receivers := merge (deepCopy .) (include "etcd-monitor.noPaging.receivers" $ | fromYaml) }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
 {{- with include "etcd-monitor.unselected" (dict "root" $ "kind" "Alertmanager" "labels" $.Values.alertmanager.labels "value" "alertmanager.labels") }}{{ . | nindent 0 }}{{ end }}
@@ -37,9 +38,18 @@ spec:
         repeatInterval: 270s
       {{- end }}
       {{- range $severity, $usual := dict "critical" "1h" "warning" "12h" "info" "24h" }}
-      {{- if get $.Values.alertmanager.receivers $severity }}
+      {{- range $receiver := list (print $severity "-no-paging") $severity }}
+      {{- if get $receivers $receiver }}
+      {{- if eq $receiver $severity }}
       - matchers: [{name: severity, value: {{ $severity }}, matchType: "="}]
-        receiver: {{ $severity }}
+      {{- else }}
+      - matchers:
+          - {name: severity, value: {{ $severity }}, matchType: "="}
+          - name: {{ (include "etcd-monitor.site" $ | fromYaml).cluster | quote }}
+            value: {{ include "etcd-monitor.noPaging.pattern" $ | quote }}
+            matchType: "=~"
+      {{- end }}
+        receiver: {{ $receiver }}
         {{- if eq $severity "critical" }}
         groupWait: 10s
         groupInterval: {{ $window | default "1m" }}
@@ -51,14 +61,15 @@ spec:
           {{- if ne $severity "info" }}
           # Each exporter gets a message of its own, so that a silence covers only that one.
           - matchers: [{name: origin, value: exporter, matchType: "="}, {name: type, value: monitoring, matchType: "="}]
-            receiver: {{ $severity }}
+            receiver: {{ $receiver }}
             groupBy: {{ include "etcd-monitor.identity" (list $ (append $shipped.route.group_by "instance")) }}
           {{- end }}
           {{- if $waits }}
           # Wait for the exporter's alert on the same fault, which mutes these.
-          - {matchers: [{name: origin, value: native, matchType: "="}], receiver: {{ $severity }}, groupWait: 90s}
+          - {matchers: [{name: origin, value: native, matchType: "="}], receiver: {{ $receiver }}, groupWait: 90s}
           {{- end }}
         {{- end }}
+      {{- end }}
       {{- end }}
       {{- end }}
   # The rules of files/alertmanager.yml, in the operator's format.
@@ -80,7 +91,7 @@ spec:
     {{- end }}
   receivers:
     - name: nobody
-    {{- range $name, $channels := deepCopy . }}
+    {{- range $name, $channels := $receivers }}
     {{- if and $.Values.alertmanager.formatSlack $channels }}
     {{- range $channel := $channels.slackConfigs }}
     {{- range $key, $value := include "etcd-monitor.fill" (dict "root" $ "file" "files/slack.yaml") | fromYaml }}

@@ -1,0 +1,69 @@
+package routing
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+)
+
+// addNoPagingRoutes diverts the alerts of the clusters in alerts.no_paging from every route that can page.
+// It leaves their severity alone, because the inhibition rules would mute them if they became warnings.
+func (r *renderer) addNoPagingRoutes() {
+	if len(r.alerts.NoPaging) == 0 {
+		return
+	}
+
+	list := yamlnode.Get(yamlnode.Get(r.root, "route"), "routes")
+	var routes []*yaml.Node
+	for _, route := range list.Content {
+		severity := severityOf(route)
+		reachesPagerDuty := severity != "" && slices.Contains(r.alerts.ChannelsFor(severity), "pagerduty")
+		if severity == "critical" || reachesPagerDuty {
+			routes = append(routes, r.noPagingCopy(route, severity))
+		}
+		routes = append(routes, route)
+	}
+
+	if r.catchAllChannel() == "pagerduty" {
+		leaves := channelRoutes(r.alerts.NoPagingChannelsFor("warning"))
+		routes = append(routes, yamlnode.Mapping("matchers", r.noPagingMatchers(), "routes", yamlnode.Sequence(leaves...)))
+	}
+	list.Content = routes
+}
+
+// noPagingCopy returns a severity's route for the clusters that do not page, with the same grouping and timing.
+func (r *renderer) noPagingCopy(original *yaml.Node, severity string) *yaml.Node {
+	const anchorSuffix = "-no-paging"
+
+	route := yamlnode.Clone(original)
+	yamlnode.Descend(route, func(n *yaml.Node) {
+		n.HeadComment = ""
+		switch {
+		case n.Kind == yaml.AliasNode:
+			n.Value += anchorSuffix
+		case n.Anchor != "":
+			n.Anchor += anchorSuffix
+		}
+	})
+	route.HeadComment = "# The clusters in alerts.no_paging."
+
+	matchers := yamlnode.Get(route, "matchers")
+	matchers.Content = append(matchers.Content, r.noPagingMatchers().Content...)
+	setRouteChannels(route, r.alerts.NoPagingChannelsFor(severity))
+	return route
+}
+
+func (r *renderer) noPagingMatchers() *yaml.Node {
+	var patterns []string
+	for _, name := range r.alerts.NoPaging {
+		patterns = append(patterns, regexp.QuoteMeta(name))
+	}
+
+	// Older versions of Alertmanager understand only these escapes, and not all those of strconv.Quote.
+	escaped := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(strings.Join(patterns, "|"))
+	return matchersNode(r.opts.Site.Label() + ` =~ "` + escaped + `"`)
+}

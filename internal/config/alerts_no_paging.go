@@ -1,0 +1,65 @@
+package config
+
+import "slices"
+
+const noPagingKey = "alerts.no_paging"
+
+// ChannelsFor returns the channels that receive the alerts of a severity: those of its route, or else the
+// catch-all channel.
+func (a Alerts) ChannelsFor(severity string) []string {
+	if len(a.Routes[severity]) == 0 && a.CatchAll() != "" {
+		return []string{a.CatchAll()}
+	}
+	return slices.Clone(a.Routes[severity])
+}
+
+// NoPagingChannelsFor is like ChannelsFor, but for the clusters in NoPaging. It never returns PagerDuty. Critical
+// alerts, and those that would go only to PagerDuty, get the channels for warnings.
+func (a Alerts) NoPagingChannelsFor(severity string) []string {
+	pages := func(channel string) bool { return channel == "pagerduty" }
+
+	channels := slices.DeleteFunc(a.ChannelsFor(severity), pages)
+	if severity == "critical" || len(channels) == 0 {
+		return slices.DeleteFunc(a.ChannelsFor("warning"), pages)
+	}
+	return channels
+}
+
+// checkNoPaging refuses a configuration in which nobody would learn of an outage in a cluster that does not page.
+func (d *document) checkNoPaging() {
+	if !d.hasValue(noPagingKey) || d.hasProblem("alerts.") {
+		return
+	}
+
+	a := d.alerts()
+	channels := a.NoPagingChannelsFor("critical")
+
+	// The console is on by default, so it replaces a page only if the user has chosen it.
+	loggedByDefault := slices.Equal(channels, []string{"console"}) && !d.isExplicit("alerts.routes.warning")
+	if len(channels) == 0 || a.PagerDuty.Enabled && loggedByDefault {
+		d.fail(d.settings[noPagingKey].origin, noPagingKey, "leaves no channel for the critical alerts of these clusters: "+
+			"send warnings to Slack, email or the webhook, or set alerts.routes.warning to [console] to only log them")
+	}
+}
+
+// warnNoPaging warns if a cluster may page although the user has listed it. An unknown name is not an error,
+// because clusters that only the native or API server rules cover are not configured.
+func (d *document) warnNoPaging(a Alerts) {
+	s := d.settings[noPagingKey]
+	if len(a.NoPaging) > 0 && a.CatchAll() == "console" {
+		d.warnNoEffect(s.origin, noPagingKey, "has no effect: it changes only the bundled routes, and they have no channel but the console")
+		return
+	}
+
+	var known []string
+	for _, c := range d.clusters {
+		known = append(known, c.Name)
+	}
+
+	for i, name := range a.NoPaging {
+		if !slices.Contains(known, name) {
+			d.warnNoEffect(s.itemOrigin(i), noPagingKey, "%s is not a configured cluster%s: it applies only if alerts have exactly this cluster name",
+				Quote(name), didYouMean(ClosestMatch(name, known)))
+		}
+	}
+}
