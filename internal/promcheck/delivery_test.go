@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -88,6 +89,8 @@ func TestJudgeRoutes(t *testing.T) {
 	lost := func(matcher string) func(*facts) {
 		return routedFirst("{receiver: nobody, matchers: [" + matcher + "]}")
 	}
+	const stillMutes, mutesNothing = "EtcdMonitorScrapeSlow, EtcdNoFaultTolerance,", "Some alerts are turned off by name."
+	dropMemberDown := relabelled("{source_labels: [alertname], regex: EtcdMemberDown, action: drop}")
 	firing := func(f *facts) { f.alertDelivery.value.firing = []sample{{Labels: labels{"alertname": "EtcdA"}}} }
 
 	judgeAll(t, []judgeCase{
@@ -98,6 +101,13 @@ func TestJudgeRoutes(t *testing.T) {
 		{name: "by name in one cluster", change: inTurn(addBilling, lost("alertname=EtcdSlowApplies, cluster=billing"))},
 		{name: "muted by name", change: routedFirst("{match: {alertname: EtcdSlowApplies}, mute_time_intervals: [ever]}")},
 		{name: "dropped by name", change: relabelled("{source_labels: [alertname], regex: EtcdSlowApplies, action: drop}")},
+		{name: "what stays muted", says: stillMutes, change: lost("alertname=EtcdMemberDown")},
+		{name: "muted through the helper", says: stillMutes, change: dropMemberDown},
+		{name: "dropped, without helpers", says: mutesNothing, change: inTurn(dropMemberDown, func(f *facts) { f.dropHelpers() })},
+		{name: "without inhibition rules", says: mutesNothing, change: inTurn(lost("alertname=EtcdMemberDown"), inhibited("[]"))},
+		{name: "its target is off too", says: mutesNothing, change: lost("alertname=~EtcdSlowApplies|EtcdServerSlowApplies")},
+		{name: "muted for some methods", says: "mutes EtcdServerWritesSlow, EtcdWritesSlow.", change: lost("alertname=EtcdServerGRPCRequestsSlow")},
+		{name: "a page that mutes warnings", says: "mutes EtcdDatabaseFragmented,", change: lost("alertname=EtcdDatabaseFillingUp")},
 		{name: "an outage by name", codes: nobody, says: "nobody: EtcdQuorumLost.", change: lost("alertname=~EtcdQuorumLost|EtcdLatencySLOBurn")},
 		{name: "any name", codes: nobody, change: lost("alertname=~Etcd.+, severity=warning")},
 		{name: "every name", codes: nobody, change: lost("alertname!=" + unmatchedValue + ", severity=warning")},
@@ -145,6 +155,19 @@ func TestJudgeRoutes(t *testing.T) {
 			f.alertDelivery.value.received = []receivedAlert{{Labels: labels{"alertname": "EtcdA"}}}
 		})},
 	})
+}
+
+func TestJudgeAcceptsClustersThatDoNotPage(t *testing.T) {
+	delivery, err := rules.Alertmanager(config.Alerts{
+		NoPaging:  []string{"billing"},
+		Slack:     config.Slack{Enabled: true},
+		PagerDuty: config.PagerDuty{Enabled: true},
+		Routes:    map[string][]string{"critical": {"pagerduty"}},
+	}, rules.DeliveryOptions{})
+	etcdtest.OK(t, err)
+
+	load := func(f *facts) { f.routing = new(answerOf(parseRouting(string(delivery.Config)))) }
+	judgeAll(t, []judgeCase{{name: "one of two", change: inTurn(addBilling, load)}})
 }
 
 func TestJudgeReportsOverbroadInhibitRules(t *testing.T) {

@@ -28,6 +28,8 @@ type judgement struct {
 	// alerts lists every alert that can fire. delivered lists the non-helper alerts whose route leads to a
 	// notification channel.
 	alerts, delivered []possibleAlert
+	// turnedOff lists the alerts that reach nobody only because of their names.
+	turnedOff []possibleAlert
 	// coverages caches the results of coverageOf.
 	coverages map[string]coverage
 }

@@ -43,6 +43,7 @@ func (j *judgement) judgeDelivery() {
 		}
 		j.judgeIdenticalAlerts()
 		j.judgeRoutes()
+		j.judgeTurnedOff()
 		j.judgeTelegram()
 		j.judgeHelperAlerts()
 		j.judgeWatchdog()
@@ -196,7 +197,7 @@ func (j *judgement) judgeRouteGroup(severity cluster.Severity, w routeGroup) {
 	subject := map[cluster.Severity]string{cluster.Critical: "Critical alerts", cluster.Warning: "Warnings", Info: "Info alerts"}
 	switch when := j.coverageOf(w.routes); {
 	case when == never:
-		w.alerts = j.judgeDisabledAlerts(w.alerts)
+		w.alerts = j.setAsideTurnedOff(w.alerts)
 		if len(w.alerts) == 0 {
 			return
 		}
