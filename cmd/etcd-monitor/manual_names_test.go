@@ -20,6 +20,7 @@ var foreignFlags = []string{
 	"build", "build-arg", // docker
 	"conns", "fdatasync", // etcd's benchmark, fio
 	"rules.alert.for-grace-period",                                             // Prometheus
+	"enable-feature",                                                           // Alertmanager
 	"no-block",                                                                 // systemctl
 	"next-cluster-version-compatible",                                          // etcd 3.4
 	"enable-v2",                                                                // etcd up to 3.5
