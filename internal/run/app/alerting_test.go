@@ -77,11 +77,16 @@ func (b *syncBuffer) String() string {
 // scraped them and the dead-man's switch has arrived.
 func startAlerting(t *testing.T, p pace, clusters map[string]*etcdtest.Cluster) *alerting {
 	t.Helper()
+	return startAlertingWith(t, p, "../../../rules", clusters)
+}
+
+// startAlertingWith is like startAlerting, but takes the rules, routes and templates from the directory source.
+func startAlertingWith(t *testing.T, p pace, source string, clusters map[string]*etcdtest.Cluster) *alerting {
+	t.Helper()
 	a := &alerting{t: t, pace: p, clusters: clusters, log: &syncBuffer{}, sinks: alerttest.NewSinks(t)}
 	a.startExporter()
 	address := a.app.Addrs()[0].String()
-	const shipped = "../../../rules"
-	routes := a.sinks.WriteConfig(t, shipped, p.factor, "http://"+address+"/api/v1/alerts/webhook")
+	routes := a.sinks.WriteConfig(t, source, p.factor, "http://"+address+"/api/v1/alerts/webhook")
 	if p == quick { // Each quiet period waits for the next dead-man's switch, so it comes with every group_interval.
 		text, err := os.ReadFile(routes)
 		etcdtest.OK(t, err)
@@ -92,7 +97,7 @@ func startAlerting(t *testing.T, p pace, clusters map[string]*etcdtest.Cluster) 
 	dir := t.TempDir()
 	var files []string
 	for _, name := range []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"} {
-		files = append(files, alerttest.CopyRulesScaled(t, filepath.Join(shipped, name), dir, p.factor))
+		files = append(files, alerttest.CopyRulesScaled(t, filepath.Join(source, name), dir, p.factor))
 	}
 	interval := fmt.Sprintf("%dms", p.scrape.Milliseconds())
 	// members.yml: etcd's own metrics through the exporter, for the native rules.
