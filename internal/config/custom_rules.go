@@ -60,10 +60,13 @@ func (f *File) CustomRules() []CustomRule {
 	})
 }
 
+// kindDelay is a duration that stays as it was written, because the chart copies it too.
+var kindDelay = &kind{name: "duration", expected: "a duration like 15m", nodeKind: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseText}
+
 // customRuleKeys is the tree of the keys in one entry.
 var customRuleKeys = buildTree([]*key{
 	{path: "enabled", kind: kindBool},
-	{path: "for", kind: kindText, check: checkDelay},
+	{path: "for", kind: kindDelay, check: checkDelay},
 	{path: "severity", kind: kindText, check: checkCustomSeverity},
 	{path: "labels", kind: kindTemplates},
 	{path: "annotations", kind: kindTemplates},

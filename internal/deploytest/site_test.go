@@ -57,6 +57,7 @@ func TestChartAppliesSiteSettingsLikeRenderCommand(t *testing.T) {
 	suite.Kubernetes(t)
 	for name, section := range map[string]string{
 		"default": `{}`,
+		"custom":  `{"cluster_label": "etcd", "keep_labels": ["team"], "custom_rules": ` + someCustomRules + `}`,
 		"large":   `{"keep_labels": ["` + longLabel + `", "team"]}`,
 		"theirs": `{"cluster_label": "etcd", "keep_labels": ["cluster", "team"], "etcd_selector": "{job=~\"a\\\\.b\",c!=\"\"}",
 			"helper_alerts": false,
@@ -93,6 +94,7 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 	var printed []object
 	for _, name := range rules.Names {
 		options := rules.Options{Site: c.Prometheus(), StatusPage: c.ExternalURL().String(), NoHelpers: !c.HelperAlerts()}
+		options.CustomRules = c.CustomRules()
 		if name == rules.APIServer {
 			options.Quotas = rules.Quotas{"": 8 << 30}
 		}
@@ -236,6 +238,11 @@ func TestChartRejectsInvalidPrometheusSettings(t *testing.T) {
 		"helper_alerts=off":                    "helper_alerts",
 		"etcd_selector=etcd":                   "not a list of matchers",
 		"native_limits.request_p99_seconds=1m": "request_p99_seconds",
+
+		"custom_rules.EtcdQuorumLost.enabled=false":   "alerts.no_paging",
+		"custom_rules.EtcdCPUHigh.labels.namespace=a": "choose another name",
+
+		"custom_rules.EtcdCPUHigh.for=1h,config.prometheus.custom_rules.EtcdCPUHigh/warning.for=2h": "the same alert",
 	} {
 		_, err := templated(t, "", "preset=kubeadm", "prometheusOperator.enabled=true", delivered, "config.prometheus."+value)
 		if err == nil {
