@@ -25,7 +25,7 @@ const ownText = "{{ $labels.cluster | toUpper }} «cluster:» vector(0)\n---\nda
 // someCustomRules has each kind of change, as JSON. Turning EtcdKeysFell off leaves a group empty.
 var someCustomRules = fmt.Sprintf(`{
 	"EtcdMemberDown": {"severity": "critical", "for": "15m", "labels": {"owner": "dba", "on": "yes", "service": "1"}},
-	"EtcdNoFaultTolerance/warning": {"for": "1h30m"}, "EtcdServerMemberDown": {"for": "15m"},
+	"EtcdNoFaultTolerance/warning": {"for": "1h30m"}, "EtcdServerMemberDown": {"for": "15m"}, "EtcdMemoryHigh": null,
 	"EtcdPeerRoundTripSlow": {"enabled": false}, "EtcdKeysFell": {"enabled": false}, "EtcdMonitorDown/warning": {"enabled": false},
 	"EtcdWarningReturned": {"enabled": false}, "EtcdServerWarningReturned": {"enabled": false},
 	"EtcdAPIServerWarningReturned": {"enabled": false}, "EtcdCPUHigh": {"enabled": true, "severity": "warning"},
