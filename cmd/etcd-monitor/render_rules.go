@@ -16,6 +16,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -51,8 +52,8 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 	o := rules.Options{
 		Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas,
 		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(), ExporterURL: exporter.String(),
-		CustomRules: c.CustomRules(),
 	}
+	o = rulefile.WithCustomRules(o, c.CustomRules())
 	if u := c.ExternalURL(); u != nil {
 		o.StatusPage = u.String()
 	}

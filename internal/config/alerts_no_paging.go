@@ -6,7 +6,7 @@ const noPagingKey = "alerts.no_paging"
 
 // ChannelsFor returns the channels that receive the alerts of a severity: those of its route, or else the
 // catch-all channel.
-func (a Alerts) ChannelsFor(severity string) []string {
+func ChannelsFor(a Alerts, severity string) []string {
 	if len(a.Routes[severity]) == 0 && a.CatchAll() != "" {
 		return []string{a.CatchAll()}
 	}
@@ -15,12 +15,12 @@ func (a Alerts) ChannelsFor(severity string) []string {
 
 // NoPagingChannelsFor is like ChannelsFor, but for the clusters in NoPaging. It never returns PagerDuty. Critical
 // alerts, and those that would go only to PagerDuty, get the channels for warnings.
-func (a Alerts) NoPagingChannelsFor(severity string) []string {
+func NoPagingChannelsFor(a Alerts, severity string) []string {
 	pages := func(channel string) bool { return channel == "pagerduty" }
 
-	channels := slices.DeleteFunc(a.ChannelsFor(severity), pages)
+	channels := slices.DeleteFunc(ChannelsFor(a, severity), pages)
 	if severity == "critical" || len(channels) == 0 {
-		return slices.DeleteFunc(a.ChannelsFor("warning"), pages)
+		return slices.DeleteFunc(ChannelsFor(a, "warning"), pages)
 	}
 	return channels
 }
@@ -32,7 +32,7 @@ func (d *document) checkNoPaging() {
 	}
 
 	a := d.alerts()
-	channels := a.NoPagingChannelsFor("critical")
+	channels := NoPagingChannelsFor(a, "critical")
 
 	// The console is on by default, so it replaces a page only if the user has chosen it.
 	loggedByDefault := slices.Equal(channels, []string{"console"}) && !d.isExplicit("alerts.routes.warning")

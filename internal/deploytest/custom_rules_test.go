@@ -12,6 +12,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -101,9 +102,8 @@ func TestChartAndProgramKeepTextsOfCustomRules(t *testing.T) {
 	c, err := loadCustomRules(t, t.TempDir(), someCustomRules)
 	etcdtest.OK(t, err)
 	for set, quotas := range map[string]rules.Quotas{rules.Exporter: nil, rules.APIServer: {"": 8 << 30}} {
-		text, err := rules.Manifest{}.Render(set, rules.Options{
-			CustomRules: c.CustomRules(), Links: rules.Links{Runbooks: site, Dashboards: site}, ConfigFile: "/other.yml", Quotas: quotas,
-		})
+		options := rules.Options{Links: rules.Links{Runbooks: site, Dashboards: site}, ConfigFile: "/other.yml", Quotas: quotas}
+		text, err := rules.Manifest{}.Render(set, rulefile.WithCustomRules(options, c.CustomRules()))
 		etcdtest.OK(t, err)
 		groups = append(groups, groupsIn(t, documents(t, text))...)
 	}
@@ -128,7 +128,7 @@ func TestChartAndProgramRefuseOversizedCustomRules(t *testing.T) {
 	values := filepath.Join(dir, "values.yml")
 	etcdtest.OK(t, os.WriteFile(values, []byte("config: {prometheus: {custom_rules: "+entries+"}}"), 0o600))
 
-	_, ofProgram := rules.Manifest{}.Render(rules.Exporter, rules.Options{CustomRules: c.CustomRules()})
+	_, ofProgram := rules.Manifest{}.Render(rules.Exporter, rulefile.WithCustomRules(rules.Options{}, c.CustomRules()))
 	_, ofChart := templated(t, "", "preset=kubeadm", "prometheusOperator.enabled=true", "--values="+values)
 	for _, err := range []error{ofProgram, ofChart} {
 		if err == nil || !strings.Contains(err.Error(), "shorten the texts") {

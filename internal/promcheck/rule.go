@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -74,7 +75,7 @@ func (r *rule) prepare(group string) (err error) {
 
 // readRules returns the rules of a set, as they are rendered for a site.
 func readRules(set string, site promql.Site, custom ...config.CustomRule) ([]*rule, error) {
-	text, err := rules.Render(set, rules.Options{Site: site, CustomRules: custom})
+	text, err := rules.Render(set, rulefile.WithCustomRules(rules.Options{Site: site}, custom))
 	if err != nil {
 		return nil, err
 	}

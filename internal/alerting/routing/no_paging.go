@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // addNoPagingRoutes diverts the alerts of the clusters in alerts.no_paging from every route that can page.
@@ -21,7 +22,7 @@ func (r *renderer) addNoPagingRoutes() {
 	var routes []*yaml.Node
 	for _, route := range list.Content {
 		severity := severityOf(route)
-		reachesPagerDuty := severity != "" && slices.Contains(r.alerts.ChannelsFor(severity), "pagerduty")
+		reachesPagerDuty := severity != "" && slices.Contains(config.ChannelsFor(r.alerts, severity), "pagerduty")
 		if severity == "critical" || reachesPagerDuty {
 			routes = append(routes, r.noPagingCopy(route, severity))
 		}
@@ -29,7 +30,7 @@ func (r *renderer) addNoPagingRoutes() {
 	}
 
 	if r.catchAllChannel() == "pagerduty" {
-		leaves := channelRoutes(r.alerts.NoPagingChannelsFor("warning"))
+		leaves := channelRoutes(config.NoPagingChannelsFor(r.alerts, "warning"))
 		routes = append(routes, yamlnode.Mapping("matchers", r.noPagingMatchers(), "routes", yamlnode.Sequence(leaves...)))
 	}
 	list.Content = routes
@@ -53,7 +54,7 @@ func (r *renderer) noPagingCopy(original *yaml.Node, severity string) *yaml.Node
 
 	matchers := yamlnode.Get(route, "matchers")
 	matchers.Content = append(matchers.Content, r.noPagingMatchers().Content...)
-	setRouteChannels(route, r.alerts.NoPagingChannelsFor(severity))
+	setRouteChannels(route, config.NoPagingChannelsFor(r.alerts, severity))
 	return route
 }
 

@@ -170,7 +170,7 @@ func (r *renderer) configureRoutes() {
 		if severity == "info" {
 			yamlnode.Set(route, "group_interval", formatDuration(r.infoInterval()))
 		}
-		setRouteChannels(route, r.alerts.ChannelsFor(severity))
+		setRouteChannels(route, config.ChannelsFor(r.alerts, severity))
 	}
 }
 

@@ -11,9 +11,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// withCustomRules applies a site's changes to the alerts of a rule file. The chart's _custom.tpl does the same,
+// WithCustomRules returns o with a configuration's changes to single alerts. Those for other rule files are
+// skipped. It is a function because the fields and methods of Options are public API.
+func WithCustomRules(o Options, changes []config.CustomRule) Options {
+	o.customRules = changes
+	return o
+}
+
+// applyCustomRules applies a site's changes to the alerts of a rule file. The chart's _custom.tpl does the same,
 // and a test compares the two.
-func withCustomRules(file []byte, changes []config.CustomRule) ([]byte, error) {
+func applyCustomRules(file []byte, changes []config.CustomRule) ([]byte, error) {
 	return editRules(file, func(rule *yaml.Node) bool {
 		name, severity := yamlnode.Text(rule, "alert"), severityOf(rule)
 		for _, change := range changes {

@@ -101,7 +101,7 @@ func (m Manifest) Render(files fs.FS, name string, o Options) ([]byte, error) {
 // joinObjects returns the objects as one file. It fails if custom rules make one of them too large.
 func joinObjects(o Options, objects ...string) ([]byte, error) {
 	file := []byte(strings.Join(objects, "---\n"))
-	if len(o.CustomRules) == 0 {
+	if len(o.customRules) == 0 {
 		return file, nil
 	}
 

@@ -39,8 +39,8 @@ type Options struct {
 	NoHelpers bool
 	// Watchdog keeps the watchdog alert even if NoHelpers is set. Use it if that alert has a receiver.
 	Watchdog bool
-	// CustomRules has the changes to single alerts from a configuration. Those for other rule files are skipped.
-	CustomRules []config.CustomRule
+
+	customRules []config.CustomRule
 }
 
 // Render returns a rule file for Prometheus.
@@ -66,12 +66,12 @@ func Render(files fs.FS, name string, o Options) ([]byte, error) {
 	if err == nil && len(o.Quotas) > 0 {
 		text, err = o.Quotas.Apply(text)
 	}
-	if err != nil || len(o.CustomRules) == 0 {
+	if err != nil || len(o.customRules) == 0 {
 		return text, err
 	}
 
 	// This comes last, so that the replacements above cannot alter the site's own texts.
-	return withCustomRules(text, o.CustomRules)
+	return applyCustomRules(text, o.customRules)
 }
 
 // FileName returns the conventional file name for a rule set, or "" if the set is unknown.
