@@ -25,3 +25,18 @@ func TestRenderCommandsApplyCustomRules(t *testing.T) {
 		contains(t, stderr, []string{"may arrive instead", "EtcdNoFaultTolerance"}, nil)
 	}
 }
+
+func TestRenderAndCheckRejectBrokenRuleTemplate(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "monitor.yml")
+	write(t, file, "prometheus: {custom_rules: {EtcdMemberDown: {annotations: {a: '{{ if }}'}}}}")
+
+	for _, command := range [][]string{
+		{"check", "config"}, {"render", "rules"}, {"render", "prometheusrule"}, {"render", "all", "--out=" + t.TempDir()},
+	} {
+		code, stdout, stderr := runCommand(t, append(command, "--config.file="+file)...)
+		if code == cli.ExitOK || stdout != "" {
+			t.Errorf("%s: exit code %d, with %d bytes of output", command, code, len(stdout))
+		}
+		contains(t, stderr, []string{"EtcdMemberDown.annotations.a: is not a valid template"}, nil)
+	}
+}

@@ -39,6 +39,10 @@ func addRuleFlags(cmd *kingpin.CmdClause, runbooks *string) ruleFlags {
 // options builds the rule options from the flags and the configuration. The path argument names the
 // configuration file.
 func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
+	if err := c.CheckRuleTemplates(); err != nil {
+		return rules.Options{}, err
+	}
+
 	quotas, err := rules.ParseQuotas(*f.quotas)
 	if err != nil {
 		return rules.Options{}, cli.UsageError(fmt.Errorf("--quota: %w", err))

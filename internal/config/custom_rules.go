@@ -60,6 +60,16 @@ func (f *File) CustomRules() []CustomRule {
 	})
 }
 
+// CheckRuleTemplates returns an error if Prometheus would refuse a label or annotation of the custom rules.
+// [Load] only warns about those.
+func (f *File) CheckRuleTemplates() error {
+	broken := slices.DeleteFunc(f.Unusable(), func(p Problem) bool { return !strings.HasPrefix(p.Key, customRulesKey+".") })
+	if len(broken) > 0 {
+		return broken
+	}
+	return nil
+}
+
 // kindDelay is a duration that stays as it was written, because the chart copies it too.
 var kindDelay = &kind{name: "duration", expected: "a duration like 15m", nodeKind: yaml.ScalarNode, tags: []string{"!!str"}, parse: parseText}
 
@@ -162,7 +172,8 @@ func (d *document) readTemplates(n *yaml.Node, path string) map[string]string {
 
 		d.settings[full] = setting{value: all[name], origin: at}
 		if err := promql.CheckTemplate(all[name]); err != nil {
-			d.fail(d.origin(pair[1]), full, "is not a valid template: %s", err)
+			// Helm cannot check templates, and the exporter does not use them, so this must not stop the exporter.
+			d.warnUnusable(d.origin(pair[1]), full, "is not a valid template: %s", err)
 		}
 	}
 	return all

@@ -11,37 +11,35 @@ func loadCustomRules(entries ...string) (*File, []Warning, error) {
 
 func TestCustomRulesAreRefusedWithLineAndAdvice(t *testing.T) {
 	for entry, want := range map[string]string{
-		"EtcdMembersDwon: {}":                                `did you mean "EtcdMemberDown"`,
-		"EtcdFaultKnown: {}":                                 "prometheus.helper_alerts",
-		"EtcdMonitorDown/none: {}":                           "prometheus.helper_alerts",
-		"EtcdMonitorDown: {}":                                "write EtcdMonitorDown/critical or EtcdMonitorDown/warning",
-		"EtcdMemberDown/critical: {}":                        "write EtcdMemberDown",
-		"EtcdCPUHigh/warning: {}":                            "already has an entry at line 4",
-		"EtcdMemberDown: false":                              "expected a mapping",
-		"EtcdMemberDown: {enable: false}":                    `did you mean "enabled"`,
-		"EtcdMemberDown: {expr: up}":                         "a rule of your own",
-		"EtcdMemberDown: {severity: info}":                   "not critical or warning",
-		"EtcdMemberDown: {for: 179s}":                        "3m or more",
-		"EtcdMemberDown: {for: 1.5h}":                        "1h30m",
-		"EtcdMemberDown: {for: 15}":                          "expected a duration",
-		"EtcdMemberDown: {labels: {kind: a}}":                "another name",
-		"EtcdMemberDown: {labels: {team: a}}":                "keep_labels",
-		"EtcdMemberDown: {labels: {severity: critical}}":     "set the key severity",
-		"EtcdMemberDown: {labels: {a-b: a}}":                 "not a valid name",
-		"EtcdMemberDown: {labels: {a: ''}}":                  "empty label",
-		"EtcdMemberDown: {labels: {a: '{{ $value }}'}}":      "use an annotation",
-		"EtcdMemberDown: {labels: {a: '{{ if }}'}}":          "not a valid template",
-		"EtcdMemberDown: {annotations: {a: '{{ nope 1 }}'}}": `function "nope" not defined`,
-		"EtcdQuorumLost: {enabled: false}":                   "alerts.no_paging",
-		"EtcdQuorumLost: {for: 5m}":                          "alerts.no_paging",
-		"EtcdQuorumLost: {severity: warning}":                "alerts.no_paging",
-		"EtcdServerMemberDown: {enabled: false}":             "longer `for`",
-		"EtcdServerMemberMissing: {enabled: false}":          "longer `for`",
-		"EtcdServerMemberNoLeader: {enabled: false}":         "silence",
-		"EtcdServerMemberNoLeader: {for: 15m}":               "silence",
-		"EtcdWALFsyncSlow/warning: {severity: critical}":     "add a label",
-		"EtcdMembershipChanged: {for: 20m}":                  "might never fire",
-		"EtcdClusterNoLongerObserved: {for: 1h}":             "less than 50m",
+		"EtcdMembersDwon: {}":                            `did you mean "EtcdMemberDown"`,
+		"EtcdFaultKnown: {}":                             "prometheus.helper_alerts",
+		"EtcdMonitorDown/none: {}":                       "prometheus.helper_alerts",
+		"EtcdMonitorDown: {}":                            "write EtcdMonitorDown/critical or EtcdMonitorDown/warning",
+		"EtcdMemberDown/critical: {}":                    "write EtcdMemberDown",
+		"EtcdCPUHigh/warning: {}":                        "already has an entry at line 4",
+		"EtcdMemberDown: false":                          "expected a mapping",
+		"EtcdMemberDown: {enable: false}":                `did you mean "enabled"`,
+		"EtcdMemberDown: {expr: up}":                     "a rule of your own",
+		"EtcdMemberDown: {severity: info}":               "not critical or warning",
+		"EtcdMemberDown: {for: 179s}":                    "3m or more",
+		"EtcdMemberDown: {for: 1.5h}":                    "1h30m",
+		"EtcdMemberDown: {for: 15}":                      "expected a duration",
+		"EtcdMemberDown: {labels: {kind: a}}":            "another name",
+		"EtcdMemberDown: {labels: {team: a}}":            "keep_labels",
+		"EtcdMemberDown: {labels: {severity: critical}}": "set the key severity",
+		"EtcdMemberDown: {labels: {a-b: a}}":             "not a valid name",
+		"EtcdMemberDown: {labels: {a: ''}}":              "empty label",
+		"EtcdMemberDown: {labels: {a: '{{ $value }}'}}":  "use an annotation",
+		"EtcdQuorumLost: {enabled: false}":               "alerts.no_paging",
+		"EtcdQuorumLost: {for: 5m}":                      "alerts.no_paging",
+		"EtcdQuorumLost: {severity: warning}":            "alerts.no_paging",
+		"EtcdServerMemberDown: {enabled: false}":         "longer `for`",
+		"EtcdServerMemberMissing: {enabled: false}":      "longer `for`",
+		"EtcdServerMemberNoLeader: {enabled: false}":     "silence",
+		"EtcdServerMemberNoLeader: {for: 15m}":           "silence",
+		"EtcdWALFsyncSlow/warning: {severity: critical}": "add a label",
+		"EtcdMembershipChanged: {for: 20m}":              "might never fire",
+		"EtcdClusterNoLongerObserved: {for: 1h}":         "less than 50m",
 	} {
 		_, _, err := loadCustomRules("EtcdCPUHigh: {}", entry)
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), ":5:") {
@@ -75,6 +73,23 @@ func TestCustomRuleNotesNameUncoveredAlerts(t *testing.T) {
 		notes := strings.Join(CustomRuleNotes(f, "exporter"), "\n")
 		if !strings.Contains(notes, c.names) || (notes == "") != (c.names == "") {
 			t.Errorf("%s: %q, want %q", c.entry, notes, c.names)
+		}
+	}
+}
+
+func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
+	for entry, want := range map[string]string{
+		"EtcdMemberDown: {labels: {a: '{{ if }}'}}":          "not a valid template",
+		"EtcdMemberDown: {annotations: {a: '{{ nope 1 }}'}}": `function "nope" not defined`,
+	} {
+		f, warnings, err := loadCustomRules(entry)
+		if err != nil || !strings.Contains(joined(warnings), want) {
+			t.Fatalf("%s: warnings %v, error %v", entry, warnings, err)
+		}
+
+		err = f.CheckRuleTemplates()
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), ":4:") {
+			t.Errorf("%s: %v, want %q at line 4", entry, err, want)
 		}
 	}
 }
