@@ -25,6 +25,8 @@ type Alerts struct {
 	Console   Console   `key:"console"`
 	// Routes maps each severity to the enabled channels that receive its alerts.
 	Routes map[string][]string
+
+	customRules []CustomRule
 }
 
 // File names below are absolute paths on the Alertmanager host.
@@ -91,6 +93,7 @@ func (f *File) Alerts() Alerts { return f.c.doc.alerts() }
 func (d *document) alerts() Alerts {
 	a := decode[Alerts](d, "alerts")
 	a.DedupIsDefault = !d.isExplicit("alerts.dedup_window")
+	a.customRules = get[[]CustomRule](d, customRulesKey)
 	a.Console.TokenFile = d.absolutePath("alertmanager.webhook_token_file")
 	a.Email.Server, a.Email.Port = splitMailServer(a.Email.Server, a.Email.Port)
 

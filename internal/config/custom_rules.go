@@ -60,6 +60,11 @@ func (f *File) CustomRules() []CustomRule {
 	})
 }
 
+// DemotesSibling reports whether a custom rule turns a page into a second warning of the same name.
+func DemotesSibling(a Alerts) bool {
+	return slices.ContainsFunc(a.customRules, func(r CustomRule) bool { return r.Alert.HasSibling && r.ChangesSeverity() })
+}
+
 // CheckRuleTemplates returns an error if Prometheus would refuse a label or annotation of the custom rules.
 // [Load] only warns about those.
 func (f *File) CheckRuleTemplates() error {

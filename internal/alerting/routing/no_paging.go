@@ -38,22 +38,8 @@ func (r *renderer) addNoPagingRoutes() {
 
 // noPagingCopy returns a severity's route for the clusters that do not page, with the same grouping and timing.
 func (r *renderer) noPagingCopy(original *yaml.Node, severity string) *yaml.Node {
-	const anchorSuffix = "-no-paging"
-
-	route := yamlnode.Clone(original)
-	yamlnode.Descend(route, func(n *yaml.Node) {
-		n.HeadComment = ""
-		switch {
-		case n.Kind == yaml.AliasNode:
-			n.Value += anchorSuffix
-		case n.Anchor != "":
-			n.Anchor += anchorSuffix
-		}
-	})
+	route := narrowedCopy(original, r.noPagingMatchers(), "-no-paging")
 	route.HeadComment = "# The clusters in alerts.no_paging."
-
-	matchers := yamlnode.Get(route, "matchers")
-	matchers.Content = append(matchers.Content, r.noPagingMatchers().Content...)
 	setRouteChannels(route, config.NoPagingChannelsFor(r.alerts, severity))
 	return route
 }

@@ -82,3 +82,31 @@ func receiversOf(t *testing.T, text []byte, labels ...string) string {
 	}
 	return strings.TrimSpace(string(out))
 }
+
+// Alerts on different routes never share a group.
+func TestDemotedPageHasItsOwnRoute(t *testing.T) {
+	suite.Rules(t)
+	file := filepath.Join(t.TempDir(), "monitor.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte(`
+prometheus: {custom_rules: {EtcdWALFsyncSlow/critical: {severity: warning}}}
+alerts:
+  no_paging: [staging]
+  pagerduty: {enabled: true, integration_key_file: key}
+  routes: {warning: [pagerduty, console]}
+`), 0o600))
+	c, _, err := config.Load(file, config.Overrides{})
+	etcdtest.OK(t, err)
+	d, err := routing.Render(bundled, c.Alerts(), routing.Options{ConsoleURL: "http://127.0.0.1"})
+	etcdtest.OK(t, err)
+
+	for cluster, want := range map[string]string{"prod": "pagerduty,console", "staging": "console"} {
+		for _, text := range [][]byte{d.Config, loadableAdditions(t, d)} {
+			tree := receiversOf(t, text, "--tree", "alertname=EtcdWALFsyncSlow", "origin=exporter",
+				"severity=warning", "default_severity=critical", "cluster="+cluster)
+			delivered := strings.HasSuffix(strings.ReplaceAll(tree, "etcd-", ""), "\n"+want)
+			if !delivered || !strings.Contains(tree, `default_severity="critical"`) {
+				t.Errorf("in %s, want a separate route to %s:\n%s", cluster, want, tree)
+			}
+		}
+	}
+}

@@ -67,6 +67,7 @@ func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 
 	r.configureGlobal()
 	r.configureRoutes()
+	r.addDemotedRoute()
 	r.addNoPagingRoutes()
 	r.configureReceivers()
 	if len(r.inlineSecretKeys) > 0 {
@@ -172,6 +173,40 @@ func (r *renderer) configureRoutes() {
 		}
 		setRouteChannels(route, config.ChannelsFor(r.alerts, severity))
 	}
+}
+
+// addDemotedRoute gives pages that have become warnings their own groups. Otherwise the warning of the same name
+// would join a group that was already sent, and wait for group_interval. Grouping by the label would also work,
+// but would put "critical" into the title of a warning.
+func (r *renderer) addDemotedRoute() {
+	if !config.DemotesSibling(r.alerts) {
+		return
+	}
+
+	list := yamlnode.Get(yamlnode.Get(r.root, "route"), "routes")
+	i := slices.IndexFunc(list.Content, func(route *yaml.Node) bool { return severityOf(route) == "warning" })
+
+	route := narrowedCopy(list.Content[i], matchersNode(config.DefaultSeverityLabel+` = "critical"`), "-demoted")
+	route.HeadComment = "# The pages that prometheus.custom_rules turns into warnings."
+	list.Content = slices.Insert(list.Content, i, route)
+}
+
+// narrowedCopy returns a copy of a route with additional matchers, its own YAML anchors, and no comments.
+func narrowedCopy(original, additional *yaml.Node, anchorSuffix string) *yaml.Node {
+	route := yamlnode.Clone(original)
+	yamlnode.Descend(route, func(n *yaml.Node) {
+		n.HeadComment = ""
+		switch {
+		case n.Kind == yaml.AliasNode:
+			n.Value += anchorSuffix
+		case n.Anchor != "":
+			n.Anchor += anchorSuffix
+		}
+	})
+
+	matchers := yamlnode.Get(route, "matchers")
+	matchers.Content = append(matchers.Content, additional.Content...)
+	return route
 }
 
 // infoInterval returns the group_interval for informational alerts. Alertmanager repeats nothing sooner than that,

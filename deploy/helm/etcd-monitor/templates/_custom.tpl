@@ -44,3 +44,12 @@ refuses unsafe changes, except those that depend on other values. .reserved list
 {{- fail "\n\nThe rules are too large for the Prometheus Operator: shorten the texts in config.prometheus.custom_rules.\n" }}
 {{- end }}
 {{- end }}
+
+{{/* Returns "true" if an entry for NAME/critical turns that page into a warning. */}}
+{{- define "etcd-monitor.customRules.demotes" -}}
+{{- $found := false }}
+{{- range $key, $change := (.Values.config.prometheus).custom_rules }}
+{{- if and (hasSuffix "/critical" $key) (eq (dig "severity" "" ($change | default dict)) "warning") }}{{ $found = true }}{{ end }}
+{{- end }}
+{{- $found }}
+{{- end }}

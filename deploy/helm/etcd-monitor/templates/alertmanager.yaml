@@ -38,16 +38,24 @@ spec:
         repeatInterval: 270s
       {{- end }}
       {{- range $severity, $usual := dict "critical" "1h" "warning" "12h" "info" "24h" }}
+      {{- /* A page that has become a warning gets its own route, so that it cannot delay the warning of the same name. */}}
+      {{- $twoRoutes := and (eq $severity "warning") (eq (include "etcd-monitor.customRules.demotes" $) "true") }}
+      {{- range $demoted := ternary (list true false) (list false) $twoRoutes }}
       {{- range $receiver := list (print $severity "-no-paging") $severity }}
       {{- if get $receivers $receiver }}
-      {{- if eq $receiver $severity }}
+      {{- if and (eq $receiver $severity) (not $demoted) }}
       - matchers: [{name: severity, value: {{ $severity }}, matchType: "="}]
       {{- else }}
       - matchers:
           - {name: severity, value: {{ $severity }}, matchType: "="}
+          {{- if $demoted }}
+          - {name: default_severity, value: critical, matchType: "="}
+          {{- end }}
+          {{- if ne $receiver $severity }}
           - name: {{ (include "etcd-monitor.site" $ | fromYaml).cluster | quote }}
             value: {{ include "etcd-monitor.noPaging.pattern" $ | quote }}
             matchType: "=~"
+          {{- end }}
       {{- end }}
         receiver: {{ $receiver }}
         {{- if eq $severity "critical" }}
@@ -69,6 +77,7 @@ spec:
           - {matchers: [{name: origin, value: native, matchType: "="}], receiver: {{ $receiver }}, groupWait: 90s}
           {{- end }}
         {{- end }}
+      {{- end }}
       {{- end }}
       {{- end }}
       {{- end }}
