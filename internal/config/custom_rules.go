@@ -123,9 +123,9 @@ func (d *document) readCustomRules(n *yaml.Node) (all []CustomRule) {
 		switch {
 		case !known:
 			d.fail(at, path, "%s", whyNoAlert(name.Value))
+		case entry.Tag == "!!null": // Helm passes on the null with which one values file cancels the entry of another.
 		case twice:
 			d.fail(at, path, "this alert already has an entry %s: merge the two", first.location())
-		case entry.Tag == "!!null": // Helm passes on the null with which one values file cancels the entry of another.
 		default:
 			seen[alert.Key()] = at
 			d.walk(entry, customRuleKeys, path, at)

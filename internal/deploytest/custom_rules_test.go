@@ -27,6 +27,7 @@ const ownText = "{{ $labels.cluster | toUpper }} «cluster:» vector(0)\n---\nda
 var someCustomRules = fmt.Sprintf(`{
 	"EtcdMemberDown": {"severity": "critical", "for": "15m", "labels": {"owner": "dba", "on": "yes", "service": "1"}},
 	"EtcdNoFaultTolerance/warning": {"for": "1h30m"}, "EtcdServerMemberDown": {"for": "15m"}, "EtcdMemoryHigh": null,
+	"EtcdNoFaultTolerance": null, "EtcdServerMemberDown/warning": null,
 	"EtcdPeerRoundTripSlow": {"enabled": false}, "EtcdKeysFell": {"enabled": false}, "EtcdMonitorDown/warning": {"enabled": false},
 	"EtcdWarningReturned": {"enabled": false}, "EtcdServerWarningReturned": {"enabled": false},
 	"EtcdAPIServerWarningReturned": {"enabled": false}, "EtcdCPUHigh": {"enabled": true, "severity": "warning"},

@@ -6,7 +6,7 @@ refuses unsafe changes, except those that depend on other values. .reserved list
 {{- $custom := (.root.Values.config.prometheus).custom_rules | default dict }}
 {{- range $key, $change := $custom }}
 {{- $name := splitList "/" $key | first }}
-{{- if and (ne $name $key) (hasKey $custom $name) }}
+{{- if and (ne $name $key) (kindIs "map" $change) (kindIs "map" (get $custom $name)) }}
 {{- fail (printf "\n\nconfig.prometheus.custom_rules: %s and %s are the same alert: merge the two entries.\n" $name $key) }}
 {{- end }}
 {{- range $label, $_ := ($change | default dict).labels }}
