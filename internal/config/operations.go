@@ -17,7 +17,12 @@ func (c Cluster) ForOperations() (Cluster, bool) {
 	if !o.Enabled {
 		return Cluster{}, false
 	}
-	c.TLS.CertFile, c.TLS.KeyFile = o.CertFile, o.KeyFile
+
+	// etcd may demand a certificate from every client. With a password, it does not decide who the client is, so
+	// the monitor's own will do.
+	if passwordOnly := o.Username != "" && o.CertFile == ""; !passwordOnly {
+		c.TLS.CertFile, c.TLS.KeyFile = o.CertFile, o.KeyFile
+	}
 	c.Auth = Auth{Username: o.Username, PasswordFile: o.PasswordFile}
 	return c, true
 }

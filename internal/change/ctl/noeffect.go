@@ -56,7 +56,7 @@ func (t *target) emptyFlagRules() []cli.NoEffectRule {
 func unusedConnectionFlags(when bool) cli.NoEffectRule {
 	return cli.NoEffectRule{
 		When:  when,
-		Flags: "login dial-timeout " + strings.Join(connectionFlags, " "),
+		Flags: "login dial-timeout tls-server-name " + strings.Join(connectionFlags, " "),
 		Why:   "the command reads a backup and does not connect to etcd",
 	}
 }
