@@ -37,7 +37,7 @@ func IsReservedHeader(name string) bool {
 }
 
 // SplitHeaders sorts the headers by how Alertmanager can send them.
-func (w Webhook) SplitHeaders() WebhookHeaders {
+func SplitHeaders(w Webhook) WebhookHeaders {
 	h := WebhookHeaders{Others: map[string]Secret{}, Omitted: map[string]error{}}
 	seen := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(w.Headers)) {
@@ -102,7 +102,7 @@ func (d *document) warnWebhook(w Webhook) {
 		return
 	}
 	const path = "alerts.webhook.headers"
-	at, headers := d.settings[path].origin, w.SplitHeaders()
+	at, headers := d.settings[path].origin, SplitHeaders(w)
 
 	for _, name := range slices.Sorted(maps.Keys(headers.Omitted)) {
 		d.warnNoEffect(at, path, "%s is not sent: %s", Quote(name), headers.Omitted[name])

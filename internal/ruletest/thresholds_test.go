@@ -76,7 +76,8 @@ type limitCase struct {
 }
 
 func warningOf(alert string) string { return `ALERTS{alertname="` + alert + `",severity="warning"}` }
-func pageOf(alert string) string    { return `ALERTS{alertname="` + alert + `",severity="critical"}` }
+
+func pageOf(alert string) string { return `ALERTS{alertname="` + alert + `",severity="critical"}` }
 
 // around returns the measurements of two clusters, which are a tenth beyond a limit and a tenth within it.
 func (c limitCase) around(limit float64) map[string]float64 {

@@ -94,7 +94,7 @@ const authorizationKey = "alerts.webhook.headers.Authorization"
 
 // headers returns the http_config that sets the webhook's HTTP headers.
 func (r *renderer) headers() *yaml.Node {
-	h := r.alerts.Webhook.SplitHeaders()
+	h := config.SplitHeaders(r.alerts.Webhook)
 	out, others := yamlnode.Mapping(), yamlnode.Mapping()
 
 	if h.Scheme == config.BasicScheme {

@@ -19,7 +19,7 @@ func VersionRequirements(a config.Alerts) []string {
 	if a.Webhook.Enabled {
 		all = append(all, "alerts.webhook requires Alertmanager 0.26"+refused+"url_file.")
 
-		switch headers := a.Webhook.SplitHeaders(); {
+		switch headers := config.SplitHeaders(a.Webhook); {
 		case len(headers.Others) > 0:
 			all = append(all, "alerts.webhook.headers requires Alertmanager 0.28"+refused+"http_headers.")
 		case usernameIsSecret(headers):

@@ -105,7 +105,7 @@ func (s *snapshotCheck) moveUnsafeRecords(ctx context.Context, backend backup.Ba
 
 func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name, file string) error {
 	r, failure := s.testRestore(ctx, file)
-	if !s.noRecord && (r.Size > 0 || r.Damage != nil) {
+	if !s.noRecord && (r.Size > 0 || r.Damage != "") {
 		if err := backup.UpdateRecord(ctx, backend, name, r); err != nil {
 			s.warn("cannot record the result, so the serve command will not show it: " + err.Error())
 		} else if err := backup.RemoveOrphans(ctx, backend, name); err != nil {

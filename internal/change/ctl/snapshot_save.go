@@ -118,8 +118,8 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		}
 	}
 
-	if r.Damage != nil {
-		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but cannot be restored: "+r.Damage.Reason))
+	if r.Damage != "" {
+		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but cannot be restored: "+r.Damage))
 	}
 	if r.ProvenAt.IsZero() && !s.skipTest {
 		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but could not be verified"))

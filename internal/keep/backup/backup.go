@@ -42,8 +42,11 @@ type Record struct {
 	// Doubt is the reason, if any, to suspect that the member held wrong data when the backup was taken. A
 	// test restore cannot detect that.
 	Doubt string `json:"doubt,omitempty"`
-	// Damage is set if the file was found to be damaged, and has not passed a test since.
-	Damage *Damage `json:"damage,omitempty"`
+	// Damage is the reason why the file cannot be restored, unless it has passed a test since. DamagedSize and
+	// DamagedTail identify the file as it was then, which may not be as the rest of the record describes it.
+	Damage      string `json:"damage,omitempty"`
+	DamagedSize int64  `json:"damaged_size_bytes,omitempty"`
+	DamagedTail string `json:"damaged_tail,omitempty"`
 	// ClockStepped is true if an earlier backup had a later time, so TakenAt does not give their order.
 	ClockStepped bool `json:"clock_stepped,omitempty"`
 	// Members lists the cluster's members at the time of the backup, so that a lost cluster can be restored.
@@ -60,7 +63,7 @@ func (r Record) SavedByUs() bool { return r.ClusterID != "" || r.By != "" }
 func (r Record) IsFuture(now time.Time) bool { return r.TakenAt.After(now.Add(clockMargin)) }
 
 // needsTail reports whether the file's tail helps to decide if the record describes it.
-func (r Record) needsTail() bool { return r.Tail != "" || r.Damage != nil }
+func (r Record) needsTail() bool { return r.Tail != "" || r.Damage != "" }
 
 // Member is the information about a member that a restore needs.
 type Member struct {

@@ -7,31 +7,28 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Damage is the finding that a file cannot be restored. It identifies the file as it was at that time, which
-// may no longer be the file that the rest of the record describes.
-type Damage struct {
-	Reason string `json:"reason"`
-	Size   int64  `json:"size_bytes"`
-	Tail   string `json:"tail"` // see [Record]
-}
-
-// NewDamage returns the finding that a file on disk is damaged in its current state.
-func NewDamage(ctx context.Context, file string, reason error) (*Damage, error) {
+// MarkDamaged notes in a record that its file on disk cannot be restored in its current state.
+func MarkDamaged(ctx context.Context, r *Record, file string, reason error) error {
 	at, name := Of(file)
 	f, err := at.Stat(ctx, name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	tail, err := readTail(ctx, at, f)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return &Damage{Reason: reason.Error(), Size: f.Size, Tail: tail}, nil
+
+	r.Damage, r.DamagedSize, r.DamagedTail = reason.Error(), f.Size, tail
+	return nil
 }
 
-// appliesTo reports whether there is a finding about this file. An empty tail means unknown.
-func (d *Damage) appliesTo(file File, tail string) bool {
-	return d != nil && d.Size == file.Size && (tail == "" || d.Tail == tail)
+// ClearDamage undoes [MarkDamaged].
+func ClearDamage(r *Record) { r.Damage, r.DamagedSize, r.DamagedTail = "", 0, "" }
+
+// damageAppliesTo reports whether this very file was found to be damaged. An empty tail means unknown.
+func (r Record) damageAppliesTo(file File, tail string) bool {
+	return r.Damage != "" && r.DamagedSize == file.Size && (tail == "" || r.DamagedTail == tail)
 }
 
 // ExceedsLimit reports whether a file could not be read because it unpacks to more than we allow.

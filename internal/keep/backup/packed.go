@@ -42,7 +42,7 @@ func originalNames(name string) []string {
 func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
 	var packed []*scanResult
 	for i := range findings {
-		if f := &findings[i]; f.backup() && f.record.Damage == nil && f.record.SHA256 == "" && Stem(f.file.Name) != f.file.Name {
+		if f := &findings[i]; f.backup() && f.record.Damage == "" && f.record.SHA256 == "" && Stem(f.file.Name) != f.file.Name {
 			packed = append(packed, f)
 		}
 	}

@@ -255,11 +255,11 @@ func (r Record) recordFor(file File, tail string) (Record, error) {
 	for c := &r; c != nil; c = c.Replaces {
 		found := *c
 		found.Replaces = nil
-		if c.Damage.appliesTo(file, tail) {
+		if c.damageAppliesTo(file, tail) {
 			return found, nil
 		}
 		if c.Size == file.Size && (c.Tail == "" || tail == "" || c.Tail == tail) {
-			found.Damage = nil
+			ClearDamage(&found)
 			return found, nil
 		}
 	}

@@ -186,7 +186,7 @@ func (f *Finder) examine(ctx context.Context, backend Backend, file File, record
 		if err != nil {
 			return scanResult{}, err
 		}
-		if r, err := r.recordFor(file, j.tail); err == nil && (!r.TakenAt.IsZero() || r.Damage != nil) {
+		if r, err := r.recordFor(file, j.tail); err == nil && (!r.TakenAt.IsZero() || r.Damage != "") {
 			return scanResult{cacheEntry: j, record: r.withCorrectedTime(file, time.Now())}, nil
 		}
 	}
@@ -309,8 +309,8 @@ func summarize(findings []scanResult, skipped []Note, of Owner) State {
 		switch {
 		case found.firstSeen.IsZero():
 			continue
-		case found.record.Damage != nil:
-			s.LeftOut = append(s.LeftOut, Note{File: found.file.Name, Reason: Damaged, Text: "it failed a test: " + found.record.Damage.Reason})
+		case found.record.Damage != "":
+			s.LeftOut = append(s.LeftOut, Note{File: found.file.Name, Reason: Damaged, Text: "it failed a test: " + found.record.Damage})
 		case found.backup():
 			all = append(all, Found{found.file.Name, found.datedRecord()})
 		default:

@@ -25,7 +25,7 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 
 	failure := check(ctx, &r, file, work, minFree)
 	if failure == nil {
-		r.Damage = nil
+		backup.ClearDamage(&r)
 		return r, nil
 	}
 	couldNotRun := ctx.Err() != nil || datadir.IsSystemError(failure) && !errors.Is(failure, syscall.EIO)
@@ -36,7 +36,7 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 	r.ProvenAt = time.Time{}
 	lostDatabase := r.SHA256 != "" && errors.Is(failure, backup.ErrNoDatabase)
 	if isDamage(failure) || lostDatabase {
-		r.Damage, err = backup.NewDamage(ctx, file, failure)
+		err = backup.MarkDamaged(ctx, &r, file, failure)
 	}
 	if r.SHA256 == "" {
 		r.TakenAt = time.Time{} // Without a checksum, the time would pass to the next file of this name.

@@ -150,7 +150,7 @@ func removeOldBackups(ctx context.Context, backend backup.Backend, ours []backup
 	intact := 0
 	for i, f := range ours {
 		rank := i
-		if f.Record.Damage == nil {
+		if f.Record.Damage == "" {
 			rank = intact
 			intact++
 		}

@@ -57,9 +57,9 @@ func TestRetentionDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
 		},
 		"a damaged one displaces no other": {
 			records: map[string]backup.Record{
-				"east-1.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Damage = &backup.Damage{Size: 1, Tail: "78"} }),
+				"east-1.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Damage, r.DamagedSize, r.DamagedTail = "torn", 1, "78" }),
 				"east-2.db": of("east", one, 2, false),
-				"east-3.db": changed(of("east", one, 3, false), func(r *backup.Record) { r.Damage = &backup.Damage{Size: 1, Tail: "78"} }),
+				"east-3.db": changed(of("east", one, 3, false), func(r *backup.Record) { r.Damage, r.DamagedSize, r.DamagedTail = "torn", 1, "78" }),
 			},
 			count: 1, removed: []string{"east-1.db"},
 		},

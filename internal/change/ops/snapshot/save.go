@@ -120,7 +120,7 @@ func (o Options) verify(ctx context.Context, s source, r *backup.Record, part, f
 		_, statErr := os.Lstat(file)
 		salvage := o.Salvage && s.isLast && errors.Is(statErr, fs.ErrNotExist)
 		if salvage && errors.Is(err, datadir.ErrDamaged) {
-			r.Damage, err = backup.NewDamage(ctx, part, err)
+			err = backup.MarkDamaged(ctx, r, part, err)
 		}
 		return err
 	}

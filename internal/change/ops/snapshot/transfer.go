@@ -36,9 +36,9 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 		return r, err
 	}
 
-	if r.Damage != nil {
+	if r.Damage != "" {
 		if _, err := backend.Stat(ctx, name); err == nil {
-			return r, fmt.Errorf("%s was not replaced: %s", backend.Path(name), r.Damage.Reason)
+			return r, fmt.Errorf("%s was not replaced: %s", backend.Path(name), r.Damage)
 		}
 	}
 
