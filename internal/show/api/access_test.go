@@ -98,7 +98,7 @@ func changing(name string) ops.Job {
 		Cluster: name, Steps: []ops.Step{}, LeftOut: []ops.LeftOut{}, Refusals: []string{}, Advice: []string{},
 		KeyUsage: ops.KeyUsage{
 			Prefixes:  []ops.Prefix{{Prefix: "/secrets/of-" + name}},
-			KeyGroups: []ops.UsageGroup{{Name: "/secrets/of-" + name}},
+			KeyGroups: []ops.UsageGroup{{Name: "/groups/of-" + name}},
 			Omitted:   &ops.KeyAmount{},
 		},
 	}}
@@ -330,11 +330,13 @@ func TestOnlyOperatorsSeeKeyPrefixes(t *testing.T) {
 	t.Parallel()
 	h, _ := closed(t)
 	for caller, want := range map[string]int{"viewer": 0, "lab-viewer": 0, "lab-operator": 1, "operator": 2} {
-		if got := strings.Count(answerAs(t, h, caller, "/api/v1/operations"), "/secrets/"); got != want {
-			t.Errorf("%s sees keys of %d clusters, want %d", caller, got, want)
-		}
-		if got := strings.Count(answerAs(t, h, caller, "/api/v1/operations/lab"), "/secrets/"); got != min(want, 1) {
-			t.Errorf("%s sees the keys of lab %d times", caller, got)
+		for _, name := range []string{"/secrets/", "/groups/"} {
+			if got := strings.Count(answerAs(t, h, caller, "/api/v1/operations"), name); got != want {
+				t.Errorf("%s sees %s of %d clusters, want %d", caller, name, got, want)
+			}
+			if got := strings.Count(answerAs(t, h, caller, "/api/v1/operations/lab"), name); got != min(want, 1) {
+				t.Errorf("%s sees %s of lab %d times", caller, name, got)
+			}
 		}
 	}
 }
