@@ -100,9 +100,8 @@ func readRuleBook(t *testing.T) ruleBook {
 		for _, group := range file.Groups {
 			for _, r := range group.Rules {
 				words = append(words, strings.Fields(r.Expr)...)
-				// Some rules read their own last result to bridge gaps.
 				if r.Record != "" {
-					records[r.Record] = strings.ReplaceAll(r.Expr, r.Record, "no_earlier_result")
+					records[r.Record] = r.Expr
 				}
 			}
 		}
@@ -115,14 +114,25 @@ func (b ruleBook) compares(value, threshold string) bool {
 	return regexp.MustCompile(regexp.QuoteMeta(value) + exceeds + regexp.QuoteMeta(threshold) + " ").MatchString(b.text)
 }
 
-var recordedName = regexp.MustCompile(`etcd_(monitor|server):[\w:]+(\{[^}]*\})?`)
+var (
+	recordedName = regexp.MustCompile(`etcd_(monitor|server):[\w:]+(\{[^}]*\})?`)
+	recordedPast = regexp.MustCompile(recordedName.String() + `(?P<past>\[| offset )`)
+)
 
 // expanded replaces recorded series by their definitions, so that rules and panels read the same samples.
-func (b ruleBook) expanded(query string) string {
+// within has the records that are being expanded.
+func (b ruleBook) expanded(query string, within ...string) string {
 	query = strings.ReplaceAll(query, "etcd_monitor:threshold", "etcd_monitor_threshold")
+	query = recordedPast.ReplaceAllString(query, "no_earlier_result${past}") // The scene has no recorded past.
 	return recordedName.ReplaceAllStringFunc(query, func(selected string) string {
 		name, matchers, filtered := strings.Cut(selected, "{")
-		definition := b.expanded(b.records[name])
+
+		// Some rules read their own last result to bridge gaps, directly or through another record.
+		if slices.Contains(within, name) {
+			return "no_earlier_result"
+		}
+
+		definition := b.expanded(b.records[name], append(within, name)...)
 		if filtered {
 			definition = strings.ReplaceAll(definition, "{", "{"+strings.TrimSuffix(matchers, "}")+",")
 		}
