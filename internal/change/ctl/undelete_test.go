@@ -134,11 +134,11 @@ type onPlan struct {
 	call func()
 }
 
-func (o *onPlan) WriteString(text string) (int, error) {
+func (o *onPlan) Write(text []byte) (int, error) {
 	if o.Len() == 0 {
 		o.call()
 	}
-	return o.Buffer.WriteString(text)
+	return o.Buffer.Write(text)
 }
 
 func TestUndeleteFromHistory(t *testing.T) {
