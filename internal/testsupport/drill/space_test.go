@@ -296,7 +296,7 @@ var databaseDrills = []Drill{{
 	},
 }, {
 	Name:    "the backups of the runbooks would take the room for a defragmentation",
-	Follows: []string{deleteKeys},
+	Follows: []string{deleteKeys, repairByHand},
 	Options: alone,
 	Run: func(s *Site) {
 		m1 := nearlyFill(s)
@@ -311,6 +311,7 @@ var databaseDrills = []Drill{{
 		lacks(s, m1.Run("ls"), "before.")
 
 		forEach(blocks[1], m1)
+		m1.Run(slices.Concat(blocks[2:]...)...)
 		relieved(s, 1)
 	},
 }, {
