@@ -36,6 +36,7 @@ type metricReading struct {
 	at                      time.Time
 	walFsync, backendCommit cluster.DigestHistogram
 	requestDurations        []cluster.DigestHistogram
+	roundTrips              []roundTrips
 	methods, versions       []requestCount
 	fromMonitor             float64 // requests that we have sent
 
@@ -68,7 +69,8 @@ type Usage struct {
 	// the period is at least 5 minutes long.
 	SlowWatchers cluster.Opt[float64]
 
-	latencies []cluster.RequestLatency // see RequestLatencies
+	latencies  []cluster.RequestLatency // see RequestLatencies
+	roundTrips []roundTrips             // see RoundTrip
 }
 
 func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
@@ -83,6 +85,7 @@ func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
 			r.requestDurations = append(r.requestDurations, h)
 		}
 	}
+	r.roundTrips = roundTripsOf(d)
 	r.cpu = d.Value(cluster.DigestCPU)
 	r.received = d.Value(cluster.DigestNetworkReceive)
 	r.sent = d.Value(cluster.DigestNetworkTransmit)
@@ -197,7 +200,7 @@ func (w *metricWindow) usage() Usage {
 	u := Usage{
 		Requests: rate(base.requests, last.requests), Failures: rate(base.failures, last.failures), CPU: rate(base.cpu, last.cpu),
 		Received: rate(base.received, last.received), Sent: rate(base.sent, last.sent),
-		Methods: w.methods, Versions: w.versions,
+		Methods: w.methods, Versions: w.versions, roundTrips: roundTripsBetween(base.roundTrips, last.roundTrips),
 	}
 	if seconds >= readingWindow.Seconds() {
 		u.SlowWatchers = w.slowWatchers
