@@ -143,7 +143,7 @@ func firstID(start time.Time) uint64 { return uint64(max(start.UnixMilli(), 0)) 
 // Refill inserts events from earlier processes before those of this process, as far as capacity allows. An
 // event keeps its ID if that is smaller than the IDs of this process.
 func (l *Events) Refill(events []Event) {
-	events = slices.SortedFunc(slices.Values(events), func(a, b Event) int { return cmp.Compare(a.ID, b.ID) })
+	events = slices.SortedFunc(slices.Values(events), CompareEvents)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	newer := l.recent.all()

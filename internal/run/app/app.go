@@ -168,7 +168,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 		Authorize: api.AuthorizeWebhook, Counts: exporter.Notifications(), Events: events,
 	}
 	if stored.history != nil {
-		alerts.Storage = stored.history
+		alerts.Storage, alerts.Archive = stored.history, stored.history
 		a.benchmarks.KeepIn(stored.history)
 		exporter.ShowStorage(stored.history.Stats)
 	}

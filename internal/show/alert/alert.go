@@ -34,6 +34,8 @@ type Options struct {
 	Events *store.Events
 	// Storage persists state changes across restarts; nil keeps them only in memory.
 	Storage Storage
+	// Archive has the state changes that other processes have stored; may be nil.
+	Archive store.Archive
 	Now     func() time.Time // nil means time.Now
 }
 
@@ -130,21 +132,22 @@ func (r *Receiver) Firing() []Alert {
 }
 
 // update records a received alert. It returns the alert as recorded and reports whether its state has changed.
-func (r *Receiver) update(a Alert) (Alert, bool) {
+// recorded says that another process has already recorded this state, so that it is no change.
+func (r *Receiver) update(a Alert, recorded bool) (Alert, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	r.hasReceived = true
-	before := r.tracked[a.Fingerprint]
+	before := r.lastKnown(a.Fingerprint)
 	if before != nil && before.Firing {
 		// An alert stays with the cluster in which it started firing, even if a reload has since changed that
 		// cluster's labels.
 		a.Cluster = cmp.Or(a.Cluster, before.Cluster)
 	}
 
-	changed := stateChanged(before, a)
+	changed := !recorded && stateChanged(before, a)
 	switch {
-	case changed, before == nil:
+	case changed, recorded, before == nil:
 		r.tracked[a.Fingerprint] = &a
 	case a.Firing == before.Firing: // a repetition, perhaps with new annotations
 		a.StartsAt = before.StartsAt
@@ -171,9 +174,9 @@ func stateChanged(before *Alert, now Alert) bool {
 	case before == nil:
 		return true
 	case before.Firing == now.Firing:
-		// An alert that started after the last notification is firing again, and Alertmanager did not report
-		// the resolution in between; see Firing.
-		return now.Firing && now.StartsAt.After(before.StartsAt) && now.StartsAt.After(before.ReceivedAt)
+		// An alert that started after the last notification is a new occurrence. The notification in between
+		// went to another replica, or was never sent; see Firing.
+		return now.StartsAt.After(before.StartsAt) && now.StartsAt.After(before.ReceivedAt)
 	case now.Firing:
 		// The alert is firing again, unless this is a delayed notification from before it was resolved.
 		late := now.ReceivedAt.Sub(before.ReceivedAt) < maxNotificationDelay
@@ -217,6 +220,14 @@ func eventOf(a Alert) store.Event {
 func (r *Receiver) Refill(changes []Alert) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
+	// If the storage was slow to respond, Alertmanager may have repeated a stored change in the meantime.
+	received := map[string]bool{}
+	for i := range r.changes {
+		received[r.changes[i].ChangeID()] = true
+	}
+	changes = slices.DeleteFunc(slices.Clone(changes), func(a Alert) bool { return received[a.ChangeID()] })
+
 	free := max(r.opts.Keep-len(r.changes), 0)
 	r.changes = slices.Concat(changes[max(len(changes)-free, 0):], r.changes)
 }
@@ -274,14 +285,18 @@ func (r *Receiver) commit(ctx context.Context, alerts []Alert) error {
 	return nil
 }
 
-// recordOf converts a change to its stored form. All instances that receive the same change from
-// Alertmanager create the same record.
-func recordOf(a Alert) (store.Record, error) {
+// ChangeID identifies a change of state. It is the same in all instances that receive the change.
+func (a *Alert) ChangeID() string {
 	id := a.Fingerprint + " " + a.StartsAt.UTC().Format(time.RFC3339Nano)
 	if !a.Firing {
 		id += " resolved"
 	}
-	return store.NewRecord(store.AlertKind, id, a.ReceivedAt, a.Cluster, a.Labels["alertname"], a)
+	return id
+}
+
+// recordOf converts a change to its stored form.
+func recordOf(a Alert) (store.Record, error) {
+	return store.NewRecord(store.AlertKind, a.ChangeID(), a.ReceivedAt, a.Cluster, a.Labels["alertname"], a)
 }
 
 // publish adds an event for a state change, queues the change for storage and, if enabled, logs it.

@@ -80,9 +80,10 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result str
 	}
 
 	r.opts.Counts.LeftOut(missing)
+	recorded := r.recall(req.Context(), alerts)
 	for _, a := range alerts {
 		r.opts.Counts.Alert(a.Firing)
-		stored, changed := r.update(a)
+		stored, changed := r.update(a, recorded[a.ChangeID()])
 		if changed {
 			r.publish(stored)
 		}

@@ -3,6 +3,7 @@ package alert
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -45,6 +46,9 @@ func (m Matcher) Operator() string {
 	}
 	return "!="
 }
+
+// String returns the matcher as amtool takes it, such as severity!="critical".
+func (m Matcher) String() string { return m.Name + m.Operator() + strconv.Quote(m.Value) }
 
 func (m Matcher) matches(value string) bool {
 	found := m.Value == value

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -243,10 +242,6 @@ func (a *bindArgs) add(values ...any) string {
 	return strings.Join(placeholders, ", ")
 }
 
-// dedupWindow is the time within which matching events from two processes count as duplicates. Their
-// timestamps differ because the processes poll the cluster at different times.
-const dedupWindow = 45 * time.Second
-
 // record is a store.Record together with the ID of the process that created it.
 type record struct {
 	store.Record
@@ -266,7 +261,7 @@ func (h *History) writeRecords(ctx context.Context, records []record) error {
 		for _, r := range records {
 			at, near := r.Time.UnixMilli(), int64(0)
 			if r.Kind == store.EventKind && r.Cluster != "" {
-				near = dedupWindow.Milliseconds()
+				near = store.CopyWindow.Milliseconds()
 			}
 			onConflict := "DO NOTHING"
 			if !r.imported && r.Kind == store.BackupKind {

@@ -1,0 +1,55 @@
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+)
+
+// CopyWindow is the time within which matching events from two processes count as copies of one event. Their
+// timestamps differ because the processes poll the cluster at different times.
+const CopyWindow = 45 * time.Second
+
+// CompareEvents orders events by their IDs, which is the order in which they were recorded.
+func CompareEvents(a, b Event) int { return cmp.Compare(a.ID, b.ID) }
+
+// HasCopy reports whether a stored event is among those in memory, perhaps as this process's own observation
+// of the same change. inMemory must be an unfiltered result of Events.List.
+func HasCopy(inMemory []Event, stored *Event) bool {
+	i, found := slices.BinarySearchFunc(inMemory, *stored, CompareEvents)
+	switch {
+	case found && inMemory[i].isCopyOf(stored):
+		return true
+	case i == 0 && !found:
+		// The event may be our own and have left the memory. A similar one is then a repetition, not a copy.
+		return false
+	}
+
+	for j := range inMemory {
+		if inMemory[j].isCopyOf(stored) {
+			return true
+		}
+	}
+	return false
+}
+
+func (e *Event) isCopyOf(other *Event) bool {
+	if e.Type != other.Type || e.Cluster != other.Cluster || e.Member != other.Member {
+		return false
+	}
+	if e.Cluster == "" && !e.Time.Equal(other.Time) { // Each process has its own events about itself.
+		return false
+	}
+
+	differs := func(name string) bool { return !equalAsJSON(e.Data[name], other.Data[name]) }
+	return e.Time.Sub(other.Time).Abs() < CopyWindow && !slices.ContainsFunc(identifyingData[e.Type], differs)
+}
+
+// equalAsJSON compares values by their encoding, because numbers and times change their types in the storage.
+func equalAsJSON(a, b any) bool {
+	x, errX := json.Marshal(a)
+	y, errY := json.Marshal(b)
+	return errX == nil && errY == nil && bytes.Equal(x, y)
+}
