@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -121,7 +120,8 @@ func severityRank(severity string) int {
 	return 3
 }
 
-// alertHistory lists the most recent alert state changes received by the webhook, newest first.
+// alertHistory lists the most recent alert state changes received by the webhook, newest first. With a
+// database, it includes those that other replicas received.
 func (a *api) alertHistory(q *apiRequest) (any, error) {
 	clusters, wants := q.alertFilter()
 	since, until := q.timeParam("since"), q.timeParam("until")
@@ -131,30 +131,40 @@ func (a *api) alertHistory(q *apiRequest) (any, error) {
 	}
 
 	list := []alertJSON{}
-	collect := func(c alert.Alert) (done bool) {
+	collect := func(c alert.Alert) {
 		at := c.StartsAt
 		if !c.Firing {
 			at = c.EndsAt
 		}
 		line := alertOf(&c, "webhook")
-		if len(list) < limit && wants(&line) && !at.Before(since) && (until.IsZero() || at.Before(until)) {
+		if wants(&line) && !at.Before(since) && (until.IsZero() || at.Before(until)) {
 			list = append(list, line)
 		}
-		return len(list) == limit
 	}
 
-	first := time.Now() // becomes the time of the oldest change in memory
+	listed := map[string]bool{}
 	for _, c := range a.Alerts.Changes() {
-		first = c.ReceivedAt
+		listed[c.ChangeID()] = true
 		collect(c)
 	}
-	if len(list) < limit {
-		old := store.RecordFilter{Kind: store.AlertKind, Since: since, Before: first, Clusters: clusters}
-		if err := scanArchive(q, old, !since.IsZero() || !until.IsZero(), len(list), collect); err != nil {
-			return nil, err
+
+	inMemory := len(list)
+	collectStored := func(c alert.Alert) (done bool) {
+		if !listed[c.ChangeID()] {
+			collect(c)
 		}
+		return len(list)-inMemory == limit
+	}
+	filter := store.RecordFilter{Kind: store.AlertKind, Since: since, Clusters: clusters}
+	if inMemory >= limit {
+		filter.Since = list[limit-1].LastSeen
+		scanForReplicas(q, filter, collectStored)
+	} else if err := scanArchive(q, filter, !since.IsZero() || !until.IsZero(), inMemory, collectStored); err != nil {
+		return nil, err
 	}
 
+	slices.SortStableFunc(list, func(x, y alertJSON) int { return y.LastSeen.Compare(x.LastSeen) })
+	list = list[:min(len(list), limit)]
 	return struct {
 		History []alertJSON `json:"history"`
 		Count   int         `json:"count"`
@@ -197,7 +207,7 @@ func (a *api) silences(q *apiRequest) (any, error) {
 			StartsAt: toUTCMillis(s.StartsAt), EndsAt: toUTCMillis(s.EndsAt),
 		}
 		for _, m := range s.Matchers {
-			line.Matchers = append(line.Matchers, m.Name+m.Operator()+strconv.Quote(m.Value))
+			line.Matchers = append(line.Matchers, m.String())
 		}
 		list = append(list, line)
 	}

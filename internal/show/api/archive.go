@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -83,25 +82,39 @@ func storageUnavailable(err error) error {
 		"and the requested data is no longer in memory").withCause(err)
 }
 
-// series returns the history of a metric, one series for each member with values. Removed
-// members keep their last name.
+// series returns the history of a metric, one series for each member name with values. Removed members keep
+// their last name, and a replacement with the same name continues the series, as it does in Prometheus.
 func (c *historyMetric) series(past *store.Past, aggregate store.Aggregate, labels map[cluster.ID]string) []series {
-	byMember := map[cluster.ID][][2]float64{}
+	sums := map[string]map[int64]store.Sum{} // by name, and by Unix time in milliseconds
 	for i := range past.Rows {
 		r := &past.Rows[i]
-		if v, ok := aggregate.Of(c.metric, &r.Sums[c.metric]); ok && (r.Member != 0) == c.perMember {
-			byMember[r.Member] = append(byMember[r.Member], [2]float64{float64(r.At.UnixMilli()) / 1000, v / store.Metrics[c.metric].Scale})
+		if r.Sums[c.metric].N == 0 || (r.Member != 0) != c.perMember {
+			continue
 		}
+
+		name, at := cmp.Or(labels[r.Member], past.Labels[r.Member], r.Member.String()), r.At.UnixMilli()
+		if sums[name] == nil {
+			sums[name] = map[int64]store.Sum{}
+		}
+		earlier, later := sums[name][at], r.Sums[c.metric]
+		if _, current := labels[r.Member]; !current { // Within a step, a member precedes its replacement.
+			earlier, later = later, earlier
+		}
+		sums[name][at] = earlier.Then(later)
 	}
+
 	var list []series
-	for id, points := range byMember {
-		s := series{Metric: c.name, Labels: map[string]string{}, Points: points}
+	for _, name := range slices.Sorted(maps.Keys(sums)) {
+		s := series{Metric: c.name, Labels: map[string]string{}}
 		if c.perMember {
-			s.Labels["member"] = cmp.Or(labels[id], past.Labels[id], id.String())
+			s.Labels["member"] = name
+		}
+		for _, at := range slices.Sorted(maps.Keys(sums[name])) {
+			value, _ := aggregate.Of(c.metric, new(sums[name][at]))
+			s.Points = append(s.Points, [2]float64{float64(at) / 1000, value / store.Metrics[c.metric].Scale})
 		}
 		list = append(list, s)
 	}
-	slices.SortFunc(list, func(a, b series) int { return strings.Compare(a.Labels["member"], b.Labels["member"]) })
 	return list
 }
 
@@ -112,30 +125,56 @@ func (c *historyMetric) series(past *store.Past, aggregate store.Aggregate, labe
 // records are sufficient. A failed read is also an error if inMemory, the number of matching records in
 // memory, is 0, because an empty result would wrongly suggest that there are no records.
 func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMemory int, visit func(T) (done bool)) error {
-	a := q.api.Archive
+	complete, err := scanRecords(q.Context(), q.api.Archive, f, visit)
+	switch {
+	case err != nil && (required || inMemory == 0):
+		return storageUnavailable(err)
+	case err != nil:
+		q.api.Logger.DebugContext(q.Context(), "storage", "err", err)
+	case required && !complete:
+		return newProblem(http.StatusBadRequest, "too_broad",
+			"the search stopped after %d stored records; limit it to a shorter period or fewer clusters", maxScanPages*scanPageSize)
+	}
+	return nil
+}
+
+// scanForReplicas is like scanArchive, for a period that is also in memory. Only the records of other replicas
+// depend on it, so a failing storage must not fail the request or delay it for long.
+func scanForReplicas[T any](q *apiRequest, f store.RecordFilter, visit func(T) (done bool)) {
+	ctx, cancel := context.WithTimeout(q.Context(), maxReplicaWait)
+	defer cancel()
+	if _, err := scanRecords(ctx, q.api.Archive, f, visit); err != nil {
+		q.api.Logger.DebugContext(ctx, "cannot read the records of other replicas", "err", err)
+	}
+}
+
+const (
+	scanPageSize   = 1000 // in records
+	maxScanPages   = 100
+	maxReplicaWait = time.Second
+)
+
+// scanRecords reads records page by page until visit returns true. The archive may be nil. complete is false
+// if the scan gave up after maxScanPages.
+func scanRecords[T any](ctx context.Context, a store.Archive, f store.RecordFilter, visit func(T) (done bool)) (complete bool, _ error) {
 	if a == nil {
-		return nil
+		return true, nil
 	}
 
-	const pages = 100
-	f.Limit = 1000
-	for range pages {
-		records, err := a.Records(q.Context(), f)
-		switch {
-		case err != nil && (required || inMemory == 0):
-			return storageUnavailable(err)
-		case err != nil:
-			q.api.Logger.DebugContext(q.Context(), "storage", "err", err)
-			return nil
+	f.Limit = scanPageSize
+	for range maxScanPages {
+		records, err := a.Records(ctx, f)
+		if err != nil {
+			return false, err
 		}
 
 		for _, value := range store.DecodeRecords[T](records) {
 			if done := visit(value); done {
-				return nil
+				return true, nil
 			}
 		}
 		if len(records) < f.Limit {
-			return nil
+			return true, nil
 		}
 
 		switch last := &records[len(records)-1]; {
@@ -147,12 +186,7 @@ func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMe
 			f.Before, f.BeforeID = last.Time, last.ID
 		}
 	}
-
-	if !required {
-		return nil
-	}
-	return newProblem(http.StatusBadRequest, "too_broad",
-		"the search stopped after %d stored records; limit it to a shorter period or fewer clusters", pages*f.Limit)
+	return false, nil
 }
 
 // scopedArchive is an Archive limited to the visible clusters.

@@ -90,8 +90,18 @@ const maxStreamDuration = 10 * time.Minute
 // exceeds maxStreamDuration.
 func (a *api) stillAuthorized(initial *rights) func() bool {
 	began := time.Now()
+	var visible []string
+	if !initial.canReadAll {
+		visible = a.visibleClusters(initial)
+	}
+
 	return func() bool {
 		now := newRights(a.Access(), initial.caller)
+		// A restricted stream is bound to the clusters that were visible when it began, and a reload can change them.
+		if !initial.canReadAll && !slices.Equal(a.visibleClusters(initial), visible) {
+			return false
+		}
+
 		same := now.canReadAll || now.canReadAll == initial.canReadAll && reflect.DeepEqual(now.bindings, initial.bindings)
 		return same && (!initial.caller.Known || time.Since(began) < maxStreamDuration)
 	}

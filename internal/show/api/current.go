@@ -28,6 +28,7 @@ type metricSpec struct {
 	name       string
 	combine    func(a, b float64) float64 // combines the values of two members
 	whyUnknown string                     // the reason that is given if the value is unknown
+	votersOnly bool                       // learners reject the requests that it measures
 	value      func(s *memberData) cluster.Opt[float64]
 }
 
@@ -58,12 +59,12 @@ var currentMetrics = []metricSpec{
 		}
 		return cluster.Known(failures / requests)
 	}},
-	{name: "read_latency_p50", combine: math.Max, whyUnknown: reasonTooFewSamples, value: probeLatency(observe.OpReadLinearizable, 0.5)},
-	{name: "read_latency_p95", combine: math.Max, whyUnknown: reasonTooFewSamples, value: probeLatency(observe.OpReadLinearizable, 0.95)},
-	{name: "read_latency_p99", combine: math.Max, whyUnknown: reasonTooFewSamples, value: probeLatency(observe.OpReadLinearizable, 0.99)},
-	{name: "write_latency_p50", combine: math.Max, whyUnknown: reasonNoWriteSamples, value: probeLatency(observe.OpWrite, 0.5)},
-	{name: "write_latency_p95", combine: math.Max, whyUnknown: reasonNoWriteSamples, value: probeLatency(observe.OpWrite, 0.95)},
-	{name: "write_latency_p99", combine: math.Max, whyUnknown: reasonNoWriteSamples, value: probeLatency(observe.OpWrite, 0.99)},
+	{name: "read_latency_p50", combine: math.Max, whyUnknown: reasonTooFewSamples, votersOnly: true, value: probeLatency(observe.OpReadLinearizable, 0.5)},
+	{name: "read_latency_p95", combine: math.Max, whyUnknown: reasonTooFewSamples, votersOnly: true, value: probeLatency(observe.OpReadLinearizable, 0.95)},
+	{name: "read_latency_p99", combine: math.Max, whyUnknown: reasonTooFewSamples, votersOnly: true, value: probeLatency(observe.OpReadLinearizable, 0.99)},
+	{name: "write_latency_p50", combine: math.Max, whyUnknown: reasonNoWriteSamples, votersOnly: true, value: probeLatency(observe.OpWrite, 0.5)},
+	{name: "write_latency_p95", combine: math.Max, whyUnknown: reasonNoWriteSamples, votersOnly: true, value: probeLatency(observe.OpWrite, 0.95)},
+	{name: "write_latency_p99", combine: math.Max, whyUnknown: reasonNoWriteSamples, votersOnly: true, value: probeLatency(observe.OpWrite, 0.99)},
 	{name: "db_size", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
 		return asFloat(s.status.DBSize)
 	}},
@@ -147,11 +148,25 @@ func asFloat(o cluster.Opt[int64]) cluster.Opt[float64] {
 	return cluster.Map(o, func(n int64) float64 { return float64(n) })
 }
 
+// valueFor returns a member's value, and the reason to give if it is unknown.
+func (f metricSpec) valueFor(s *memberData) (value cluster.Opt[float64], why string) {
+	switch {
+	case cluster.IsFalse(s.Up): // Any remaining values are stale.
+		return value, "the member is not responding"
+	case s.Learner && f.votersOnly:
+		return value, "a learner does not serve these requests"
+	}
+	return f.value(s), f.whyUnknown
+}
+
 // requiresMember reports whether the cluster-wide value is unknown if member m's value is missing. Members that are
-// down are ignored. A member whose state is unknown is required only for sums, which would be too low without
-// it.
+// down are ignored. A learner, or a member whose state is unknown, is required only for sums, which would be
+// too low without it.
 func (f metricSpec) requiresMember(m *cluster.Member) bool {
 	isSum := f.combine(1, 1) > 1
+	if m.Learner && !isSum {
+		return false
+	}
 	return m.Up.Or(isSum && m.Started)
 }
 
@@ -174,10 +189,7 @@ func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) 
 			"client_versions": orEmpty(clients[s.Label].Versions), "client_methods": orEmpty(clients[s.Label].Methods),
 		}
 		for _, f := range currentMetrics {
-			value, why := f.value(s), f.whyUnknown
-			if cluster.IsFalse(s.Up) { // any remaining values are stale
-				value, why = cluster.Opt[float64]{}, "the member is not responding"
-			}
+			value, why := f.valueFor(s)
 			line[f.name] = nullableFinite(&g, f.name, value, why)
 
 			before, begun := totals[f.name].Get()

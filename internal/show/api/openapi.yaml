@@ -1948,7 +1948,7 @@ components:
           description: Which of the fields above are null because they are unknown, and the reasons.
         timestamp: {type: string, format: date-time}
     Series:
-      description: A metric of one member, or of the cluster.
+      description: A metric of one member, or of the cluster. In stored history, a replacement with the same name continues the series of its predecessor.
       type: object
       additionalProperties: false
       required: [metric, labels, points]

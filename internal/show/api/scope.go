@@ -48,16 +48,23 @@ func (a *api) withCallerScope(whole http.Handler) http.Handler {
 	})
 }
 
-// scopedHandler returns the api for a caller who may not see every cluster.
-func (a *api) scopedHandler(may *rights) http.Handler {
-	visible := clusterSet{}
-	var names []string
+// visibleClusters returns the names of the clusters that a caller's bindings let them see.
+func (a *api) visibleClusters(may *rights) (names []string) {
 	for _, c := range a.Fleet.Configs() {
 		if may.hasRole(c.Name, c.Labels, config.Viewer) {
-			visible[c.Name] = true
 			names = append(names, c.Name)
 		}
 	}
+	return names
+}
+
+// scopedHandler returns the api for a caller who may not see every cluster.
+func (a *api) scopedHandler(may *rights) http.Handler {
+	names, visible := a.visibleClusters(may), clusterSet{}
+	for _, name := range names {
+		visible[name] = true
+	}
+
 	key := strings.Join(names, "\n")
 	a.scopes.mu.Lock()
 	defer a.scopes.mu.Unlock()

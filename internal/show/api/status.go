@@ -240,12 +240,16 @@ func (a *api) alarms(v *cluster.Verdict) []alarmStatus {
 	slices.SortFunc(list, func(x, y alarmStatus) int {
 		return cmp.Or(strings.Compare(x.MemberName, y.MemberName), strings.Compare(x.Type, y.Type))
 	})
-	events, _ := a.Events.List(store.EventFilter{Types: []store.EventType{store.AlarmRaised}, Clusters: []string{v.Cluster}})
+	events, _ := a.Events.List(store.EventFilter{Types: []store.EventType{store.AlarmRaised, store.AlarmCleared}, Clusters: []string{v.Cluster}})
 	for i := range list {
+		var last store.Event
 		for _, e := range events {
 			if e.Member == list[i].MemberName && e.Data["alarm"] == list[i].Type {
-				list[i].FirstSeen = nullableTime(e.Time) // the latest event for this alarm wins
+				last = e
 			}
+		}
+		if last.Type == store.AlarmRaised { // An unfinished round shows an alarm before it has an event.
+			list[i].FirstSeen = nullableTime(last.Time)
 		}
 	}
 	return list

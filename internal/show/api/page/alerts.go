@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -11,13 +12,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
 
-// alertCache caches the alerts and silences of Alertmanager while a page is open. A
-// page never waits for Alertmanager.
+// alertCache caches the alerts and silences of Alertmanager. It fetches them in the background, so that a
+// failing Alertmanager does not hold up the pages.
 type alertCache struct {
 	webhookAlerts Alerts
 	alertmanager  Alertmanager // nil for none
 
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex    // guards what follows
+	fetching  chan struct{} // closed when the running fetch ends; nil if there is none
 	fetchedAt time.Time
 	active    []alert.Active
 	silences  []alert.Silence
@@ -28,20 +30,47 @@ const (
 	alertsInterval = 5 * time.Second
 	// maxAlertsAge is how long a page keeps showing a cached response from Alertmanager.
 	maxAlertsAge = 30 * time.Second
+	// maxAlertsWait is how long a new page waits for Alertmanager.
+	maxAlertsWait = 500 * time.Millisecond
 )
 
-// refresh fetches the alerts and silences, and returns the delay until the next refresh. It must be called
-// only if an Alertmanager is configured.
-func (a *alertCache) refresh(ctx context.Context) (pause time.Duration) {
+// refresh starts a fetch if one is due. It returns a channel that is closed when the running fetch ends, or
+// nil if none is running.
+func (a *alertCache) refresh() <-chan struct{} {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.alertmanager != nil && a.fetching == nil && time.Since(a.fetchedAt) >= alertsInterval {
+		a.fetching = make(chan struct{})
+		go a.fetch() // It outlasts the request, so that a reload finds the result. The client's timeout ends it.
+	}
+	return a.fetching
+}
+
+// refreshAndWait is like refresh, but waits briefly for the result.
+func (a *alertCache) refreshAndWait(ctx context.Context) {
+	fetched := a.refresh()
+	if fetched == nil {
+		return
+	}
+	select {
+	case <-fetched:
+	case <-ctx.Done():
+	case <-time.After(maxAlertsWait):
+	}
+}
+
+func (a *alertCache) fetch() {
 	active, err := a.alertmanager.Alerts()
 	var silences []alert.Silence
-	if err == nil && ctx.Err() == nil {
+	if err == nil {
 		silences, err = a.alertmanager.Silences()
 	}
+
 	a.mu.Lock()
+	defer a.mu.Unlock()
 	a.fetchedAt, a.active, a.silences, a.err = time.Now(), active, silences, err
-	a.mu.Unlock()
-	return alertsInterval
+	close(a.fetching)
+	a.fetching = nil
 }
 
 // alertsPart is the section of a cluster's page that lists its alerts and silences.
@@ -65,32 +94,41 @@ func (a *alertCache) forCluster(cluster string, now time.Time) alertsPart {
 	at, active, silences, err := a.fetchedAt, a.active, a.silences, a.err
 	a.mu.Unlock()
 
-	var p alertsPart
-	if a.alertmanager == nil || err != nil || now.Sub(at) > maxAlertsAge {
-		if err != nil {
-			p.Problem = "Alertmanager does not respond. These are the alerts that it sent earlier."
-		}
-		for _, f := range a.webhookAlerts.Firing() {
-			if f.Cluster == cluster {
-				row := alertRowOf(f, false, now)
-				row.Since += ", not confirmed since " + formatTime(f.ReceivedAt, now)
-				p.Firing = append(p.Firing, row)
-			}
-		}
-		return p
+	switch {
+	case a.alertmanager == nil:
+		return alertsPart{Firing: a.notified(cluster, now)}
+	case now.Sub(at) > maxAlertsAge:
+		return alertsPart{Firing: a.notified(cluster, now), Problem: "Alertmanager has not responded yet. These are the alerts that it sent earlier."}
+	case err != nil:
+		return alertsPart{Firing: a.notified(cluster, now), Problem: "Alertmanager does not respond. These are the alerts that it sent earlier."}
 	}
 
+	var p alertsPart
+	var muting []string // These silences matter even if they name no cluster.
 	for _, f := range active {
 		if f.Cluster == cluster {
 			p.Firing = append(p.Firing, alertRowOf(f.Alert, len(f.SilencedBy) > 0, now))
+			muting = append(muting, f.SilencedBy...)
 		}
 	}
 	for _, s := range silences {
-		if s.Status.State == "active" && s.AppliesTo(cluster) {
+		if s.Status.State == "active" && (s.AppliesTo(cluster) || slices.Contains(muting, s.ID)) {
 			p.Silences = append(p.Silences, silenceText(s, now))
 		}
 	}
 	return p
+}
+
+// notified returns the firing alerts of one cluster that the webhook has received.
+func (a *alertCache) notified(cluster string, now time.Time) (rows []alertRow) {
+	for _, f := range a.webhookAlerts.Firing() {
+		if f.Cluster == cluster {
+			row := alertRowOf(f, false, now)
+			row.Since += ", not confirmed since " + formatTime(f.ReceivedAt, now)
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 func alertRowOf(a alert.Alert, silenced bool, now time.Time) alertRow {
@@ -105,7 +143,7 @@ func alertRowOf(a alert.Alert, silenced bool, now time.Time) alertRow {
 func silenceText(s alert.Silence, now time.Time) string {
 	var what []string
 	for _, m := range s.Conditions() {
-		what = append(what, m.Name+" "+m.Value)
+		what = append(what, m.String())
 	}
 	return "Silenced until " + formatTime(s.EndsAt, now) + " by " + s.CreatedBy + ": " + cmp.Or(display.List(what), "everything") + ". " + s.Comment
 }

@@ -48,6 +48,7 @@ type clusterPage struct {
 	Outage         bool // defragmentation would block all clients, so the user must confirm it
 	MayChange      bool // the user may approve remedies, and start and cancel benchmarks and operations
 	Events         []eventRow
+	EventsNote     string // why events may be missing; "" if none are
 	Window         window // time range of the charts
 }
 
@@ -217,7 +218,7 @@ func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 		f.Value = m.Label
 	}
 	since, changed := view.Track.LeaderSince.Get()
-	for i := range events { // if this process has seen no election, take its time from stored events
+	for i := range slices.Backward(events) { // if this process has seen no election, take its time from stored events
 		if e := &events[i]; !changed && e.Type == store.LeaderChanged && v.Term == cluster.Known(e.Number("term")) {
 			since, changed = e.Time, true
 		}
@@ -323,14 +324,18 @@ func certificateFact(view *fleet.View, now time.Time) fact {
 		return f
 	}
 	first := slices.MinFunc(view.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-	left := first.NotAfter.Sub(now)
-	f.Value, f.Note = display.Duration(left), "until "+first.NotAfter.UTC().Format("2 January 2006")
-	if left <= 0 {
-		f.Value = "expired"
-		f.Note = first.NotAfter.UTC().Format("2 January 2006")
-	}
+	f.Value, f.Note = validityOf(first, now)
 	f.State = colourOf(view.Health, check.Certificates, "")
 	return f
+}
+
+// validityOf says how long a certificate remains valid, and on which day that ends.
+func validityOf(c cluster.Certificate, now time.Time) (left, end string) {
+	day := c.NotAfter.UTC().Format("2 January 2006")
+	if !c.NotAfter.After(now) {
+		return "expired", day
+	}
+	return display.Duration(c.NotAfter.Sub(now)), "until " + day
 }
 
 func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) memberRow {

@@ -18,6 +18,20 @@ type eventRow struct {
 // maxShownEvents is the maximum number of events that the page lists.
 const maxShownEvents = 50
 
+// eventsToRead has room for one more event, which shows that the list is incomplete.
+const eventsToRead = maxShownEvents + 1
+
+// eventsNote says why the list of events is incomplete, or returns "" if it is not.
+func eventsNote(found int, storageFailed bool) string {
+	switch {
+	case storageFailed:
+		return "Events may be missing, because the storage did not respond."
+	case found > maxShownEvents:
+		return "Earlier events are not listed. To see them, select their time in a chart."
+	}
+	return ""
+}
+
 // eventRows lists the events, newest first.
 func eventRows(events []store.Event, now time.Time) []eventRow {
 	events = events[max(len(events)-maxShownEvents, 0):]
@@ -46,30 +60,40 @@ func duplicatesMemberEvent(e store.Event, events []store.Event) bool {
 	})
 }
 
-// startEventByFinding maps a finding to the event that marks its beginning.
-var startEventByFinding = map[check.ID]store.EventType{
-	check.Unreachable:        store.ClusterUnreachable,
-	check.QuorumLost:         store.QuorumLost,
-	check.SplitBrain:         store.SplitBrainDetected,
-	check.ClusterIDMismatch:  store.SplitBrainDetected,
-	check.MemberDown:         store.MemberDown,
-	check.PartitionSuspected: store.PartitionDetected,
-	check.AlarmActive:        store.AlarmRaised,
-	check.MemberUnstarted:    store.MemberAdded,
+// eventsByFinding maps a finding to the events that mark its beginning and its end.
+var eventsByFinding = map[check.ID]struct{ start, end store.EventType }{
+	check.Unreachable:        {start: store.ClusterUnreachable, end: store.ClusterReachable},
+	check.QuorumLost:         {start: store.QuorumLost, end: store.QuorumRestored},
+	check.SplitBrain:         {start: store.SplitBrainDetected, end: store.SplitBrainCleared},
+	check.ClusterIDMismatch:  {start: store.SplitBrainDetected, end: store.SplitBrainCleared},
+	check.MemberDown:         {start: store.MemberDown, end: store.MemberUp},
+	check.PartitionSuspected: {start: store.PartitionDetected, end: store.PartitionHealed},
+	check.AlarmActive:        {start: store.AlarmRaised, end: store.AlarmCleared},
+	check.MemberUnstarted:    {start: store.MemberAdded, end: store.MemberStarted},
 }
 
-// describeDuration describes how long a finding has applied, or returns "" if that is unknown. It prefers the time of
-// the matching event, which may predate this process.
-func describeDuration(r check.Finding, events []store.Event, now time.Time) string {
-	from := r.Since
-	if kind, ok := startEventByFinding[r.ID]; ok {
-		for _, e := range slices.Backward(events) {
-			if e.Type == kind && (r.Member == "" || e.Member == r.Member) {
-				from = e.Time
-				break
-			}
+// startOf returns when a finding began. It prefers the time of the matching event, which may predate this process.
+func startOf(r check.Finding, events []store.Event) time.Time {
+	marks, ok := eventsByFinding[r.ID]
+	if !ok {
+		return r.Since
+	}
+
+	for _, e := range slices.Backward(events) {
+		switch {
+		case r.Member != "" && e.Member != r.Member:
+		case e.Type == marks.start:
+			return e.Time
+		case e.Type == marks.end: // An unfinished round shows a fault before it has an event.
+			return r.Since
 		}
 	}
+	return r.Since
+}
+
+// describeDuration describes how long a finding has applied, or returns "" if that is unknown.
+func describeDuration(r check.Finding, events []store.Event, now time.Time) string {
+	from := startOf(r, events)
 	if from.IsZero() {
 		return ""
 	}

@@ -120,7 +120,7 @@ func chartDataOf(view *fleet.View, points []store.Point, events []store.Event, f
 	}
 
 	h := chartData{From: from.Unix(), To: to.Unix(), Members: []string{}, Events: []chartEvent{}, Times: []int64{}, Outage: []bool{}}
-	points = downsample(points, maxChartPoints)
+	points = markGaps(downsample(points, maxChartPoints))
 	columnOf := assignColumns(view, points, &h)
 	byMember := func() []column {
 		columns := make([]column, len(h.Members))
@@ -178,20 +178,57 @@ func assignColumns(view *fleet.View, points []store.Point, h *chartData) map[clu
 	return columnOf
 }
 
-// downsample keeps at most n evenly spaced points, including the last one.
+// downsample reduces the points to at most n. Each has the worst values of those that it replaces, so that a
+// short outage stays visible. The last point is kept as it is, because the legend shows it as the latest.
 func downsample(points []store.Point, n int) []store.Point {
 	if len(points) <= n {
 		return points
 	}
-	kept := make([]store.Point, n)
-	for i := range kept {
-		kept[i] = points[i*(len(points)-1)/(n-1)]
+
+	last := len(points) - 1
+	var rows []store.Row
+	for i := range last {
+		rows = append(rows, points[i].Rows()...)
 	}
-	return kept
+	step := points[last].At.Sub(points[0].At)/time.Duration(n-1) + 1
+	return append(store.PointsOf(store.Merge(rows, points[0].At, step)), points[last])
+}
+
+// A distance between points is a gap if it exceeds minGap, and is gapFactor times the distances on both sides.
+// Those differ where stored summaries meet the points in memory.
+const (
+	minGap    = 2 * time.Minute
+	gapFactor = 5
+)
+
+// markGaps adds an empty point where nothing was recorded. Otherwise the lines, and an outage, would continue
+// through the time when etcd-monitor was not running.
+func markGaps(points []store.Point) []store.Point {
+	distanceAfter := func(i int) time.Duration {
+		if i < 0 || i+1 >= len(points) {
+			return 0
+		}
+		return points[i+1].At.Sub(points[i].At)
+	}
+
+	marked := make([]store.Point, 0, len(points))
+	for i, p := range points {
+		marked = append(marked, p)
+		usual := max(distanceAfter(i-1), distanceAfter(i+1))
+		if usual > 0 && distanceAfter(i) > max(gapFactor*usual, minGap) {
+			marked = append(marked, store.Point{At: p.At.Add(usual)})
+		}
+	}
+	return marked
 }
 
 // isOutage reports whether the quorum was lost or every member was down. Unknown values do not count as an outage.
 func isOutage(p *store.Point) bool {
+	// In a point that sums up a period, the members may have been down one after another.
+	if cluster.IsTrue(p.Is(store.Up)) && cluster.IsTrue(p.Is(store.Confirmed)) {
+		return false
+	}
+
 	no := cluster.Known[int64](0)
 	works := func(m store.MemberPoint) bool { return m.Values[store.Up] != no }
 	return p.Values[store.Confirmed] == no || len(p.Members) > 0 && !slices.ContainsFunc(p.Members, works)

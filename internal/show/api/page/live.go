@@ -188,6 +188,10 @@ func (l *liveViews) lastRoundView(name string) (fleet.View, error) {
 // fillFromLatest returns a View for each named cluster, taken from views if present and otherwise from the
 // cluster's last round.
 func (l *liveViews) fillFromLatest(names []string, views []fleet.View) []fleet.View {
+	if len(views) == len(names) {
+		return views
+	}
+
 	byName := map[string]fleet.View{}
 	for _, v := range slices.Concat(l.fleet.Latest(), views) {
 		byName[v.Verdict.Cluster] = v

@@ -177,7 +177,7 @@ func TestStreamEndsWhenClusterIsRemoved(t *testing.T) {
 		f := &counted{}
 		p := &pages{Options: Options{Fleet: f}, live: newLiveViews(f), alerts: &alertCache{}}
 		handler := httpserver.Handler(slog.New(slog.DiscardHandler), func(w http.ResponseWriter, r *http.Request) error {
-			return p.stream(w, r, []string{"prod"}, func([]fleet.View) ([]byte, error) { return []byte("prod"), nil })
+			return p.stream(w, r, feedOfCluster("prod", func(*fleet.View) ([]byte, error) { return []byte("prod"), nil }))
 		})
 		listener, err := simulated.Listen(t, "127.0.0.1:0")
 		if err != nil {

@@ -41,27 +41,18 @@ type methodStats struct{ Method, Rate, Answered, Failed string }
 const maxShownMethods = 10
 
 func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage {
+	d, told := ownMetricsOf(view, m, now)
 	p := memberPage{
 		Cluster: view.Verdict.Cluster, ClusterPath: url.PathEscape(view.Verdict.Cluster), memberRow: memberRowOf(m, view, view.Evidence(now).Digests[m.ID]),
-		Told: "etcd-monitor does not read this member's own metrics.",
+		Told: told,
 	}
-	its := slices.DeleteFunc(slices.Clone(view.Health.Findings), func(f check.Finding) bool { return f.Member != m.Label })
-	p.Findings = findingRows(check.Condense(its), nil, now)
 	p.Summary = memberSummary(&p.memberRow)
 
-	var d cluster.Digest
-	for i := range view.Digests {
-		if view.Digests[i].Member != m.Label {
-			continue
-		}
-		d = view.Digests[i].Digest
-		switch failure := view.Digests[i].Failure; {
-		case !d.At.IsZero():
-			p.Told = "The member's own metrics were read " + display.Duration(now.Sub(d.At)) + " ago."
-		case failure != "":
-			p.Told = "The member's own metrics cannot be read: " + failure.Short() + "."
-		}
+	its := check.Condense(slices.DeleteFunc(slices.Clone(view.Health.Findings), func(f check.Finding) bool { return f.Member != m.Label }))
+	for i := range its {
+		its[i].ExplainedBy = "" // The cause may be on another member's page.
 	}
+	p.Findings = findingRows(its, nil, now)
 
 	p.Groups = slices.DeleteFunc([]factGroup{
 		identityGroup(view, m, d, now), databaseGroup(view, m, now), raftGroup(m, d), diskGroup(view, m, d),
@@ -70,6 +61,25 @@ func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage
 	}, func(g factGroup) bool { return len(g.Facts) == 0 })
 	p.Calls = methodStatsOf(d, view.Usage[m.ID].Methods)
 	return p
+}
+
+// ownMetricsOf returns the member's own metrics, and a sentence that gives their age or says why there are none.
+func ownMetricsOf(view *fleet.View, m *cluster.Member, now time.Time) (d cluster.Digest, told string) {
+	told = "etcd-monitor does not read this member's own metrics."
+	for i := range view.Digests {
+		switch last := &view.Digests[i]; {
+		case last.Member != m.Label:
+		case last.Failure != "":
+			told = "The member's own metrics cannot be read: " + last.Failure.Short() + "."
+		case cluster.IsFalse(m.Up):
+			told = "The member's own metrics are not shown while it does not respond."
+		case last.At.IsZero():
+			told = "The member's own metrics have not been read recently."
+		default:
+			return last.Digest, "The member's own metrics were read " + display.Duration(now.Sub(last.At)) + " ago."
+		}
+	}
+	return d, told
 }
 
 func memberSummary(r *memberRow) string {
@@ -200,41 +210,33 @@ func clientGroup(d cluster.Digest, versions []fleet.Rate) factGroup {
 	g.addDigestValue(d, "Pending events", cluster.DigestPendingEvents, "")
 	g.addDigestValue(d, "Keys", cluster.DigestKeys, "")
 
-	var ended []string
+	notes := []string{"since it started"}
 	if n, known := d.Value(cluster.DigestLeasesRevoked).Get(); known {
-		ended = append(ended, formatCount(n)+" revoked")
+		notes = append(notes, formatCount(n)+" revoked")
 	}
 	if n, known := d.Value(cluster.DigestLeasesExpired).Get(); known {
-		ended = append(ended, formatCount(n)+" expired")
+		notes = append(notes, formatCount(n)+" expired")
 	}
-	g.addDigestValue(d, "Leases granted", cluster.DigestLeasesGranted, strings.Join(ended, ", "))
+	g.addDigestValue(d, "Leases granted", cluster.DigestLeasesGranted, strings.Join(notes, ", "))
 	return g
 }
 
 // certificateGroup lists the certificates that the member's endpoints present.
 func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) factGroup {
 	g := factGroup{Name: "Certificates"}
-	endpoints := map[string]bool{}
-	for _, a := range view.Advertised {
-		if a.Member == m.Label {
-			endpoints[a.URL] = true
-		}
-	}
+	urls := append(fleet.ClientURLsOf(view, m), cluster.FindMember(view.Verdict.List, m.ID).PeerURLs...)
 	for i := range view.Digests {
 		if view.Digests[i].Member == m.Label {
-			endpoints[view.Digests[i].Endpoint] = true
-		}
-	}
-	for _, l := range view.Verdict.List {
-		for _, u := range l.PeerURLs {
-			endpoints[u] = endpoints[u] || l.ID == m.ID
+			urls = append(urls, view.Digests[i].Endpoint)
 		}
 	}
 
 	for _, c := range view.Certificates {
-		if endpoints[c.Endpoint] {
-			g.add(c.Subject, display.Duration(c.NotAfter.Sub(now)), "until "+c.NotAfter.UTC().Format("2 January 2006")+", "+c.Kind)
+		if !slices.ContainsFunc(urls, func(u string) bool { return cluster.SameEndpoint(u, c.Endpoint) }) {
+			continue
 		}
+		left, end := validityOf(c, now)
+		g.add(c.Subject, left, end+", "+c.Kind)
 	}
 	return g
 }

@@ -195,15 +195,9 @@ func (p *pages) fleetPage(w http.ResponseWriter, r *http.Request) error {
 	}
 	query := r.URL.Query().Get("q")
 	views := filterViews(p.Fleet.Latest(), query)
-	var oldest time.Time
-	for i := range views {
-		if start := views[i].Verdict.Start; !start.IsZero() && (oldest.IsZero() || start.Before(oldest)) {
-			oldest = start
-		}
-	}
 	model := p.fleetModel(views, query)
 	return p.sendPage(w, r, frame{
-		Seen: oldest, Part: "fleet", Title: model.Summary, State: model.State, Model: model, Stream: "live?" + url.Values{"q": {query}}.Encode(),
+		Seen: oldestRoundStart(views), Part: "fleet", Title: model.Summary, State: model.State, Model: model, Stream: "live?" + url.Values{"q": {query}}.Encode(),
 	})
 }
 
@@ -246,14 +240,17 @@ func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream
 	if err != nil {
 		return err
 	}
-	model := p.clusterModel(r, &view, span)
+
+	p.alerts.refreshAndWait(r.Context())
+	stored := p.readEventsPromptly(r.Context(), view.Verdict.Cluster, span, eventsToRead)
+	model := p.clusterModel(r, &view, span, stored)
 	return p.sendPage(w, r, frame{
 		Seen: view.Verdict.Start, Root: root, Part: "cluster", Title: model.Name + ": " + model.Summary, State: model.State, Model: model,
 		Stream: stream + "?" + span.Query,
 	})
 }
 
-func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clusterPage {
+func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window, stored *storedEvents) clusterPage {
 	now, name := time.Now(), view.Verdict.Cluster
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}})
 	points, err := p.Fleet.History(name, now.Add(-sparklineSpan))
@@ -263,10 +260,8 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clu
 	model := clusterPageOf(view, points, events, now)
 	model.Findings = findingsPartOf(p.Findings(view), events, now)
 	model.Window = span
-	if span.Fixed {
-		events = slices.DeleteFunc(events, func(e store.Event) bool { return e.Time.Before(span.From) || e.Time.After(span.To) })
-	}
-	model.Events = eventRows(events, now)
+	listed := p.eventsWithin(name, span, stored)
+	model.Events, model.EventsNote = eventRows(listed, now), eventsNote(len(listed), stored.failed)
 	model.Alerts = p.alerts.forCluster(name, now)
 	model.MayChange = p.MayChange(r, name)
 	model.Benchmarks = benchmarkRows(p.Benchmarks(name), now)
@@ -291,11 +286,17 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}, Since: span.From})
-	points, events, partial := p.withArchived(r.Context(), name, span, points, events)
+	readEvents := p.readEvents
+	if store.CoversSince(points, span.From) { // Charts from memory must not wait for a failing storage.
+		readEvents = p.readEventsPromptly
+	}
+	stored := readEvents(r.Context(), name, span, maxChartEvents)
+	events := p.eventsWithin(name, span, stored)
+	points, partial := p.withArchived(r.Context(), name, span, points)
+
 	view, _ := p.live.lastRoundView(name) // empty if the cluster has just been removed
 	charts := chartDataOf(&view, points, events, span.From, span.To)
-	charts.Partial = partial
+	charts.Partial = partial || stored.failed
 	columns, err := json.Marshal(charts)
 	if err != nil {
 		return err
@@ -307,25 +308,17 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 
 // withArchived adds history that is no longer in memory. If the archive fails, the charts
 // show only what is in memory, and partial is set.
-func (p *pages) withArchived(ctx context.Context, name string, span window, points []store.Point, events []store.Event) (_ []store.Point, _ []store.Event, partial bool) {
+func (p *pages) withArchived(ctx context.Context, name string, span window, points []store.Point) (_ []store.Point, partial bool) {
 	if p.Archive == nil || store.CoversSince(points, span.From) {
-		return points, events, false
+		return points, false
 	}
+
 	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: maxChartPoints})
-	if err == nil {
-		points = append(store.PointsOf(past.Rows), past.Newer(points)...)
-	}
-	old := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Since: span.From, Before: span.To, Limit: maxChartEvents}
-	if len(events) > 0 {
-		old.Before, old.BeforeID = events[0].Time, strconv.FormatUint(events[0].ID, 10)
-	}
-	records, recordsErr := p.Archive.Records(ctx, old)
-	err = errors.Join(err, recordsErr)
 	if err != nil {
 		p.Logger.Warn("cannot read the history from the storage, charts show only what is in memory", "cluster", name, "err", err)
+		return points, true
 	}
-	slices.Reverse(records)
-	return points, append(store.DecodeRecords[store.Event](records), events...), past.Partial || err != nil
+	return append(store.PointsOf(past.Rows), past.Newer(points)...), past.Partial
 }
 
 func (p *pages) memberPage(w http.ResponseWriter, r *http.Request) error {
@@ -344,11 +337,15 @@ func (p *pages) memberPage(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
+// memberOf finds a member by its label, or else by its ID, which is its label until it has started.
 func memberOf(view *fleet.View, label string) *cluster.Member {
 	for i := range view.Verdict.Members {
 		if view.Verdict.Members[i].Label == label {
 			return &view.Verdict.Members[i]
 		}
+	}
+	if id, err := strconv.ParseUint(label, 16, 64); err == nil {
+		return view.Verdict.Member(cluster.ID(id))
 	}
 	return nil
 }

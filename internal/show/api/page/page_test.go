@@ -78,6 +78,8 @@ func cut(m *cluster.Member) {
 	m.Confirmed, m.Partition = cluster.Known(false), cluster.Known(true)
 }
 
+func lostLearner(m *cluster.Member) { m.Learner, m.HasLeader = true, cluster.Known(false) }
+
 func TestTopologyShowsRolesAndBrokenLinks(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -88,6 +90,7 @@ func TestTopologyShowsRolesAndBrokenLinks(t *testing.T) {
 		{"healthy", "a: leader. b and c: follower.", viewOf(1, member(1, "a", nil), member(2, "b", nil), member(3, "c", nil)), 2, 0},
 		{"one down", "a: no answer. b: leader. c: follower.", viewOf(2, member(1, "a", down), member(2, "b", nil), member(3, "c", nil)), 1, 0},
 		{"one cut off", "a: leader. b: cut off. c: follower.", viewOf(1, member(1, "a", nil), member(2, "b", cut), member(3, "c", nil)), 1, 1},
+		{"learner without a leader", "a: leader. b: learner. c: follower.", viewOf(1, member(1, "a", nil), member(2, "b", lostLearner), member(3, "c", nil)), 1, 1},
 		{"no member reaches another", "a, b and c: cut off.", viewOf(0, member(1, "a", cut), member(2, "b", cut), member(3, "c", cut)), 0, 3},
 	} {
 		got := topologyOf(c.view)

@@ -62,7 +62,6 @@ func topologyOf(view *fleet.View) topology {
 		t.Nodes = append(t.Nodes, n)
 	}
 
-	trips := roundTrips(view)
 	for i := range members {
 		name := cluster.LeaderOf(v, members[i].Label)
 		leader := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Label == name })
@@ -78,8 +77,8 @@ func topologyOf(view *fleet.View) topology {
 		if i == leader || !cluster.IsTrue(m.Up) || !m.Confirmed.OK && !m.Learner {
 			continue
 		}
-		trip := cmp.Or(trips[memberPair{to.ID, m.ID}], trips[memberPair{m.ID, to.ID}])
-		t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[leader], cluster.IsFalse(m.Confirmed) && !m.Learner, trip))
+		trip := cmp.Or(roundTrip(view, to, m), roundTrip(view, m, to))
+		t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[leader], lacksLeader(m), trip))
 	}
 
 	t.Text = describeNodes(t.Nodes)
@@ -147,26 +146,18 @@ func shortenName(name string) string {
 	return name
 }
 
-// memberPair is the connection from one member to another.
-type memberPair struct{ from, to cluster.ID }
+// lacksLeader reports whether a responding member cannot reach the leader. A learner rejects the read that
+// would prove it, so its own report counts.
+func lacksLeader(m *cluster.Member) bool {
+	if m.Learner {
+		return cluster.IsFalse(m.HasLeader)
+	}
+	return cluster.IsFalse(m.Confirmed)
+}
 
-// roundTrips returns the mean round-trip times between members, as measured by each member since it started.
-func roundTrips(view *fleet.View) map[memberPair]string {
-	trips := map[memberPair]string{}
-	ids := map[string]cluster.ID{}
-	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
-		ids[m.Label], ids[m.ID.String()] = m.ID, m.ID
-	}
-	for i := range view.Digests {
-		d := &view.Digests[i]
-		for _, h := range d.Histograms {
-			if h.Name == cluster.DigestPeerRoundTrip && len(h.Labels) == 1 && h.Count > 0 {
-				trips[memberPair{ids[d.Member], ids[h.Labels[0]]}] = formatSeconds(cluster.Known(h.Sum / float64(h.Count)))
-			}
-		}
-	}
-	return trips
+// roundTrip returns the mean of the recent round trips from one member to another, or "" if there were none.
+func roundTrip(view *fleet.View, from, to *cluster.Member) string {
+	return cluster.Map(fleet.RoundTrip(view.Usage[from.ID], to.ID), display.Seconds).Or("")
 }
 
 func describeNodes(nodes []node) string {

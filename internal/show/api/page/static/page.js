@@ -14,7 +14,9 @@
   // Updates must not replace the charts, or text that the user is typing.
   const keep = (before, after) => {
     if (before.id === 'charts') return before.dataset.source !== after.dataset?.source
-    return before.id !== 'benchmark' && before.id !== 'operation' && !(before.name === 'q' && typing())
+    // The form asks for consent to an outage only while the cluster has fewer than three voters.
+    if (before.id === 'operation') return !before.elements.outage !== !after.elements?.outage
+    return before.id !== 'benchmark' && !(before.name === 'q' && typing())
   }
 
   function say(text, lost) {
@@ -40,7 +42,9 @@
     }
     stream.addEventListener('seen', e => { seen.textContent = e.data; alive() })
     stream.addEventListener('part', e => {
+      const source = charts()?.dataset.source
       Idiomorph.morph(main, e.data, { morphStyle: 'innerHTML', callbacks: { beforeNodeMorphed: keep } })
+      if (charts()?.dataset.source !== source) chart()
       const verdict = main.querySelector('[data-state]')
       document.title = verdict.dataset.title ?? verdict.textContent.trim()
       const icon = document.getElementById('icon')
@@ -55,6 +59,7 @@
     try {
       const page = await fetch(here(''), { method: 'HEAD', redirect: 'manual', headers: { Accept: 'text/html' } })
       if (page.type === 'opaqueredirect') return location.reload()
+      if (page.status === 404) say('No longer monitored. Last update:', true)
     } catch { /* the server is unreachable, and the page already says so */ }
     setTimeout(reopen, 5000)
   }
@@ -244,5 +249,5 @@
   chart()
   document.addEventListener('visibilitychange', chart)
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', chart)
-  new ResizeObserver(() => drawn.forEach(c => c.setSize({ width: charts().clientWidth, height: c.height }))).observe(main)
+  new ResizeObserver(() => charts() && drawn.forEach(c => c.setSize({ width: charts().clientWidth, height: c.height }))).observe(main)
 }

@@ -1,0 +1,80 @@
+package page
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// healthyPoints returns n points of two members, 10 seconds apart, that end before now.
+func healthyPoints(n int) []store.Point {
+	yes := cluster.Known[int64](1)
+	values := store.Values{store.Up: yes, store.Confirmed: yes, store.RTT: cluster.Known[int64](1000)}
+	points := make([]store.Point, n)
+	for i := range points {
+		points[i] = store.Point{
+			At: now.Add(time.Duration(i-n) * 10 * time.Second), Values: values,
+			Members: []store.MemberPoint{{ID: 1, Values: values}, {ID: 2, Values: values}},
+		}
+	}
+	return points
+}
+
+func chartOf(points []store.Point) chartData {
+	return chartDataOf(viewOf(1), points, nil, points[0].At, now)
+}
+
+func TestChartsKeepSingleBadPoints(t *testing.T) {
+	t.Parallel()
+	for _, i := range []int{0, 1, 2, 3, 4, 997, 998, 999} {
+		points := healthyPoints(1000)
+		points[i].Values[store.Confirmed] = cluster.Known[int64](0)
+		points[i].Members[0].Values[store.RTT] = cluster.Known[int64](900_000)
+
+		h := chartOf(points)
+		hasPeak := slices.ContainsFunc(h.Answer[0], func(ms *float64) bool { return *ms == 900 })
+		if !hasPeak || !slices.Contains(h.Outage, true) || len(h.Times) > maxChartPoints {
+			t.Errorf("point %d is lost, or %d points are too many", i, len(h.Times))
+		}
+	}
+}
+
+func TestRollingRestartWithinOneStepIsNoOutage(t *testing.T) {
+	t.Parallel()
+	points := healthyPoints(2)
+	points[0].Members[0].Values[store.Up] = cluster.Known[int64](0)
+	points[1].Members[1].Values[store.Up] = cluster.Known[int64](0)
+
+	rows := store.Merge(append(points[0].Rows(), points[1].Rows()...), points[0].At, time.Hour)
+	if h := chartOf(store.PointsOf(rows)); h.Outage[0] {
+		t.Error("the chart shows an outage")
+	}
+}
+
+func TestChartsDoNotBridgeUnobservedTime(t *testing.T) {
+	t.Parallel()
+	points := slices.Delete(healthyPoints(400), 3, 397)
+	points[2].Values[store.Confirmed] = cluster.Known[int64](0)
+
+	h := chartOf(points)
+	if lasts := h.Times[3] - h.Times[2]; lasts != 10 || h.Outage[3] || h.Answer[0][3] != nil {
+		t.Errorf("the last point before the gap lasts %d s", lasts)
+	}
+}
+
+// A page shows a failure before the round has ended and recorded its event.
+func TestFindingDoesNotDateFromAnEndedFault(t *testing.T) {
+	t.Parallel()
+	events := []store.Event{
+		{Time: now.Add(-2 * time.Hour), Type: store.MemberDown, Member: "a"},
+		{Time: now.Add(-time.Hour), Type: store.MemberUp, Member: "a"},
+	}
+	finding := check.Finding{ID: check.MemberDown, Member: "a", Since: now.Add(-time.Second)}
+	if got, want := describeDuration(finding, events, now), describeDuration(finding, nil, now); got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

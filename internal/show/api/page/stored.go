@@ -1,0 +1,59 @@
+package page
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	// maxStorageWait is how long a new page waits for stored events. Its stream adds those that take longer.
+	maxStorageWait = time.Second
+	// storageInterval is how often an open page reads the stored events.
+	storageInterval = 10 * time.Second
+)
+
+// storedEvents are events from the archive. They include old ones, and those of other replicas.
+type storedEvents struct {
+	list   []store.Event
+	failed bool // the archive could not be read
+}
+
+// readEvents reads a cluster's newest events within the window, or of any time if the window is not fixed.
+func (p *pages) readEvents(ctx context.Context, name string, span window, limit int) *storedEvents {
+	if p.Archive == nil {
+		return &storedEvents{}
+	}
+
+	filter := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Limit: limit}
+	if span.Fixed {
+		filter.Since, filter.Before = span.From, span.To.Add(time.Millisecond)
+	}
+	records, err := p.Archive.Records(ctx, filter)
+	if err != nil {
+		p.Logger.DebugContext(ctx, "cannot read events from the storage", "cluster", name, "err", err)
+	}
+	return &storedEvents{list: store.DecodeRecords[store.Event](records), failed: err != nil}
+}
+
+// readEventsPromptly is readEvents for an answer that must not wait long for a failing storage.
+func (p *pages) readEventsPromptly(ctx context.Context, name string, span window, limit int) *storedEvents {
+	ctx, cancel := context.WithTimeout(ctx, maxStorageWait)
+	defer cancel()
+	return p.readEvents(ctx, name, span, limit)
+}
+
+// eventsWithin merges a cluster's stored events with those in memory, oldest first. A fixed window limits them.
+func (p *pages) eventsWithin(name string, span window, stored *storedEvents) []store.Event {
+	inMemory, _ := p.Events.List(store.EventFilter{})
+	missing := slices.DeleteFunc(slices.Clone(stored.list), func(e store.Event) bool { return store.HasCopy(inMemory, &e) })
+
+	events := slices.DeleteFunc(append(inMemory, missing...), func(e store.Event) bool {
+		outside := span.Fixed && (e.Time.Before(span.From) || e.Time.After(span.To))
+		return outside || e.Cluster != name
+	})
+	slices.SortStableFunc(events, store.CompareEvents)
+	return events
+}
