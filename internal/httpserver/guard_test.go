@@ -121,13 +121,12 @@ func TestInvalidCertificateKeepsLastValidOne(t *testing.T) {
 			t.Errorf("%s: status %d, want %d", when, got, want)
 		}
 	}
-	ask("valid", http.StatusOK)
 	good, err := os.ReadFile(key)
 	if err != nil {
 		t.Fatal(err)
 	}
 	write(t, key, "no key")
-	ask("an invalid key", http.StatusOK)
+	ask("an invalid key before the first connection", http.StatusOK)
 	ask("an invalid key, again", http.StatusOK)
 	if n := s.log.count("the last valid certificate remains in use"); n != 1 {
 		t.Errorf("logged %d times", n)
@@ -137,6 +136,8 @@ func TestInvalidCertificateKeepsLastValidOne(t *testing.T) {
 	write(t, file, whole)
 	write(t, key, string(good))
 	ask("corrected", http.StatusOK)
+	write(t, key, "no key")
+	ask("an invalid key after a valid one", http.StatusOK)
 }
 
 func TestEmptiedWebConfigBlocksRequests(t *testing.T) {

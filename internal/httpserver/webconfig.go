@@ -201,46 +201,33 @@ func (g *webConfigGuard) configureTLS(srv *http.Server) (bool, error) {
 	}
 
 	var mu sync.Mutex // guards the variables below
-	var valid *tls.Config
-	problem := ""
+	valid, problem := srv.TLSConfig.Clone(), ""
 	srv.TLSConfig.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		fresh, err := g.currentTLS(srv.TLSNextProto["h2"] != nil) // net/http adds the h2 entry unless HTTP/2 is disabled
+		fresh, err := g.currentTLS()
 		mu.Lock()
 		defer mu.Unlock()
 		if err == nil {
 			valid, problem = fresh, ""
-			return fresh, nil
-		}
-		if text := err.Error(); text != problem { // log each distinct error once, not for every connection
+		} else if text := err.Error(); text != problem { // log each distinct error once, not for every connection
 			problem = text
 			g.log.Error("web configuration is invalid, the last valid certificate remains in use", "err", err)
 		}
-		if valid == nil {
-			return nil, err
+
+		settings := valid.Clone()
+		settings.NextProtos = []string{"http/1.1"}
+		if srv.TLSNextProto["h2"] != nil { // net/http adds this entry unless HTTP/2 is disabled.
+			settings.NextProtos = []string{"h2", "http/1.1"}
 		}
-		return valid, nil
+		return settings, nil
 	}
 	return true, nil
 }
 
 // currentTLS reloads the web configuration and its certificates, and returns the resulting TLS settings.
-func (g *webConfigGuard) currentTLS(http2 bool) (*tls.Config, error) {
+func (g *webConfigGuard) currentTLS() (*tls.Config, error) {
 	c, err := g.file.read()
 	if err != nil {
 		return nil, err
 	}
-	fresh, err := tlsConfig(c.TLSConfig)
-	if err != nil {
-		return nil, err
-	}
-	cert, err := fresh.GetCertificate(nil) // load the certificate now, because the files may be gone later
-	if err != nil {
-		return nil, err
-	}
-	fresh.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return cert, nil }
-	if http2 {
-		fresh.NextProtos = append(fresh.NextProtos, "h2")
-	}
-	fresh.NextProtos = append(fresh.NextProtos, "http/1.1")
-	return fresh, nil
+	return tlsConfig(c.TLSConfig)
 }
