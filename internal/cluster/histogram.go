@@ -36,20 +36,33 @@ func (i DigestIncrease) Above(limit float64) int {
 }
 
 // Longest estimates the mean of the observations in the highest non-empty bucket, or returns 0 if
-// there are none. It assumes that all other observations lie at the midpoints of their buckets and
-// subtracts them from the sum. This is far more precise than the bucket bounds, and also works for
-// the +Inf bucket.
+// there are none. The estimate is the middle of LongestRange.
 func (i DigestIncrease) Longest() float64 {
-	remainingSum, lower, countBelow := i.Sum, 0.0, uint64(0)
+	least, most := LongestRange(i)
+	return (least + most) / 2
+}
+
+// LongestRange returns bounds for the mean of the observations in the highest non-empty bucket. It subtracts
+// the most and the least that all other observations can have added to the sum. Unless there are very many of
+// those, this is far more precise than the bucket bounds. It also works for the +Inf bucket.
+func LongestRange(i DigestIncrease) (least, most float64) {
+	leastSum, mostSum := i.Sum, i.Sum
+	lower, upper, countBelow := 0.0, math.Inf(1), uint64(0)
 	for _, b := range i.Buckets {
-		n := float64(b.Count - min(countBelow, b.Count))
 		if b.Count >= i.Count {
-			return min(max(remainingSum/max(n, 1), lower), b.Upper)
+			upper = b.Upper
+			break
 		}
-		remainingSum -= n * (lower + b.Upper) / 2
+
+		n := float64(b.Count - min(countBelow, b.Count))
+		leastSum -= n * b.Upper
+		mostSum -= n * lower
 		lower, countBelow = b.Upper, b.Count
 	}
-	return max(remainingSum/max(float64(i.Count-countBelow), 1), lower)
+
+	count := max(float64(i.Count-countBelow), 1)
+	meanOf := func(sum float64) float64 { return min(max(sum/count, lower), upper) }
+	return meanOf(leastSum), meanOf(mostSum)
 }
 
 // firstSyncBucket is the first bucket bound of etcd's disk sync histograms, in seconds. The bounds

@@ -74,3 +74,13 @@ func TestQuantileFloorNeverExceedsTheQuantile(t *testing.T) {
 		}
 	}
 }
+
+// Thousands of fast syncs leave the sum too vague to place a slow one within its bucket.
+func TestLongestIsNotPushedToABucketBound(t *testing.T) {
+	for fast, slow := range map[float64]float64{0.0001: 2, 0.0009: 1.2} {
+		syncs := syncsOf(append(slices.Repeat([]float64{fast}, 5000), slow))
+		if got := syncs.Longest(); math.Abs(got-slow) > slow/3 {
+			t.Errorf("a sync of %v s among those of %v s is estimated at %v s", slow, fast, got)
+		}
+	}
+}

@@ -53,7 +53,8 @@ func (l RequestLatency) Slow() int {
 	// bucket counts if it is the highest, and the histogram's sum puts its requests above the limit.
 	const rangeBoundBelowLimit = 0.8
 	certain := l.Durations.Above(SlowRequestSeconds)
-	hiddenInBucket := l.Source == FromRangeHistogram && certain == 0 && l.Durations.Longest() > SlowRequestSeconds
+	atLeast, _ := LongestRange(l.Durations)
+	hiddenInBucket := l.Source == FromRangeHistogram && certain == 0 && atLeast > SlowRequestSeconds
 	if hiddenInBucket {
 		return l.Durations.Above(rangeBoundBelowLimit)
 	}

@@ -55,7 +55,7 @@ func SetRequestLatencies(e *Evidence, member cluster.ID, latencies []cluster.Req
 func findSlowWrites(s *detectorRun, m *cluster.Member) {
 	var worst cluster.RequestLatency
 	for _, l := range s.requests[m.ID] {
-		if l.Op != cluster.RequestRead && slowFraction(l) > slowFraction(worst) {
+		if l.Op != cluster.RequestRead && isWorse(l, worst) {
 			worst = l
 		}
 	}
@@ -79,14 +79,35 @@ func findSlowClientReads(s *detectorRun, m *cluster.Member) {
 	}
 }
 
+// isWorse ranks requests that are still slow above those that were, and otherwise by their share of slow ones.
+func isWorse(l, other cluster.RequestLatency) bool {
+	if isStillSlow(l) != isStillSlow(other) {
+		return isStillSlow(l)
+	}
+	return slowFraction(l) > slowFraction(other)
+}
+
+func isStillSlow(l cluster.RequestLatency) bool {
+	return l.Slow() > 0 && l.SinceSlow <= maxSlowRequestAge
+}
+
 func slowFraction(l cluster.RequestLatency) float64 {
 	return float64(l.Slow()) / float64(max(l.Durations.Count, 1))
 }
 
 func (s *detectorRun) addSlowRequests(id ID, severity cluster.Severity, m *cluster.Member, l cluster.RequestLatency) {
-	f := s.add(id, severity, m.Label, "Member %s took more than a second for %d of %s in the last %s. The slowest took about %s.",
-		m.Label, l.Slow(), display.Count(int(l.Durations.Count), l.Op), display.Duration(l.Period), display.Seconds(l.Durations.Longest()))
-	if l.SinceSlow > maxSlowRequestAge {
+	f := s.add(id, severity, m.Label, "Member %s took more than a second for %d of %s in the last %s. The slowest took %s.",
+		m.Label, l.Slow(), display.Count(int(l.Durations.Count), l.Op), display.Duration(l.Period), describeLongest(l.Durations))
+	if !isStillSlow(l) {
 		f.Ended = s.Now.Add(-l.SinceSlow)
 	}
+}
+
+// describeLongest gives a range if the histogram does not support a single figure.
+func describeLongest(durations cluster.DigestIncrease) string {
+	const maxSpread = 1.25
+	if least, most := cluster.LongestRange(durations); most > maxSpread*least {
+		return "between " + display.Seconds(least) + " and " + display.Seconds(most)
+	}
+	return "about " + display.Seconds(durations.Longest())
 }
