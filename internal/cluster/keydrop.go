@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 )
@@ -38,6 +39,8 @@ type KeyReading struct {
 	Cluster   ID
 	Started   Opt[float64] // the member's process start time, in Unix seconds
 	Confirmed bool         // the member served a linearizable read in the last round, so it is up to date
+
+	runningFor time.Duration // how long KeyHistory has seen this process running
 }
 
 // KeyReadingOf extracts the key count from a member's digest. It returns false if the count or the
@@ -131,12 +134,19 @@ func (h *KeyHistory) Record(readings []KeyReading, limits KeyDropLimits) (KeyDro
 	}
 
 	for _, r := range readings {
+		if last := h.running[r.Member]; h.keptRunning(r) {
+			r.runningFor = last.runningFor + r.At.Sub(last.At)
+		}
 		h.running[r.Member] = r
 	}
 
 	current := newestCount(readingsWithoutRestart)
-	if current.Revision < h.recent[len(h.recent)-1].Revision { // All readings came from lagging members.
-		return KeyDrop{}, false
+	if last := h.recent[len(h.recent)-1]; current.Revision < last.Revision {
+		if current.At.Sub(last.At) < keyDropWindow {
+			return KeyDrop{}, false // All readings came from lagging members.
+		}
+		// A confirmed member does not lag for so long, so it was restored while an old one was still running.
+		return h.recordRestart(readings, limits)
 	}
 
 	h.add(current)
@@ -184,7 +194,12 @@ func (h *KeyHistory) takeNewReadings(readings []KeyReading) (newReadings []KeyRe
 // keptRunning reports whether the member has not restarted since its last reading.
 func (h *KeyHistory) keptRunning(r KeyReading) bool {
 	last, known := h.running[r.Member]
-	return known && r.Cluster == last.Cluster && r.Started == last.Started && r.Revision >= last.Revision
+
+	// The start time shifts when the host's clock is adjusted, but a restart moves it by the whole life of the
+	// previous process. Half of that allows for the start time's coarse resolution.
+	shift := math.Abs(r.Started.Or(0) - last.Started.Or(0))
+	sameProcess := shift <= last.runningFor.Seconds()/2
+	return known && r.Cluster == last.Cluster && sameProcess && r.Revision >= last.Revision
 }
 
 // recordRestart handles the case where every reading comes from a new or restarted member. The cluster may

@@ -51,7 +51,8 @@ func replayKeys(h *KeyHistory, steps ...keyStep) (falls []string, now time.Time)
 
 func TestKeyHistoryDetectsKeyCountDrops(t *testing.T) {
 	const minute, hour = time.Minute, time.Hour
-	restarted := func(r KeyReading) KeyReading { r.Started = Known(2.0); return r }
+	restarted := func(r KeyReading) KeyReading { r.Started = Known(3 * hour.Seconds()); return r }
+	shifted := func(r KeyReading) KeyReading { r.Started = Known(3.0); return r }
 	behind := func(r KeyReading) KeyReading { r.Confirmed = false; return r }
 	ageless := func(r KeyReading) KeyReading { r.Started = Opt[float64]{}; return r }
 	anew := func(r KeyReading) KeyReading { r.Cluster = 2; return restarted(r) }
@@ -99,6 +100,11 @@ func TestKeyHistoryDetectsKeyCountDrops(t *testing.T) {
 			keysFor(2*hour, keysAt(1, 5000, 10), keysAt(2, 1000, 5)), keysFor(minute, keysAt(2, 1000, 5)), usual,
 		}, nil},
 		{"a deletion while a member restarts", []keyStep{usual, keysFor(0, keysAt(1, 3000, 11), restarted(keysAt(2, 0, 1)))}, []string{"5000@10 3000@11"}},
+		{"a deletion while the clock is adjusted", []keyStep{usual, keysFor(0, shifted(keysAt(1, 3000, 11)))}, []string{"5000@10 3000@11"}},
+		{"a deletion after a restore that an old member outlasted", []keyStep{
+			usual, keysFor(minute, keysAt(1, 5000, 10), restarted(keysAt(2, 1000, 5))),
+			keysFor(6*minute, restarted(keysAt(1, 1000, 5)), restarted(keysAt(2, 1000, 5))), keysFor(0, restarted(keysAt(2, 500, 6))),
+		}, []string{"1000@5 500@6"}},
 		{"a restore", []keyStep{usual, keysFor(hour, restarted(keysAt(1, 1000, 5)))}, nil},
 		{"a restore with a higher revision", []keyStep{
 			usual, keysFor(minute, behind(restarted(keysAt(1, 1000, 1e9)))), keysFor(hour, restarted(keysAt(1, 1000, 1e9)), restarted(keysAt(2, 1000, 1e9))),
