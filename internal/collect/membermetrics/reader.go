@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -193,7 +194,7 @@ func (r *Reader) Quotas(members []cluster.Member, configured int64) map[cluster.
 }
 
 // Refresh reads the metrics of all targets whose digest is older than age, and waits until all are
-// done. The capacity of slots limits the number of concurrent requests.
+// done. The capacity of slots limits how many requests start at once; see background.LeaseSlot.
 func (r *Reader) Refresh(ctx context.Context, age time.Duration, slots chan struct{}) {
 	var wg sync.WaitGroup
 	for _, s := range r.olderThan(age) {
@@ -219,12 +220,11 @@ func (r *Reader) RefreshIdle(ctx context.Context, age time.Duration, slots chan 
 }
 
 func (r *Reader) refresh(ctx context.Context, s *source, slots chan struct{}) {
-	select {
-	case slots <- struct{}{}:
-		defer func() { <-slots }()
-	case <-ctx.Done():
+	release, err := background.LeaseSlot(ctx, slots)
+	if err != nil {
 		return
 	}
+	defer release()
 
 	at := time.Now()
 	e, err := r.fetch(ctx, s)

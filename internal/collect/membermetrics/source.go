@@ -91,6 +91,8 @@ func (r *Reader) newClient(s *source, secure *tls.Config) *http.Client {
 			DisableKeepAlives: secure == nil,
 			ReadBufferSize:    readBuffer, WriteBufferSize: writeBuffer, MaxResponseHeaderBytes: 64 << 10,
 			ResponseHeaderTimeout: r.opts.Timeout,
+			// A handshake outlives its request, and would count against MaxConnsPerHost for ever.
+			TLSHandshakeTimeout: r.opts.Timeout,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return http.ErrUseLastResponse
