@@ -3,12 +3,14 @@ package fleet
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -35,8 +37,8 @@ type Backups struct {
 
 // monitorBackups periodically checks the configured backups until ctx ends. A check can hang
 // forever on a dead network file system, so it runs in a separate goroutine. A hung check blocks
-// further checks, but not shutdown.
-func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup) {
+// further checks with the same settings, because each would take up a thread, but it does not block shutdown.
+func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup, check func(context.Context, config.Backups, backup.Owner) *Backups) {
 	stored := map[string]store.Backup{}
 	owner := backup.Owner{Name: m.name}
 
@@ -52,20 +54,44 @@ func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup) {
 			owner.Configured = m.clusterNames()
 		}
 
+		checkCtx, cancel := context.WithCancel(ctx)
+		defer cancel()
 		result := make(chan *Backups, 1)
-		go func() { result <- m.checkBackups(ctx, cfg.Backups, owner) }()
-		select {
-		case <-ctx.Done():
-		case b := <-result:
-			m.mu.Lock()
-			m.backups = b
-			m.mu.Unlock()
-			if b != nil && b.OK {
-				stored = m.persistBackups(b.List, stored)
-			}
+		go func(owner backup.Owner) { result <- check(checkCtx, cfg.Backups, owner) }(owner)
+		b, finished := m.awaitBackups(ctx, cfg.Backups, result)
+		if !finished {
+			return 0
+		}
+
+		m.setBackups(b)
+		if b != nil && b.OK {
+			stored = m.persistBackups(b.List, stored)
 		}
 		return backupInterval
 	})
+}
+
+// awaitBackups waits for the result of a check, and shows the backups as unreadable while it is overdue.
+// It gives up when ctx ends or a reload has changed the settings.
+func (m *monitor) awaitBackups(ctx context.Context, c config.Backups, result <-chan *Backups) (b *Backups, finished bool) {
+	for waited := backupInterval; ; waited += backupInterval {
+		select {
+		case b = <-result:
+			return b, ctx.Err() == nil
+		case <-ctx.Done():
+			return nil, false
+		case <-time.After(backupInterval):
+		}
+
+		if current, _ := m.settings(); current.Backups != c {
+			return nil, false
+		}
+		if waited > backupCheckTimeout {
+			overdue := &Backups{Proof: c.Proven, Failure: fmt.Sprintf("reading %s has not finished after %s", c.Place, display.Duration(waited))}
+			m.logBackups(c.Place, overdue)
+			m.setBackups(overdue)
+		}
+	}
 }
 
 // backupOwner returns the identity used to match backups to this cluster. If the round found no
@@ -159,6 +185,12 @@ func changedGroups(current, last []backup.Note) []backup.Group {
 	})
 }
 
+// backupCache holds what one backup check passes on to the next.
+type backupCache struct {
+	finder      backup.Finder
+	objectStore objectStore
+}
+
 // objectStore caches a connection to an object store, including the backup records already read
 // through it.
 type objectStore struct {
@@ -171,19 +203,23 @@ type objectStore struct {
 func (m *monitor) findBackups(ctx context.Context, c config.Backups, owner backup.Owner) (backup.State, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupCheckTimeout)
 	defer cancel()
-	backend := m.objectStore.backend
-	if backend == nil || m.objectStore.cfg != c {
+
+	cache := cmp.Or(m.backupCache.Swap(nil), &backupCache{})
+	defer m.backupCache.CompareAndSwap(nil, cache)
+
+	backend := cache.objectStore.backend
+	if backend == nil || cache.objectStore.cfg != c {
 		var err error
 		backend, err = objectstore.Find(c.Place, c.Store)
 		if err != nil {
 			return backup.State{}, err
 		}
 	}
-	state, err := m.finder.Scan(ctx, backend, owner)
-	m.objectStore = objectStore{}
+	state, err := cache.finder.Scan(ctx, backend, owner)
+	cache.objectStore = objectStore{}
 	// Keep the cached records after a timeout too, so that the next check has less to read.
 	if config.IsObjectAddress(c.Place) && (err == nil || ctx.Err() != nil) {
-		m.objectStore = objectStore{c, backend}
+		cache.objectStore = objectStore{c, backend}
 	}
 	return state, cmp.Or(err, state.MountErr)
 }
@@ -208,4 +244,10 @@ func (m *monitor) lastBackups() *Backups {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.backups
+}
+
+func (m *monitor) setBackups(b *Backups) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.backups = b
 }

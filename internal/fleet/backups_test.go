@@ -1,13 +1,17 @@
 package fleet
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -120,5 +124,40 @@ func TestBackupIsPersistedWhenNewOrRestoreTested(t *testing.T) {
 	want := store.Backup{Time: taken, Cluster: "east", File: "a.db", By: "root@job", Size: 1, SHA256: "ab", Keys: 4, Proven: taken.Add(time.Hour)}
 	if last != want || first.ID != kept.list[1].ID || first.Cluster != "east" || !first.Time.Equal(taken) {
 		t.Errorf("%+v, %+v", first, last)
+	}
+}
+
+// A read from a dead network file system ignores its deadline.
+func TestHungBackupCheckFailsAndDoesNotBlockANewLocation(t *testing.T) {
+	for _, goodChecks := range []int32{0, 1} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &monitor{log: slog.New(slog.DiscardHandler), store: store.New(store.Options{}), clusterNames: func() []string { return nil }}
+			m.cfg.Backups = config.Backups{Place: "/dead", Watched: true}
+			m.store.Record(cluster.Verdict{Start: time.Now()})
+
+			var wg sync.WaitGroup
+			t.Cleanup(wg.Wait)
+			var checks atomic.Int32
+			m.monitorBackups(t.Context(), &wg, func(_ context.Context, c config.Backups, _ backup.Owner) *Backups {
+				n := checks.Add(1)
+				if c.Place == "/dead" && n > goodChecks {
+					<-t.Context().Done()
+				}
+				return &Backups{OK: true}
+			})
+
+			time.Sleep(2 * backupCheckTimeout)
+			if b := m.lastBackups(); b == nil || b.OK || !strings.Contains(b.Failure, "/dead") || checks.Load() != goodChecks+1 {
+				t.Errorf("after %d checks: %+v", checks.Load(), b)
+			}
+
+			m.mu.Lock()
+			m.cfg.Backups.Place = "/new"
+			m.mu.Unlock()
+			time.Sleep(2 * backupInterval)
+			if b := m.lastBackups(); b == nil || !b.OK {
+				t.Errorf("at the new location: %+v", b)
+			}
+		})
 	}
 }

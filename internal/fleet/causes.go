@@ -75,6 +75,13 @@ func (c *causeTracker) activityOf(id cluster.ID) *memberActivity {
 	return c.byMember[id]
 }
 
+// reset forgets the members' measurements.
+func (c *causeTracker) reset() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byMember = nil
+}
+
 // recordProbe records a read that was answered or timed out.
 func (c *causeTracker) recordProbe(id cluster.ID, op string, r probeResult) {
 	c.mu.Lock()

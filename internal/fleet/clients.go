@@ -22,14 +22,24 @@ type requestCount struct {
 // monitorRequests are the requests that we have sent to a member, by method.
 type monitorRequests map[string]float64
 
-// averagePerMember estimates our requests to each member by dividing the cluster-wide counts
-// evenly.
-func averagePerMember(calls map[string]uint64, members int) monitorRequests {
-	r := make(monitorRequests, len(calls))
-	for method, n := range calls {
-		r[method] = float64(n) / float64(members)
+// ownRequestCounter estimates our requests to each member. The zero value is ready to use.
+type ownRequestCounter struct {
+	calls     map[string]uint64 // to the whole cluster, at the last update
+	perMember monitorRequests
+}
+
+// update divides the new calls evenly among the members. The result is valid until the next update.
+// Dividing the totals instead would redistribute months of requests whenever a member joins or leaves.
+func (c *ownRequestCounter) update(calls map[string]uint64, members int) monitorRequests {
+	if c.perMember == nil {
+		c.perMember = monitorRequests{}
 	}
-	return r
+
+	for method, n := range calls {
+		c.perMember[method] += float64(n-c.calls[method]) / float64(max(members, 1))
+	}
+	c.calls = calls
+	return c.perMember
 }
 
 func (r monitorRequests) total() float64 {

@@ -29,11 +29,11 @@ type findingKey struct {
 type findingPeriod struct{ first, last time.Time }
 
 // setSince marks the findings as seen, and sets each empty Since field to the time when the finding
-// first appeared. It also removes expired entries.
-func (p *findingTracker) setSince(findings []check.Finding, now time.Time) {
+// first appeared. It also removes expired entries, allowing for the interval between two scheduled Views.
+func (p *findingTracker) setSince(findings []check.Finding, now time.Time, interval time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	maps.DeleteFunc(p.seen, func(_ findingKey, s findingPeriod) bool { return now.Sub(s.last) > findingExpiry })
+	maps.DeleteFunc(p.seen, func(_ findingKey, s findingPeriod) bool { return now.Sub(s.last) > interval+findingExpiry })
 	for i := range findings {
 		f := &findings[i]
 		id := findingKey{f.ID, f.Member}

@@ -23,7 +23,7 @@ func TestFindingKeepsStartTimeThroughBriefGap(t *testing.T) {
 		if c.at == 50*time.Second { // another problem does not matter
 			reasons[1].ID = check.MemberUnknown
 		}
-		p.setSince(reasons, began.Add(c.at))
+		p.setSince(reasons, began.Add(c.at), 10*time.Second)
 		if got := reasons[0].Since.Sub(began); got != c.since {
 			t.Errorf("after %v: since %v, want %v", c.at, got, c.since)
 		}
@@ -49,10 +49,10 @@ func TestResolvedFindingGetsNewStartTime(t *testing.T) {
 		"the round is older":       {-time.Second, nil, 0},
 	} {
 		var p findingTracker
-		p.setSince([]check.Finding{down}, first)
+		p.setSince([]check.Finding{down}, first, 10*time.Second)
 		p.forgetResolved(c.reasons, first.Add(c.began))
 		again := []check.Finding{down}
-		p.setSince(again, first.Add(30*time.Second))
+		p.setSince(again, first.Add(30*time.Second), 10*time.Second)
 		if got := again[0].Since.Sub(first); got != c.since {
 			t.Errorf("%s: since %v, want %v", name, got, c.since)
 		}

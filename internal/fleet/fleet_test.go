@@ -190,7 +190,7 @@ func TestDiskLatencyUsesOnlyRecentObservations(t *testing.T) {
 		d.record(1, cluster.Digest{At: at, Histograms: []cluster.DigestHistogram{{
 			Name: "wal_fsync_duration_seconds", Count: fast + slow,
 			Buckets: []cluster.DigestBucket{{Upper: 0.01, Count: fast}, {Upper: 1, Count: fast + slow}},
-		}}}, nil)
+		}}}, nil, time.Minute)
 		all, _ := d.since(at.Add(-time.Second))
 		p99 := all[1].WALFsync
 		if !p99.OK {
@@ -235,7 +235,7 @@ func TestUsageComputesRequestAndFailureRates(t *testing.T) {
 			{Name: "cpu_seconds_total", Value: float64(second) / 2},
 			count("Put", "Unavailable", broken), count("Range", "NotFound", missing), count("Range", "OK", gets), count("Watch", "Unavailable", watches),
 			{Name: "slow_watchers", Value: 7 - float64(second)/100},
-		}}, monitorRequests{"KV/Range": 3 * float64(second)})
+		}}, monitorRequests{"KV/Range": 3 * float64(second)}, 10*time.Second)
 		_, usage := r.since(time.Time{})
 		return usage[1]
 	}

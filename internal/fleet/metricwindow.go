@@ -12,6 +12,12 @@ import (
 // are computed, once there is enough data. The maximum is twice that.
 const readingWindow = 5 * time.Minute
 
+// maxReadingSpan returns the longest time between two readings whose difference still describes the present.
+// A window exceeds it only after a gap in the readings.
+func maxReadingSpan(fetchInterval time.Duration) time.Duration {
+	return 2 * (readingWindow + fetchInterval)
+}
+
 // metricWindows tracks each member's load and disk latency, using the member's own metrics. These metrics are
 // cumulative counters, so it takes two readings to compute a rate.
 type metricWindows struct {
@@ -108,7 +114,7 @@ var streamingMethods = []string{"Watch", "LeaseKeepAlive", "Snapshot"}
 
 // record stores a member's latest metrics, together with the number of requests that we have sent
 // to the member.
-func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor monitorRequests) {
+func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor monitorRequests, fetchInterval time.Duration) {
 	if id == 0 || digest.At.IsZero() {
 		return
 	}
@@ -120,7 +126,9 @@ func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor
 		w = metricWindow{base: current, next: current, last: current, slowWatchers: slowWatchers, nextSlowWatchers: slowWatchers}
 	}
 	w.slowWatchers, w.nextSlowWatchers = minOpt(w.slowWatchers, slowWatchers), minOpt(w.nextSlowWatchers, slowWatchers)
-	if current.at.Sub(w.next.at) >= readingWindow {
+
+	// After a gap, the window may have to advance early, or twice.
+	for current.at.Sub(w.next.at) >= readingWindow || current.at.Sub(w.base.at) > maxReadingSpan(fetchInterval) {
 		w.base, w.next = w.next, current
 		w.slowWatchers, w.nextSlowWatchers = w.nextSlowWatchers, slowWatchers
 	}

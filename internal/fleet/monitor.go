@@ -13,7 +13,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -63,10 +62,11 @@ type monitor struct {
 	admitted atomic.Pointer[chan struct{}]
 	retired  atomic.Bool // a reload or shutdown has removed this monitor
 
-	finder      backup.Finder // only monitorBackups uses it
-	objectStore objectStore   // only monitorBackups uses it
+	// backupCache is nil while a check is using it, so that a hung check shares nothing with a later one.
+	backupCache atomic.Pointer[backupCache]
 
-	kubernetesCheckedAt time.Time // only refreshDigests uses it
+	ownRequests         ownRequestCounter // only refreshDigests uses it
+	kubernetesCheckedAt time.Time         // only refreshDigests uses it
 	// kubernetesDue forces a new check of whether Kubernetes uses the cluster. It is set when the
 	// cluster's data may have been replaced.
 	kubernetesDue atomic.Bool
@@ -206,6 +206,7 @@ func (m *monitor) record(r observe.Round) {
 	m.stalls.record(&v)
 	m.terms.record(&v)
 	m.recordReads(&v)
+	m.discardOutdatedHashes(t.changes, r.NewFindings)
 
 	m.publish(t.events()...)
 	m.publish(revisionEvents(&v, r.NewFindings)...)
@@ -284,7 +285,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 		m.findings.forgetResolved(view.Health.Findings, v.Start)
 		m.blindSpotLog.update(m.log, view.BlindSpots)
 	}
-	m.findings.setSince(view.Health.Findings, now)
+	m.findings.setSince(view.Health.Findings, now, schedule.MetricsInterval)
 	return view
 }
 

@@ -41,6 +41,20 @@ func certificateRefreshInterval(findings []check.Finding) time.Duration {
 	return age
 }
 
+// discardOutdatedHashes drops the last comparison if a round shows that the cluster's data was replaced.
+// A restore is the usual repair for a mismatch, and it may keep the members' IDs.
+func (m *monitor) discardOutdatedHashes(changes []cluster.Change, findings []cluster.RevisionFinding) {
+	replaced := slices.ContainsFunc(changes, func(c cluster.Change) bool { return c.Kind == cluster.ClusterReplaced })
+	restored := slices.ContainsFunc(findings, func(f cluster.RevisionFinding) bool { return f.Member == 0 && !f.Minority })
+	if !replaced && !restored {
+		return
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.hash = nil
+}
+
 // restrictedTo returns the report without the hashes of members that have since been removed. The
 // receiver may be nil.
 func (r *HashReport) restrictedTo(members map[cluster.ID]string) *HashReport {

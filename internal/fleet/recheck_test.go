@@ -186,7 +186,7 @@ func statements(v View, inTrouble bool) (all []string) {
 		return all
 	}
 
-	add("kubernetes", v.Kubernetes, "mismatch", v.Hash.Mismatch.Or(false))
+	add("kubernetes", v.Kubernetes, "mismatch", v.Hash != nil && v.Hash.Mismatch.Or(false))
 	for _, m := range v.Verdict.Members {
 		add("state", m.Label, m.Up, m.Configured, m.Permissions, v.Endpoints[m.ID], v.Quotas[m.ID])
 	}

@@ -24,7 +24,8 @@ const (
 	// A history point may reuse a round that is at most MetricsInterval/pointAgeDivisor old. This
 	// keeps the points evenly spaced regardless of when scrapes arrive.
 	pointAgeDivisor = 2
-	// maxFetches is the maximum number of concurrent background requests for members' metrics.
+	// maxFetches is how many background requests for members' metrics start at once. Even if all members
+	// are silent, that admits 320 a second (see background.LeaseSlot). A thousand members need up to 200.
 	maxFetches = 8
 	// maxHistoryLoads is the number of clusters that may load their history concurrently. Each load
 	// uses megabytes of memory, and ten queries if the history is in Prometheus.
@@ -57,7 +58,7 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 	first := time.Now().Add(m.startOffset % sched.MetricsInterval)
 	var wg sync.WaitGroup
 	wg.Go(func() { m.discovery.run(ctx) })
-	m.monitorBackups(ctx, &wg)
+	m.monitorBackups(ctx, &wg, m.checkBackups)
 
 	m.awaitAdmission(ctx)
 	startOffset := max(time.Until(first), 0)
@@ -143,9 +144,10 @@ func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) bo
 	}
 
 	digests := m.metrics.Members()
-	fromMonitor := averagePerMember(m.observer.Dialer().Calls(), len(digests))
+	fromMonitor := m.ownRequests.update(m.observer.Dialer().Calls(), len(digests))
+	fetchInterval := m.cadence.fetchInterval(time.Now(), interval)
 	for _, d := range digests {
-		m.readings.record(d.Member, d.Digest, fromMonitor)
+		m.readings.record(d.Member, d.Digest, fromMonitor, fetchInterval)
 	}
 	if m.opts.UsePeerLinks && len(digests) > 0 {
 		m.links.record(m.metrics.Digests())

@@ -79,6 +79,25 @@ func (s *stallTracker) all() map[cluster.ID]Stalls {
 	return s.byMember
 }
 
+// reset forgets all stalls.
+func (s *stallTracker) reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.byMember = nil
+}
+
+// forgetMetricsBefore discards the members' counters that were last read before the given time. Otherwise,
+// a long sync at any time in a gap of hours would count as a stall that has just ended.
+func (s *stallTracker) forgetMetricsBefore(cutoff time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, hist := range s.histories {
+		if hist.syncs.At.Before(cutoff) {
+			hist.samples = nil
+		}
+	}
+}
+
 // stallHistory returns the history of a member. The caller must hold mu.
 func (s *stallTracker) stallHistory(id cluster.ID) *stallHistory {
 	if s.histories[id] == nil {
@@ -161,6 +180,9 @@ func (s *stallTracker) leasesExpired(since time.Time, digests map[cluster.ID]clu
 // It sends extra requests only after a delayed read or a stall.
 func (m *monitor) monitorStalls(ctx context.Context, sched Schedule) {
 	if !sched.Digest && !sched.Probe.Enabled {
+		// A reload may have disabled the probes, and nothing would update what they last showed.
+		m.stalls.reset()
+		m.causes.reset()
 		return
 	}
 	ticker := time.NewTicker(sched.MetricsInterval)
@@ -205,6 +227,8 @@ func (m *monitor) findStalls(ctx context.Context, sched Schedule) []cluster.Stal
 	// The cause tracker needs the same up-to-date digests, so update it here.
 	m.causes.measure(members, digests, m.digestCutoff(time.Now(), sched.MetricsInterval), time.Now())
 
+	span := maxReadingSpan(m.cadence.fetchInterval(time.Now(), sched.MetricsInterval))
+	m.stalls.forgetMetricsBefore(time.Now().Add(-span))
 	newStalls := m.stalls.find(members, digests, waits)
 	if len(newStalls) > 0 {
 		m.invalidateView()
