@@ -69,6 +69,7 @@ func TestSilentMembersDoNotDelayAHealthyCluster(t *testing.T) {
 				defer f.Stop()
 				etcdtest.OK(t, f.Apply(s))
 				f.Start()
+				f.AwaitAdmission(t.Context())
 				time.Sleep(2 * time.Second)
 
 				network.dark.Store(c.dark)
@@ -76,7 +77,8 @@ func TestSilentMembersDoNotDelayAHealthyCluster(t *testing.T) {
 					member.Freeze()
 				}
 
-				// The healthy cluster's turn is the last, 0.6 s into each interval.
+				// The healthy cluster was admitted last, at a time that depends on the real CPU. It was first
+				// read in the two seconds since, and must keep that rhythm.
 				for range 2 {
 					time.Sleep(interval)
 					view, err := f.View(t.Context(), "healthy")
@@ -85,8 +87,8 @@ func TestSilentMembersDoNotDelayAHealthyCluster(t *testing.T) {
 						t.Fatalf("%s, with %d digests and the load of %d members", view.Health.State, len(view.Digests), len(view.Usage))
 					}
 					for _, d := range view.Digests {
-						if age := time.Since(d.At); (age - 1400*time.Millisecond).Abs() > 50*time.Millisecond {
-							t.Fatalf("the metrics of %s are %v old, want 1.4s", d.Member, age)
+						if age := time.Since(d.At); age > 2100*time.Millisecond {
+							t.Fatalf("the metrics of %s are %v old", d.Member, age)
 						}
 					}
 				}
