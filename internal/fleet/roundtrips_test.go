@@ -23,7 +23,7 @@ func TestRoundTripIgnoresTimeBeforeWindow(t *testing.T) {
 		{count: 100_004, sum: 102, want: cluster.Known(0.5)},
 	} {
 		trips := cluster.DigestHistogram{Name: cluster.DigestPeerRoundTrip, Labels: []string{"b"}, Count: c.count, Sum: c.sum}
-		windows.record(1, cluster.Digest{At: start.Add(time.Duration(i) * 10 * time.Second), Histograms: []cluster.DigestHistogram{trips}}, none)
+		windows.record(1, cluster.Digest{At: start.Add(time.Duration(i) * 10 * time.Second), Histograms: []cluster.DigestHistogram{trips}}, none, 10*time.Second)
 
 		_, usage := windows.since(time.Time{})
 		if got := RoundTrip(usage[1], 0xb); got != c.want {
