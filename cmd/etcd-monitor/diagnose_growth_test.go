@@ -1,7 +1,9 @@
 package main
 
 import (
+	"math"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +18,8 @@ func TestDiagnoseReportsFastDatabaseGrowth(t *testing.T) {
 	for name, test := range map[string]struct {
 		size, rate float64 // MiB, and MiB per second
 		seconds    float64 // for which it grows
+		step       float64 // MiB by which the file grows when it runs out of free pages
+		caution    bool
 		code       int
 		finding    string
 	}{
@@ -24,6 +28,11 @@ func TestDiagnoseReportsFastDatabaseGrowth(t *testing.T) {
 		"flood of a small file": {size: 10, rate: 5, seconds: 60, finding: "database_growing"},
 		"one burst":             {size: 1000, rate: 50, seconds: 1},
 		"full in a day":         {size: 1000, rate: 0.01, seconds: 60},
+
+		"free pages fill first":     {size: 1010, rate: 5, seconds: 60, step: 100, finding: "database_growing", caution: true},
+		"the file grows once":       {size: 995, rate: 5, seconds: 60, step: 100, finding: "database_growing", caution: true},
+		"one burst into free pages": {size: 1010, rate: 50, seconds: 1, step: 100},
+		"between two compactions":   {size: 1010, rate: 0.5, seconds: 60, step: 100},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
@@ -32,11 +41,17 @@ func TestDiagnoseReportsFastDatabaseGrowth(t *testing.T) {
 					grown := test.rate * min(time.Since(began).Seconds(), test.seconds)
 					r.DbSize = int64((test.size + grown) * (1 << 20))
 					r.DbSizeInUse = r.GetDbSize()
+					if test.step > 0 {
+						r.DbSize = int64(math.Ceil((test.size+grown)/test.step) * test.step * (1 << 20))
+					}
 				}})
 
 				out := diagnosis(t, test.code, "--duration=5s --endpoints="+member.URL)
 				if got := regexp.MustCompile(`database_\w+`).FindString(out); got != test.finding {
 					t.Errorf("the finding is %q, want %q:\n%s", got, test.finding, out)
+				}
+				if got := strings.Contains(out, "Caution"); got != test.caution {
+					t.Errorf("caution: %t, want %t", got, test.caution)
 				}
 			})
 		})

@@ -22,6 +22,8 @@ type Growth struct {
 	// Burst is true if the database grew during only part of the period, and not in a regular
 	// pattern.
 	Burst bool
+
+	settled bool // the space in use grew early in the period, and has hardly changed since
 }
 
 const (
@@ -55,7 +57,9 @@ func GrowthOf(points []SizePoint) Opt[Growth] {
 		g = Growth{Size: rate, Over: period}
 	}
 
-	g.InUse = growthInUse(curveOf(points, func(p SizePoint) int64 { return p.InUse }))
+	inUse := curveOf(points, func(p SizePoint) int64 { return p.InUse })
+	g.InUse = growthInUse(inUse)
+	g.settled = inUse.recent().hasSettled()
 	return Known(g)
 }
 
@@ -150,4 +154,13 @@ func SecondsToQuota(size int64, quota float64, g Growth) float64 {
 		return math.Inf(1)
 	}
 	return remaining / g.Size
+}
+
+// SecondsUntilDataFillsQuota is like SecondsToQuota, but follows the space in use instead of the file. It
+// returns +Inf if that growth has ended.
+func SecondsUntilDataFillsQuota(inUse int64, quota float64, g Growth) float64 {
+	if g.settled {
+		return math.Inf(1)
+	}
+	return SecondsToQuota(inUse, quota, Growth{Size: g.InUse})
 }

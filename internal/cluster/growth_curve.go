@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // curve is a time series of sizes, oldest first. It has at least two points, and their timestamps
 // are strictly increasing.
@@ -59,6 +62,13 @@ func (c curve) isBurst() bool {
 		}
 	}
 	return false
+}
+
+// hasSettled reports whether the curve has risen, but is nearly flat in its second half. A fall does not count
+// as flat, because the space in use rises and falls while large values are being written.
+func (c curve) hasSettled() bool {
+	secondHalf := c[(len(c)-1)/2:]
+	return math.Abs(secondHalf.rate()) < c.rate()/10
 }
 
 // steps returns the segments in which the size changes. Between two steps, the size is constant for

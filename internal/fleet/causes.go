@@ -34,6 +34,9 @@ type causeTracker struct {
 	mu       sync.Mutex // guards the fields below
 	byMember map[cluster.ID]*memberActivity
 	last     *cause.Verdict // nil if the cluster has not been slow
+
+	lastEvidence cause.Evidence // what last rests on, while a restart can still change it
+	leaders      succession
 }
 
 // memberActivity holds one member's recent load and probe results.
@@ -41,7 +44,7 @@ type memberActivity struct {
 	// The "base" snapshot marks the start of the measurement window. When the "next" snapshot is causeWindow
 	// old, it becomes the new base.
 	base, next counterSnapshot
-	restarted  time.Time // when a restart was last noticed
+	restarts   restartHistory
 
 	serializable, linearizable []probeResult // results in the current window, oldest first
 	probeReads                 float64       // total reads that we have sent since monitoring began
@@ -139,10 +142,9 @@ func (c *causeTracker) measure(members map[cluster.ID]string, digests map[cluste
 // without the slow disk syncs behind them, and would wrongly blame CPU starvation.
 func (a *memberActivity) measure(end counterSnapshot) {
 	hasDigest, hadDigest := !end.digest.At.IsZero(), !a.base.digest.At.IsZero()
+	restarted := a.restarts.record(a.next.digest, end.digest)
 	switch {
-	case hasDigest && hadDigest && cause.Restarted(a.next.digest, end.digest):
-		a.base, a.next, a.restarted = end, end, end.at
-	case a.base.at.IsZero(), hasDigest && (!hadDigest || a.next.digest.At.IsZero()):
+	case restarted, a.base.at.IsZero(), hasDigest && (!hadDigest || a.next.digest.At.IsZero()):
 		a.base, a.next = end, end
 	case hadDigest && !hasDigest && end.at.Sub(a.next.at) < 3*causeWindow:
 		// Keep the window open, so that the next digest covers the time in which the member was
@@ -152,7 +154,8 @@ func (a *memberActivity) measure(end counterSnapshot) {
 	}
 
 	a.measured = cause.Member{
-		Restarted:    !a.restarted.IsZero() && !a.restarted.Before(a.base.at),
+		Restarted:    a.restarts.noticedSince(a.base.at),
+		Restarts:     len(a.restarts.noticed),
 		Serializable: summarizeProbes(&a.serializable, a.base.at, end.at),
 		Linearizable: summarizeProbes(&a.linearizable, a.base.at, end.at),
 	}
@@ -189,14 +192,12 @@ func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Ver
 		c.last = nil
 	}
 
+	c.leaders.record(&v.Verdict)
+	c.reconsiderAfterRestarts(&v.Verdict)
+
 	e := c.evidence(v, election)
-	if verdict, isSlow := cause.Judge(e, now); isSlow {
-		// The cluster can still look slow just after the cause has gone. If we recently identified a cause
-		// and can no longer find one, keep the earlier verdict.
-		lingering := c.last != nil && c.last.Named() && !verdict.Named() && now.Sub(c.last.At) < 2*causeWindow
-		if !lingering {
-			c.last = &verdict
-		}
+	if verdict, isSlow := cause.Judge(e, now); isSlow && !c.lastCauseLingers(verdict, election) {
+		c.last, c.lastEvidence = &verdict, e
 	}
 	if c.last != nil {
 		return c.last
@@ -216,6 +217,20 @@ func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Ver
 		}
 	}
 	return new(cause.Explain(e, reason.Text, now))
+}
+
+// lastCauseLingers reports whether a recently identified cause should be kept instead of the next verdict,
+// because the cluster can still look slow just after the cause has gone. The caller must hold mu.
+func (c *causeTracker) lastCauseLingers(next cause.Verdict, election bool) bool {
+	if c.last == nil || !c.last.Named() || next.At.Sub(c.last.At) >= 2*causeWindow {
+		return false
+	}
+
+	// A restart must hide neither a later election nor the fault that led to it.
+	if c.last.Findings[0].Kind == cause.Restart {
+		return !next.Named() && !election
+	}
+	return !hasMeasuredCause(&next)
 }
 
 // explainLastStall finds a member that still has a stall finding and explains its last stall. It
@@ -249,6 +264,7 @@ func (c *causeTracker) evidence(v *View, election bool) cause.Evidence {
 		member.Label, member.Leader, member.Learner = m.Label, m.ID == v.Verdict.Leader.Leader, m.Learner
 		member.Down, member.Unstarted = cluster.IsFalse(m.Up) || !m.Started, !m.Started
 		member.Isolated = cluster.IsTrue(m.Partition) && cluster.IsFalse(m.HasLeader)
+		member.FormerLeader = c.leaders.recentlyLed(m.ID, v.Verdict.Start)
 		e.Members = append(e.Members, member)
 	}
 	return e

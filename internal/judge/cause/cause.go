@@ -24,6 +24,7 @@ const (
 	LargeReads  Kind = "large_reads"
 	Writes      Kind = "writes"
 	Maintenance Kind = "maintenance"
+	Restart     Kind = "restart" // the leader restarted, whether on purpose or not
 	Unknown     Kind = "unknown" // the evidence does not show the cause
 )
 

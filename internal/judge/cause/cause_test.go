@@ -287,7 +287,7 @@ func TestJudgeIdentifiesCauseOfSlowness(t *testing.T) {
 			s.b.Load, s.c.Load = cluster.Opt[Load]{}, cluster.Opt[Load]{}
 		}},
 		{name: "the usual distance causes no election", want: "unknown:", change: func(s *scene) { s.Election, s.a.Linearizable = true, probes(20, 40*ms) }},
-		{name: "the usual load causes no restart", want: "unknown:", says: "c stopped responding", change: func(s *scene) {
+		{name: "the usual load causes no restart", want: "unknown:", says: "c restarted", change: func(s *scene) {
 			flood(s)
 			s.Election, s.c.Restarted = true, true
 		}},

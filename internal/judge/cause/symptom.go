@@ -30,6 +30,9 @@ func Explain(e Evidence, symptom string, at time.Time) Verdict {
 	}
 
 	if len(found) == 0 {
+		found = leaderRestart(e)
+	}
+	if len(found) == 0 {
 		found = []Finding{unknownCause(e)}
 	}
 	return Verdict{At: at, Symptom: symptom, Findings: found}
@@ -94,20 +97,15 @@ func (e Evidence) describeSlowness() string {
 // list each member's load and sync times.
 func unknownCause(e Evidence) Finding {
 	f := Finding{Kind: Unknown}
-	labels := func(is func(Member) bool) (all []string) {
-		for _, m := range e.Members {
-			if is(m) {
-				all = append(all, m.Label)
-			}
-		}
-		return all
-	}
-	stopped, unstarted := labels(Member.stopped), labels(func(m Member) bool { return m.Unstarted })
-	unmeasured := labels(func(m Member) bool { return !m.Load.OK })
-	unprobed := labels(func(m Member) bool { return !m.Learner && m.Serializable.Count+m.Serializable.TimedOut < minProbes })
-	paused := labels(Member.paused)
-	leaderless := labels(func(m Member) bool { return m.Isolated })
-	fewSlowSyncs := labels(func(m Member) bool {
+	crashing := e.labels(Member.keepsRestarting)
+	stopped := e.labels(func(m Member) bool { return m.Down })
+	restarted := e.labels(func(m Member) bool { return m.Restarted })
+	unstarted := e.labels(func(m Member) bool { return m.Unstarted })
+	unmeasured := e.labels(func(m Member) bool { return !m.Load.OK })
+	unprobed := e.labels(func(m Member) bool { return !m.Learner && m.Serializable.Count+m.Serializable.TimedOut < minProbes })
+	paused := e.labels(Member.paused)
+	leaderless := e.labels(func(m Member) bool { return m.Isolated })
+	fewSlowSyncs := e.labels(func(m Member) bool {
 		return m.load().Fsyncs.Count < minProbes && mean(m.load().Fsyncs) > 4*slowSyncSeconds
 	})
 
@@ -115,8 +113,12 @@ func unknownCause(e Evidence) Finding {
 	switch {
 	case len(unstarted) > 0:
 		why = display.List(unstarted) + " never started, and only the log shows why"
+	case len(crashing) > 0:
+		why = display.List(crashing) + " restarted repeatedly in the last hour, as in a crash loop, and only the log shows why"
 	case len(stopped) > 0:
 		why = display.List(stopped) + " stopped responding, and only the log shows why"
+	case len(restarted) > 0:
+		why = display.List(restarted) + " restarted at about that time, and only the log shows whether that is related"
 	case len(leaderless) > 0 && !e.hasLeader():
 		why = "a broken network, stalled disks and a lack of CPU time can each prevent an election; the log would show which"
 	case len(unmeasured) > 0:
@@ -139,4 +141,14 @@ func unknownCause(e Evidence) Finding {
 		f.Figures = slices.Concat(f.Figures, workFigures(m), syncFigures(m))
 	}
 	return f
+}
+
+// labels returns the labels of the members that meet a condition.
+func (e Evidence) labels(is func(Member) bool) (all []string) {
+	for _, m := range e.Members {
+		if is(m) {
+			all = append(all, m.Label)
+		}
+	}
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -17,13 +18,14 @@ const Causes Subject = "Causes of slowness"
 
 // IDs of the causes of slowness.
 const (
-	SlowDisk     ID = "slow_disk"
-	ShortOfCPU   ID = "short_of_cpu"
-	SlowNetwork  ID = "slow_network"
-	LargeReads   ID = "large_reads"
-	WriteFlood   ID = "write_flood"
-	Maintenance  ID = "maintenance"
-	CauseUnknown ID = "cause_unknown"
+	SlowDisk        ID = "slow_disk"
+	ShortOfCPU      ID = "short_of_cpu"
+	SlowNetwork     ID = "slow_network"
+	LargeReads      ID = "large_reads"
+	WriteFlood      ID = "write_flood"
+	Maintenance     ID = "maintenance"
+	MemberRestarted ID = "member_restarted"
+	CauseUnknown    ID = "cause_unknown"
 )
 
 // FromMonitor is the Detail of a SlowNetwork finding about the link from etcd-monitor to a member, rather
@@ -66,7 +68,7 @@ var causes = subject{name: Causes, checks: []Check{
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
-		ID: WriteFlood, Meaning: "Client writes are too frequent or too large for the cluster.", Needs: inMetricsOrLog, Traits: Cause,
+		ID: WriteFlood, Meaning: "Client writes are too frequent or too large for the cluster.", Needs: inMetricsOrLog, Traits: Cause | AboutLoad,
 		Runbook: "EtcdProposalsPending", Explains: overloadEffects,
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return singleStep("While the load lasts, find out which keys are being written and by which program:", s.ctl("census --live=30s"))
@@ -84,6 +86,14 @@ var causes = subject{name: Causes, checks: []Check{
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
+		ID: MemberRestarted, Meaning: "The cluster elected a leader because the previous one restarted.", Needs: []Source{MemberMetrics},
+		Traits: Cause, Runbook: "EtcdMemberRestarting",
+		Limits: "From a member's third restart within an hour, `cause_unknown` is reported instead, as a warning.",
+		Steps: func(s *Situation, f Finding) []display.Step {
+			return s.readLog("A planned restart needs no action. If nobody restarted " + f.Member + " on purpose, read the log on its host:")
+		},
+	},
+	{
 		ID: CauseUnknown, Meaning: "The cluster is slow or has elected a leader, and no finding explains why.", Needs: inMetricsOrLog,
 		Traits: Cause, Runbook: "EtcdLatencySLOBurn", Steps: suggestOtherEvidence,
 		NoAlert: "Persistent slowness and repeated elections have their own alerts, and this finding adds nothing to them.",
@@ -92,11 +102,43 @@ var causes = subject{name: Causes, checks: []Check{
 
 var causeIDs = map[cause.Kind]ID{
 	cause.Disk: SlowDisk, cause.CPU: ShortOfCPU, cause.Network: SlowNetwork, cause.LargeReads: LargeReads,
-	cause.Writes: WriteFlood, cause.Maintenance: Maintenance, cause.Unknown: CauseUnknown,
+	cause.Writes: WriteFlood, cause.Maintenance: Maintenance, cause.Restart: MemberRestarted, cause.Unknown: CauseUnknown,
 }
 
 // IDForCause returns the check ID for a kind of cause.
 func IDForCause(kind cause.Kind) ID { return causeIDs[kind] }
+
+// CauseForID is the inverse of IDForCause. It returns false if the check is not a kind of cause.
+func CauseForID(id ID) (cause.Kind, bool) {
+	for kind, candidate := range causeIDs {
+		if candidate == id {
+			return kind, true
+		}
+	}
+	return "", false
+}
+
+// AnswersUnknown reports whether a finding from another observation gives the cause that a CauseUnknown
+// finding lacks. It must be ongoing, and must have begun before the unexplained symptom ended.
+func AnswersUnknown(fact, unknown Finding) bool {
+	if unknown.ID != CauseUnknown || fact.hasEnded() {
+		return false
+	}
+
+	namesCause := fact.ID.Has(Cause|Slowness) && slices.Contains(fact.ID.Check().Explains, CauseUnknown)
+	overlaps := !unknown.hasEnded() || (!fact.Since.IsZero() && fact.Since.Before(unknown.Ended))
+	return namesCause && overlaps && fact.canAffect(unknown.Member)
+}
+
+// QuoteCause turns a CauseUnknown finding into a quotation of the exporter's finding. It keeps the symptom,
+// figures and steps, which come from our own observation.
+func QuoteCause(unknown, fact Finding) Finding {
+	quoted := unknown
+	quoted.advisedAs = unknown.ID
+	quoted.ID, quoted.Member, quoted.Source = fact.ID, fact.Member, Exporter
+	quoted.Text = strings.TrimSpace(unknown.symptom + " The exporter reports: " + fact.Text)
+	return quoted
+}
 
 // maxCauseAge is how long a detected cause counts as ongoing. Causes are detected again each time the members'
 // metrics are read.
@@ -111,6 +153,10 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 		case c.Kind == cause.Unknown:
 			f.Text = v.Symptom + " " + c.Text
 			f.symptom = v.Symptom
+		case c.Kind == cause.Restart:
+			f.Text = v.Symptom + " " + c.Text
+			f.Severity = cluster.Info
+			f.needsCaution = true // Metrics cannot tell a planned restart from a crash.
 		case c.Kind == cause.Network && c.OfRound: // The finding's text already states the symptom, so no figure is added.
 			f.fromLeaderLoss = true
 		case i == 0:

@@ -19,12 +19,12 @@ func CautionFor(h Health, e *Evidence) string {
 	return cmp.Or(h.Caution(), firstWarning(h.Findings, e.Now), recentIncident(h.Findings, e.Now), e.recentRestarts(), e.speedCaveat())
 }
 
-// firstWarning returns the text of the first ongoing warning or critical finding, or "". It skips
+// firstWarning returns the text of the first ongoing finding that calls for caution, or "". It skips
 // non-critical known defects, which nearly every etcd release has.
 func firstWarning(findings []Finding, now time.Time) string {
 	for _, f := range findings {
 		warns := f.Severity == cluster.Critical || (f.Severity == cluster.Warning && f.ID != KnownDefect)
-		if warns && !f.hasEnded() {
+		if (warns || f.needsCaution) && !f.hasEnded() {
 			return f.Sentence(now)
 		}
 	}

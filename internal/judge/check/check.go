@@ -64,8 +64,9 @@ const (
 	Handshakes    Source = "certificates"   // the certificates seen in TLS handshakes and in our own files
 	BackupFiles   Source = "backups"
 	Log           Source = "log"
-	Host          Source = "host"  // the processes, units, manifests and files of the machine that we run on
-	Rules         Source = "rules" // the alerting rules, which evaluate the history in Prometheus
+	Host          Source = "host"     // the processes, units, manifests and files of the machine that we run on
+	Rules         Source = "rules"    // the alerting rules, which evaluate the history in Prometheus
+	Exporter      Source = "exporter" // a finding of the exporter that diagnose quotes
 )
 
 // Trait is a bit flag for a property that several checks share. Code tests for a trait instead of listing check IDs.
@@ -97,6 +98,8 @@ const (
 	// StableText marks findings whose text in the exporter contains no measurement or age, and so can be used as
 	// a label value.
 	StableText
+	// AboutLoad marks findings whose steps examine what clients read and write, which requires a quorum.
+	AboutLoad
 )
 
 // Subject is the title of a group of related checks.

@@ -68,6 +68,8 @@ type Finding struct {
 	mergedIDs      []ID
 
 	latentFailure bool // the member works now, but may fail at its next restart or connection
+	needsCaution  bool // the finding is only a remark, but "healthy" would be misleading without it
+	awaitsQuorum  bool // its steps and runbook are of no use until the quorum is back
 
 	slowBeyondThrottling []string // the members whose slow probes our own throttling does not explain
 
@@ -77,6 +79,7 @@ type Finding struct {
 	isPeerCert      bool   // the certificate was seen at a peer URL, which clients do not use
 
 	mayCause         []ID           // the findings that a known defect can cause
+	advisedAs        ID             // the check that the steps and runbook belong to, if it is not ID
 	fixSteps         []display.Step // host-specific steps that replace the check's steps
 	site             platform.Site  // how the member is installed, if it is on this host
 	stoppedCandidate *host.Member   // a stopped member of another cluster, which the user may have meant

@@ -42,7 +42,7 @@ var members = subject{name: Members, detectors: []func(*detectorRun){eachMember(
 	{
 		ID: PartitionSuspected, Meaning: "A member is responding but is not part of the quorum.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Connection | StableText, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
-		Explains: slices.Concat(missingVoterEffects, []ID{CauseUnknown}),
+		Explains: slices.Concat(missingVoterEffects, []ID{WritesSlow, CauseUnknown}),
 		Steps: fixedStep("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
 			showStatus),
 	},

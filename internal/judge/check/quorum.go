@@ -69,7 +69,7 @@ var quorum = subject{name: Quorum, detectors: []func(*detectorRun){findSplit, fi
 	},
 	{
 		ID: QuorumLost, Meaning: "Members are responding, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdQuorumLost",
+		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdQuorumLost", Explains: []ID{WritesSlow},
 		Limits: fmt.Sprintf("A read must have waited for %s.", display.Duration(cluster.MinReadWait)), Steps: regainQuorum,
 	},
 	{

@@ -27,7 +27,7 @@ const (
 var requests = subject{name: Requests, detectors: []func(*detectorRun){eachMember(findSlowWrites), eachMember(findSlowClientReads)}, checks: []Check{
 	{
 		ID: WritesSlow, Meaning: "Clients' writes or transactions are taking more than a second.", Needs: []Source{MemberMetrics},
-		Traits: Cause | Slowness, Alert: "EtcdWritesSlow",
+		Traits: Cause | Slowness | AboutLoad, Alert: "EtcdWritesSlow",
 		Limits: fmt.Sprintf("A warning if more than %.0f %% of them are slow, and otherwise a remark. "+
 			"It requires etcd 3.7 or `--metrics=extensive`.", 100*maxSlowWriteFraction),
 		AlertDiffers: "The alert waits for ten minutes, because elections and maintenance also delay writes.",
@@ -38,7 +38,7 @@ var requests = subject{name: Requests, detectors: []func(*detectorRun){eachMembe
 	},
 	{
 		ID: ClientReadsSlow, Meaning: "Some reads are taking more than a second, which is normal for large lists.", Needs: []Source{MemberMetrics},
-		Limits: "It requires etcd 3.6 or `--metrics=extensive`.", Runbook: "EtcdSlowApplies", Steps: findLargeReader,
+		Traits: AboutLoad, Limits: "It requires etcd 3.6 or `--metrics=extensive`.", Runbook: "EtcdSlowApplies", Steps: findLargeReader,
 	},
 }}
 

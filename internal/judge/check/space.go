@@ -34,6 +34,9 @@ const (
 	// maxForecastFactor limits a forecast to this multiple of the observation period. The five seconds that
 	// diagnose observes allow a forecast of about ten minutes.
 	maxForecastFactor = 150
+	// dataForecastHorizon is how far ahead the space in use is forecast. It is short because that space also
+	// grows in a healthy cluster, until the next compaction.
+	dataForecastHorizon = 10 * time.Minute
 	// minUncompactedRevisions is the revision at which a cluster that has never been compacted is reported.
 	minUncompactedRevisions = 10_000
 )
@@ -61,9 +64,10 @@ var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarm
 		AlertDiffers: "The alert looks a day ahead because it has six hours of history, whereas this check may have only minutes.",
 	},
 	{
-		ID: DatabaseGrowing, Meaning: "A database is growing fast, but it is still small or was observed only briefly.", Needs: []Source{ClientAPI},
-		Limits:  "Reported if the database would reach its quota within " + display.Duration(forecastHorizon) + ".",
-		Runbook: "EtcdDatabaseFillingUp",
+		ID: DatabaseGrowing, Meaning: "A database is growing fast, but it is still small, still has free pages or was observed only briefly.", Needs: []Source{ClientAPI},
+		Limits: "Reported if the database would reach its quota within " + display.Duration(forecastHorizon) +
+			", or the space in use within " + display.Duration(dataForecastHorizon) + ".",
+		Traits: AboutLoad, Runbook: "EtcdDatabaseFillingUp",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return singleStep("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
 		},
@@ -180,25 +184,36 @@ func spaceUsageAlertTexts(m *cluster.Member, allocated int64) []string {
 	}
 }
 
-// findGrowth reports steady growth that would soon reach the quota. It is only a remark if the database
-// is still small, or if the forecast rests on too short an observation.
+// findGrowth reports growth that would soon reach the quota. It is only a remark if the database is still
+// small, if its file is not growing steadily, or if the forecast rests on too short an observation.
 func findGrowth(s *detectorRun, m *cluster.Member, size int64, quota float64) {
 	growth, known := s.Growth[m.ID]
-	left := cluster.SecondsToQuota(size, quota, growth)
-	if !known || growth.Burst || left >= forecastHorizon.Seconds() {
+	if !known {
 		return
 	}
 
+	left := cluster.SecondsToQuota(size, quota, growth)
+	growsSteadily := !growth.Burst && left < forecastHorizon.Seconds()
 	observedEnough := left < maxForecastFactor*growth.Over.Seconds()
-	if observedEnough && float64(size) > minFillingFraction*quota {
+	large := float64(size) > minFillingFraction*quota
+
+	// Writes fill free pages first, so the file can stand still or grow in jumps during a steady flood.
+	leftForData := cluster.SecondsUntilDataFillsQuota(m.Status.DBInUse.Or(0), quota, growth)
+
+	switch {
+	case growsSteadily && observedEnough && large:
 		s.add(DatabaseFillingUp, cluster.Warning, m.Label,
 			"The database of member %s will reach its quota in %s at the current growth rate.", m.Label, display.Seconds(left))
-		return
+	case large && leftForData < dataForecastHorizon.Seconds():
+		f := s.add(DatabaseGrowing, cluster.Info, m.Label,
+			"The data of member %s is growing by %s per second. If that continues without a compaction, it will reach its quota in %s.",
+			m.Label, display.Bytes(growth.InUse), display.Seconds(leftForData))
+		f.needsCaution = true
+	case growsSteadily:
+		s.add(DatabaseGrowing, cluster.Info, m.Label,
+			"The database of member %s is growing by %s per second. If that continues, it will reach its quota in %s.",
+			m.Label, display.Bytes(growth.Size), display.Seconds(left))
 	}
-
-	s.add(DatabaseGrowing, cluster.Info, m.Label,
-		"The database of member %s is growing by %s per second. If that continues, it will reach its quota in %s.",
-		m.Label, display.Bytes(growth.Size), display.Seconds(left))
 }
 
 func findStoppedCompaction(s *detectorRun) {

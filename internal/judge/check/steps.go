@@ -40,13 +40,18 @@ func Advise(findings []Finding, s Situation) []Finding {
 		f.Figures = slices.Concat([]string{}, f.Figures, knownDefectFigures(f, findings))
 
 		f.Steps, s.usedSite = []display.Step{}, false
-		if f.fixSteps != nil {
+		f.awaitsQuorum = f.ID.Has(AboutLoad) && s.lacksQuorum(f.Member)
+		switch name := RunbookName(c.Runbook); {
+		case f.awaitsQuorum:
+			f.Steps = singleStep("Requests wait and fail on a member without a quorum, so restore it before you examine the clients' load.")
+		case f.fixSteps != nil:
 			f.Steps = append(f.Steps, f.fixSteps...)
-		} else if c.Steps != nil {
+		case c.Steps != nil:
 			f.Steps = append(f.Steps, s.withoutDiagnoseStep(c.Steps(&s, f), c)...)
-		} else if name := RunbookName(c.Runbook); name != "" {
+		case name != "":
 			f.Steps = singleStep("Follow the runbook:", showRunbook+name)
 		}
+
 		for j := range f.Steps {
 			f.Steps[j].Commands = append([]string{}, f.Steps[j].Commands...)
 		}
@@ -60,6 +65,13 @@ func Advise(findings []Finding, s Situation) []Finding {
 		advised[i] = f
 	}
 	return advised
+}
+
+// lacksQuorum reports whether the cluster is not serving requests, or the given member is cut off from the quorum.
+func (s *Situation) lacksQuorum(member string) bool {
+	m := s.member(member)
+	cutOff := m != nil && (cluster.IsFalse(m.HasLeader) || cluster.IsTrue(m.Partition))
+	return cutOff || s.has(QuorumLost, Unreachable)
 }
 
 const showRunbook = "etcd-monitor render runbook "
@@ -79,8 +91,8 @@ func Plan(findings []Finding) []display.Step {
 	for _, f := range findings {
 		steps, caveat = withSteps(steps, f.Steps), cmp.Or(caveat, f.caveat)
 
-		name := RunbookName(f.ID.Check().Runbook)
-		if name != "" && !f.Remark && !slices.Contains(runbooks, showRunbook+name) {
+		name := RunbookName(cmp.Or(f.advisedAs, f.ID).Check().Runbook)
+		if name != "" && !f.Remark && !f.awaitsQuorum && !slices.Contains(runbooks, showRunbook+name) {
 			runbooks = append(runbooks, showRunbook+name)
 		}
 	}

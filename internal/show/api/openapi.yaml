@@ -1506,7 +1506,7 @@ components:
         id: {type: string, description: The ID of the finding.}
         kind:
           type: string
-          enum: [disk, cpu, network, large_reads, writes, maintenance, unknown]
+          enum: [disk, cpu, network, large_reads, writes, maintenance, restart, unknown]
         member: {type: string, description: Empty if it concerns the whole cluster.}
         text: {type: string, description: The cause in one sentence. For the kind unknown it says what would show the cause.}
         symptom: {type: string, description: What it explains.}

@@ -50,17 +50,28 @@ type ExporterEvent struct {
 	Severity cluster.Severity `json:"severity"`
 	Member   string           `json:"member,omitempty"`
 	Message  string           `json:"message"`
+	// Subject is the alarm type or the endpoint that the event is about, if any.
+	Subject string `json:"-"`
 }
 
 // AddExporter adds the exporter's events to the report, along with any of its findings that the report does
 // not already contain.
 func (r *Report) AddExporter(seen Exporter) {
 	r.Exporter = &Exporter{
-		StatusPage: seen.StatusPage, Failure: seen.Failure, Findings: []ExporterFinding{}, Events: append([]ExporterEvent{}, seen.Events...),
+		StatusPage: seen.StatusPage, Failure: seen.Failure, Findings: []ExporterFinding{}, Events: withoutRoutineEvents(seen.Events),
 	}
+	noteRestarts(r.Exporter.Events, r.starts)
+
+	var facts []check.Finding
+	for _, f := range seen.Findings {
+		facts = append(facts, f.asFinding())
+	}
+
+	known := slices.Concat(r.Findings, facts)
 	for _, f := range seen.Findings {
 		informative := f.Severity != cluster.SeverityUnknown && f.ID.Check().Subject != check.Versions
-		if informative && !slices.ContainsFunc(r.Findings, f.coveredBy) {
+		answered := indexOfAnswer(known, f.asFinding()) >= 0
+		if informative && !answered && !slices.ContainsFunc(r.Findings, f.coveredBy) {
 			r.Exporter.Findings = append(r.Exporter.Findings, f)
 		}
 	}
@@ -70,24 +81,64 @@ func (r *Report) AddExporter(seen Exporter) {
 		return cmp.Or(a.Severity.Compare(b.Severity), a.Ended.Compare(b.Ended))
 	})
 
-	r.Caution = strings.TrimSpace(r.Exporter.caution(r.Health, r.Time) + " " + r.Caution)
+	r.quoteCauses(facts)
+	r.Caution = strings.TrimSpace(r.exporterCaution() + " " + r.Caution)
+}
+
+func (f ExporterFinding) asFinding() check.Finding {
+	return check.Finding{ID: f.ID, Member: f.Member, Text: f.Text, Since: f.Since, Ended: f.Ended}
+}
+
+// indexOfAnswer returns the index of the first fact that explains f, if f is an unknown cause. Otherwise it returns -1.
+func indexOfAnswer(facts []check.Finding, f check.Finding) int {
+	return slices.IndexFunc(facts, func(fact check.Finding) bool { return check.AnswersUnknown(fact, f) })
+}
+
+// quoteCauses replaces each unknown cause with the exporter's finding that explains it. The exporter lists
+// root causes first.
+func (r *Report) quoteCauses(facts []check.Finding) {
+	for i, own := range r.Findings {
+		answer := indexOfAnswer(facts, own)
+		if answer < 0 {
+			continue
+		}
+
+		r.Findings[i] = check.QuoteCause(own, facts[answer])
+		r.Caution = strings.Replace(r.Caution, own.Text, r.Findings[i].Text, 1)
+		if own.Source != check.Log {
+			r.quoteProbableCause(facts[answer])
+		}
+	}
+}
+
+// quoteProbableCause replaces the unknown cause, which is always the only entry of its list.
+func (r *Report) quoteProbableCause(fact check.Finding) {
+	kind, isCause := check.CauseForID(fact.ID)
+	if !isCause || len(r.Causes) == 0 {
+		r.Causes = []Cause{} // Slow syncs are not listed when we measure them ourselves either.
+		return
+	}
+
+	c := &r.Causes[0]
+	c.ID, c.Kind, c.Member = fact.ID, kind, fact.Member
+	c.Text = "The exporter reports: " + fact.Text
 }
 
 func (f ExporterFinding) coveredBy(own check.Finding) bool {
 	return own.ID == f.ID && own.Member == f.Member && own.Ended.IsZero() && own.Severity.Compare(f.Severity) <= 0
 }
 
-// caution describes the exporter's most severe finding or event if the cluster's current state does not
+// exporterCaution describes the exporter's most severe finding or event if the cluster's current state does not
 // already reflect it. Otherwise it returns "".
-func (e *Exporter) caution(state cluster.HealthState, now time.Time) string {
+func (r *Report) exporterCaution() string {
+	e, state, now := r.Exporter, r.Health, r.Time
 	worst := ExporterFinding{Severity: cluster.Info}
 	if len(e.Findings) > 0 {
 		worst = e.Findings[0]
 	}
-	fromFinding := "The exporter reports: " + worst.sentence(now)
 
 	if worst.Severity == cluster.Critical && state != cluster.Unhealthy {
-		return fromFinding
+		return r.cautionAbout(worst)
 	}
 	if state != cluster.Healthy {
 		return ""
@@ -97,9 +148,22 @@ func (e *Exporter) caution(state cluster.HealthState, now time.Time) string {
 		return "The exporter saw this at " + groups[0].sentence(now)
 	}
 	if worst.Severity == cluster.Warning {
-		return fromFinding
+		return r.cautionAbout(worst)
+	}
+
+	// The exporter cannot tell a planned restart from a crash.
+	if i := slices.IndexFunc(e.Findings, func(f ExporterFinding) bool { return f.ID == check.MemberRestarted }); i >= 0 {
+		return r.cautionAbout(e.Findings[i])
 	}
 	return ""
+}
+
+// cautionAbout quotes a finding, unless the report's caution already does.
+func (r *Report) cautionAbout(f ExporterFinding) string {
+	if strings.Contains(r.Caution, f.Text) {
+		return ""
+	}
+	return "The exporter reports: " + f.sentence(r.Time)
 }
 
 func (f ExporterFinding) sentence(now time.Time) string {
@@ -115,45 +179,6 @@ func (f ExporterFinding) sentence(now time.Time) string {
 // clockTime formats t in UTC, omitting the date if it is the same as that of now.
 func clockTime(t, now time.Time) string {
 	return strings.TrimPrefix(t.UTC().Format(time.DateTime), now.Format(time.DateOnly)+" ") + " UTC"
-}
-
-// eventGroup summarises the events of one type about one member. It embeds the latest of them.
-type eventGroup struct {
-	ExporterEvent
-
-	count     int
-	firstSeen time.Time
-}
-
-// groupEvents groups events by type and member. The groups are sorted by severity, then newest first.
-func groupEvents(newestFirst []ExporterEvent) []eventGroup {
-	var groups []eventGroup
-	for _, e := range newestFirst {
-		// Elections are counted together, whichever member won them.
-		election := e.Type == store.LeaderChanged
-		i := slices.IndexFunc(groups, func(g eventGroup) bool { return g.Type == e.Type && (election || g.Member == e.Member) })
-		if i < 0 {
-			i = len(groups)
-			groups = append(groups, eventGroup{ExporterEvent: e})
-		}
-
-		groups[i].count++
-		groups[i].firstSeen = e.Time
-		if election && groups[i].count >= electionCautionThreshold {
-			groups[i].Severity = cluster.Warning
-		}
-	}
-
-	slices.SortStableFunc(groups, func(a, b eventGroup) int { return a.Severity.Compare(b.Severity) })
-	return groups
-}
-
-func (g eventGroup) sentence(now time.Time) string {
-	text := clockTime(g.Time, now) + ": " + strings.TrimSuffix(g.Message, ".")
-	if g.count > 1 {
-		text += fmt.Sprintf(" (%d such events since %s)", g.count, clockTime(g.firstSeen, now))
-	}
-	return text + "."
 }
 
 func (r Report) exporterSection() display.Section {

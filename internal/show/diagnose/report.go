@@ -71,6 +71,8 @@ type Report struct {
 
 	needsServerName bool      // etcd's certificate is verified against tls.server_name, which etcdctl cannot do
 	Exporter        *Exporter `json:"exporter,omitempty"`
+
+	starts map[string]time.Time // when each member's process started, by label
 }
 
 // Unreachable is an endpoint that did not answer, with the reason.
@@ -126,6 +128,7 @@ func New(in Input) Report {
 	})
 	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)
 	r.fillDerivedLists()
+	r.starts = startTimes(e)
 
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]

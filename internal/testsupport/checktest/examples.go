@@ -86,6 +86,7 @@ var Examples = []Example{
 	{check.LargeReads, ThreeHealthy().WithSlownessCause(0, cause.LargeReads, "m2", "Clients are making large reads on member m2."), "large reads"},
 	{check.WriteFlood, ThreeHealthy().WithSlownessCause(0, cause.Writes, "", "Clients are flooding the cluster with writes."), "flood"},
 	{check.Maintenance, ThreeHealthy().WithSlownessCause(0, cause.Maintenance, "m2", "Member m2 is being defragmented."), "defragmented"},
+	{check.MemberRestarted, ThreeHealthy().WithSlownessCause(0, cause.Restart, "m2", "Member m2, which was the leader, has restarted."), "has restarted"},
 	{check.CauseUnknown, ThreeHealthy().WithSlownessCause(0, cause.Unknown, "", "The cause is unknown."), "Reads timed out. The cause is unknown."},
 
 	{check.WALFsyncSlow, SlowSyncs(cluster.DigestWALFsync), "1 in 100 WAL fsyncs takes 256 ms or longer"},

@@ -33,7 +33,7 @@ var errNotMonitored = errors.New("none of its clusters matches this one")
 // routineEvents lists the event types that are omitted because they are unrelated to a cluster's health or
 // only duplicate an alert.
 var routineEvents = []store.EventType{
-	store.ClusterConnected, store.EndpointsFound, store.KeysChanged, store.AlertFiring, store.AlertResolved, store.ConfigReloaded, store.RemedyProposed,
+	store.ClusterConnected, store.KeysChanged, store.AlertFiring, store.AlertResolved, store.RemedyProposed,
 }
 
 // Options selects the exporter to query and the clusters to query it about.
@@ -177,7 +177,14 @@ func (c client) events(ctx context.Context, name string) ([]diagnose.ExporterEve
 	// Filter by time here, because a request with the "since" parameter fails while the history database is down.
 	query := url.Values{"type": {strings.Join(types, ",")}, "limit": {strconv.Itoa(maxEntries)}}
 	var list struct {
-		Events []diagnose.ExporterEvent `json:"events"`
+		Events []struct {
+			diagnose.ExporterEvent
+
+			Data struct {
+				Alarm    string `json:"alarm"`
+				Endpoint string `json:"endpoint"`
+			} `json:"data"`
+		} `json:"events"`
 	}
 	if err := c.get(ctx, "/clusters/"+url.PathEscape(name)+"/events?"+query.Encode(), &list); err != nil {
 		return nil, err
@@ -188,7 +195,8 @@ func (c client) events(ctx context.Context, name string) ([]diagnose.ExporterEve
 		if time.Since(e.Time) <= time.Hour {
 			e.Type, e.Severity = sanitise(e.Type), normaliseSeverity(e.Severity)
 			e.Member, e.Message = sanitise(e.Member), sanitise(e.Message)
-			events = append(events, e)
+			e.Subject = cmp.Or(e.Data.Alarm, e.Data.Endpoint)
+			events = append(events, e.ExporterEvent)
 		}
 	}
 	return events, nil

@@ -1,0 +1,62 @@
+package fleet
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+)
+
+// Leadership passes from a to b in the third interval, while one member's metrics are missing.
+func TestOnlyRestartOfLeaderExplainsElection(t *testing.T) {
+	for name, test := range map[string]struct {
+		member      cluster.ID
+		back, reset int  // the intervals in which it responds again, and in which its counters are reset
+		loops       bool // it keeps restarting afterwards
+		kind        cause.Kind
+		text        string
+	}{
+		"a quick restart": {member: 1, back: 3, reset: 3, kind: cause.Restart, text: "a, which was the leader"},
+		"a reboot":        {member: 1, back: 20, reset: 20, kind: cause.Restart, text: "a, which was the leader"},
+		"a crash loop":    {member: 1, back: 3, reset: 3, loops: true, kind: cause.Unknown, text: "a restarted repeatedly"},
+		"a follower":      {member: 3, back: 20, reset: 20, kind: cause.Unknown, text: "c restarted"},
+		"the new leader":  {member: 2, back: 3, reset: 3, kind: cause.Unknown, text: "b restarted"},
+		"a later restart": {member: 1, back: 10, reset: 20, kind: cause.Unknown, text: "a stopped responding"},
+	} {
+		var tracker causeTracker
+		var got *cause.Verdict
+		labels, now := map[cluster.ID]string{1: "a", 2: "b", 3: "c"}, time.Now()
+		for i := range 25 {
+			now = now.Add(10 * time.Second)
+			v := cluster.Verdict{Start: now, Leader: cluster.Claim{Leader: 1, Term: 2}}
+			if i >= 3 {
+				v.Leader = cluster.Claim{Leader: 2, Term: 3}
+			}
+
+			digests := map[cluster.ID]cluster.Digest{}
+			for id, label := range labels {
+				cpu := float64(100 + i)
+				if id == test.member && i >= test.reset {
+					cpu -= 100
+				}
+				if id == test.member && test.loops && i >= 10 {
+					cpu = float64(i % 5)
+				}
+				up := id != test.member || i < 3 || i >= test.back
+				if up {
+					digests[id] = cluster.Digest{At: now, Values: []cluster.DigestValue{{Name: cluster.DigestCPU, Value: cpu}}}
+				}
+				v.Members = append(v.Members, cluster.Member{ID: id, Label: label, Started: true, Up: cluster.Known(up)})
+			}
+
+			tracker.measure(labels, digests, time.Time{}, now)
+			got = tracker.explain(&View{Verdict: v}, i == 3 || i == 4, now)
+		}
+
+		if got == nil || got.Findings[0].Kind != test.kind || !strings.Contains(got.Findings[0].Text, test.text) {
+			t.Errorf("%s: got %+v, want %s with %q", name, got, test.kind, test.text)
+		}
+	}
+}
