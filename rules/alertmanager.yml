@@ -240,9 +240,9 @@ receivers:
         client_url: '{{ template "etcd.alerts" . }}'
         # Alertmanager leaves out a link without an address.
         links:
-          - {href: '{{ template "etcd.link" (index .Alerts 0).Annotations.runbook_url }}', text: Runbook}
-          - {href: '{{ template "etcd.link" (index .Alerts 0).Annotations.status_url }}', text: Status page}
-          - {href: '{{ template "etcd.link" (index .Alerts 0).Annotations.dashboard_url }}', text: Dashboard}
+          - {href: '{{ template "etcd.link" (index (or .Alerts.Firing .Alerts) 0).Annotations.runbook_url }}', text: Runbook}
+          - {href: '{{ template "etcd.link" (index (or .Alerts.Firing .Alerts) 0).Annotations.status_url }}', text: Status page}
+          - {href: '{{ template "etcd.link" (index (or .Alerts.Firing .Alerts) 0).Annotations.dashboard_url }}', text: Dashboard}
           - {href: '{{ template "etcd.silence" . }}', text: Silence}
         details:
           firing: '{{ template "etcd.text.alerts" .Alerts.Firing }}'
