@@ -591,8 +591,8 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              The leader of {{ $labels.cluster }} changed at least {{ $value | printf "%.0f" }} times within an hour. Each change blocks
-              writes until there is a new leader.
+              The leader of {{ $labels.cluster }} changed at least {{ $value | printf "%.0f" }} times within an hour, including any
+              planned handovers. Writes wait for each new leader.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1265,6 +1265,21 @@ spec:
               or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
             )
 
+        # The data has stopped growing, or grows at less than a fifth of its earlier rate.
+        - record: etcd_monitor:db_growth_paused
+          expr: max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
+
+        # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
+        # yields a forecast. That series is left running, so that new growth alerts at once.
+        # Tested in rules/tests/exporter_filling.yml.
+        - record: etcd_monitor:db_growth_undone
+          expr: |-
+            etcd_monitor:db_growth_paused
+            and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
+            and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
+            # The quota applies to the file.
+            and etcd_monitor:db_file_burst_ratio == 0 and etcd_monitor:db_file_ratio <= 0.95
+
         # While the file is growing, the value is the exporter's own forecast, which the page and the
         # dashboards also show.
         # Tested in rules/tests/exporter_growth.yml and exporter_filling.yml.
@@ -1278,13 +1293,16 @@ spec:
               )
               or max by (cluster, member) (etcd_monitor:db_filling_seconds)
             , 60)
+            unless on (cluster, member) etcd_monitor:db_growth_undone
           labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is filling up.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}At its recent growth rate, {{ $labels.member }} will reach its quota in about
+              {{ if $value }}{{ if printf "etcd_monitor:db_growth_paused{cluster=%q,member=%q}" $labels.cluster $labels.member | query -}}
+              The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }}
+              {{ $labels.member }} will reach its quota in about
               {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}
               {{- else }}{{ $labels.member }} has little or no room left{{ end }}.
               At the quota, {{ $labels.cluster }} will reject writes.
@@ -1295,8 +1313,8 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # Exists if a database that is filling up has less than a quarter of an hour left, and its
-        # file is over half the quota and still growing. The value is at least a minute, because 0
-        # marks a held page.
+        # file is over half the quota and still growing, or growth that was compacted away has resumed.
+        # The value is at least a minute, because 0 marks a held page.
         # Tested in rules/tests/exporter_filling.yml.
         - record: etcd_monitor:db_seconds_left
           expr: >-
@@ -1305,7 +1323,10 @@ spec:
             , 60), 60)
             and on (cluster, member) etcd_monitor:db_filling_seconds
             and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
-            and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+            and on (cluster, member) (
+              etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+              or (last_over_time(etcd_monitor:db_growth_undone[10m]) unless etcd_monitor:db_growth_paused)
+            )
 
         # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
         # and does not repeat an old forecast.
@@ -1318,6 +1339,7 @@ spec:
               # Little time was left just now, as between two batches of writes.
               etcd_monitor:db_file_ratio > 0.5
               and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+              unless etcd_monitor:db_growth_undone
             )
 
         # Tested in rules/tests/exporter_filling.yml.
@@ -1686,6 +1708,35 @@ spec:
               or etcd_monitor:probes_failed:rate5m * 0
             )
 
+        # Members that have just restarted, although no scrape saw them down.
+        - record: etcd_monitor:member_restarted
+          expr: |-
+            group by (cluster, member) (
+              resets(etcd_monitor_member_cpu_seconds_total[8m]) == 1
+              # A slow crash loop.
+              unless (resets(etcd_monitor_member_cpu_seconds_total[1h]) >= 3 and resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1)
+            )
+            unless on (cluster, member) min_over_time(etcd_monitor_member_up[8m]) == 0
+            # A fast crash loop or an outage.
+            unless on (cluster) (resets(etcd_monitor_member_cpu_seconds_total[8m]) > 1 or min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0)
+
+        # The part of the bad probes that is due to one restart between two scrapes. These probes still
+        # use up the error budget, because the restart may be the first of a crash loop. For the same
+        # reason, the alerts subtract them only when `for` is about to elapse.
+        # Tested in internal/ruletest/restarts_test.go.
+        - record: etcd_monitor:probes_restart:rate5m
+          expr: |-
+            (
+              sum by (cluster, member, op) (
+                rate(etcd_monitor_probe_errors_total{reason=~"refused|unreachable|timeout|no_leader|other"}[5m])
+                # The failures were brief and are over.
+                and changes(etcd_monitor_probe_errors_total[5m]) <= 3
+                and irate(etcd_monitor_probe_errors_total[5m]) == 0
+              )
+              and on (cluster, member) etcd_monitor:member_restarted
+            )
+            or on (cluster, member, op) 0 * etcd_monitor:probes:rate5m
+
         # The fraction of probes that were slow or failed, for the median member: clients
         # can switch to another member. One slow or dead member has its own alerts;
         # once half of them are affected, the service is.
@@ -1778,6 +1829,13 @@ spec:
               )
               unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
             )
+            # So are restarts.
+            unless on (cluster, op) (
+              quantile by (cluster, op) (0.5,
+                (etcd_monitor:probes_bad:rate5m - etcd_monitor:probes_restart:rate5m) / etcd_monitor:probes:rate5m
+              ) <= 14.4 * 0.001
+              and on (cluster, op) etcd_monitor:probes_bad:fast_burn offset 2m
+            )
 
         # Tested in rules/tests/exporter_burn.yml.
         - alert: EtcdLatencySLOBurn
@@ -1812,7 +1870,8 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # An outage that had its own alert stays in the long windows after its repair. It
-        # counts only if the failures go on.
+        # counts only if the failures go on. A single restart of each member is subtracted: its rate
+        # lasts for a sixth of the 30 minutes.
         - alert: EtcdLatencySLOBurn
           expr: >-
             etcd_monitor:probes_bad:ratio6h > 6 * 0.001
@@ -1822,6 +1881,14 @@ spec:
             unless on (cluster, op) (
               etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
               and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
+            )
+            unless on (cluster, op) (
+              quantile by (cluster, op) (0.5,
+                (avg_over_time(etcd_monitor:probes_bad:rate5m[30m]) - max_over_time(etcd_monitor:probes_restart:rate5m[30m]) / 6)
+                / avg_over_time(etcd_monitor:probes:rate5m[30m])
+              ) <= 6 * 0.001
+              and on (cluster, op) min_over_time(etcd_monitor:probes_bad:ratio30m[15m]) > 6 * 0.001
+              unless on (cluster) resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
             )
           for: 15m
           labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -2184,7 +2251,7 @@ spec:
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
               On {{ $labels.member }} in {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second are taking more than
-              100ms to apply. The member's log shows them.
+              100ms. etcd also counts those that only waited, for example for the leader or the disk. The member's log shows them.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -2192,7 +2259,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
     # Requests of real clients: unary calls of etcd's own services. Streams are left
-    # out, because a watch or lease stream that a client closes ends with an error
+    # out, because any stream that a client closes early may end with an error
     # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
     # etcd's failures. etcd 3.5 and 3.6 may report a cancelled request as Unknown, which
     # still counts because real timeouts may have that code too.
@@ -2202,21 +2269,21 @@ spec:
           expr: >-
             sum by (cluster) (max by (cluster, member, service, method, code) (
               rate(etcd_monitor_member_grpc_requests_total{
-                service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+                service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
               }[5m])
               or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-                exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+                exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
               }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
             ))
         - record: etcd_monitor:grpc_errors:rate5m
           expr: >-
             sum by (cluster) (max by (cluster, member, service, method, code) (
               rate(etcd_monitor_member_grpc_requests_total{
-                service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+                service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
                 code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
               }[5m])
               or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-                exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+                exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
                 code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
               }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
             ))

@@ -105,6 +105,21 @@ groups:
             or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
           )
 
+      # The data has stopped growing, or grows at less than a fifth of its earlier rate.
+      - record: etcd_monitor:db_growth_paused
+        expr: max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
+
+      # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
+      # yields a forecast. That series is left running, so that new growth alerts at once.
+      # Tested in rules/tests/exporter_filling.yml.
+      - record: etcd_monitor:db_growth_undone
+        expr: |-
+          etcd_monitor:db_growth_paused
+          and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
+          and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
+          # The quota applies to the file.
+          and etcd_monitor:db_file_burst_ratio == 0 and etcd_monitor:db_file_ratio <= 0.95
+
       # While the file is growing, the value is the exporter's own forecast, which the page and the
       # dashboards also show.
       # Tested in rules/tests/exporter_growth.yml and exporter_filling.yml.
@@ -118,13 +133,16 @@ groups:
             )
             or max by (cluster, member) (etcd_monitor:db_filling_seconds)
           , 60)
+          unless on (cluster, member) etcd_monitor:db_growth_undone
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ if $value }}At its recent growth rate, {{ $labels.member }} will reach its quota in about
+            {{ if $value }}{{ if printf "etcd_monitor:db_growth_paused{cluster=%q,member=%q}" $labels.cluster $labels.member | query -}}
+            The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }}
+            {{ $labels.member }} will reach its quota in about
             {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}
             {{- else }}{{ $labels.member }} has little or no room left{{ end }}.
             At the quota, {{ $labels.cluster }} will reject writes.
@@ -135,8 +153,8 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Exists if a database that is filling up has less than a quarter of an hour left, and its
-      # file is over half the quota and still growing. The value is at least a minute, because 0
-      # marks a held page.
+      # file is over half the quota and still growing, or growth that was compacted away has resumed.
+      # The value is at least a minute, because 0 marks a held page.
       # Tested in rules/tests/exporter_filling.yml.
       - record: etcd_monitor:db_seconds_left
         expr: >-
@@ -145,7 +163,10 @@ groups:
           , 60), 60)
           and on (cluster, member) etcd_monitor:db_filling_seconds
           and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
-          and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+          and on (cluster, member) (
+            etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+            or (last_over_time(etcd_monitor:db_growth_undone[10m]) unless etcd_monitor:db_growth_paused)
+          )
 
       # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
       # and does not repeat an old forecast.
@@ -158,6 +179,7 @@ groups:
             # Little time was left just now, as between two batches of writes.
             etcd_monitor:db_file_ratio > 0.5
             and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+            unless etcd_monitor:db_growth_undone
           )
 
       # Tested in rules/tests/exporter_filling.yml.

@@ -1,6 +1,6 @@
 groups:
   # Requests of real clients: unary calls of etcd's own services. Streams are left
-  # out, because a watch or lease stream that a client closes ends with an error
+  # out, because any stream that a client closes early may end with an error
   # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
   # etcd's failures. etcd 3.5 and 3.6 may report a cancelled request as Unknown, which
   # still counts because real timeouts may have that code too.
@@ -10,21 +10,21 @@ groups:
         expr: >-
           sum by (cluster) (max by (cluster, member, service, method, code) (
             rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
             }[5m])
             or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
             }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           ))
       - record: etcd_monitor:grpc_errors:rate5m
         expr: >-
           sum by (cluster) (max by (cluster, member, service, method, code) (
             rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m])
             or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           ))

@@ -278,7 +278,8 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
           description: >-
             On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }},
-            {{ $value | printf "%.2f" }} requests per second are taking more than 100ms to apply.
+            {{ $value | printf "%.2f" }} requests per second are taking more than 100ms. etcd also counts those that
+            only waited, for example for the leader or the disk.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root

@@ -88,3 +88,50 @@ tests:
       - eval_time: 49m
         expr: group by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
         exp_samples: [{value: 1, labels: '{cluster="prod"}'}]
+
+  - name: the alerts end once the growth is compacted away, unless it returns or the file is nearly full
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="compacted",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840x43'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="compacted",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840 40x42'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="compacted",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x60'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="again",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840x39 890+30x3'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="again",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840 40x21 40+50x16 890+30x3'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="again",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x60'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="full",member="m1",instance="a:8080",job="etcd-monitor"}', values: '20+60x16 980x43'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="full",member="m1",instance="a:8080",job="etcd-monitor"}', values: '20+60x16 980 20x42'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="full",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x60'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="kept",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840x43'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="kept",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840 700x42'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="kept",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x60'}
+    promql_expr_test:
+      - eval_time: 22m
+        expr: count(ALERTS{alertname="EtcdDatabaseFillingUp"})
+        exp_samples: [{value: 8, labels: '{}'}]
+      - eval_time: 30m
+        expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp"})
+        exp_samples: [{value: 2, labels: '{cluster="full"}'}, {value: 2, labels: '{cluster="kept"}'}]
+      - eval_time: 42m
+        expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp",cluster=~"compacted|again"})
+        exp_samples: [{value: 2, labels: '{cluster="again"}'}]
+
+  - name: the warning says that the growth has paused
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100+45x12 640x27'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100+45x12 640x27'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x60'}
+    alert_rule_test:
+      - alertname: EtcdDatabaseFillingUp
+        eval_time: 34m
+        exp_alerts:
+          - exp_labels: {cluster: prod, member: m1, severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
+            exp_annotations:
+              summary: The database on m1 in etcd cluster prod is filling up.
+              description: >-
+                The growth has paused. If it resumes, m1 will reach its quota in about 43m. At the quota, prod will reject writes.
+              resolved: The database on member m1 of etcd cluster prod was filling up.
+              command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -53,7 +53,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is slow to apply requests.
               description: >-
-                On m1 in prod, 0.13 requests per second are taking more than 100ms to apply. The member's log shows them.
+                On m1 in prod, 0.13 requests per second are taking more than 100ms. etcd also counts those that only waited, for example for the leader or the disk. The member's log shows them.
               resolved: Member m1 of etcd cluster prod was slow to apply requests.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

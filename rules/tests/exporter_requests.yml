@@ -50,6 +50,7 @@ tests:
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.Watch",method="Watch",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '0+6000x100'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.Lease",method="LeaseKeepAlive",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '0+6000x100'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.Maintenance",method="Snapshot",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '0+6000x100'}
+      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="RangeStream",code="Unknown",instance="a:8080",job="etcd-monitor"}', values: '0+6000x100'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="grpc.health.v1.Health",method="Check",code="Unknown",instance="a:8080",job="etcd-monitor"}', values: '0+6000x100'}
       # All requests fail, but there is less than one per second.
       - {series: 'etcd_monitor_cluster_up{cluster="few",instance="a:8080",job="etcd-monitor"}', values: '1x100'}

@@ -328,7 +328,7 @@ tests:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: slow_applies, type: high_latency}
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east is slow to apply requests.
-              description: On 10.0.0.1:2379 in east, 0.11 requests per second are taking more than 100ms to apply.
+              description: On 10.0.0.1:2379 in east, 0.11 requests per second are taking more than 100ms. etcd also counts those that only waited, for example for the leader or the disk.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -337,7 +337,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_applies, type: high_latency}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is slow to apply requests.
-              description: On m1 in prod, 0.21 requests per second are taking more than 100ms to apply.
+              description: On m1 in prod, 0.21 requests per second are taking more than 100ms. etcd also counts those that only waited, for example for the leader or the disk.
               resolved: Member m1 of etcd cluster prod was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of prod/m1 in prod, as root

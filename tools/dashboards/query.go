@@ -123,7 +123,7 @@ func (s scope) quotaUsedRatio() string {
 // methods, because a stream ends whenever the client closes it, which is not an etcd error.
 const (
 	serverErrorCodes = `code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
-	unaryMethods     = `method!~"Watch|LeaseKeepAlive|Snapshot"`
+	unaryMethods     = `method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"`
 )
 
 // requests returns a query for gRPC requests per second, summed by the given labels. It counts each member's

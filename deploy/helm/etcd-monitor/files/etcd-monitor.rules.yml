@@ -397,7 +397,7 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='leader_flapping'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} The leader of {{ $labels.«cluster:» }} changed at least {{ $value | printf "%.0f" }} times within an hour. Each change blocks writes until there is a new leader.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='leader_flapping'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} The leader of {{ $labels.«cluster:» }} changed at least {{ $value | printf "%.0f" }} times within an hour, including any planned handovers. Writes wait for each new leader.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -905,6 +905,16 @@ groups:
             # It continues until the file shrinks.
             or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
           )
+      - record: etcd_monitor:db_growth_paused
+        expr: |-
+          max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
+      - record: etcd_monitor:db_growth_undone
+        expr: |-
+          etcd_monitor:db_growth_paused
+          and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
+          and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
+          # The quota applies to the file.
+          and etcd_monitor:db_file_burst_ratio == 0 and etcd_monitor:db_file_ratio <= 0.95
       - alert: EtcdDatabaseFillingUp
         expr: |-
           round(
@@ -915,11 +925,12 @@ groups:
             )
             or max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_filling_seconds)
           , 60)
+          unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_growth_undone
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}At its recent growth rate, {{ $labels.member }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} {{- else }}{{ $labels.member }} has little or no room left{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ if printf "etcd_monitor:db_growth_paused{«cluster:»=%q«keep:,LABEL=%q»,member=%q}" $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query -}} The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }} {{ $labels.member }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} {{- else }}{{ $labels.member }} has little or no room left{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -930,7 +941,10 @@ groups:
         expr: |-
           clamp_min(round(
             min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
-          , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+          , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») (
+            etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+            or (last_over_time(etcd_monitor:db_growth_undone[10m]) unless etcd_monitor:db_growth_paused)
+          )
       - record: etcd_monitor:db_endangered
         expr: |-
           # The file is nearly full.
@@ -939,6 +953,7 @@ groups:
             # Little time was left just now, as between two batches of writes.
             etcd_monitor:db_file_ratio > 0.5
             and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+            unless etcd_monitor:db_growth_undone
           )
       - alert: EtcdDatabaseFillingUp
         expr: |-
@@ -1265,6 +1280,28 @@ groups:
             # Ignored failures count as 0.
             or etcd_monitor:probes_failed:rate5m * 0
           )
+      - record: etcd_monitor:member_restarted
+        expr: |-
+          group by («cluster:», member«keep:, LABEL») (
+            resets(etcd_monitor_member_cpu_seconds_total[8m]) == 1
+            # A slow crash loop.
+            unless (resets(etcd_monitor_member_cpu_seconds_total[1h]) >= 3 and resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1)
+          )
+          unless on («cluster:», member«keep:, LABEL») min_over_time(etcd_monitor_member_up[8m]) == 0
+          # A fast crash loop or an outage.
+          unless on («cluster:»«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[8m]) > 1 or min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0)
+      - record: etcd_monitor:probes_restart:rate5m
+        expr: |-
+          (
+            sum by («cluster:», member, op«keep:, LABEL») (
+              rate(etcd_monitor_probe_errors_total{reason=~"refused|unreachable|timeout|no_leader|other"}[5m])
+              # The failures were brief and are over.
+              and changes(etcd_monitor_probe_errors_total[5m]) <= 3
+              and irate(etcd_monitor_probe_errors_total[5m]) == 0
+            )
+            and on («cluster:», member«keep:, LABEL») etcd_monitor:member_restarted
+          )
+          or on («cluster:», member, op«keep:, LABEL») 0 * etcd_monitor:probes:rate5m
       - record: etcd_monitor:probes_bad:ratio5m
         expr: |-
           quantile by («cluster:», op«keep:, LABEL») (0.5, etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
@@ -1325,6 +1362,13 @@ groups:
             )
             unless on («cluster:»«keep:, LABEL») min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
           )
+          # So are restarts.
+          unless on («cluster:», op«keep:, LABEL») (
+            quantile by («cluster:», op«keep:, LABEL») (0.5,
+              (etcd_monitor:probes_bad:rate5m - etcd_monitor:probes_restart:rate5m) / etcd_monitor:probes:rate5m
+            ) <= 14.4 * 0.001
+            and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:fast_burn offset 2m
+          )
       - alert: EtcdLatencySLOBurn
         expr: |-
           # starts
@@ -1357,6 +1401,13 @@ groups:
           etcd_monitor:probes_bad:ratio6h > 6 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio30m > 6 * 0.001 and on («cluster:», op«keep:, LABEL») sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h) unless on («cluster:», op«keep:, LABEL») (
             etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
             and on («cluster:»«keep:, LABEL») last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
+          ) unless on («cluster:», op«keep:, LABEL») (
+            quantile by («cluster:», op«keep:, LABEL») (0.5,
+              (avg_over_time(etcd_monitor:probes_bad:rate5m[30m]) - max_over_time(etcd_monitor:probes_restart:rate5m[30m]) / 6)
+              / avg_over_time(etcd_monitor:probes:rate5m[30m])
+            ) <= 6 * 0.001
+            and on («cluster:», op«keep:, LABEL») min_over_time(etcd_monitor:probes_bad:ratio30m[15m]) > 6 * 0.001
+            unless on («cluster:»«keep:, LABEL») resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
           )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -1627,7 +1678,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow to apply requests.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_applies',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} On {{ $labels.member }} in {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second are taking more than 100ms to apply. The member's log shows them.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_applies',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} On {{ $labels.member }} in {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second are taking more than 100ms. etcd also counts those that only waited, for example for the leader or the disk. The member's log shows them.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow to apply requests.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -1640,21 +1691,21 @@ groups:
         expr: |-
           sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, service, method, code«keep:, LABEL») (
             rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
             }[5m])
             or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
             }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           ))
       - record: etcd_monitor:grpc_errors:rate5m
         expr: |-
           sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, service, method, code«keep:, LABEL») (
             rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m])
             or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
           )) or on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m * 0

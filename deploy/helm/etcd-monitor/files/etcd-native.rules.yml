@@ -368,7 +368,7 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            The leader of {{ $labels.«cluster:» }} changed at least {{ $value | printf "%.0f" }} times within an hour. Each change blocks writes until there is a new leader.
+            The leader of {{ $labels.«cluster:» }} changed at least {{ $value | printf "%.0f" }} times within an hour, including any planned handovers. Writes wait for each new leader.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
@@ -631,7 +631,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is slow to apply requests.'
           description: >-
-            On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second are taking more than 100ms to apply.
+            On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second are taking more than 100ms. etcd also counts those that only waited, for example for the leader or the disk.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow to apply requests.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
@@ -1215,16 +1215,26 @@ groups:
             # It continues until the file shrinks.
             or (etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m]))
           )
+      - record: etcd_server:db_growth_paused
+        expr: |-
+          max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
+      - record: etcd_server:db_growth_undone
+        expr: |-
+          etcd_server:db_growth_paused
+          and etcd_server:db_data_ratio < 0.9 * max_over_time(etcd_server:db_data_ratio[2h])
+          and etcd_server:db_data_ratio < (min_over_time(etcd_server:db_data_ratio[2h]) + etcd_server:db_file_ratio) / 2
+          # The quota applies to the file.
+          and etcd_server:db_file_burst_ratio == 0 and etcd_server:db_file_ratio <= 0.95
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            round(etcd_server:db_filling_seconds, 60)
+            round(etcd_server:db_filling_seconds unless etcd_server:db_growth_undone, 60)
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            {{ if $value }}At its recent growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} {{- else }}{{ or $labels.member $labels.pod $labels.instance }} has little or no room left{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
+            {{ if $value }}{{ if printf "etcd_server:db_growth_paused{«cluster:»=%q«keep:,LABEL=%q»,instance=%q} or etcd_server:db_growth_paused{job=%q,instance=%q}" $labels.«cluster:»«keep: $labels.LABEL» $labels.instance $labels.«cluster:» $labels.instance | query -}} The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }} {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} {{- else }}{{ or $labels.member $labels.pod $labels.instance }} has little or no room left{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
@@ -1235,15 +1245,18 @@ groups:
         expr: |-
           # Less than a quarter of an hour is left.
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
-          # The file is over half the quota, and is still growing.
+          # The file is over half the quota, and is still growing, or growth that was compacted away has resumed.
           and etcd_server:db_file_ratio > 0.5
-          and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
+          and (
+            etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
+            or (last_over_time(etcd_server:db_growth_undone[10m]) unless etcd_server:db_growth_paused)
+          )
       - record: etcd_server:db_endangered
         expr: |-
           # The file is nearly full.
           etcd_server:db_file_ratio > 0.95
           # Little time was left just now, as between two batches of writes.
-          or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60)
+          or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60 unless etcd_server:db_growth_undone)
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
