@@ -188,35 +188,6 @@ groups:
             or etcd_monitor:probes_failed:rate5m * 0
           )
 
-      # Members that have just restarted, although no scrape saw them down.
-      - record: etcd_monitor:member_restarted
-        expr: |-
-          group by (cluster, member) (
-            resets(etcd_monitor_member_cpu_seconds_total[8m]) == 1
-            # A slow crash loop.
-            unless (resets(etcd_monitor_member_cpu_seconds_total[1h]) >= 3 and resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1)
-          )
-          unless on (cluster, member) min_over_time(etcd_monitor_member_up[8m]) == 0
-          # A fast crash loop or an outage.
-          unless on (cluster) (resets(etcd_monitor_member_cpu_seconds_total[8m]) > 1 or min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0)
-
-      # The part of the bad probes that is due to one restart between two scrapes. These probes still
-      # use up the error budget, because the restart may be the first of a crash loop. For the same
-      # reason, the alerts subtract them only when `for` is about to elapse.
-      # Tested in internal/ruletest/restarts_test.go.
-      - record: etcd_monitor:probes_restart:rate5m
-        expr: |-
-          (
-            sum by (cluster, member, op) (
-              rate(etcd_monitor_probe_errors_total{reason=~"refused|unreachable|timeout|no_leader|other"}[5m])
-              # The failures were brief and are over.
-              and changes(etcd_monitor_probe_errors_total[5m]) <= 3
-              and irate(etcd_monitor_probe_errors_total[5m]) == 0
-            )
-            and on (cluster, member) etcd_monitor:member_restarted
-          )
-          or on (cluster, member, op) 0 * etcd_monitor:probes:rate5m
-
       # The fraction of probes that were slow or failed, for the median member: clients
       # can switch to another member. One slow or dead member has its own alerts;
       # once half of them are affected, the service is.
@@ -350,8 +321,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # An outage that had its own alert stays in the long windows after its repair. It
-      # counts only if the failures go on. A single restart of each member is subtracted: its rate
-      # lasts for a sixth of the 30 minutes.
+      # counts only if the failures go on. A single restart of each member does not count either.
       - alert: EtcdLatencySLOBurn
         expr: >-
           etcd_monitor:probes_bad:ratio6h > 6 * 0.001
@@ -363,12 +333,8 @@ groups:
             and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
           )
           unless on (cluster, op) (
-            quantile by (cluster, op) (0.5,
-              (avg_over_time(etcd_monitor:probes_bad:rate5m[30m]) - max_over_time(etcd_monitor:probes_restart:rate5m[30m]) / 6)
-              / avg_over_time(etcd_monitor:probes:rate5m[30m])
-            ) <= 6 * 0.001
+            etcd_monitor:probes_bad_without_restart:ratio30m <= 6 * 0.001
             and on (cluster, op) min_over_time(etcd_monitor:probes_bad:ratio30m[15m]) > 6 * 0.001
-            unless on (cluster) resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
           )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}

@@ -1096,6 +1096,36 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-restarts
+    rules:
+      - record: etcd_monitor:member_restarted
+        expr: |-
+          group by («cluster:», member«keep:, LABEL») (
+            resets(etcd_monitor_member_cpu_seconds_total[8m]) == 1
+            # A slow crash loop.
+            unless (resets(etcd_monitor_member_cpu_seconds_total[1h]) >= 3 and resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1)
+          )
+          unless on («cluster:», member«keep:, LABEL») min_over_time(etcd_monitor_member_up[8m]) == 0
+          # A fast crash loop or an outage.
+          unless on («cluster:»«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[8m]) > 1 or min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0)
+      - record: etcd_monitor:probes_restart:rate5m
+        expr: |-
+          (
+            sum by («cluster:», member, op«keep:, LABEL») (
+              rate(etcd_monitor_probe_errors_total{reason=~"refused|unreachable|timeout|no_leader|other"}[5m])
+              # The failures were brief and are over.
+              and changes(etcd_monitor_probe_errors_total[5m]) <= 3
+              and irate(etcd_monitor_probe_errors_total[5m]) == 0
+            )
+            and on («cluster:», member«keep:, LABEL») etcd_monitor:member_restarted
+          )
+          or on («cluster:», member, op«keep:, LABEL») 0 * etcd_monitor:probes:rate5m
+      - record: etcd_monitor:probes_bad_without_restart:ratio30m
+        expr: |-
+          quantile by («cluster:», op«keep:, LABEL») (0.5,
+            (avg_over_time(etcd_monitor:probes_bad:rate5m[30m]) - max_over_time(etcd_monitor:probes_restart:rate5m[30m]) / 6)
+            / avg_over_time(etcd_monitor:probes:rate5m[30m])
+          ) unless on («cluster:»«keep:, LABEL») resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
   - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
     rules:
       - record: etcd_monitor:latency_bound
@@ -1280,28 +1310,6 @@ groups:
             # Ignored failures count as 0.
             or etcd_monitor:probes_failed:rate5m * 0
           )
-      - record: etcd_monitor:member_restarted
-        expr: |-
-          group by («cluster:», member«keep:, LABEL») (
-            resets(etcd_monitor_member_cpu_seconds_total[8m]) == 1
-            # A slow crash loop.
-            unless (resets(etcd_monitor_member_cpu_seconds_total[1h]) >= 3 and resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1)
-          )
-          unless on («cluster:», member«keep:, LABEL») min_over_time(etcd_monitor_member_up[8m]) == 0
-          # A fast crash loop or an outage.
-          unless on («cluster:»«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[8m]) > 1 or min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0)
-      - record: etcd_monitor:probes_restart:rate5m
-        expr: |-
-          (
-            sum by («cluster:», member, op«keep:, LABEL») (
-              rate(etcd_monitor_probe_errors_total{reason=~"refused|unreachable|timeout|no_leader|other"}[5m])
-              # The failures were brief and are over.
-              and changes(etcd_monitor_probe_errors_total[5m]) <= 3
-              and irate(etcd_monitor_probe_errors_total[5m]) == 0
-            )
-            and on («cluster:», member«keep:, LABEL») etcd_monitor:member_restarted
-          )
-          or on («cluster:», member, op«keep:, LABEL») 0 * etcd_monitor:probes:rate5m
       - record: etcd_monitor:probes_bad:ratio5m
         expr: |-
           quantile by («cluster:», op«keep:, LABEL») (0.5, etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
@@ -1402,12 +1410,8 @@ groups:
             etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
             and on («cluster:»«keep:, LABEL») last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
           ) unless on («cluster:», op«keep:, LABEL») (
-            quantile by («cluster:», op«keep:, LABEL») (0.5,
-              (avg_over_time(etcd_monitor:probes_bad:rate5m[30m]) - max_over_time(etcd_monitor:probes_restart:rate5m[30m]) / 6)
-              / avg_over_time(etcd_monitor:probes:rate5m[30m])
-            ) <= 6 * 0.001
+            etcd_monitor:probes_bad_without_restart:ratio30m <= 6 * 0.001
             and on («cluster:», op«keep:, LABEL») min_over_time(etcd_monitor:probes_bad:ratio30m[15m]) > 6 * 0.001
-            unless on («cluster:»«keep:, LABEL») resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
           )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
