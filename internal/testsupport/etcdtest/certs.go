@@ -3,7 +3,9 @@ package etcdtest
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"os"
 )
 
 // certs holds the certificates of one cluster.
@@ -88,6 +90,12 @@ func (c *Cluster) tlsFlags() []string {
 // CA returns the certificate authority of the cluster, which can issue more
 // certificates. It is nil without TLS.
 func (c *Cluster) CA() *CA { return c.certs.ca }
+
+// ReplaceServerCert moves the files over those of the members, which present the certificate from their next
+// handshake on.
+func (c *Cluster) ReplaceServerCert(pair KeyPair) error {
+	return errors.Join(os.Rename(pair.CertFile, c.certs.server.CertFile), os.Rename(pair.KeyFile, c.certs.server.KeyFile))
+}
 
 // ClientCert returns a client certificate that the members accept. It is empty
 // without TLS.

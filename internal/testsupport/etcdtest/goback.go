@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"go.etcd.io/bbolt"
 	"go.uber.org/zap"
@@ -17,7 +18,7 @@ import (
 // it preserves the cluster and member IDs. A non-zero bump is added to the snapshot's revision, as with
 // etcdutl's --bump-revision.
 func (c *Cluster) Rewind(ctx context.Context, path string, bump uint64) error {
-	members := c.Members()
+	members := slices.DeleteFunc(c.Members(), (*Member).Removed)
 	err := runConcurrently(members, func(m *Member) error {
 		if err := errors.Join(m.Kill(), os.RemoveAll(m.dataDir)); err != nil || path == "" {
 			return err

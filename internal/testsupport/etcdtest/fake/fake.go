@@ -31,7 +31,6 @@ const ClusterID = 0xfa4e
 
 // Cluster is a set of fake members that share a member list and a leader.
 type Cluster struct {
-	id      uint64
 	servers []*Server
 
 	mu           sync.Mutex    // guards the fields below
@@ -60,7 +59,7 @@ func Fleet(t testing.TB, clusters, n int) []*Cluster {
 
 func newCluster(t testing.TB, id uint64, n int) *Cluster {
 	t.Helper()
-	c := &Cluster{id: id, view: view{leader: memberID(0), term: 2, revision: 1}, changed: make(chan struct{})}
+	c := &Cluster{view: view{id: id, leader: memberID(0), term: 2, revision: 1}, changed: make(chan struct{})}
 	for i := range n {
 		s, err := newServer(t, c, memberID(i), fmt.Sprintf("fake-%d", i))
 		if err != nil {
@@ -78,12 +77,15 @@ func newCluster(t testing.TB, id uint64, n int) *Cluster {
 
 func memberID(i int) uint64 { return uint64(0xa000 + i) }
 
-// EnableTLS makes the member use TLS. Call it before anything connects to it.
+// EnableTLS makes the member use TLS. Make the first call before anything connects to it. Later calls
+// replace the certificate.
 func (s *Server) EnableTLS(config *tls.Config) {
 	config = config.Clone()
 	config.NextProtos = []string{"h2", "http/1.1"}
-	s.port.tls.Store(config)
-	s.URL = "https://" + s.port.addr
+	before := s.port.tls.Swap(config)
+	if before == nil {
+		s.URL = "https://" + s.port.addr
+	}
 }
 
 // Server returns member i, counted from 0.
@@ -139,7 +141,7 @@ func (c *Cluster) Calls() map[string]int {
 
 func (c *Cluster) header(member uint64) *pb.ResponseHeader {
 	v := c.viewOf(member)
-	return &pb.ResponseHeader{ClusterId: c.id, MemberId: member, Revision: v.revision, RaftTerm: v.term}
+	return &pb.ResponseHeader{ClusterId: v.id, MemberId: member, Revision: v.revision, RaftTerm: v.term}
 }
 
 // status returns a member's default Status response, before any script is applied.

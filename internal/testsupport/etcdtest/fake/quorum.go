@@ -22,6 +22,7 @@ const (
 
 // view is the replicated cluster state as one member sees it.
 type view struct {
+	id           uint64 // of the cluster
 	leader, term uint64
 	revision     int64
 	noSpace      bool
@@ -81,6 +82,9 @@ func (c *Cluster) Heal() {
 
 // SetNoSpace raises or disarms the NOSPACE alarm on all members. While the alarm is active, Put is rejected.
 func (c *Cluster) SetNoSpace(raised bool) { c.change(func() { c.noSpace = raised }) }
+
+// Restore takes the cluster back to its first revision, and gives it that ID.
+func (c *Cluster) Restore(id uint64) { c.change(func() { c.id, c.revision = id, 1 }) }
 
 // Elect makes member i the leader of the next term.
 func (c *Cluster) Elect(i int) { c.change(func() { c.leader, c.term = memberID(i), c.term+1 }) }

@@ -48,6 +48,8 @@ type Script struct {
 	Learner bool
 	// Token, if set, is the auth token that Authenticate returns and that other calls must present.
 	Token string
+	// Logins, if set, checks passwords, tokens and permissions. The members of a cluster share it.
+	Logins *Logins
 }
 
 // Server is one fake member.
@@ -194,11 +196,17 @@ func (s *Server) intercept(ctx context.Context, req any, info *grpc.UnaryServerI
 			return nil, status.Error(codes.Unauthenticated, "etcdserver: invalid auth token")
 		}
 	}
+	if err := script.Logins.checkToken(ctx, s.ID, req); err != nil {
+		return nil, err
+	}
 	if f := script.fault(method, req); f != nil {
 		answer, err := f.Answer(ctx)
 		return rawResponse(answer), err
 	}
 	if err := s.awaitQuorum(ctx, req); err != nil {
+		return nil, err
+	}
+	if err := script.Logins.checkPermission(req); err != nil {
 		return nil, err
 	}
 	resp, err := handle(ctx, req)

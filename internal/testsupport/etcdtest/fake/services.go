@@ -81,8 +81,17 @@ func (s services) MemberList(context.Context, *pb.MemberListRequest) (*pb.Member
 	return r, nil
 }
 
-func (s services) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
-	return &pb.AuthenticateResponse{Header: s.cluster.header(s.ID), Token: s.script().Token}, nil
+func (s services) Authenticate(_ context.Context, req *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+	script := s.script()
+	if script.Logins == nil {
+		return &pb.AuthenticateResponse{Header: s.cluster.header(s.ID), Token: script.Token}, nil
+	}
+	if script.Learner {
+		return nil, errLearner
+	}
+
+	token, err := script.Logins.issue(req.GetPassword())
+	return &pb.AuthenticateResponse{Header: s.cluster.header(s.ID), Token: token}, err
 }
 
 func (s services) LeaseGrant(_ context.Context, req *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
