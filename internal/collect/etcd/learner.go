@@ -37,23 +37,65 @@ func (s *logins) remove(l *login) {
 // fromVoter returns a token for a learner, other than stale. A learner accepts no logins, but
 // knows the tokens of the others: JWTs by their signature, and simple tokens because logins are
 // replicated. It keeps those in memory, so after a restart of the learner a new login is needed.
+// If it does not know the newest token, it knows no older one either.
 func (s *logins) fromVoter(ctx context.Context, stale string) (string, error) {
+	voters := s.voters()
+	for {
+		if token := newestToken(s.voters()); token != "" && token != stale {
+			return token, nil
+		}
+		if len(voters) == 0 || ctx.Err() != nil {
+			return "", errNoVoter
+		}
+
+		next := voters[0]
+		voters = voters[1:]
+		if !next.login.isLearner() { // Its own login may have shown that by now.
+			next.login.ensure(ctx, next.token)
+			background.Sleep(ctx, applyPause)
+		}
+	}
+}
+
+// voterLogin is the state of a login at one moment.
+type voterLogin struct {
+	login         *login
+	token         string
+	issued, tried time.Time
+}
+
+// voters returns the logins at voting members in the order in which to try them. Those with a connection come
+// first, and take turns, so that one whose tokens are of no use cannot keep the others from being asked.
+func (s *logins) voters() []voterLogin {
 	s.mu.Lock()
 	all := slices.Clone(s.all)
 	s.mu.Unlock()
+
+	var connected, others []voterLogin
 	for _, l := range all {
-		if l.isLearner() {
-			continue
-		}
-		token := l.current()
-		if token == "" || token == stale {
-			l.ensure(ctx, token)
-			background.Sleep(ctx, applyPause)
-			token = l.current()
-		}
-		if token != "" && token != stale {
-			return token, nil
+		l.mu.Lock()
+		voter := voterLogin{login: l, token: l.token, issued: l.issued, tried: l.tried}
+		l.mu.Unlock()
+
+		switch {
+		case l.isLearner():
+		case l.conn.Connected():
+			connected = append(connected, voter)
+		default:
+			others = append(others, voter)
 		}
 	}
-	return "", errNoVoter
+
+	slices.SortStableFunc(connected, func(a, b voterLogin) int { return a.tried.Compare(b.tried) })
+	return append(connected, others...)
+}
+
+func newestToken(voters []voterLogin) string {
+	var newest voterLogin
+	for _, voter := range voters {
+		if voter.token != "" && !voter.issued.Before(newest.issued) {
+			newest = voter
+		}
+	}
+	return newest.token
 }

@@ -38,8 +38,9 @@ type login struct {
 
 	mu       sync.Mutex // guards the fields below
 	token    string
-	link     *link // on which the token was issued
-	learner  bool  // the member accepts no logins
+	link     *link     // on which the token was issued
+	learner  bool      // the member accepts no logins
+	issued   time.Time // when the token was received
 	tried    time.Time
 	checked  time.Time // when CheckLogin was last due
 	err      error
@@ -120,7 +121,7 @@ func (l *login) try(done chan struct{}) {
 	defer l.mu.Unlock()
 	l.inFlight, l.err = nil, err
 	if err == nil {
-		l.token, l.link = token, link
+		l.token, l.link, l.issued = token, link, time.Now()
 	}
 }
 
