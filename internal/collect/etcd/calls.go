@@ -72,15 +72,23 @@ func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failu
 	return &st, nil
 }
 
-// Member returns the ID of the member that answers, 0 if it does not reveal it. It does
-// not log in, which would cost the cluster a raft proposal, but uses the token of another
-// connection to the same address.
-func (c *Conn) Member(ctx context.Context, other *Conn) cluster.ID {
-	resp, err := c.Maintenance.Status(other.authorize(ctx), &pb.StatusRequest{})
-	if err != nil {
-		return 0
+// Identify returns the member that answers, or the zero value and an error. It does not log in, which would
+// cost the cluster a raft proposal, but uses the token of a connection to the same address.
+func (c *Conn) Identify(ctx context.Context, tokenOf *Conn) (cluster.Identity, error) {
+	ctx, cancel := context.WithTimeout(tokenOf.authorize(ctx), c.opts.LinearizableTimeout)
+	defer cancel()
+
+	var resp interface{ GetHeader() *pb.ResponseHeader }
+	resp, err := c.Maintenance.Status(ctx, &pb.StatusRequest{})
+	if err != nil && reasonOf(err) == cluster.ReasonDenied { // Some releases allow Status only to root.
+		resp, err = c.Cluster.MemberList(ctx, &pb.MemberListRequest{})
 	}
-	return cluster.ID(resp.GetHeader().GetMemberId())
+	if err = Identified(resp, err); err != nil {
+		return cluster.Identity{}, err
+	}
+
+	h := resp.GetHeader()
+	return cluster.Identity{Cluster: cluster.ID(h.GetClusterId()), Member: cluster.ID(h.GetMemberId())}, nil
 }
 
 // ConfirmingRead makes a linearizable Range that counts one key. If it is served,
@@ -123,6 +131,12 @@ func (c *Conn) ConfirmingRead(ctx context.Context) cluster.Read {
 		}
 		return cluster.Read{Outcome: cluster.ReadFailed, Failure: *f, Took: time.Since(sent)}
 	}
+}
+
+// latestRevision returns the revision of the cluster, from a linearizable Range that counts the key.
+func (c *Conn) latestRevision(ctx context.Context, key string) (int64, error) {
+	resp, err := Ask(ctx, c, c.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true})
+	return resp.GetHeader().GetRevision(), Identified(resp, err)
 }
 
 func served(resp *pb.RangeResponse, took time.Duration) cluster.Read {

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -129,7 +130,8 @@ func certificateOf(x *x509.Certificate, c cluster.Certificate) cluster.Certifica
 }
 
 // Certificates returns the certificates last seen. If one endpoint or file has
-// several with the same subject, only the one that expires first is returned.
+// several with the same subject, only the one that expires next is returned. An expired
+// one is returned only if it has no valid successor.
 func (d *Dialer) Certificates() []cluster.Certificate {
 	certs := &d.trust.certificates
 	certs.mu.Lock()
@@ -138,12 +140,31 @@ func (d *Dialer) Certificates() []cluster.Certificate {
 		all = append(all, p.chain...)
 	}
 	certs.mu.Unlock()
+
+	now := time.Now()
 	slices.SortFunc(all, func(a, b cluster.Certificate) int {
 		return cmp.Or(strings.Compare(a.Endpoint, b.Endpoint), strings.Compare(a.File, b.File),
-			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Subject, b.Subject), a.NotAfter.Compare(b.NotAfter))
+			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Subject, b.Subject), nextToExpire(a, b, now))
 	})
 	return slices.CompactFunc(all, func(a, b cluster.Certificate) bool {
 		return a.Endpoint == b.Endpoint && a.File == b.File && a.Kind == b.Kind && a.Subject == b.Subject
+	})
+}
+
+// nextToExpire orders valid certificates by their expiry, and puts expired ones after them, the latest first.
+func nextToExpire(a, b cluster.Certificate, now time.Time) int {
+	if a.NotAfter.After(now) && b.NotAfter.After(now) {
+		return a.NotAfter.Compare(b.NotAfter)
+	}
+	return b.NotAfter.Compare(a.NotAfter)
+}
+
+// superseded reports whether one of the others extends the life of a CA's certificate. With the same
+// name and key, it vouches for everything that the CA has issued.
+func superseded(x *x509.Certificate, others []*x509.Certificate) bool {
+	return slices.ContainsFunc(others, func(other *x509.Certificate) bool {
+		sameCA := bytes.Equal(other.RawSubject, x.RawSubject) && bytes.Equal(other.RawSubjectPublicKeyInfo, x.RawSubjectPublicKeyInfo)
+		return sameCA && other.NotAfter.After(x.NotAfter) && !other.NotBefore.After(x.NotAfter)
 	})
 }
 
@@ -168,12 +189,13 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 	if due {
 		certs.read, certs.queued = time.Now(), true
 	}
+	lastFiles := certs.files
 	certs.mu.Unlock()
 	if !due {
 		return
 	}
 
-	files := d.trust.fileCertificates()
+	files := d.trust.fileCertificates(lastFiles)
 	certs.mu.Lock()
 	defer certs.mu.Unlock()
 	certs.files = files
@@ -227,23 +249,29 @@ func (d *Dialer) fetchCertificates(a Address) {
 	}
 }
 
-// fileCertificates reads the certificates in the configured files. A file that
-// cannot be read is skipped; connections report the error.
-func (t *trust) fileCertificates() []cluster.Certificate {
-	return append(certificatesOf(t.files.CertFile, "client"), certificatesOf(t.files.CAFile, "ca")...)
+// fileCertificates reads the certificates in the configured files. A file that cannot be read keeps its
+// last ones, because those stay in use. Connections report the error.
+func (t *trust) fileCertificates(last []cluster.Certificate) []cluster.Certificate {
+	return append(certificatesOf(t.files.CertFile, "client", last), certificatesOf(t.files.CAFile, "ca", last)...)
 }
 
-func certificatesOf(file, kind string) []cluster.Certificate {
+func certificatesOf(file, kind string, last []cluster.Certificate) []cluster.Certificate {
 	if file == "" {
 		return nil
 	}
 	found, err := textfile.ReadCertificates(file)
-	if err != nil {
-		return nil
+	if err != nil || len(found) == 0 {
+		return slices.DeleteFunc(slices.Clone(last), func(c cluster.Certificate) bool { return c.Kind != kind })
 	}
+
 	var certs []cluster.Certificate
-	for _, x := range found {
-		certs = append(certs, certificateOf(x, cluster.Certificate{File: file, Kind: kind}))
+	for i, x := range found {
+		switch {
+		case kind == "ca" && superseded(x, found):
+		case kind == "client" && i > 0 && bytes.Equal(x.RawSubject, found[0].RawSubject): // Only the first one identifies us.
+		default:
+			certs = append(certs, certificateOf(x, cluster.Certificate{File: file, Kind: kind}))
+		}
 	}
 	return certs
 }

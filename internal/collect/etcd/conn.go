@@ -29,6 +29,7 @@ type Conn struct {
 	Auth        pb.AuthClient
 
 	opts    *Options
+	trust   *trust
 	channel *channel
 	login   *login // nil without a password
 	// withheld: there is a password, but it must not be sent to this address.
@@ -44,7 +45,7 @@ func (d *Dialer) Dial(a Address) (*Conn, error) {
 		return nil, err
 	}
 	c := &Conn{
-		Address: a, opts: &d.opts, channel: ch,
+		Address: a, opts: &d.opts, trust: d.trust, channel: ch,
 		KV: pb.NewKVClient(ch), Maintenance: pb.NewMaintenanceClient(ch),
 		Cluster: pb.NewClusterClient(ch), Lease: pb.NewLeaseClient(ch), Auth: pb.NewAuthClient(ch),
 	}
@@ -66,6 +67,15 @@ func (c *Conn) Close() {
 		c.login.others.remove(c.login)
 	}
 	c.channel.close()
+}
+
+// Reconnect closes the persistent connection, so that the next call opens another. Reads in flight are
+// repeated there, and watches end.
+func (c *Conn) Reconnect() {
+	if l := c.channel.connected(); l != nil {
+		c.channel.replace(l)
+		_ = l.conn.Close() // A watch would keep it open for good.
+	}
 }
 
 // Txn returns a transaction of etcd's client that is made on this connection, once.

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -34,6 +35,9 @@ type link struct {
 	began   time.Time
 	tried   chan struct{} // closed when the attempt has ended, successfully or not
 	gone    chan struct{} // closed when there is no connection (any more)
+
+	remote   net.Addr    // set before the link is up
+	rerouted atomic.Bool // the last check of new connections reached another address than remote
 
 	mu        sync.Mutex // guards the fields below
 	conn      *http.ClientConn
@@ -78,7 +82,7 @@ func (l *link) open(ctx context.Context, dial dialFunc, config *tls.Config, time
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.conn = h2
+	l.conn, l.remote = h2, raw.RemoteAddr()
 	l.stop = context.AfterFunc(ctx, func() { _ = h2.Close() })
 	if l.ended {
 		l.stop()

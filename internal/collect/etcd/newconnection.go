@@ -43,6 +43,12 @@ func (c *Conn) AcceptsConnections() (cluster.Opt[bool], *cluster.Failure) {
 	return cluster.Known(true), last.failure // The persistent connection is newer than the check.
 }
 
+// Rerouted reports whether the last CheckNewConnection reached another IP address than the persistent connection.
+func (c *Conn) Rerouted() bool {
+	open := c.channel.connected()
+	return open != nil && open.rerouted.Load()
+}
+
 func (c *Conn) lastNewConnection() newConnection {
 	if last := c.newConnection.Load(); last != nil {
 		return *last
@@ -61,10 +67,10 @@ func (c *Conn) CheckNewConnection(ctx context.Context) error {
 		return nil // The next call opens a connection, and reports its failure.
 	}
 
-	if err := c.awaitHandshakeTurn(ctx); err != nil {
+	if err := c.AwaitHandshakeTurn(ctx); err != nil {
 		return err
 	}
-	err := c.greet(ctx)
+	err := c.greet(ctx, open)
 	proven := false
 	if err != nil {
 		proven, err = c.greetAgain(ctx, open)
@@ -75,6 +81,9 @@ func (c *Conn) CheckNewConnection(ctx context.Context) error {
 	switch {
 	case err == nil:
 		result.works = cluster.Known(true)
+		if c.trust.userChangedSince(open.began) {
+			c.Reconnect() // etcd takes the user from the certificate with which a connection was opened.
+		}
 	case notAttempted(err):
 		c.newConnection.Store(&result)
 		return err
@@ -93,7 +102,8 @@ func notAttempted(err error) bool {
 	return errors.Is(err, errAddressRefused) || isErrno(err, syscall.EMFILE, syscall.ENFILE)
 }
 
-func (c *Conn) awaitHandshakeTurn(ctx context.Context) error {
+// AwaitHandshakeTurn waits until the limit on handshakes allows an additional connection to the address.
+func (c *Conn) AwaitHandshakeTurn(ctx context.Context) error {
 	if !Secure(c.URL) {
 		return nil
 	}
@@ -118,7 +128,7 @@ func (c *Conn) greetAgain(ctx context.Context, open *link) (proven bool, err err
 
 	answeredBefore := c.answersOn(ctx, open)
 	began := time.Now()
-	err = c.greet(ctx)
+	err = c.greet(ctx, open)
 	if err == nil || !answeredBefore {
 		return false, err
 	}
@@ -140,7 +150,7 @@ func (c *Conn) answersOn(ctx context.Context, open *link) bool {
 // greet opens a connection, waits until the server speaks HTTP/2, and closes it. It makes no request, so
 // it needs no login. Less would not do: the kernel accepts connections for a process that has no file
 // descriptor left, and with TLS 1.3, a server rejects our certificate only after the handshake.
-func (c *Conn) greet(ctx context.Context) error {
+func (c *Conn) greet(ctx context.Context, open *link) error {
 	attempt, cancel := context.WithTimeout(ctx, c.channel.timeout)
 	defer cancel()
 
@@ -165,6 +175,7 @@ func (c *Conn) greet(ctx context.Context) error {
 		return fmt.Errorf("start HTTP/2: %w", err)
 	}
 
+	open.rerouted.Store(conn.RemoteAddr().String() != open.remote.String())
 	drain(conn)
 	return nil
 }

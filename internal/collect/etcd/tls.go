@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -26,6 +27,9 @@ type trust struct {
 	roots    *x509.CertPool
 	pair     *tls.Certificate
 	problems map[string]string // the last error of each file that cannot be used
+
+	user        string    // the common name in pair
+	userChanged time.Time // zero if it never has
 }
 
 // newTrust reads the files once, and returns an error if one cannot be used.
@@ -79,9 +83,28 @@ func (t *trust) currentPair() (*tls.Certificate, error) {
 		return t.pair, nil
 	}
 	t.report(t.files.CertFile, nil)
+	t.recordUser(pair.Leaf)
 	pair.Leaf = nil // a client needs it only to load the pair, and each cluster would keep 3 KB
 	t.pair = &pair
 	return &pair, nil
+}
+
+// recordUser records the name in a client certificate that is about to replace t.pair. The caller holds mu.
+func (t *trust) recordUser(leaf *x509.Certificate) {
+	if leaf == nil { // GODEBUG can turn its parsing off.
+		return
+	}
+	if t.pair != nil && leaf.Subject.CommonName != t.user {
+		t.userChanged = time.Now()
+	}
+	t.user = leaf.Subject.CommonName
+}
+
+// userChangedSince reports whether a client certificate with another name was loaded after that time.
+func (t *trust) userChangedSince(at time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.userChanged.After(at)
 }
 
 // report logs when a file can no longer be used, and when it can be used again. The

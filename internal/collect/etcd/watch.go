@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,8 +30,8 @@ type Position struct {
 // Watch calls handle for each batch of changes to keys with the prefix, in order,
 // until ctx ends or the stream breaks. It returns the position at which another
 // Watch misses no change. That one repeats changes if this one ended within a
-// revision. If the position belongs to another cluster, for example because this
-// one was restored from a backup, Watch ends, and the next one starts now.
+// revision. If the position belongs to another cluster or lies in the future, as after
+// a restore from a backup, Watch ends, and the next one starts now.
 // handle is also called without changes, once, when the member has accepted the watch.
 func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle func([]*mvccpb.Event)) (next Position, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -44,11 +45,10 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 	}()
 
 	// Without this, a member that loses its leader would just stay silent.
-	ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataRequireLeaderKey, rpctypes.MetadataHasLeader)
+	streamCtx := metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataRequireLeaderKey, rpctypes.MetadataHasLeader)
 	token := c.login.current()
-	ctx = c.authorize(ctx)
 	next = from
-	stream, err := pb.NewWatchClient(c.channel).Watch(ctx)
+	stream, err := pb.NewWatchClient(c.channel).Watch(c.authorize(streamCtx))
 	if err != nil {
 		return next, err
 	}
@@ -74,6 +74,11 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 			return next, ErrNoIdentity
 		case next.Cluster != 0 && resp.Header.GetClusterId() != next.Cluster:
 			return Position{}, fmt.Errorf("%w: the member now belongs to another cluster", ErrWatchEnded)
+		case resp.Created && resp.Header.GetRevision()+1 < from.Revision:
+			next, err = c.confirmPosition(ctx, prefix, from)
+			if err != nil {
+				return next, err
+			}
 		}
 		if resp.Created {
 			unanswered.Stop()
@@ -83,6 +88,22 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 		}
 		next = next.after(resp)
 	}
+}
+
+// confirmPosition is for a member that has not reached the position, and would wait for it in silence. If the
+// member was only lagging, the error is nil. Otherwise, the result is the position for the next watch.
+func (c *Conn) confirmPosition(ctx context.Context, prefix string, p Position) (Position, error) {
+	// Whoever may watch the prefix may also read it, which does not hold for HealthKey.
+	revision, err := c.latestRevision(ctx, cmp.Or(prefix, HealthKey))
+	if err != nil {
+		return p, err
+	}
+
+	if revision+1 < p.Revision {
+		p.Revision = revision + 1
+		return p, fmt.Errorf("%w: the cluster went back to revision %d", ErrWatchEnded, revision)
+	}
+	return p, nil
 }
 
 // after returns the position after a response. While a watch catches up, etcd sends

@@ -2,14 +2,19 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -62,4 +67,44 @@ func TestWatchesResumeWhereDeliveryStopped(t *testing.T) {
 	if next, err = c.Watch(t.Context(), "keys/", next, nil); next != (Position{}) || err == nil {
 		t.Errorf("a watch of another cluster's revisions ended at %v with %v", next, err)
 	}
+}
+
+// etcd accepts a watch from a revision that it has not reached, and sends nothing until it has.
+func TestWatchContinuesAfterRestoreWithSameClusterID(t *testing.T) {
+	suite.Integration(t)
+	e := etcdtest.New(t, etcdtest.Options{Members: 1})
+	backup, err := e.Snapshot(t.Context())
+	etcdtest.OK(t, err)
+	lost, err := e.Client(t).Put(t.Context(), "keys/lost", "")
+	etcdtest.OK(t, err)
+	etcdtest.OK(t, e.Rewind(t.Context(), backup, 0))
+
+	c := connTo(t, e.Endpoints()[0])
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	next := Position{Cluster: lost.Header.ClusterId, Revision: lost.Header.Revision + 1}
+	next, err = c.Watch(ctx, "keys/", next, func([]*mvccpb.Event) { cancel() })
+
+	written, putErr := e.Client(t).Put(t.Context(), "keys/new", "")
+	etcdtest.OK(t, putErr)
+	if !errors.Is(err, ErrWatchEnded) || next.Revision != written.Header.Revision {
+		t.Errorf("the watch ended with %v and continues at revision %d, want %d", err, next.Revision, written.Header.Revision)
+	}
+}
+
+// Going back to the revision of a lagging member would report changes twice.
+func TestWatchKeepsItsPositionOnLaggingMember(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		member := fake.New(t, 1).Server(0)
+		member.SetScript(fake.Script{Range: func(_ *pb.RangeRequest, r *pb.RangeResponse) { r.Header.Revision = 9 }})
+		c := connsTo(t, config.Cluster{}, member.URL)[0]
+
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		from := Position{Cluster: fake.ClusterID, Revision: 10}
+		next, err := c.Watch(ctx, "keys/", from, func([]*mvccpb.Event) { cancel() })
+		if next != from || ctx.Err() == nil {
+			t.Errorf("the watch ended at %v with %v", next, err)
+		}
+	})
 }

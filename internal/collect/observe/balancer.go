@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -19,9 +20,14 @@ const (
 	balancerTimeout = time.Second
 )
 
+// rejectsToken stands for a server that does not reveal its identity because it rejects our token. A member
+// forgets a token that is only used at other members.
+var rejectsToken = cluster.Identity{Cluster: math.MaxUint64}
+
 // detectBalancers checks the configured endpoints for load balancers and reports whether it found
-// any. Each candidate is checked once. This must happen before an endpoint's results are attributed
-// to a member, or the time series would jump to another member on every reconnect.
+// any. Rounds check each candidate once; route.go has the later checks. This must happen before an
+// endpoint's results are attributed to a member, or the time series would jump to another member on
+// every reconnect.
 func (r *round) detectBalancers(ctx context.Context, m cluster.Membership) bool {
 	ctx, cancel := context.WithTimeout(ctx, balancerTimeout)
 	defer cancel()
@@ -63,37 +69,68 @@ func (e *endpoint) mayBeBalancer(id cluster.ID, list []cluster.ListedMember) boo
 // checkBalancer opens extra connections to the endpoint and marks it as load-balanced if a
 // different member responds on any of them.
 func (r *round) checkBalancer(ctx context.Context, q *query, id cluster.ID) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	answers := make(chan cluster.ID, balancerConnections)
-	for range balancerConnections {
-		go func() { answers <- r.observer.memberBehind(ctx, q.endpoint.Conn) }()
-	}
-	otherMember := false
-	for range balancerConnections {
-		if got := <-answers; got != 0 && got != id {
-			otherMember = true
-			cancel()
-		}
-	}
+	isOther := func(got cluster.Identity) bool { return got.Member != 0 && got.Member != id }
+	otherMember := slices.ContainsFunc(r.observer.membersBehind(ctx, q.endpoint.Conn, balancerConnections, isOther), isOther)
+
 	q.endpoint.mu.Lock()
 	q.endpoint.balancerChecked = true
 	if otherMember {
-		q.endpoint.balanced, q.endpoint.last = true, cluster.Identity{}
+		q.endpoint.confirmBalancer()
 	}
 	q.endpoint.mu.Unlock()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q.answer.Balanced = q.answer.Balanced || otherMember
 }
 
-// memberBehind opens a new connection to the same address and returns the ID of the member that
-// responds, or 0 on failure.
-func (o *Observer) memberBehind(ctx context.Context, existing *etcd.Conn) cluster.ID {
+// confirmBalancer records that simultaneous connections have reached different members. The caller must hold e.mu.
+func (e *endpoint) confirmBalancer() {
+	e.balanced, e.balancerConfirmed, e.last = true, true, cluster.Identity{}
+}
+
+// attributeTo discards all signs of a load balancer, and records the member behind the endpoint, which may be
+// the zero value. The caller must hold e.mu.
+func (e *endpoint) attributeTo(id cluster.Identity) {
+	e.last = id
+	e.balanced, e.balancerConfirmed, e.balancerChecked = false, false, false
+	e.balancedPerCall, e.multiMemberRounds = false, 0
+	e.route.streak = 0
+}
+
+// membersBehind opens n simultaneous connections to the same address, and returns who responds on each. A
+// failure gives rejectsToken or the zero value. Once a response is decisive, the other attempts are cancelled.
+func (o *Observer) membersBehind(ctx context.Context, existing *etcd.Conn, n int, decisive func(cluster.Identity) bool) []cluster.Identity {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	var wg sync.WaitGroup
+	members := make([]cluster.Identity, n)
+	for i := range members {
+		wg.Go(func() {
+			members[i] = o.memberBehind(ctx, existing)
+			if decisive(members[i]) {
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	return members
+}
+
+func (o *Observer) memberBehind(ctx context.Context, existing *etcd.Conn) cluster.Identity {
 	conn, err := o.dialer.Dial(existing.Address)
 	if err != nil {
-		return 0
+		return cluster.Identity{}
 	}
 	defer conn.Close()
-	return conn.Member(ctx, existing)
+
+	id, err := conn.Identify(ctx, existing)
+	if err != nil && etcd.LoginRejected(err.Error()) {
+		return rejectsToken
+	}
+	if err != nil {
+		o.opts.Logger.Debug("no member identified on a new connection", "cluster", o.opts.Cluster.Name, "endpoint", conn.URL, "err", err)
+	}
+	return id
 }

@@ -45,7 +45,9 @@ func (s *searchState) record(a cluster.Answer) {
 	if !s.found {
 		s.failure = a.StatusFailure
 	}
-	s.down = a.StatusFailure != nil && (a.StatusFailure.Reason.Down() || a.StatusFailure.Reason == cluster.ReasonWrongMember)
+
+	f := a.StatusFailure
+	s.down = f != nil && (f.Reason.Down() || f.Reason.TLS() || f.Reason == cluster.ReasonWrongMember)
 }
 
 func (e *endpoint) searchResult() searchState {

@@ -35,12 +35,15 @@ type endpoint struct {
 	identifiedAt      time.Time  // start of the round that last identified the member
 	prevCluster       cluster.ID // the cluster that responded before last.Cluster
 	balanced          bool       // the endpoint is a load balancer
+	balancerConfirmed bool       // see confirmBalancer
 	balancerChecked   bool       // see detectBalancers
 	multiMemberRounds int        // consecutive rounds in which two members responded on one connection
 	// balancedPerCall is true if a proxy balances individual RPCs across members. It is set when
 	// multiMemberRounds reaches 2, because a reconnect can also make two members respond within a single
 	// round.
 	balancedPerCall bool
+	route           routeState
+	unidentified    bool // no member was identified in the last round
 	learner         bool
 	search          searchState // progress in reaching expectedMember at this address
 	// quotaMissing is set if the member's Status does not include its quota.
@@ -53,7 +56,7 @@ func (o *Observer) dial(a etcd.Address, expectedMember cluster.ID) (*endpoint, e
 	if err != nil {
 		return nil, err
 	}
-	return &endpoint{Conn: conn, expectedMember: expectedMember}, nil
+	return &endpoint{Conn: conn, expectedMember: expectedMember, route: routeState{checked: time.Now()}}, nil
 }
 
 // SetEndpoints replaces the configured endpoints with the given URLs, which must be in canonical
@@ -133,7 +136,7 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		return
 	}
 
-	o.leader = v.Leader
+	o.leader, o.hasQuorum = v.Leader, cluster.IsTrue(v.HasQuorum)
 	if len(v.ClusterIDs) > 1 {
 		o.conflictingIDs = v.ClusterIDs
 	}
@@ -154,6 +157,7 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 
 	for _, q := range r.queries {
 		q.endpoint.recordIdentity(q.answer, r.start, o.list)
+		o.returnToAdvertiser(q.endpoint, q.answer, r.start)
 		if q.endpoint.Advertised {
 			o.searches[memberURL{q.endpoint.expectedMember, q.endpoint.URL}] = q.endpoint.searchResult()
 		}
@@ -168,12 +172,17 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 
 // recordIdentity records which member responded at the endpoint. If a different member responds
 // while the previous one is still in the cluster, the endpoint is marked as a load balancer. Its
-// failures are then no longer attributed to any member.
+// failures are then no longer attributed to any member, until returnToAdvertiser or checkRoute
+// takes the mark back.
 func (e *endpoint) recordIdentity(a cluster.Answer, at time.Time, list []cluster.ListedMember) {
 	id := a.Identity()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.search.record(a)
+	e.unidentified = id.Member == 0
+	if f := a.StatusFailure; f != nil && f.Reason == cluster.ReasonWrongMember {
+		e.last = cluster.Identity{} // Probes would measure the wrong member.
+	}
 	if id.Member == 0 || at.Before(e.identifiedAt) {
 		// Ignore unidentified and outdated responses. An outdated one may come from the member that
 		// used to be at this address, which would make the endpoint look like a load balancer.
@@ -194,7 +203,7 @@ func (e *endpoint) recordIdentity(a cluster.Answer, at time.Time, list []cluster
 
 	switch {
 	case e.balanced:
-	case a.Balanced && a.Read.From.Cluster == id.Cluster:
+	case a.Read.From != id && a.Read.From.Cluster == id.Cluster:
 		e.balanced, e.last = true, cluster.Identity{}
 	case e.last.Member == 0 || e.last == id:
 		e.last = id
@@ -242,8 +251,7 @@ func (r *round) resetStaleIdentities(v *cluster.Verdict, before []cluster.Listed
 			outdated = stopped || !slices.Contains(v.ClusterIDs, e.last.Cluster)
 		}
 		if outdated {
-			e.last = cluster.Identity{}
-			e.balanced, e.balancerChecked = false, false
+			e.attributeTo(cluster.Identity{})
 		}
 		e.mu.Unlock()
 	}

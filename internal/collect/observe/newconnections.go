@@ -11,23 +11,21 @@ import (
 // NewConnectionInterval is the time between two calls of CheckNewConnections.
 const NewConnectionInterval = time.Minute
 
-// CheckNewConnections opens a new connection to each member and returns the time until the next
+// CheckNewConnections opens a new connection to each endpoint and returns the time until the next
 // check. Our persistent connections can last for months, so they keep working after an expired
-// certificate or a firewall rule has locked out new clients.
+// certificate or a firewall rule has locked out new clients, or the endpoint has been redirected.
 func (o *Observer) CheckNewConnections(ctx context.Context) time.Duration {
 	next := time.Now().Add(NewConnectionInterval)
 
 	var wg sync.WaitGroup
 	for _, e := range o.currentEndpoints() {
-		if e.lastIdentity().Member == 0 {
-			continue
-		}
 		wg.Go(func() {
 			err := e.CheckNewConnection(ctx)
 			if err != nil && ctx.Err() == nil {
 				o.opts.Logger.Warn("failed to check whether the member accepts new connections",
 					"cluster", o.opts.Cluster.Name, "endpoint", e.URL, "err", err)
 			}
+			o.checkRoute(ctx, e)
 		})
 	}
 	wg.Wait()

@@ -97,8 +97,9 @@ type Observer struct {
 	listedAt  time.Time                 // the start of the round that fetched that list
 	// peers is the member list from which peer URLs are taken. It may come from a member without a
 	// quorum until a better list is available.
-	peers  []cluster.ListedMember
-	leader cluster.Claim // the leader confirmed in the last round
+	peers     []cluster.ListedMember
+	leader    cluster.Claim // the leader confirmed in the last round
+	hasQuorum bool          // the last round confirmed a quorum
 	// conflictingIDs holds the cluster IDs from the last round in which the endpoints belonged to
 	// several clusters.
 	conflictingIDs []cluster.ID

@@ -85,6 +85,7 @@ func (o *Observer) Probe(ctx context.Context, wg *sync.WaitGroup, opts ProbeOpti
 		defer wg.Done()
 		p.inFlight.Wait() // A write in flight must not recreate the key after the clean-up.
 		o.probed.Store(nil)
+		p.recordWrite(OpWrite, nil) // After a reload, the probe may have another key.
 		p.writer.cleanUp()
 	})
 }
@@ -136,7 +137,7 @@ func (p *prober) next(ctx context.Context) time.Duration {
 func (p *prober) beginCycle() bool {
 	p.sampleInterval, p.pending, p.writeTarget = p.opts.sampleInterval(), p.observer.memberEndpoints(), nil
 	if p.opts.ConfiguredOnly {
-		p.pending = slices.DeleteFunc(p.pending, func(e *endpoint) bool { return e.Advertised })
+		p.pending = slices.DeleteFunc(p.pending, p.observer.onlyDiscovered)
 	}
 	p.observer.probed.Store(new(p.pending))
 	if len(p.pending) == 0 {
@@ -168,21 +169,41 @@ func (p *prober) writeSuspended() bool {
 	return suspended
 }
 
-// memberEndpoints returns one endpoint for each member that has ever responded.
+// memberEndpoints returns one endpoint for each member that has ever responded. Of several, it chooses the
+// one where the member responded last, and the first one if all of them work.
 func (o *Observer) memberEndpoints() []*endpoint {
+	o.mu.Lock() // A round must not be seen half recorded.
+	defer o.mu.Unlock()
+
+	type choice struct {
+		index int
+		at    time.Time
+	}
 	var out []*endpoint
-	seen := map[cluster.Identity]bool{}
-	for _, e := range o.currentEndpoints() {
+	chosen := map[cluster.Identity]choice{}
+	for _, e := range o.endpoints {
 		e.mu.Lock()
-		id := e.last
+		id, at := e.last, e.identifiedAt
 		e.mu.Unlock()
-		if id.Member == 0 || seen[id] {
-			continue
+
+		switch before, seen := chosen[id]; {
+		case id.Member == 0:
+		case !seen:
+			chosen[id] = choice{index: len(out), at: at}
+			out = append(out, e)
+		case at.After(before.at):
+			chosen[id] = choice{index: before.index, at: at}
+			out[before.index] = e
 		}
-		seen[id] = true
-		out = append(out, e)
 	}
 	return out
+}
+
+// onlyDiscovered reports whether the member behind the endpoint has no configured endpoint, working or not.
+func (o *Observer) onlyDiscovered(e *endpoint) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return e.Advertised && !o.configuredElsewhere(e, e.lastIdentity())
 }
 
 // start queues a probe. The probe is sent immediately unless another of the same type is in flight

@@ -96,3 +96,32 @@ func TestVerdictIsStableBehindLoadBalancer(t *testing.T) {
 		}
 	})
 }
+
+// A load balancer with one working member looks like that member's own address.
+func TestLoadBalancerIsTakenForMemberOnlyWhileItAlwaysLeadsThere(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		const url = "http://balancer.test:2379"
+		members, routes := fake.New(t, 3).Endpoints(), simulated.NewRoutes(t)
+		c := newObserver(t, []string{url}, func(o *Options) { o.Cluster.Network, o.Cluster.DiscoverMembers = routes, false })
+
+		for i, step := range []struct {
+			targets             []string
+			checks, wantMembers int
+		}{
+			{targets: members, checks: 2 * steadyChecks},
+			{targets: members[:1], checks: steadyChecks - 1},
+			{targets: members[1:2], checks: steadyChecks - 1},
+			{targets: members[1:2], checks: 1, wantMembers: 1},
+			{targets: members, checks: len(members)},
+		} {
+			routes.Point(url, step.targets...)
+			for range step.checks {
+				judge(t, c)
+				c.CheckNewConnections(t.Context())
+			}
+			if got := len(c.Members()); got != step.wantMembers {
+				t.Errorf("step %d: the endpoint counts as %d members, want %d", i, got, step.wantMembers)
+			}
+		}
+	})
+}

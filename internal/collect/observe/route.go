@@ -1,0 +1,202 @@
+package observe
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// A persistent connection shows where an endpoint led when it was opened, which may be months ago. This file
+// finds out where the endpoint leads now. It replaces connections that have gone astray, and takes back the
+// conclusion that an endpoint is a load balancer.
+
+const (
+	// routeRefresh is the interval between checks of an endpoint that works, but that its member does not
+	// advertise. A tunnel or a virtual IP address can be redirected without any other sign.
+	routeRefresh = 5 * time.Minute
+	// steadyChecks is how many checks in a row must find the same member behind a load balancer, which may
+	// well prefer one member for a few minutes.
+	steadyChecks = 5
+)
+
+// routeState holds the results of checkRoute.
+type routeState struct {
+	checked time.Time
+	member  cluster.Identity // the one that all new connections reached in the last check
+	streak  int              // how many checks in a row have found that member behind a load balancer
+}
+
+// checkRoute compares the member on the persistent connection with those on new connections, if they may differ.
+func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
+	o.mu.Lock()
+	list, hasQuorum := o.list, o.hasQuorum
+	o.mu.Unlock()
+	due, balanced := e.beginRouteCheck(list)
+	if !due {
+		return
+	}
+
+	current, err := e.Identify(ctx, e.Conn)
+	if err != nil && status.Code(err) != codes.DeadlineExceeded && ctx.Err() == nil {
+		e.Reconnect() // The connection is of no use, so there is nothing to lose.
+		return
+	}
+
+	// A real load balancer shows itself in the first small batch. If it picks one of two members at random, it
+	// passes all three once in a million checks.
+	var reached []cluster.Identity
+	for _, connections := range []int{2, balancerConnections, 12} {
+		reached = slices.Compact(append(reached, o.sampleRoute(ctx, e, connections)...))
+		switch {
+		case ctx.Err() != nil:
+			return
+		case len(reached) > 1:
+			e.recordMixedRoute(reached, list)
+			return
+		case reached[0] == current && (!balanced || current.Member == 0):
+			return
+		}
+	}
+
+	target := reached[0]
+	if target != current {
+		owner := advertiser(list, e.URL)
+		nameIsWrong := owner != 0 && current.Member == owner && target.Cluster == current.Cluster
+		cannotLogIn := target.Member == 0 && !hasQuorum
+		if nameIsWrong || cannotLogIn {
+			return // The old connection tells us more than a new one would.
+		}
+		o.opts.Logger.Info("reconnecting because the endpoint leads to another server now", "cluster", o.opts.Cluster.Name, "endpoint", e.URL)
+		e.Reconnect()
+	}
+
+	// Without a quorum, a load balancer may have only one member left.
+	if dedicated := o.isDedicated(e, target); dedicated || hasQuorum {
+		e.recordSteadyRoute(target, dedicated)
+	}
+}
+
+// beginRouteCheck reports whether a check is due, and whether the endpoint counts as a load balancer.
+func (e *endpoint) beginRouteCheck(list []cluster.ListedMember) (due, balanced bool) {
+	accepts, _ := e.AcceptsConnections()
+	connected, rerouted := e.Connected(), e.Rerouted()
+
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	balanced = e.balanced || e.balancedPerCall
+	member := cluster.FindMember(list, e.last.Member)
+	switch {
+	case !connected:
+		due = balanced // Its connection may have been closed for being idle.
+	case !cluster.IsTrue(accepts): // The persistent connection could not be replaced.
+	case balanced, rerouted, e.unidentified, member.ID == 0:
+		due = true
+	case !member.Advertises(e.URL):
+		due = time.Since(e.route.checked) >= routeRefresh
+	}
+
+	if due {
+		e.route.checked = time.Now()
+	}
+	return due, balanced
+}
+
+// sampleRoute returns who responds on n new connections, within the limit on handshakes.
+func (o *Observer) sampleRoute(ctx context.Context, e *endpoint, n int) []cluster.Identity {
+	for range n {
+		if err := e.AwaitHandshakeTurn(ctx); err != nil {
+			return make([]cluster.Identity, n) // The context is ending.
+		}
+	}
+	return o.membersBehind(ctx, e.Conn, n, func(cluster.Identity) bool { return false })
+}
+
+// recordMixedRoute records a check in which the new connections had different results.
+func (e *endpoint) recordMixedRoute(reached []cluster.Identity, list []cluster.ListedMember) {
+	rejected := slices.Contains(reached, rejectsToken)
+	reached = slices.DeleteFunc(reached, func(id cluster.Identity) bool { return id.Member == 0 })
+	severalMembers := slices.ContainsFunc(reached, func(id cluster.Identity) bool {
+		return rejected || id.Cluster == reached[0].Cluster && id.Member != reached[0].Member
+	})
+
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.route.streak = 0
+	connectedToOwner := e.last.Member != 0 && e.last.Member == advertiser(list, e.URL)
+	if severalMembers && !connectedToOwner && !e.Advertised {
+		e.confirmBalancer()
+	}
+}
+
+// recordSteadyRoute records a check in which all new connections reached the same member.
+func (e *endpoint) recordSteadyRoute(id cluster.Identity, dedicated bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if id != e.route.member {
+		e.route.member, e.route.streak = id, 0
+	}
+
+	unexpected := e.Advertised && id.Member != e.expectedMember
+	otherCluster := e.last.Member != 0 && e.last.Cluster != id.Cluster
+	if id.Member == 0 || unexpected || otherCluster {
+		return // The next round deals with these.
+	}
+
+	e.route.streak++
+	if dedicated || e.route.streak >= steadyChecks {
+		e.attributeTo(id)
+		e.identifiedAt = time.Now() // A running round may still have responses from the old connection.
+	}
+}
+
+// isDedicated reports whether the endpoint is evidently meant for that member. Either the member advertises
+// it, or there is a configured endpoint for each voter, and no other one leads to the member.
+func (o *Observer) isDedicated(e *endpoint, id cluster.Identity) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if owner := advertiser(o.list, e.URL); owner != 0 {
+		return owner == id.Member
+	}
+
+	voters := 0
+	for _, m := range o.list {
+		if !m.IsLearner {
+			voters++
+		}
+	}
+	configured := len(o.endpoints) - o.countDiscovered()
+	return configured >= voters && !o.configuredElsewhere(e, id)
+}
+
+// configuredElsewhere reports whether a configured endpoint other than e leads to the member. The caller must
+// hold o.mu.
+func (o *Observer) configuredElsewhere(e *endpoint, id cluster.Identity) bool {
+	return slices.ContainsFunc(o.endpoints, func(other *endpoint) bool {
+		return other != e && !other.Advertised && other.lastIdentity() == id
+	})
+}
+
+// returnToAdvertiser gives an endpoint back to the one member that advertises it, as soon as that member or
+// nobody responds there. If another member did so before, the likely cause is an outdated DNS record. This cannot
+// wait for checkRoute, because the quorum may be lost by now. The caller must hold o.mu.
+func (o *Observer) returnToAdvertiser(e *endpoint, a cluster.Answer, at time.Time) {
+	owner, last := advertiser(o.peers, e.URL), e.lastIdentity()
+	down := !a.Answered() && a.StatusFailure != nil && a.StatusFailure.Reason.Down()
+	ownerResponded := a.Identity().Member == owner && (a.Read.From.Member == 0 || a.Read.From.Member == owner)
+	if owner == 0 || last.Member == owner || !down && !ownerResponded {
+		return
+	}
+	duplicate := cluster.FindMember(o.peers, last.Member).ID != 0 && o.configuredElsewhere(e, last)
+
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	onlySuspected := e.balanced && !e.balancerConfirmed && !e.balancedPerCall
+	if (onlySuspected || duplicate) && !at.Before(e.identifiedAt) {
+		e.attributeTo(a.Identity())
+	}
+}
