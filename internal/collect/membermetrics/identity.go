@@ -6,14 +6,42 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
+
+// takeoverReads is how often in a row a metrics URL must serve another member before it counts as that
+// member's. A load balancer seldom does that, and a corrected DNS record always does.
+const takeoverReads = 5
 
 // unidentified reports whether it is unknown which member's metrics the source serves. This can
 // happen again later: the member behind a metrics URL may be replaced, so once it has left the
 // member list, the metrics themselves decide. The caller holds mu.
 func (r *Reader) unidentified(s *source) bool {
-	removed := len(r.members) > 0 && !slices.Contains(r.members, s.member)
-	return s.anonymous && (s.member == 0 || s.expired || removed)
+	return s.anonymous && (s.member == 0 || s.expired || r.unlisted(s.member) || s.rivalReads >= takeoverReads)
+}
+
+// unlisted reports whether the member list is known, and lacks the member. The caller holds mu.
+func (r *Reader) unlisted(member cluster.ID) bool {
+	return len(r.members) > 0 && !slices.Contains(r.members, member)
+}
+
+// misdirected reports whether a source that serves this member's metrics may be connected to the wrong server.
+// The caller holds mu.
+func (r *Reader) misdirected(s *source, served cluster.ID) bool {
+	for _, other := range r.sources {
+		if other != s && other.member == served && other.latest.Failure == nil {
+			return true
+		}
+	}
+	return served != s.member || r.unlisted(served)
+}
+
+// dropConnection makes the next request resolve the source's name again. Only TLS connections are kept open.
+// The caller holds the Reader's mu.
+func (s *source) dropConnection() {
+	if etcd.Secure(s.url) && (s.conn == nil || s.separateConn) {
+		s.client().CloseIdleConnections()
+	}
 }
 
 // Expire makes the Reader find out again what a restart of members may change: their quotas, and
@@ -33,14 +61,26 @@ func (r *Reader) Expire() {
 // to a different member than expected, because of a load balancer or a configuration error. The
 // caller holds mu.
 func (r *Reader) accept(s *source, e exposition, at time.Time) error {
+	if e.member != s.rival {
+		s.rival, s.rivalReads = e.member, 0
+	}
+	if e.member != s.member {
+		s.rivalReads++
+	}
+
 	if e.member != 0 && e.member != s.member && r.unidentified(s) {
-		s.member = e.member
+		s.member, s.rivalReads = e.member, 0
 		r.opts.Logger.Info("found member metrics endpoint", "cluster", r.opts.Cluster, "endpoint", s.url, "member_id", e.member)
 	}
 	s.expired = false
+
+	if e.member != 0 && r.misdirected(s, e.member) {
+		s.dropConnection()
+	}
 	if e.member != 0 && e.member != s.member {
 		return errOtherMember
 	}
+
 	q := r.quotas[s.member]
 	if s.member == 0 || at.Before(q.read) {
 		return nil

@@ -252,8 +252,13 @@ func (r *Reader) storeDigest(s *source, e exposition, at time.Time, err error) {
 	if err == nil {
 		err = r.accept(s, e, at)
 	}
+	if err != nil && s.anonymous && r.unlisted(s.member) {
+		s.member = 0 // Nobody reports the failures of a former member.
+	}
+
 	now := Metrics{Member: s.member, URL: s.url}
 	if err != nil {
+		s.dropConnection()
 		now.Failure = failureOf(err, time.Since(at))
 		if s.latest.Member == s.member {
 			now.Digest = s.latest.Digest

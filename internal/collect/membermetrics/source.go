@@ -44,6 +44,8 @@ type source struct {
 	// The Reader's mu guards what follows.
 	member       cluster.ID // 0 while it is unknown
 	expired      bool       // another member may be behind the URL now
+	rival        cluster.ID // the member whose metrics were read last
+	rivalReads   int        // how often in a row they were read instead of those of member
 	control      etcd.Control
 	conn         *etcd.Conn        // see Target
 	separateConn bool              // the metrics are not served over conn
