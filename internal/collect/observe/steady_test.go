@@ -11,6 +11,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
@@ -102,7 +103,9 @@ func TestLoadBalancerIsTakenForMemberOnlyWhileItAlwaysLeadsThere(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const url = "http://balancer.test:2379"
 		members, routes := fake.New(t, 3).Endpoints(), simulated.NewRoutes(t)
-		c := newObserver(t, []string{url}, func(o *Options) { o.Cluster.Network, o.Cluster.DiscoverMembers = routes, false })
+		c, err := New(options([]string{url}, func(o *Options) { o.Cluster.Network, o.Cluster.DiscoverMembers = routes, false }))
+		etcdtest.OK(t, err)
+		defer c.Close()
 
 		for i, step := range []struct {
 			targets             []string
