@@ -39,6 +39,9 @@ var historyOnPurpose = seriesMatching(
 	`member_db_\w*(growth|seconds_to_quota)`,
 )
 
+// recentSlowness matches findings that last for minutes after a stall. Only simulated time waits for their end.
+var recentSlowness = seriesMatching(`cluster_(finding\w*|cause)\{.*code=(member_stalled|cause_unknown)`)
+
 // verdictSeries matches the series whose values must agree too.
 var verdictSeries = seriesMatching(
 	`cluster_(up|has_|voters|learners|failure_tolerance|split_brain|ids|membership_stale|accepts_)`,
@@ -144,8 +147,8 @@ func (w *world) judge(when string, after time.Duration, compare func(old, fresh 
 	for {
 		oldBefore, freshBefore := w.old.scrape("10"), fresh.scrape("10")
 		time.Sleep(3 * w.schedule.MetricsInterval)
-		old := presentState(oldBefore, w.old.scrape("10"))
-		problems := compare(old, presentState(freshBefore, fresh.scrape("10")))
+		old := w.presentState(oldBefore, w.old.scrape("10"))
+		problems := compare(old, w.presentState(freshBefore, fresh.scrape("10")))
 		if len(problems) == 0 {
 			return old
 		}
@@ -157,7 +160,7 @@ func (w *world) judge(when string, after time.Duration, compare func(old, fresh 
 }
 
 // presentState returns the series of a scrape that are not history, and says which probe counters are rising.
-func presentState(before, now sample) sample {
+func (w *world) presentState(before, now sample) sample {
 	state := sample{}
 	for series, value := range now {
 		name, ours := strings.CutPrefix(series, "etcd_monitor_")
@@ -166,7 +169,9 @@ func presentState(before, now sample) sample {
 		if isReadProbe && value > before[series] {
 			state["rising "+name] = 1
 		}
-		if ours && !historyOnPurpose.MatchString(name) {
+
+		isHistory := historyOnPurpose.MatchString(name) || w.real && recentSlowness.MatchString(name)
+		if ours && !isHistory {
 			state[name] = value
 		}
 	}
