@@ -43,7 +43,7 @@ func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
 
 	current, err := e.Identify(ctx, e.Conn)
 	if err != nil && status.Code(err) != codes.DeadlineExceeded && ctx.Err() == nil {
-		e.Reconnect() // The connection is of no use, so there is nothing to lose.
+		e.replaceUselessConnection()
 		return
 	}
 
@@ -55,7 +55,7 @@ func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
 		switch {
 		case ctx.Err() != nil:
 			return
-		case len(reached) > 1:
+		case len(reached) > 1 && !onlyOtherClusters(reached, current):
 			e.recordMixedRoute(reached, list)
 			return
 		case reached[0] == current && (!balanced || current.Member == 0):
@@ -71,14 +71,42 @@ func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
 		if nameIsWrong || cannotLogIn {
 			return // The old connection tells us more than a new one would.
 		}
+
+		again, _ := e.Identify(ctx, e.Conn) // A failure gives the zero value, and rounds report it.
+		if again != current {
+			return // The difference may come from a stall that began or ended during the check.
+		}
 		o.opts.Logger.Info("reconnecting because the endpoint leads to another server now", "cluster", o.opts.Cluster.Name, "endpoint", e.URL)
 		e.Reconnect()
 	}
 
-	// Without a quorum, a load balancer may have only one member left.
-	if dedicated := o.isDedicated(e, target); dedicated || hasQuorum {
+	switch dedicated := o.isDedicated(e, target); {
+	case len(reached) > 1:
+		e.recordMixedRoute(reached, list)
+	case dedicated, hasQuorum: // Without a quorum, a load balancer may have only one member left.
 		e.recordSteadyRoute(target, dedicated)
 	}
+}
+
+// replaceUselessConnection reconnects after the server has refused to identify itself, since it may belong to
+// another cluster. A wrong password looks the same and may last for good, so this is seldom repeated unless the
+// address has changed.
+func (e *endpoint) replaceUselessConnection() {
+	e.mu.Lock()
+	useless := e.unidentified // Otherwise, the token has only just expired.
+	e.mu.Unlock()
+
+	mayLeadElsewhere := e.Rerouted() || time.Since(e.ConnectedSince()) >= routeRefresh
+	if useless && mayLeadElsewhere {
+		e.Reconnect()
+	}
+}
+
+// onlyOtherClusters reports whether new connections have reached members, but none in the cluster of the current one.
+func onlyOtherClusters(reached []cluster.Identity, current cluster.Identity) bool {
+	isMember := func(id cluster.Identity) bool { return id.Member != 0 }
+	inSameCluster := func(id cluster.Identity) bool { return id.Cluster == current.Cluster }
+	return isMember(current) && slices.ContainsFunc(reached, isMember) && !slices.ContainsFunc(reached, inSameCluster)
 }
 
 // beginRouteCheck reports whether a check is due, and whether the endpoint counts as a load balancer.
@@ -155,12 +183,20 @@ func (e *endpoint) recordSteadyRoute(id cluster.Identity, dedicated bool) {
 }
 
 // isDedicated reports whether the endpoint is evidently meant for that member. Either the member advertises
-// it, or there is a configured endpoint for each voter, and no other one leads to the member.
+// it, or there is a configured endpoint for each voter, and no other one leads to the member. The latter
+// says nothing about a confirmed load balancer, because there may be one on each voter's host.
 func (o *Observer) isDedicated(e *endpoint, id cluster.Identity) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if owner := advertiser(o.list, e.URL); owner != 0 {
 		return owner == id.Member
+	}
+
+	e.mu.Lock()
+	isBalancer := e.balancerConfirmed || e.balancedPerCall
+	e.mu.Unlock()
+	if isBalancer {
+		return false
 	}
 
 	voters := 0

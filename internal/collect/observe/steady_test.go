@@ -11,7 +11,6 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
@@ -103,9 +102,7 @@ func TestLoadBalancerIsTakenForMemberOnlyWhileItAlwaysLeadsThere(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		const url = "http://balancer.test:2379"
 		members, routes := fake.New(t, 3).Endpoints(), simulated.NewRoutes(t)
-		c, err := New(options([]string{url}, func(o *Options) { o.Cluster.Network, o.Cluster.DiscoverMembers = routes, false }))
-		etcdtest.OK(t, err)
-		defer c.Close()
+		c := routedObserver(t, routes, url)
 
 		for i, step := range []struct {
 			targets             []string
