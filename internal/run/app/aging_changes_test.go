@@ -118,6 +118,10 @@ var worldChanges = []worldChange{
 		w.etcd.stop(member)
 		return func() { w.etcd.start(member) }
 	}},
+	{name: "a voter is replaced", apply: func(w *world, member int) func() {
+		w.etcd.replace(member)
+		return nothingToMend
+	}},
 	{name: "a learner joins while the first voter is down", apply: func(w *world, _ int) func() {
 		url, remove := w.etcd.addLearner()
 		w.etcd.stop(0)

@@ -17,6 +17,7 @@ type worldCluster struct {
 	ca   *etcdtest.CA
 
 	stop, start func(member int)
+	replace     func(member int)
 	certify     func(member int, notAfter time.Time)
 	setPassword func(string)
 	permit      func(bool)
@@ -80,6 +81,11 @@ func fakeWorldCluster(t *testing.T, layout worldLayout) worldCluster {
 			stopped[member] = true
 			f.Server(member).Kill()
 		},
+		replace: func(member int) {
+			f.Server(member).Kill()
+			f.Server(member).Replace()
+			start(member)
+		},
 		restore: func(keepID bool) {
 			if !keepID {
 				id--
@@ -115,6 +121,7 @@ func realWorldCluster(t *testing.T, layout worldLayout) worldCluster {
 		urls: e.Endpoints(), ca: e.CA(),
 		stop:          func(member int) { etcdtest.OK(t, e.Member(member).Kill()) },
 		start:         func(member int) { etcdtest.OK(t, e.Member(member).Restart(ctx)) },
+		replace:       func(member int) { etcdtest.OK(t, e.ReplaceMember(ctx, member)) },
 		setPassword:   func(password string) { must(e.Client(t).UserChangePassword(ctx, worldUser, password)) },
 		startStranger: func() string { return startStranger(t, layout, e.CA()) },
 		certify: func(_ int, notAfter time.Time) {

@@ -39,8 +39,11 @@ var historyOnPurpose = seriesMatching(
 	`member_db_\w*(growth|seconds_to_quota)`,
 )
 
-// recentSlowness matches findings that last for minutes after a stall. Only simulated time waits for their end.
-var recentSlowness = seriesMatching(`cluster_(finding\w*|cause)\{.*code=(member_stalled|cause_unknown)`)
+// recentSlowness matches the findings that a busy machine gives real etcd. They last for up to an hour, so they
+// are compared only in simulated time.
+var recentSlowness = seriesMatching(
+	`cluster_(finding\w*|cause)\{.*code=(member_stall|cause_unknown|short_of_cpu|slow_disk|slow_network|\w+_slow\b)`,
+)
 
 // verdictSeries matches the series whose values must agree too.
 var verdictSeries = seriesMatching(
@@ -69,7 +72,7 @@ func TestOldExporterAgreesWithNewOneAfterRandomChanges(t *testing.T) {
 }
 
 func TestOldExporterAgreesWithNewOneOnRealEtcd(t *testing.T) {
-	suite.Alone(t) // A slow etcd would give the two exporters different findings.
+	suite.Alone(t) // Timeouts would keep the two exporters from agreeing.
 	ageRandomWorlds(t, 2, func(t *testing.T, test func(*testing.T)) { test(t) })
 }
 
@@ -135,10 +138,14 @@ func (w *world) age(changes ...worldChange) {
 }
 
 // judge starts a new exporter after the given time, compares the old one with it, and returns what the old one
-// reports. With real etcd, the time is only a deadline.
+// reports. With real etcd, it compares them until they agree.
 func (w *world) judge(when string, after time.Duration, compare func(old, fresh sample) []string) sample {
 	w.t.Helper()
 	deadline := time.Now().Add(after)
+	if w.real {
+		deadline = time.Now().Add(agreesAfter)
+	}
+
 	w.skip(after)
 	fresh, stop := w.startExporter()
 	defer stop()

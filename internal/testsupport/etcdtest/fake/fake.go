@@ -77,6 +77,18 @@ func newCluster(t testing.TB, id uint64, n int) *Cluster {
 
 func memberID(i int) uint64 { return uint64(0xa000 + i) }
 
+// Replace makes the server a new member with the same name and address. Clients see another ID, but the
+// field ID keeps its value.
+func (s *Server) Replace() { s.replacements.Add(1) }
+
+// reportedID returns the ID that clients see for a member, or 0 for none.
+func (c *Cluster) reportedID(member uint64) uint64 {
+	if member == 0 {
+		return 0
+	}
+	return member + c.servers[member-memberID(0)].replacements.Load()<<16
+}
+
 // EnableTLS makes the member use TLS. Make the first call before anything connects to it. Later calls
 // replace the certificate.
 func (s *Server) EnableTLS(config *tls.Config) {
@@ -141,14 +153,14 @@ func (c *Cluster) Calls() map[string]int {
 
 func (c *Cluster) header(member uint64) *pb.ResponseHeader {
 	v := c.viewOf(member)
-	return &pb.ResponseHeader{ClusterId: v.id, MemberId: member, Revision: v.revision, RaftTerm: v.term}
+	return &pb.ResponseHeader{ClusterId: v.id, MemberId: c.reportedID(member), Revision: v.revision, RaftTerm: v.term}
 }
 
 // status returns a member's default Status response, before any script is applied.
 func (c *Cluster) status(member uint64) *pb.StatusResponse {
 	h, v := c.header(member), c.viewOf(member)
 	return &pb.StatusResponse{
-		Header: h, Version: "3.7.5", StorageVersion: "3.7.0", Leader: v.leader,
+		Header: h, Version: "3.7.5", StorageVersion: "3.7.0", Leader: c.reportedID(v.leader),
 		RaftIndex: 10, RaftAppliedIndex: 10, RaftTerm: v.term, Errors: c.statusErrors(v),
 		DbSize: 32 << 10, DbSizeInUse: 16 << 10, DbSizeQuota: 2 << 30,
 		DowngradeInfo: &pb.DowngradeInfo{},
@@ -159,7 +171,7 @@ func (c *Cluster) memberList(member uint64) *pb.MemberListResponse {
 	r := &pb.MemberListResponse{Header: c.header(member)}
 	for _, s := range c.servers {
 		r.Members = append(r.Members, &pb.Member{
-			ID: s.ID, Name: s.Name, ClientURLs: []string{s.URL}, IsLearner: s.script().Learner,
+			ID: c.reportedID(s.ID), Name: s.Name, ClientURLs: []string{s.URL}, IsLearner: s.script().Learner,
 		})
 	}
 	c.mu.Lock()

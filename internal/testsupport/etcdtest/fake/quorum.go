@@ -163,7 +163,7 @@ func (c *Cluster) statusErrors(v view) (all []string) {
 	}
 	if v.noSpace {
 		for _, s := range c.servers {
-			all = append(all, fmt.Sprintf("memberID:%d alarm:NOSPACE ", s.ID))
+			all = append(all, fmt.Sprintf("memberID:%d alarm:NOSPACE ", c.reportedID(s.ID)))
 		}
 	}
 	return all

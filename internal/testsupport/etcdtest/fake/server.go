@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -63,7 +64,8 @@ type Server struct {
 	web     *http.Server
 	port    *port
 
-	condition condition // guarded by the cluster's mu
+	condition    condition // guarded by the cluster's mu
+	replacements atomic.Uint64
 
 	mu            sync.Mutex // guards the fields below
 	currentScript Script
@@ -132,7 +134,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	out := bufio.NewWriter(struct{ io.Writer }{w})
 	_, _ = out.WriteString(before)
 	if after != "" {
-		_, _ = fmt.Fprintf(out, `etcd_server_id{server_id="%x"}`, s.ID)
+		_, _ = fmt.Fprintf(out, `etcd_server_id{server_id="%x"}`, s.cluster.reportedID(s.ID))
 		_, _ = out.WriteString(after)
 	}
 	_ = out.Flush()
