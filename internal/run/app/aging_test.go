@@ -40,7 +40,8 @@ var historyOnPurpose = seriesMatching(
 )
 
 // recentSlowness matches the findings that a busy machine gives real etcd. They last for up to an hour, so they
-// are compared only in simulated time.
+// are compared only in simulated time. A restore causes some too, because real etcd lets calls with an earlier
+// token hang until they time out.
 var recentSlowness = seriesMatching(
 	`cluster_(finding\w*|cause)\{.*code=(member_stall|cause_unknown|short_of_cpu|slow_disk|slow_network|\w+_slow\b)`,
 )
