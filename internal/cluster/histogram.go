@@ -46,6 +46,13 @@ func (i DigestIncrease) Longest() float64 {
 // the most and the least that all other observations can have added to the sum. Unless there are very many of
 // those, this is far more precise than the bucket bounds. It also works for the +Inf bucket.
 func LongestRange(i DigestIncrease) (least, most float64) {
+	least, _, most = i.meansOfHighestBucket()
+	return least, most
+}
+
+// meansOfHighestBucket returns the mean in the highest non-empty bucket for three cases: all other observations
+// lie at the upper bounds of their buckets, at the midpoints, or at the lower bounds.
+func (i DigestIncrease) meansOfHighestBucket() (least, likely, most float64) {
 	leastSum, mostSum := i.Sum, i.Sum
 	lower, upper, countBelow := 0.0, math.Inf(1), uint64(0)
 	for _, b := range i.Buckets {
@@ -62,7 +69,7 @@ func LongestRange(i DigestIncrease) (least, most float64) {
 
 	count := max(float64(i.Count-countBelow), 1)
 	meanOf := func(sum float64) float64 { return min(max(sum/count, lower), upper) }
-	return meanOf(leastSum), meanOf(mostSum)
+	return meanOf(leastSum), meanOf((leastSum + mostSum) / 2), meanOf(mostSum)
 }
 
 // firstSyncBucket is the first bucket bound of etcd's disk sync histograms, in seconds. The bounds

@@ -50,11 +50,12 @@ func RequestLatencyBetween(earlier []DigestHistogram, current DigestHistogram) R
 // Slow counts the requests that took longer than SlowRequestSeconds.
 func (l RequestLatency) Slow() int {
 	// The range histogram has no bound near the limit: one of its buckets reaches from 0.82 to 1.64 s. That
-	// bucket counts if it is the highest, and the histogram's sum puts its requests above the limit.
+	// bucket counts if it is the highest, and the histogram's sum puts its requests above the limit. On a busy
+	// member the sum can never prove that, so the likely value decides.
 	const rangeBoundBelowLimit = 0.8
 	certain := l.Durations.Above(SlowRequestSeconds)
-	atLeast, _ := LongestRange(l.Durations)
-	hiddenInBucket := l.Source == FromRangeHistogram && certain == 0 && atLeast > SlowRequestSeconds
+	_, likely, _ := l.Durations.meansOfHighestBucket()
+	hiddenInBucket := l.Source == FromRangeHistogram && certain == 0 && likely > SlowRequestSeconds
 	if hiddenInBucket {
 		return l.Durations.Above(rangeBoundBelowLimit)
 	}

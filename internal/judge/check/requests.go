@@ -106,8 +106,11 @@ func (s *detectorRun) addSlowRequests(id ID, severity cluster.Severity, m *clust
 // describeLongest gives a range if the histogram does not support a single figure.
 func describeLongest(durations cluster.DigestIncrease) string {
 	const maxSpread = 1.25
-	if least, most := cluster.LongestRange(durations); most > maxSpread*least {
+	least, most := cluster.LongestRange(durations)
+	least = max(least, cluster.SlowRequestSeconds) // The request counts as slow, though its bucket may begin lower.
+
+	if most > maxSpread*least {
 		return "between " + display.Seconds(least) + " and " + display.Seconds(most)
 	}
-	return "about " + display.Seconds(durations.Longest())
+	return "about " + display.Seconds((least+most)/2)
 }
