@@ -84,8 +84,8 @@ type Options struct {
 type api struct {
 	Options
 	startTime     time.Time
-	proxySlots    chan struct{} // semaphore that limits concurrent reads for /proxy
-	probeHandlers sync.Map      // http.Handler by cluster name
+	proxySlots    *proxySlots
+	probeHandlers sync.Map // http.Handler by cluster name
 	limits        *limits
 	cache         responseCache
 	eventStreams  *concurrencyLimiter // limits event streams
@@ -104,7 +104,7 @@ func newAPI(o Options) *api {
 	}
 
 	return &api{
-		Options: o, startTime: time.Now(), proxySlots: make(chan struct{}, maxConcurrentProxyReads), limits: newLimits(o.Settings),
+		Options: o, startTime: time.Now(), proxySlots: newProxySlots(), limits: newLimits(o.Settings),
 		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopedHandlerCache{},
 	}
 }

@@ -1,10 +1,13 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/etcd-monitor/etcd-monitor/collector"
@@ -12,10 +15,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
-
-// maxConcurrentProxyReads is the maximum number of members whose metrics are read concurrently for
-// /proxy.
-const maxConcurrentProxyReads = 16
 
 // proxy forwards the metrics of a member. It uses the credentials of etcd-monitor, so
 // Prometheus needs no credentials for etcd. Member and cluster must be known;
@@ -55,23 +54,32 @@ func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-var errBusy = errors.New("too many concurrent requests for member metrics")
-
 // memberMetrics waits for a free proxy slot, then reads a member's metrics into a buffer of limited size.
 // Buffering releases the slot before the response is sent, so a slow client cannot hold it.
 func (a *api) memberMetrics(r *http.Request, name string, member cluster.ID) (*httpserver.Body, error) {
-	select {
-	case a.proxySlots <- struct{}{}:
-		defer func() { <-a.proxySlots }()
-	case <-r.Context().Done():
-		return nil, errBusy
+	if !slices.Contains(a.Fleet.Names(), name) {
+		return nil, fleet.ErrUnknownCluster
 	}
+	turn, err := a.proxySlots.awaitTurn(r.Context(), name)
+	if err != nil {
+		return nil, err
+	}
+	defer turn.end()
+
 	metrics, err := a.Fleet.MemberMetrics(r.Context(), name, member)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = metrics.Close() }()
-	return httpserver.ReadBody(r, metrics)
+	head, err := io.ReadAll(io.LimitReader(metrics, proxyHeadBytes))
+	if err != nil {
+		return nil, err
+	}
+
+	if err := turn.awaitBuffer(r.Context()); err != nil {
+		return nil, err
+	}
+	return httpserver.ReadBody(r, io.MultiReader(bytes.NewReader(head), metrics))
 }
 
 // proxyStatus returns 504 for a timeout, otherwise 502.
