@@ -127,38 +127,6 @@ func (a *api) events(q *apiRequest) (any, error) {
 	}{list, len(list)}, nil
 }
 
-// recentEvents returns the events in memory that match f, oldest first. It adds up to limit wanted events
-// that only other replicas have recorded in the same period.
-func (a *api) recentEvents(q *apiRequest, f store.EventFilter, wants func(*store.Event) bool, limit int) []store.Event {
-	inMemory, _ := a.Events.List(store.EventFilter{})
-	if len(inMemory) == 0 {
-		return nil
-	}
-
-	oldest := inMemory[0].ID
-	if f.After > 0 {
-		f.After = max(f.After, oldest-1)
-	}
-	var others []store.Event
-	scanForReplicas(q, recordFilterOf(f), func(e store.Event) (done bool) {
-		if e.ID < oldest {
-			return true
-		}
-
-		// If a replica's clock is ahead, a client that continues after its ID would skip our next events.
-		due := store.EventTime(store.RecordID(e.ID)).Before(time.Now())
-		if due && f.Wants(&e) && wants(&e) && !store.HasCopy(inMemory, &e) {
-			others = append(others, e)
-		}
-		return len(others) == limit
-	})
-
-	events := slices.DeleteFunc(inMemory, func(e store.Event) bool { return !f.Wants(&e) })
-	events = append(events, others...)
-	slices.SortStableFunc(events, store.CompareEvents)
-	return events
-}
-
 // storedEvents passes matching events that are no longer in memory to take, until take returns true. The
 // order is newest first, or oldest first if f.After is set.
 func (a *api) storedEvents(q *apiRequest, f store.EventFilter, inMemory int, take func(store.Event) (enough bool)) error {

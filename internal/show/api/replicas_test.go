@@ -19,6 +19,8 @@ import (
 type sharedDatabase struct {
 	store.Keeper
 	stored
+
+	beforeNextRead func() // may be nil
 }
 
 func (d *sharedDatabase) Keep(records ...store.Record) {
@@ -38,6 +40,11 @@ func (d *sharedDatabase) Commit(_ context.Context, records ...store.Record) erro
 }
 
 func (d *sharedDatabase) Records(_ context.Context, f store.RecordFilter) (list []store.Record, _ error) {
+	if hook := d.beforeNextRead; hook != nil {
+		d.beforeNextRead = nil
+		hook()
+	}
+
 	for _, r := range d.stored {
 		inPeriod := !r.Time.Before(f.Since) && (f.Before.IsZero() || r.Time.Before(f.Before))
 		inRange := r.ID > f.AfterID && (f.BelowID == "" || r.ID < f.BelowID)
