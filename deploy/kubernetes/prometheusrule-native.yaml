@@ -1586,7 +1586,9 @@ spec:
             )
 
         - record: etcd_server:db_growth_paused
-          expr: max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
+          expr: >-
+            max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
+            and etcd_server:db_file_burst_ratio == 0
 
         # Tested in rules/tests/native_filling.yml.
         - record: etcd_server:db_growth_undone
@@ -1595,7 +1597,9 @@ spec:
             and etcd_server:db_data_ratio < 0.9 * max_over_time(etcd_server:db_data_ratio[2h])
             and etcd_server:db_data_ratio < (min_over_time(etcd_server:db_data_ratio[2h]) + etcd_server:db_file_ratio) / 2
             # The quota applies to the file.
-            and etcd_server:db_file_burst_ratio == 0 and etcd_server:db_file_ratio <= 0.95
+            and etcd_server:db_file_ratio <= 0.95
+            # Regular batches have been leaving more and more data behind.
+            unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
 
         # Tested in rules/tests/native_growth.yml and native_filling.yml.
         - alert: EtcdServerDatabaseFillingUp
@@ -1629,7 +1633,10 @@ spec:
             and etcd_server:db_file_ratio > 0.5
             and (
               etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
-              or (last_over_time(etcd_server:db_growth_undone[10m]) unless etcd_server:db_growth_paused)
+              or (
+                420 * (1 - etcd_server:db_data_ratio) / etcd_server:db_data_burst_ratio < 40 * 60
+                and last_over_time(etcd_server:db_growth_undone[1h]) unless etcd_server:db_growth_paused
+              )
             )
 
         # Databases for which the page must continue.

@@ -1265,9 +1265,11 @@ spec:
               or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
             )
 
-        # The data has stopped growing, or grows at less than a fifth of its earlier rate.
+        # The file has stopped growing, and the data grows at less than a fifth of its earlier rate.
         - record: etcd_monitor:db_growth_paused
-          expr: max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
+          expr: >-
+            max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
+            and etcd_monitor:db_file_burst_ratio == 0
 
         # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
         # yields a forecast. That series is left running, so that new growth alerts at once.
@@ -1278,7 +1280,9 @@ spec:
             and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
             and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
             # The quota applies to the file.
-            and etcd_monitor:db_file_burst_ratio == 0 and etcd_monitor:db_file_ratio <= 0.95
+            and etcd_monitor:db_file_ratio <= 0.95
+            # Regular batches have been leaving more and more data behind.
+            unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48
 
         # While the file is growing, the value is the exporter's own forecast, which the page and the
         # dashboards also show.
@@ -1314,6 +1318,7 @@ spec:
 
         # Exists if a database that is filling up has less than a quarter of an hour left, and its
         # file is over half the quota and still growing, or growth that was compacted away has resumed.
+        # In that case the forecast is old, so the data must also be growing fast enough to count as a flood.
         # The value is at least a minute, because 0 marks a held page.
         # Tested in rules/tests/exporter_filling.yml.
         - record: etcd_monitor:db_seconds_left
@@ -1325,7 +1330,10 @@ spec:
             and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
             and on (cluster, member) (
               etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
-              or (last_over_time(etcd_monitor:db_growth_undone[10m]) unless etcd_monitor:db_growth_paused)
+              or (
+                420 * (1 - etcd_monitor:db_data_ratio) / etcd_monitor:db_data_burst_ratio < 40 * 60
+                and last_over_time(etcd_monitor:db_growth_undone[1h]) unless etcd_monitor:db_growth_paused
+              )
             )
 
         # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair

@@ -111,7 +111,7 @@ tests:
       - eval_time: 30m
         expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp"})
         exp_samples: [{value: 2, labels: '{cluster="full"}'}, {value: 2, labels: '{cluster="kept"}'}]
-      - eval_time: 42m
+      - eval_time: 43m
         expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp",cluster=~"compacted|again"})
         exp_samples: [{value: 2, labels: '{cluster="again"}'}]
 
@@ -135,3 +135,20 @@ tests:
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+
+  - name: after a flood, a small batch does not page again, and slower growth is no pause
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="batch",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840x33'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="batch",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+50x16 840 40x21 140x10'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="batch",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x50'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="slower",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+30x16 525+5x33'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="slower",member="m1",instance="a:8080",job="etcd-monitor"}', values: '40+30x16 525+5x33'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="slower",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x50'}
+    promql_expr_test:
+      - eval_time: 45m
+        expr: ALERTS{alertname="EtcdDatabaseFillingUp",severity="critical"}
+        exp_samples: []
+      - eval_time: 45m
+        expr: etcd_monitor:db_growth_paused{cluster="slower"}
+        exp_samples: []

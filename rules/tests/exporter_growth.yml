@@ -35,3 +35,14 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",cluster="fills",member="m1",severity="warning",origin="exporter",kind="database_filling_up",type="disk_usage"}'}
           - {value: 1, labels: 'ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",cluster="replaced",member="m1",severity="warning",origin="exporter",kind="database_filling_up",type="disk_usage"}'}
       - {eval_time: 6h, expr: 'count by (cluster) (count_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing"}[6h]))', exp_samples: [{value: 1, labels: '{cluster="fills"}'}, {value: 1, labels: '{cluster="replaced"}'}]}
+
+  - name: a compaction does not end the warning if each hourly batch leaves more data behind
+    interval: 5m
+    input_series:
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '600x11 630x11 660x11 690x11 720x11 750x11'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '600x1 500x9 630x1 530x9 660x1 560x9 690x1 590x9 720x1 620x9 750x1 650x9'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x71'}
+    promql_expr_test:
+      - eval_time: 350m
+        expr: group(last_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",severity="warning"}[2h])) unless on () last_over_time(etcd_monitor:db_growth_undone[2h])
+        exp_samples: [{value: 1, labels: '{}'}]

@@ -111,7 +111,7 @@ tests:
       - eval_time: 30m
         expr: count by (cluster) (ALERTS{alertname="EtcdServerDatabaseFillingUp"})
         exp_samples: [{value: 2, labels: '{cluster="full"}'}, {value: 2, labels: '{cluster="kept"}'}]
-      - eval_time: 42m
+      - eval_time: 43m
         expr: count by (cluster) (ALERTS{alertname="EtcdServerDatabaseFillingUp",cluster=~"compacted|again"})
         exp_samples: [{value: 2, labels: '{cluster="again"}'}]
 
@@ -135,3 +135,20 @@ tests:
               run_on: the host of m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
+
+  - name: after a flood, a small batch does not page again, and slower growth is no pause
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="batch",instance="m1",job="etcd"}', values: '40+50x16 840x33'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="batch",instance="m1",job="etcd"}', values: '40+50x16 840 40x21 140x10'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="batch",instance="m1",job="etcd"}', values: '1000x50'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="slower",instance="m1",job="etcd"}', values: '40+30x16 525+5x33'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="slower",instance="m1",job="etcd"}', values: '40+30x16 525+5x33'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="slower",instance="m1",job="etcd"}', values: '1000x50'}
+    promql_expr_test:
+      - eval_time: 45m
+        expr: ALERTS{alertname="EtcdServerDatabaseFillingUp",severity="critical"}
+        exp_samples: []
+      - eval_time: 45m
+        expr: etcd_server:db_growth_paused{cluster="slower"}
+        exp_samples: []

@@ -195,3 +195,14 @@ tests:
               run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
+
+  - name: a compaction does not end the warning if each hourly batch leaves more data behind
+    interval: 5m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="prod",instance="m1",job="etcd"}', values: '600x11 630x11 660x11 690x11 720x11 750x11'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="prod",instance="m1",job="etcd"}', values: '600x1 500x9 630x1 530x9 660x1 560x9 690x1 590x9 720x1 620x9 750x1 650x9'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="prod",instance="m1",job="etcd"}', values: '1000x71'}
+    promql_expr_test:
+      - eval_time: 350m
+        expr: group(last_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",severity="warning"}[2h])) unless on () last_over_time(etcd_server:db_growth_undone[2h])
+        exp_samples: [{value: 1, labels: '{}'}]

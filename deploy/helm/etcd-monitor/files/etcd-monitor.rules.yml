@@ -907,14 +907,16 @@ groups:
           )
       - record: etcd_monitor:db_growth_paused
         expr: |-
-          max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
+          max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5 and etcd_monitor:db_file_burst_ratio == 0
       - record: etcd_monitor:db_growth_undone
         expr: |-
           etcd_monitor:db_growth_paused
           and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
           and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
           # The quota applies to the file.
-          and etcd_monitor:db_file_burst_ratio == 0 and etcd_monitor:db_file_ratio <= 0.95
+          and etcd_monitor:db_file_ratio <= 0.95
+          # Regular batches have been leaving more and more data behind.
+          unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48
       - alert: EtcdDatabaseFillingUp
         expr: |-
           round(
@@ -943,7 +945,10 @@ groups:
             min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
           , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») (
             etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
-            or (last_over_time(etcd_monitor:db_growth_undone[10m]) unless etcd_monitor:db_growth_paused)
+            or (
+              420 * (1 - etcd_monitor:db_data_ratio) / etcd_monitor:db_data_burst_ratio < 40 * 60
+              and last_over_time(etcd_monitor:db_growth_undone[1h]) unless etcd_monitor:db_growth_paused
+            )
           )
       - record: etcd_monitor:db_endangered
         expr: |-
