@@ -32,6 +32,8 @@ type RequestLatency struct {
 	// SinceSlow is the time from the last reading that showed a new slow request to the end of the period.
 	// It has no meaning if there was none.
 	SinceSlow time.Duration
+	// AwaitedQuorum is true if the member had no quorum at about the time of the latest slow requests.
+	AwaitedQuorum bool
 }
 
 // RequestLatencyBetween returns the requests that a histogram has counted since an earlier reading of the

@@ -234,6 +234,7 @@ func TestUsageComputesRequestAndFailureRates(t *testing.T) {
 			{Name: "client_requests_total", Labels: []string{"3.6"}, Value: gets},
 			{Name: "cpu_seconds_total", Value: float64(second) / 2},
 			count("Put", "Unavailable", broken), count("Range", "NotFound", missing), count("Range", "OK", gets), count("Watch", "Unavailable", watches),
+			count("RangeStream", "Unavailable", watches),
 			{Name: "slow_watchers", Value: 7 - float64(second)/100},
 		}}, monitorRequests{"KV/Range": 3 * float64(second)}, 10*time.Second)
 		_, usage := r.since(time.Time{})

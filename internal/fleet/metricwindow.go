@@ -35,7 +35,10 @@ type metricWindow struct {
 	slowWatchers, nextSlowWatchers cluster.Opt[float64]
 
 	latencies []cluster.RequestLatency // of client requests over the window
-	lastSlow  map[string]time.Time     // by kind of request, the last reading that showed a new slow one
+	lastSlow  map[string]slowReading   // by kind of request, the last reading that showed a new slow one
+
+	lacksQuorum bool      // according to the latest round that could tell
+	rejoinedAt  time.Time // when a round first saw the member in the quorum again
 }
 
 type metricReading struct {
@@ -110,7 +113,7 @@ func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
 }
 
 // streamingMethods are the methods that the bundled rules do not count as requests.
-var streamingMethods = []string{"Watch", "LeaseKeepAlive", "Snapshot"}
+var streamingMethods = []string{"Watch", "LeaseKeepAlive", "Snapshot", "RangeStream"}
 
 // record stores a member's latest metrics, together with the number of requests that we have sent
 // to the member.

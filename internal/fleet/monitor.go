@@ -205,6 +205,7 @@ func (m *monitor) record(r observe.Round) {
 	m.setMemberCount(len(m.labels.all()))
 	m.stalls.record(&v)
 	m.terms.record(&v)
+	m.readings.recordQuorum(&v)
 	m.recordReads(&v)
 	m.discardOutdatedHashes(t.changes, r.NewFindings)
 

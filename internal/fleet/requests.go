@@ -6,6 +6,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
+// proposalTimeout is how long etcd lets a write wait by default. A write that was lost in an outage is counted
+// up to this long after the outage.
+const proposalTimeout = 7 * time.Second
+
+// slowReading is a reading that showed a new slow request.
+type slowReading struct {
+	at            time.Time
+	awaitedQuorum bool
+}
+
 // RequestLatencies returns the latency of a member's recent client requests, by kind of request. It is
 // empty if etcd does not measure them, and until the member's metrics have been read twice.
 func RequestLatencies(u Usage) []cluster.RequestLatency { return u.latencies }
@@ -16,8 +26,30 @@ func WithRequestLatencies(u Usage, latencies []cluster.RequestLatency) Usage {
 	return u
 }
 
+// recordQuorum notes which members cannot serve requests for lack of a quorum.
+func (r *metricWindows) recordQuorum(v *cluster.Verdict) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := range v.Members {
+		m := &v.Members[i]
+		w, measured := r.byMember[m.ID]
+		if !measured {
+			continue
+		}
+
+		switch {
+		case cluster.IsFalse(v.HasQuorum), cluster.IsFalse(m.HasLeader), cluster.IsTrue(m.Partition):
+			w.lacksQuorum = true
+		case w.lacksQuorum && cluster.IsTrue(m.HasLeader):
+			w.lacksQuorum, w.rejoinedAt = false, v.Start
+		}
+		r.byMember[m.ID] = w
+	}
+}
+
 // noteSlowRequests records which kinds of request were slow between the last reading and the current one.
 func (w *metricWindow) noteSlowRequests(current *metricReading) {
+	awaitedQuorum := w.lacksQuorum || w.last.at.Before(w.rejoinedAt.Add(proposalTimeout))
 	for _, h := range current.requestDurations {
 		l := cluster.RequestLatencyBetween(w.last.requestDurations, h)
 		if l.Slow() == 0 {
@@ -25,9 +57,9 @@ func (w *metricWindow) noteSlowRequests(current *metricReading) {
 		}
 
 		if w.lastSlow == nil {
-			w.lastSlow = map[string]time.Time{}
+			w.lastSlow = map[string]slowReading{}
 		}
-		w.lastSlow[l.Op] = current.at
+		w.lastSlow[l.Op] = slowReading{at: current.at, awaitedQuorum: awaitedQuorum}
 	}
 }
 
@@ -42,7 +74,8 @@ func (w *metricWindow) requestLatencies() []cluster.RequestLatency {
 	for _, h := range w.last.requestDurations {
 		l := cluster.RequestLatencyBetween(w.base.requestDurations, h)
 		l.Period = period
-		l.SinceSlow = w.last.at.Sub(w.lastSlow[l.Op])
+		l.SinceSlow = w.last.at.Sub(w.lastSlow[l.Op].at)
+		l.AwaitedQuorum = w.lastSlow[l.Op].awaitedQuorum
 		latencies = append(latencies, l)
 	}
 	return latencies

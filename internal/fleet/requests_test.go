@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,17 +13,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// The member's first writes are 90 fast ones and 30 that fail after 1.5 s. Then its clients are idle.
-func TestSlowWritesFindingStartsEndsAndExpires(t *testing.T) {
-	t.Parallel()
-	const series = `etcd_server_request_duration_seconds_bucket{success="%[1]v",type="Put",le="1.024"} %[2]d
+const putDurations = `etcd_server_request_duration_seconds_bucket{success="%[1]v",type="Put",le="1.024"} %[2]d
 etcd_server_request_duration_seconds_bucket{success="%[1]v",type="Put",le="2.048"} %[3]d
 etcd_server_request_duration_seconds_sum{success="%[1]v",type="Put"} 45
 etcd_server_request_duration_seconds_count{success="%[1]v",type="Put"} %[3]d
 `
+
+// The member's first writes are 90 fast ones and 30 that fail after 1.5 s. Then its clients are idle.
+func TestSlowWritesFindingStartsEndsAndExpires(t *testing.T) {
+	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		s := newScheduleRig(t, 1, true)
-		s.members.SetMetricsText(s.activity.Metrics() + fmt.Sprintf(series, true, 90, 90) + fmt.Sprintf(series, false, 0, 30))
+		s.members.SetMetricsText(s.activity.Metrics() + fmt.Sprintf(putDurations, true, 90, 90) + fmt.Sprintf(putDurations, false, 0, 30))
 		after := func(pause time.Duration) (cluster.RequestLatency, []check.Finding) {
 			time.Sleep(pause)
 			s.wantReasons()
@@ -46,6 +48,40 @@ etcd_server_request_duration_seconds_count{success="%[1]v",type="Put"} %[3]d
 		}
 		if writes, findings = after(2 * readingWindow); len(findings) != 0 || writes.Quantile(0.5).OK {
 			t.Errorf("after the window: %+v, %+v", writes, findings)
+		}
+	})
+}
+
+func TestWritesThatAwaitedQuorumAreNotBlamedOnLoadAfterwards(t *testing.T) {
+	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		s := newScheduleRig(t, 3, true)
+		advisesCensus := func(slowWrites int) bool {
+			s.members.SetMetricsText(s.activity.Metrics() + fmt.Sprintf(putDurations, false, 0, slowWrites))
+			time.Sleep(30 * time.Second)
+
+			view := s.Latest()[0]
+			findings := slices.DeleteFunc(view.Findings(view.Config, "ctl", time.Now()), func(f check.Finding) bool { return f.ID != check.WritesSlow })
+			if len(findings) == 0 {
+				t.Fatal("the slow writes are not reported")
+			}
+			return strings.Contains(fmt.Sprint(check.Plan(findings)), "census")
+		}
+
+		s.members.Server(1).Isolate()
+		s.members.Server(2).Isolate()
+		if advisesCensus(10) {
+			t.Error("a census is advised without a quorum")
+		}
+
+		s.members.Heal()
+		for range 4 {
+			if advisesCensus(15) {
+				t.Error("a census is advised for writes that waited for the quorum")
+			}
+		}
+		if !advisesCensus(20) {
+			t.Error("no census is advised for writes that were slow despite a quorum")
 		}
 	})
 }

@@ -69,7 +69,7 @@ type Finding struct {
 
 	latentFailure bool // the member works now, but may fail at its next restart or connection
 	needsCaution  bool // the finding is only a remark, but "healthy" would be misleading without it
-	awaitsQuorum  bool // its steps and runbook are of no use until the quorum is back
+	awaitedQuorum bool // requests have waited for a quorum, so the steps and the runbook about load are of no use
 
 	slowBeyondThrottling []string // the members whose slow probes our own throttling does not explain
 

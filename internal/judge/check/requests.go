@@ -98,6 +98,7 @@ func slowFraction(l cluster.RequestLatency) float64 {
 func (s *detectorRun) addSlowRequests(id ID, severity cluster.Severity, m *cluster.Member, l cluster.RequestLatency) {
 	f := s.add(id, severity, m.Label, "Member %s took more than a second for %d of %s in the last %s. The slowest took %s.",
 		m.Label, l.Slow(), display.Count(int(l.Durations.Count), l.Op), display.Duration(l.Period), describeLongest(l.Durations))
+	f.awaitedQuorum = l.AwaitedQuorum
 	if !isStillSlow(l) {
 		f.Ended = s.Now.Add(-l.SinceSlow)
 	}

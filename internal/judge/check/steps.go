@@ -40,10 +40,12 @@ func Advise(findings []Finding, s Situation) []Finding {
 		f.Figures = slices.Concat([]string{}, f.Figures, knownDefectFigures(f, findings))
 
 		f.Steps, s.usedSite = []display.Step{}, false
-		f.awaitsQuorum = f.ID.Has(AboutLoad) && s.lacksQuorum(f.Member)
 		switch name := RunbookName(c.Runbook); {
-		case f.awaitsQuorum:
+		case f.ID.Has(AboutLoad) && s.lacksQuorum(f.Member):
+			f.awaitedQuorum = true
 			f.Steps = singleStep("Requests wait and fail on a member without a quorum, so restore it before you examine the clients' load.")
+		case f.awaitedQuorum:
+			f.Steps = singleStep("The latest slow requests coincided with a loss of the quorum or the leader. Examine the clients' load only if more follow.")
 		case f.fixSteps != nil:
 			f.Steps = append(f.Steps, f.fixSteps...)
 		case c.Steps != nil:
@@ -92,7 +94,7 @@ func Plan(findings []Finding) []display.Step {
 		steps, caveat = withSteps(steps, f.Steps), cmp.Or(caveat, f.caveat)
 
 		name := RunbookName(cmp.Or(f.advisedAs, f.ID).Check().Runbook)
-		if name != "" && !f.Remark && !f.awaitsQuorum && !slices.Contains(runbooks, showRunbook+name) {
+		if name != "" && !f.Remark && !f.awaitedQuorum && !slices.Contains(runbooks, showRunbook+name) {
 			runbooks = append(runbooks, showRunbook+name)
 		}
 	}
