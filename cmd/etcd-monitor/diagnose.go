@@ -91,9 +91,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 
 	observedSince := time.Now()
 
-	// Set the polling interval to two fifths of --duration. The members' metrics are then read three times, and
-	// the last read starts well before the observation ends.
-	monitor, err := startFleet(ctx, file, f.cluster, f.duration*2/5, hosts)
+	monitor, err := startFleet(ctx, file, f.cluster, f.interval(), hosts)
 	if err != nil {
 		return err
 	}
@@ -119,6 +117,16 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	return healthError(reports)
+}
+
+// interval returns the polling interval. The members' metrics and sizes are read three times, and the last
+// read starts well before the observation ends.
+func (f *diagnoseFlags) interval() time.Duration { return f.duration * 2 / 5 }
+
+// observationTime returns --duration, extended if the last cluster would otherwise miss its third read.
+func (f *diagnoseFlags) observationTime(clusters int) time.Duration {
+	thirdRead := fleet.LatestStart(clusters, f.interval()) + 2*f.interval()
+	return max(f.duration, thirdRead+f.interval()/4)
 }
 
 // finalRoundTimeout limits the last round of requests to the members. It must be longer than five seconds,
@@ -147,7 +155,7 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 	if f.hash {
 		r.hashErrors = compareData(ctx, r.monitor)
 	}
-	if !background.Sleep(ctx, f.duration) {
+	if !background.Sleep(ctx, f.observationTime(len(r.monitor.Names()))) {
 		return nil, cli.Interrupted(ctx, errors.New("interrupted"))
 	}
 	return collectReports(), nil

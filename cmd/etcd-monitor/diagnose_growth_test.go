@@ -1,7 +1,10 @@
 package main
 
 import (
+	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -9,6 +12,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
@@ -56,4 +61,48 @@ func TestDiagnoseReportsFastDatabaseGrowth(t *testing.T) {
 			})
 		})
 	}
+}
+
+// These shapes follow those of etcd 3.7 during a steady stream of large puts. There is one size per second.
+func TestDiagnoseSeesGrowthThatFreedPagesHide(t *testing.T) {
+	for name, mebibytes := range map[string][]int64{
+		"no net rise": {867, 852, 858, 885, 870, 897},
+		"a plateau":   {828, 834, 852, 846, 852, 870},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulated.Run(t, func(t *testing.T) {
+				member, began := fake.New(t, 1).Server(0), time.Now()
+				member.SetScript(fake.Script{Status: func(r *pb.StatusResponse) {
+					second := min(int(time.Since(began).Seconds()), len(mebibytes)-1)
+					r.DbSize, r.DbSizeInUse = 904<<20, mebibytes[second]<<20
+				}})
+
+				diagnosis(t, cli.ExitOK, "--duration=5s --endpoints="+member.URL, "Caution", "database_growing")
+			})
+		})
+	}
+}
+
+// With this duration, the staggered starts of the clusters cover a whole polling interval.
+func TestDiagnoseSeesGrowthInClustersThatStartLate(t *testing.T) {
+	const clusters = 27
+	simulated.Run(t, func(t *testing.T) {
+		member, began := fake.New(t, 1).Server(0), time.Now()
+		member.SetScript(fake.Script{Status: func(r *pb.StatusResponse) {
+			r.DbSize = int64((1000 + 20*time.Since(began).Seconds()) * (1 << 20))
+			r.DbSizeInUse = r.GetDbSize()
+		}})
+
+		text := []byte("clusters:\n")
+		for i := range clusters {
+			text = fmt.Appendf(text, "  - {name: c%d, endpoints: ['%s']}\n", i, member.URL)
+		}
+		path := filepath.Join(t.TempDir(), "monitor.yml")
+		etcdtest.OK(t, os.WriteFile(path, text, 0o600))
+
+		out := diagnosis(t, exitDegraded, "--duration=2s --config.file="+path)
+		if got := strings.Count(out, "[database_filling_up]"); got != clusters {
+			t.Errorf("%d of %d clusters are filling up", got, clusters)
+		}
+	})
 }

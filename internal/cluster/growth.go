@@ -24,6 +24,8 @@ type Growth struct {
 	Burst bool
 
 	settled bool // the space in use grew early in the period, and has hardly changed since
+
+	first, last SizePoint // the ends of the observation, if it is shorter than GrowthMinSpan
 }
 
 const (
@@ -60,6 +62,9 @@ func GrowthOf(points []SizePoint) Opt[Growth] {
 	inUse := curveOf(points, func(p SizePoint) int64 { return p.InUse })
 	g.InUse = growthInUse(inUse)
 	g.settled = inUse.recent().hasSettled()
+	if inUse.duration() < GrowthMinSpan {
+		g.first, g.last = points[0], points[len(points)-1]
+	}
 	return Known(g)
 }
 
@@ -156,11 +161,22 @@ func SecondsToQuota(size int64, quota float64, g Growth) float64 {
 	return remaining / g.Size
 }
 
-// SecondsUntilDataFillsQuota is like SecondsToQuota, but follows the space in use instead of the file. It
-// returns +Inf if that growth has ended.
-func SecondsUntilDataFillsQuota(inUse int64, quota float64, g Growth) float64 {
+// OngoingDataGrowth returns how fast the space in use is still growing, in bytes per second.
+//
+// Freed pages can hide several large writes from a brief observation, so the latest size gives a second estimate.
+func OngoingDataGrowth(g Growth, latest SizePoint) float64 {
+	rate := g.InUse
 	if g.settled {
-		return math.Inf(1)
+		rate = 0
 	}
-	return SecondsToQuota(inUse, quota, Growth{Size: g.InUse})
+	if g.last.At.IsZero() || !latest.At.After(g.last.At) {
+		return rate
+	}
+
+	rise := float64(latest.InUse - g.first.InUse)
+	stillChanging := math.Abs(float64(latest.InUse-g.last.InUse)) > rise/20
+	if !stillChanging {
+		return rate
+	}
+	return max(rate, rise/latest.At.Sub(g.first.At).Seconds())
 }

@@ -13,6 +13,8 @@ const (
 	// often, so that the total rate stays the same: 400 reads a second at an
 	// interval of 10 s.
 	largeFleetMembers = 200
+	// startStagger is the time between the starts of two clusters.
+	startStagger = 30 * time.Millisecond
 )
 
 // fleetSize is the number of members in all clusters together.
@@ -25,7 +27,12 @@ type fleetSize struct {
 // of clusters were queried at the same moment, our own queueing would inflate the measured
 // latencies.
 func (s *fleetSize) nextStartOffset() time.Duration {
-	return time.Duration(s.clusters.Add(1)-1) * 30 * time.Millisecond
+	return time.Duration(s.clusters.Add(1)-1) * startStagger
+}
+
+// LatestStart returns the longest delay with which a cluster of a new fleet begins its periodic work.
+func LatestStart(clusters int, metricsInterval time.Duration) time.Duration {
+	return min(time.Duration(clusters-1)*startStagger, metricsInterval)
 }
 
 func (s *fleetSize) add(n int) { s.members.Add(int64(n)) }

@@ -198,7 +198,9 @@ func findGrowth(s *detectorRun, m *cluster.Member, size int64, quota float64) {
 	large := float64(size) > minFillingFraction*quota
 
 	// Writes fill free pages first, so the file can stand still or grow in jumps during a steady flood.
-	leftForData := cluster.SecondsUntilDataFillsQuota(m.Status.DBInUse.Or(0), quota, growth)
+	inUse := m.Status.DBInUse.Or(0)
+	dataRate := cluster.OngoingDataGrowth(growth, cluster.SizePoint{At: s.Verdict.Start, InUse: inUse})
+	leftForData := cluster.SecondsToQuota(inUse, quota, cluster.Growth{Size: dataRate})
 
 	switch {
 	case growsSteadily && observedEnough && large:
@@ -207,7 +209,7 @@ func findGrowth(s *detectorRun, m *cluster.Member, size int64, quota float64) {
 	case large && leftForData < dataForecastHorizon.Seconds():
 		f := s.add(DatabaseGrowing, cluster.Info, m.Label,
 			"The data of member %s is growing by %s per second. If that continues without a compaction, it will reach its quota in %s.",
-			m.Label, display.Bytes(growth.InUse), display.Seconds(leftForData))
+			m.Label, display.Bytes(dataRate), display.Seconds(leftForData))
 		f.needsCaution = true
 	case growsSteadily:
 		s.add(DatabaseGrowing, cluster.Info, m.Label,
