@@ -20,3 +20,9 @@ func ShellQuote(s string) string {
 	}
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
+
+// VisibleLines splits untrusted text into its non-empty lines, with control characters escaped. Each line is safe
+// in a shell comment.
+func VisibleLines(text string) []string {
+	return strings.FieldsFunc(textfile.Visible(text), func(r rune) bool { return r == '\n' || r == '\r' })
+}

@@ -3,6 +3,7 @@ package display
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -18,7 +19,51 @@ type Step struct {
 	// there. It must not repeat phrases from Text, because users' scripts find a step by searching the output
 	// for them.
 	Outline string `json:"-"`
+	// Parts divides a platform's own procedure into numbered parts, each with its machine. Text and Commands still
+	// cover the whole step, for outputs that cannot show parts; see [Enumerate].
+	Parts []Step `json:"-"`
 }
+
+// Enumerate returns the text of a step with parts: an introduction, followed by a numbered sentence for each part.
+func Enumerate(introduction string, sentences []string) string {
+	words := []string{introduction}
+	for i, sentence := range sentences {
+		words = append(words, fmt.Sprintf("(%d) %s", i+1, sentence))
+	}
+	return strings.Join(words, " ")
+}
+
+// Introduction returns a step's text without the sentences that its parts repeat.
+func Introduction(s Step) string {
+	if len(s.Parts) == 0 {
+		return s.Text
+	}
+	introduction, _, _ := strings.Cut(s.Text, " (1) "+s.Parts[0].Text)
+	return introduction
+}
+
+// Body returns what follows the [Introduction] of the step with the given number: its commands, or those of each part
+// after a numbered comment.
+func Body(number string, s Step) []string {
+	if len(s.Parts) == 0 {
+		return s.Commands
+	}
+
+	var lines []string
+	for i, part := range s.Parts {
+		lines = append(lines, "# "+PartNumber(number, i)+" "+part.Text)
+		for _, command := range part.Commands {
+			if i > 0 {
+				command = SkipIfLastFailed(command)
+			}
+			lines = append(lines, command)
+		}
+	}
+	return lines
+}
+
+// PartNumber returns the number of the part with index i, such as 2.1 for the first part of step 2.
+func PartNumber(step string, i int) string { return fmt.Sprintf("%s.%d", step, i+1) }
 
 // Do returns a step with the given text and commands.
 func Do(text string, commands ...string) Step { return Step{Text: text, Commands: commands} }
@@ -70,8 +115,9 @@ func Numbered(steps []Step) string {
 
 	var lines []string
 	for i, s := range steps {
-		lines = append(lines, fmt.Sprintf("  %d. %s", i+1, strings.ReplaceAll(s.Text, "\n", "\n"+indent)))
-		for _, command := range s.Commands {
+		number := strconv.Itoa(i + 1)
+		lines = append(lines, "  "+number+". "+strings.ReplaceAll(Introduction(s), "\n", "\n"+indent))
+		for _, command := range Body(number, s) {
 			if !IsBlock(command) {
 				command = indent + "  " + command
 			}

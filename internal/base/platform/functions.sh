@@ -60,7 +60,7 @@ fail_with_quorum() {
 require_confirmation() {
   [ "${QUORUM_IS_LOST-no}" = "$1" ] ||
     fail 'Cannot find out whether etcd belongs to a working majority, which this step would destroy.' \
-      "If you are sure that the quorum is lost, confirm it and repeat the step: export QUORUM_IS_LOST=$1"
+      "If you are sure that the quorum is lost, confirm it and repeat the step: ${RUN_AGAIN-export} QUORUM_IS_LOST=$1"
 }
 
 # One answer could fall into an election. A learner is part of no majority.
@@ -91,6 +91,9 @@ is_idle_on_talos() {
   timeout 5 talosctl -n "$1" service etcd | grep -Eq '^STATE +(Waiting|Preparing|Finished|Failed) *$' && return
   timeout 5 talosctl -n "$1" etcd status | grep -q "$2 .*etcdserver: no leader"
 }
+
+# A script file, which sets RUN_AGAIN, cannot see whether the step before it has failed.
+require_intent() { [ -z "${RUN_AGAIN-}" ] || [ -n "${CONFIRMED-}" ] || fail "$1 $RUN_AGAIN --yes"; }
 
 parent_of() { dirname -z "$1" | tr '\0' /; }
 

@@ -43,6 +43,7 @@ type Backup struct {
 	File   string
 	Size   int64  // in bytes
 	SHA256 string // "" if it is unknown
+	Copied bool   // The file is a copy of a database, so it does not end with a hash.
 	Live   bool   // The file is in a data directory, so etcd may modify it.
 }
 
@@ -83,9 +84,11 @@ func MarkOf(dataDir, planID string) Mark { return Mark(dataDir + ".done." + plan
 // Set returns the command that creates the marker.
 func (m Mark) Set() string { return "mkdir -p " + quoted(string(m)) }
 
+const alreadyChanged = "This plan has already changed this machine. To start again, print a new plan."
+
 // Absent returns a command that fails if the marker exists.
 func (m Mark) Absent() string {
-	return display.Require("[ ! -e "+quoted(string(m))+" ]", "This plan has already changed this machine. To start again, print a new plan.")
+	return display.Require("[ ! -e "+quoted(string(m))+" ]", alreadyChanged)
 }
 
 // SkipIfSet returns script lines that exit successfully if the marker exists, and otherwise run commands.

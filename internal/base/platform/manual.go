@@ -35,6 +35,9 @@ func (s ManualStep) At(site Site) display.Step {
 	return step
 }
 
+// oneMember is the machine of a step that only reads, and can do so on any member's host.
+const oneMember = "one member"
+
 // verifyWaitSeconds is how long the final check waits for etcd. It allows 20 seconds for the kubelet to notice
 // a manifest, plus time for an election.
 const verifyWaitSeconds = 30
@@ -46,7 +49,7 @@ func VerifyDataStep(ctl string) ManualStep {
 	outline := "this machine: reads the data back; changes nothing"
 	text := "Count the keys, and compare the members. Keep the old data until you know that all keys are there."
 	if ctl == "" {
-		outline = "one member: reads the data back; changes nothing"
+		outline = oneMember + ": reads the data back; changes nothing"
 		text += " Run this on a member's host, or set ETCDCTL_ENDPOINTS."
 	}
 

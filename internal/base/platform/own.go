@@ -3,6 +3,7 @@ package platform
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
@@ -22,7 +23,7 @@ func NativeRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool
 // RecoversRemotely reports whether the platform's own recovery changes all members from one machine.
 func RecoversRemotely(s Site) bool {
 	p := s.Name.platform()
-	return p.Recover.Text != "" && p.Unit == "" && p.Manifest == ""
+	return p.Recover.text != "" && p.Unit == "" && p.Manifest == ""
 }
 
 // procedureInput holds the plan-specific values for a platform's own procedure.
@@ -32,12 +33,52 @@ type procedureInput struct {
 	guard []string
 }
 
-// expandProcedure expands a platform's own procedure into script blocks, starting a new block after each written
-// instruction such as "On the others:". It returns false if the platform has no such procedure.
-func (s Site) expandProcedure(step display.Step, in procedureInput) (display.Step, bool) {
-	if len(step.Commands) == 1 && len(in.guard) == 0 {
-		step.Commands = s.expandCommand(step.Commands[0], in)
-		return step, true
+// expandProcedure returns a platform's own procedure as a step with parts. It returns false if the platform has no
+// such procedure.
+func (s Site) expandProcedure(p procedure, in procedureInput) (display.Step, bool) {
+	step := display.Step{Outline: p.outline}
+	var sentences, combined []string
+	for _, part := range p.parts {
+		expanded := s.expandPart(part, in)
+		step.Parts = append(step.Parts, expanded)
+
+		if part.separate {
+			last := s.expandCommand(part.commands[len(part.commands)-1], in)
+			sentences = append(sentences, expanded.Text+" Run this separately: `"+strings.Join(last, "; ")+"`.")
+			continue
+		}
+
+		sentences = append(sentences, expanded.Text)
+		if part.heading != "" {
+			combined = append(combined, part.heading)
+		}
+		combined = append(combined, part.commands...)
+	}
+
+	step.Text = display.Enumerate(p.text, sentences)
+	step.Commands = s.expandCommands(combined, in)
+
+	// Commands that must not follow a failure within one block must not do so as parts either.
+	if slices.ContainsFunc(step.Commands, display.IsBlock) {
+		for i, part := range step.Parts {
+			step.Parts[i].Commands = Blocks(part.Commands)
+		}
+	}
+	return step, p.text != ""
+}
+
+func (s Site) expandPart(p part, in procedureInput) display.Step {
+	if p.unguarded {
+		in.guard = nil
+	}
+	return display.Step{Outline: p.on + ": " + p.does, Text: "On " + p.on + ": " + p.text, Commands: s.expandCommands(p.commands, in)}
+}
+
+// expandCommands expands a procedure's commands into script blocks, starting a new block after each written
+// instruction such as "On the others:".
+func (s Site) expandCommands(listed []string, in procedureInput) []string {
+	if len(listed) == 1 && len(in.guard) == 0 {
+		return s.expandCommand(listed[0], in)
 	}
 
 	var commands, lines []string
@@ -53,7 +94,7 @@ func (s Site) expandProcedure(step display.Step, in procedureInput) (display.Ste
 		lines = nil
 	}
 
-	for _, command := range step.Commands {
+	for _, command := range listed {
 		if display.IsInstruction(command) {
 			endBlock()
 			commands = append(commands, command)
@@ -62,9 +103,7 @@ func (s Site) expandProcedure(step display.Step, in procedureInput) (display.Ste
 		}
 	}
 	endBlock()
-
-	step.Commands = commands
-	return step, step.Text != ""
+	return commands
 }
 
 // expandCommand expands one command or placeholder from the platform table into script lines.
@@ -93,6 +132,8 @@ func (s Site) expandCommand(command string, in procedureInput) []string {
 
 		const next = "Then repeat the step. Only the server that resets the cluster needs the backup."
 		return display.If("[ -e "+quoted(in.File)+" ]", in.require(s, next)...)
+	case requireCopy:
+		return []string{display.Require(talosCheckCopy+" >/dev/null", "This directory has no intact copy of the database. Copy it first.")}
 	case keepEarlierCopy:
 		return MoveToNewDirectory("db", "db.old")
 	case requireRestoreSpace:
@@ -102,5 +143,10 @@ func (s Site) expandCommand(command string, in procedureInput) []string {
 	case requireSpaceInCwd:
 		return []string{fmt.Sprintf("require_room . %d", in.Size)}
 	}
-	return s.replacePlaceholders([]string{command}, "{file}", quoted(in.File))
+
+	skipHash := ""
+	if in.Copied {
+		skipHash = " --recover-skip-hash-check"
+	}
+	return s.replacePlaceholders([]string{command}, "{file}", quoted(in.File), "{skip hash}", skipHash)
 }

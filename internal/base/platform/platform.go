@@ -8,8 +8,6 @@ package platform
 import (
 	"regexp"
 	"slices"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // Name identifies a platform in --platform and in JSON output. It is empty if the platform is unknown.
@@ -68,7 +66,7 @@ type Platform struct {
 
 	// Restore, Recover and Replace are the platform's own procedures for restoring a backup, recovering from
 	// quorum loss and replacing a member. Each is set only if the generic etcd procedure would do harm.
-	Restore, Recover, Replace display.Step
+	Restore, Recover, Replace procedure
 }
 
 // All returns a copy of the platform table.

@@ -47,7 +47,7 @@ func TestDocumentedPlatformsMatchTable(t *testing.T) {
 }
 
 func overview() string {
-	text := "\n| `--platform` | found on its host by | data directory, by default | steps |\n|---|---|---|---|\n"
+	text := "\n| `--platform` | Detection on its host | Default data directory | Steps |\n|---|---|---|---|\n"
 	for _, p := range table {
 		found, dir, run := p.DetectedBy, "`"+p.DataDir+"`", "not run"
 		if found == "" {
@@ -65,7 +65,12 @@ func overview() string {
 }
 
 func stepsOf(name Name) string {
-	s := Site{Name: name}
+	s, p := Site{Name: name}, name.platform()
+	stop := s.Stop()
+	if IsStaticPod(s) {
+		stop[len(stop)-1] = "# Wait until crictl ps no longer lists the container."
+	}
+
 	text := "\nWith `--platform=" + string(name) + "`:\n\n"
 	line := func(title string, step display.Step) {
 		if step.Text != "" || len(step.Commands) > 0 {
@@ -74,39 +79,52 @@ func stepsOf(name Name) string {
 	}
 
 	line("Log", display.Do("", s.Log()...))
-	line("Stop", display.Do("", s.Stop()...))
+	line("Stop", display.Do("", stop...))
 	line("Start", display.Do("", s.Start()...))
 	line("Settings", display.Do(s.Configure()))
-	line("Expired certificates", display.Do("", s.Renew()...))
 
-	restore := outline(s, name.platform().Restore)
-	if restore.Text == "" {
-		return text + "* **Restore, lost quorum, members:** as `ctl` prints them; see [Recovery](recovery.md) and [Operations](operations.md#members).\n"
+	section := func(title, body string) { text += "\n### " + p.Title + ": " + title + "\n\n" + body }
+	if p.Renew != nil {
+		section("renew expired certificates", "On each affected machine:\n\n"+codeBlock("", s.Renew()))
 	}
-	recovery := outline(s, name.platform().Recover)
-	replace := outline(s, name.platform().Replace)
-	if recovery.Text == restore.Text {
-		line("Restore, lost quorum", restore)
-	} else {
-		line("Restore", restore)
-		line("Lost quorum", recovery)
+	switch p.Restore.text {
+	case "":
+		return text
+	case p.Recover.text:
+		section("restore a backup or recover the quorum", numberedList(s, p.Restore))
+	default:
+		section("restore a backup", numberedList(s, p.Restore))
+		section("recover the quorum", numberedList(s, p.Recover))
 	}
-	line("Replace a member", replace)
+	section("replace a member", numberedList(s, p.Replace))
 	return text
 }
 
-// outline leaves out the checks of a step, and the command that must not run without them.
-func outline(s Site, step display.Step) display.Step {
-	var commands []string
-	for _, command := range step.Commands {
-		switch {
-		case command == moveDBAside:
-			commands = append(commands, "# Move `"+s.rancherRoot()+"/server/db` aside as `ctl` or `diagnose` prints it.")
-		case !strings.HasPrefix(command, "{"):
-			commands = append(commands, s.expandCommand(command, procedureInput{Backup: Backup{File: "FILE"}})...)
+// numberedList omits the checks of a procedure, except the one that keeps data from being moved while it is in use.
+func numberedList(s Site, p procedure) string {
+	paragraphs := []string{p.text + "\n"}
+	for i, part := range p.parts {
+		var commands []string
+		for _, command := range part.commands {
+			switch {
+			case command == moveDBAside:
+				db := s.rancherRoot() + "/server/db"
+				commands = append(commands, "db="+db, `{ [ ! -e $db/etcd/member/snap/db ] || flock -n $db/etcd/member/snap/db true; }`, `mv $db "$(mktemp -d $db.old.XXXX)"`)
+			case !strings.HasPrefix(command, "{"):
+				command = strings.TrimSuffix(command, ignoreCopyFailure)
+				commands = append(commands, s.expandCommand(command, procedureInput{Backup: Backup{File: "FILE"}})...)
+			}
 		}
+
+		machine := strings.Replace(part.on, thisMachine, "your workstation", 1)
+		paragraphs = append(paragraphs, fmt.Sprintf("%d. **On %s:** %s\n", i+1, machine, part.text), codeBlock("   ", commands))
 	}
-	return display.Do(step.Text, commands...)
+	return strings.Join(paragraphs, "\n")
+}
+
+// codeBlock chains the commands, so that none runs after a failure if they are pasted together.
+func codeBlock(indent string, commands []string) string {
+	return indent + "```text\n" + indent + strings.Join(commands, " &&\n"+indent) + "\n" + indent + "```\n"
 }
 
 func TestInferPlatformFromPaths(t *testing.T) {

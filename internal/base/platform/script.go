@@ -17,6 +17,17 @@ var (
 	functionDefPattern  = regexp.MustCompile(`^\w+\(\) \{\n`)
 )
 
+// stepBegins separates a block's functions from its commands.
+const stepBegins = "# ---- The step begins here. ----"
+
+// Blocks returns a step's commands as a [Script], unless they already contain one.
+func Blocks(commands []string) []string {
+	if slices.ContainsFunc(commands, display.IsBlock) {
+		return commands
+	}
+	return Script(commands...)
+}
+
 // Script combines a step's commands into one shell block, preceded by the functions that they call or define.
 // If commands contains only written instructions, it is returned unchanged.
 func Script(commands ...string) []string {
@@ -42,7 +53,7 @@ func Script(commands ...string) []string {
 	}
 
 	if len(definitions) > 0 {
-		definitions = []string{escapeNewlines(strings.Join(definitions, "\n")), "# ---- The step begins here. ----"}
+		definitions = []string{escapeNewlines(strings.Join(definitions, "\n")), stepBegins}
 	}
 	lines = append(lines, reportSuccess(commands))
 

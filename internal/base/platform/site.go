@@ -69,7 +69,11 @@ func (s Site) Log() []string { return s.fillPlaceholders(s.Name.platform().Log) 
 // Stop returns the commands that stop the member and keep it stopped. otherPods lists other static pods to
 // stop with it, by manifest name without .yaml.
 func (s Site) Stop(otherPods ...string) []string {
-	return slices.Concat(s.forPods(otherPods, parkManifest), s.fillPlaceholders(s.Name.platform().Stop))
+	commands := slices.Concat(s.forPods(otherPods, parkManifest), s.fillPlaceholders(s.Name.platform().Stop))
+	if IsStaticPod(s) {
+		commands = append(commands, s.awaitPodExit())
+	}
+	return commands
 }
 
 // Start returns the commands that undo Stop. They do not wait for the member.
@@ -138,15 +142,15 @@ func (s Site) StartForced() (start, afterwards []string) {
 func (s Site) ForceNewCluster(readyCheck string) []string {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	switch p := s.Name.platform(); {
-	case p.Manifest != "":
+	case p.Manifest != "" && s.ConfigFile == "":
 		// Removing the flag makes the kubelet restart the pod, so etcd must have started first. The kubelet
 		// does not report that, so poll readyCheck.
-		force := s.fillPlaceholders([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`})[0]
+		force := addForceFlag() + s.fillPlaceholders([]string{" {parked} > {manifest}"})[0]
 		return []string{
-			s.fillPlaceholders([]string{`sed -i --follow-symlinks '/^ *- --force-new-cluster/d' {parked}`})[0],
+			s.fillPlaceholders([]string{removeForceFlag})[0],
 			withCleanup(s.Start()[0], force, RetryLoop(readyCheck)),
 		}
-	case p.Unit != "" && s.ConfigFile != "":
+	case (p.Unit != "" || p.Manifest != "") && s.ConfigFile != "":
 		// First remove any force-new-cluster line, which may be set to false or left by an earlier attempt.
 		// Poll readyCheck too, because systemd considers a Type=simple unit started before etcd has read the
 		// file.

@@ -75,6 +75,7 @@ func TestNativeRestoreVerifiesBackupFirst(t *testing.T) {
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 
+	t.Chdir(t.TempDir()) // The step for Talos creates a directory here.
 	for _, name := range []Name{K3s, RKE2, Talos} {
 		for content, same := range map[string]bool{program: true, "another": false} {
 			backup := Backup{File: bin + "/backup", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content)))}

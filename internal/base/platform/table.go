@@ -1,12 +1,6 @@
 package platform
 
-import (
-	"regexp"
-	"slices"
-	"strings"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-)
+import "regexp"
 
 // DefaultDataDir is etcd's data directory on most platforms.
 const DefaultDataDir = "/var/lib/etcd"
@@ -15,9 +9,9 @@ const DefaultDataDir = "/var/lib/etcd"
 const Parked = "/root"
 
 // These commands move a manifest to the [Parked] directory and back. A failed earlier attempt may have moved
-// it there already.
+// it there already. A file of the same name is kept, because it may be the operator's own copy.
 const (
-	parkManifest   = "[ ! -e {manifest} ] || mv {manifest} " + Parked
+	parkManifest   = "[ ! -e {manifest} ] || mv {manifest} " + Parked + " --backup=numbered"
 	unparkManifest = "mv {parked} {manifests}"
 )
 
@@ -32,6 +26,7 @@ const (
 
 	requireBackup         = "{same backup}"       // checks that the machine has the backup that the plan is based on
 	verifyBackupIfPresent = "{no other backup}"   // checks the backup file if this machine has one
+	requireCopy           = "{intact copy}"       // checks the ./db file that an earlier part downloaded
 	keepEarlierCopy       = "{keep earlier copy}" // moves aside the ./db file that an earlier attempt downloaded
 )
 
@@ -87,7 +82,7 @@ var table = []Platform{
 		Configure: "Flags are variables under manager.env in the etcdClusters entry. Update the cluster and roll the control plane.",
 		form:      Variables,
 		Restore:   kopsRestore, Recover: kopsRestore,
-		Replace: display.Do("etcd-manager adds and removes members: replace the machine, and do not change the member list yourself."),
+		Replace: procedure{text: "etcd-manager adds and removes members: replace the machine, and do not change the member list yourself."},
 	},
 	rancherPlatform(Platform{
 		Name: K3s, form: Flags, Title: "k3s", Unit: "k3s",
@@ -107,14 +102,14 @@ var table = []Platform{
 		Stop: []string{"docker stop etcd"}, Start: []string{"docker start etcd"},
 		Configure: "Flags are the extra_args of the etcd service in cluster.yml. Apply them with rke up.",
 		Restore:   rke1Restore, Recover: rke1Restore,
-		Replace: display.Do("Remove the node from cluster.yml and apply the change. Then add the node back in the same way:", "rke up"),
+		Replace: rke1Replace,
 	},
 	systemdPlatform(Platform{
 		Name: K0s, form: Flags, Title: "k0s", Unit: "k0scontroller", DataDir: "/var/lib/k0s/etcd",
 		DetectedBy: "the etcd that k0s has started, or a controller's unit", signature: regexp.MustCompile(`^/var/lib/k0s/`),
 		Configure: "Flags are in spec.storage.etcd.extraArgs in the k0s configuration.",
 		Restore:   k0sRestore, Recover: k0sRestore,
-		Replace: display.Do("Remove the member by running this on a working controller, then join a new controller:", "k0s etcd leave --peer-address ADDRESS"),
+		Replace: k0sReplace,
 	}),
 	systemdPlatform(Platform{
 		Name: MicroK8s, form: Flags, Title: "MicroK8s", Unit: "snap.microk8s.daemon-etcd", DataDir: "/var/snap/microk8s/common/var/run/etcd",
@@ -123,21 +118,10 @@ var table = []Platform{
 	}),
 	{
 		Name: Talos, form: Flags, Title: "Talos", DataDir: DefaultDataDir, signature: regexp.MustCompile(`^/system/secrets/etcd/`),
-		Status: []string{"talosctl -n NODE service etcd"}, Log: []string{"talosctl -n NODE logs etcd | etcd-monitor explain"},
-		Stop: []string{"# Talos has no shell, and stops etcd only with its node."}, Start: []string{"talosctl -n NODE reboot"},
+		Status: []string{talosState}, Log: []string{"talosctl -n NODE logs etcd | etcd-monitor explain"},
+		Stop: []string{"# Shut down the node: Talos has no shell, and stops etcd only with its node."}, Start: []string{"talosctl -n NODE reboot"},
 		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot the nodes one at a time.",
-		Restore: stepWithOutline("all control-plane nodes: erases /var; one of them then restores the backup",
-			"Try to keep a copy of the current database. Reset every control-plane node, which erases all of its /var, including local volumes. "+
-				"When the etcd service is Preparing on all nodes, restore on one of them:",
-			requireBackup, "etcd-monitor ctl snapshot status {file}", talosCopy+NewDirectory("db.old")+ignoreCopyFailure, talosReset,
-			"talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
-		Recover: stepWithOutline("all control-plane nodes: erases /var; one of them then restores a copy of the surviving database",
-			"Copy and check the database of a surviving member. Reset every control-plane node, which erases all of its /var, "+
-				"including local volumes. When the etcd service is Preparing on all nodes, restore on one of them:",
-			requireSpaceInCwd, keepEarlierCopy, talosCopy+".", "etcd-monitor ctl snapshot status db", talosReset,
-			"talosctl -n ONE_NODE bootstrap --recover-from=db --recover-skip-hash-check"),
-		Replace: display.Do("Remove the member and reset its node, which erases all of the node's /var. The member then joins as a learner:",
-			"talosctl -n HEALTHY_NODE etcd remove-member ID", talosReset),
+		Restore:   talosRestore, Recover: talosRecover, Replace: talosReplace,
 	},
 	staticPodPlatform(Platform{
 		Name: OpenShift, Title: "OpenShift", Manifest: "/etc/kubernetes/manifests/etcd-pod.yaml", DataDir: DefaultDataDir,
@@ -145,13 +129,8 @@ var table = []Platform{
 		signature:  regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
 		Log:        []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
 		Configure:  "The etcd operator writes the manifest. You can change only the settings that oc edit etcd cluster offers.",
-		Restore: stepWithOutline("one control-plane node: replaces the cluster's data with the backup",
-			`Follow "Restoring to a previous cluster state" in OpenShift's manual. You need both files from cluster-backup.sh, `+
-				"for the same cluster and patch release, in one directory:", requireReplaceSpace, "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
-		Recover: stepWithOutline("the surviving node: starts a new cluster from its data",
-			"Before 4.18, restore a backup. On 4.18 and later, run this on the node with the latest data:",
-			"sudo -E /usr/local/bin/quorum-restore.sh"),
-		Replace: display.Do(`Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`),
+		Restore:    openShiftRestore, Recover: openShiftRecover,
+		Replace: procedure{text: `Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`},
 	}),
 	{
 		Name: Pod, Title: "a pod", DataDir: DefaultDataDir, signature: regexp.MustCompile(`^https?://[^/]+\.svc(\.[a-z.]+)?:\d+$`),
@@ -171,35 +150,6 @@ var table = []Platform{
 // each crash, up to MaxContainerBackOff in pkg/kubelet/kubelet.go.
 var kubeletRestartNote = []string{"# If the kubelet runs, it starts etcd by itself: at once if the manifest has changed, otherwise within five minutes."}
 
-const (
-	talosCopy  = "talosctl -n NODE cp /var/lib/etcd/member/snap/db "
-	talosReset = "talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
-)
-
-// ignoreCopyFailure is appended to a command that saves the current data. That command can fail on a full disk or a dead
-// cluster, and its failure must not block a restore.
-const ignoreCopyFailure = " || echo 'Continuing without a copy of the current data.' >&2"
-
-var (
-	kopsRestore = stepWithOutline("all control-plane nodes: etcd-manager replaces the data with one of its backups",
-		"etcd-manager restores only its own backups. Do this for main and for events, restart its containers on all "+
-			"control-plane nodes, and delete the keys of former API servers under /registry/masterleases/:",
-		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main list-backups",
-		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main restore-backup NAME")
-	rke1Restore = stepWithOutline("all etcd nodes: rke replaces the data with one of its backups",
-		"Save the current data, which needs a quorum: without one, first copy /var/lib/etcd on each etcd node. "+
-			"Then restore a backup from /opt/rke/etcd-snapshots:",
-		"rke etcd snapshot-save"+ignoreCopyFailure, "rke etcd snapshot-restore --name NAME")
-	k0sRestore = stepWithOutline("one controller: gets the data of a k0s archive; the others join it anew",
-		"k0s restores only archives created by k0s backup. Move a controller's data aside, run this there, start it, "+
-			"and join the others as new controllers:", requireRestoreSpace, "k0s restore ARCHIVE")
-)
-
-// stepWithOutline returns a step that appears in the outline of a plan.
-func stepWithOutline(outline, text string, commands ...string) display.Step {
-	return display.Step{Outline: outline, Text: text, Commands: commands}
-}
-
 // systemdPlatform fills in the commands for a platform that runs etcd through a systemd unit.
 func systemdPlatform(p Platform) Platform {
 	if p.Unit == "" {
@@ -215,7 +165,7 @@ func systemdPlatform(p Platform) Platform {
 // staticPodPlatform fills in the commands for a platform that runs etcd as a static pod.
 func staticPodPlatform(p Platform) Platform {
 	p.Status = []string{"crictl ps -a --name etcd"}
-	p.Stop = []string{parkManifest, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"}
+	p.Stop = []string{parkManifest} // Site.Stop adds the wait.
 	p.Start, p.Resume = []string{unparkManifest}, kubeletRestartNote
 	return p
 }
@@ -232,23 +182,10 @@ func rancherPlatform(own Platform) Platform {
 
 	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate{root}", "systemctl start {unit}"}
 
-	reset := func(text, flags string, checks ...string) display.Step {
-		command := strings.TrimSpace(name + " server{root} --cluster-reset " + flags)
-		const outline = "all servers: stops them, resets the cluster on one, moves the others' data aside, starts them"
-		return stepWithOutline(outline, text, slices.Concat(
-			[]string{"# On every server:", verifyBackupIfPresent}, checks, p.Stop,
-			[]string{"# On one, whose configuration must not have the key server:", requireBackup}, checks,
-			[]string{command, setMark, "systemctl start {unit}"},
-			[]string{"# On the others:", requireNoMark, moveDBAside, setMark, "systemctl start {unit}"},
-		)...)
-	}
-
 	// Without --etcd-s3=false, a server configured for S3 would look for the file in the bucket.
-	p.Restore = reset("Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd aside and try again:",
-		"--cluster-reset-restore-path={file} --etcd-s3=false", requireNoMark, requireRestoreSpace)
-	p.Recover = reset("Reset the cluster on the server with the latest data. That data is kept:", "", requireNoMark)
-	p.Replace = display.Do("From a working server, delete the node. Then move the member's data aside and start it with the address of another server "+
-		"in its configuration:", append(append([]string{"kubectl delete node NODE"}, p.Stop...),
-		moveDBAside, "systemctl start {unit}")...)
+	p.Restore = rancherReset(p, "Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd aside and try again.",
+		" --cluster-reset-restore-path={file} --etcd-s3=false", requireNoMark, requireRestoreSpace)
+	p.Recover = rancherReset(p, "Reset the cluster on the server with the latest data. That data is kept.", "", requireNoMark)
+	p.Replace = rancherReplace(p)
 	return p
 }

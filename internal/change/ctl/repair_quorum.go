@@ -27,6 +27,7 @@ type repairQuorum struct {
 	target                       *target
 	directories, backups         []string
 	use, dataDir, initialCluster string
+	out                          scriptDir
 }
 
 func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -39,12 +40,16 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 		PlaceHolder("SOURCE").StringVar(&q.use)
 	dataDir := addDataDirFlag(cmd, "member-data-dir", "Path to etcd's data directory on the members, used in the printed commands.")
 	addInitialClusterFlag(cmd, &q.initialCluster)
+	q.out.addFlag(cmd)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		if _, err := t.config(ctx); err != nil {
 			return err
 		}
 		site, err := t.site(ctx, dataDir, slices.Concat(q.directories, q.backups)...)
 		if err != nil {
+			return err
+		}
+		if err := q.out.check(t.output, site); err != nil {
 			return err
 		}
 
@@ -59,6 +64,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 		return err
 	}
 
+	warnings := shellComment("What would be lost: " + r.Lost)
 	if r.Restore != nil {
 		s := snapshotRestore{target: q.target, file: r.Restore.File, members: r.Restore.Members, dataDir: q.dataDir, kubernetes: "auto"}
 		restore, err := s.plan(ctx, stderr)
@@ -77,11 +83,15 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 			return err
 		}
 		r.Steps, r.SiteSteps = append(r.Steps, steps...), append(r.SiteSteps, placed...)
+		warnings += formatFileToCopy(site, restore)
 	}
 
-	if q.target.output == "json" {
+	switch {
+	case q.target.output == "json":
 		err = printJSON(stdout, withOneLineCommands(r))
-	} else {
+	case q.out.given && len(r.SiteSteps) > 0:
+		err = q.out.writeSteps(stdout, r.LostOutline, warnings, site, r.SiteSteps)
+	default:
 		_, err = io.WriteString(stdout, formatSteps(r.LostOutline, formatRecovery(&r), site, r.SiteSteps))
 	}
 	if len(r.Refusals) > 0 {
@@ -157,6 +167,9 @@ func (q *repairQuorum) commandLine(ctl string) string {
 	}
 	if q.initialCluster != "" {
 		add("--initial-cluster", q.initialCluster)
+	}
+	if q.out.given {
+		add("--out", q.out.path)
 	}
 	return strings.Join(words, " ")
 }

@@ -27,6 +27,7 @@ const snapshotRestoreHelp = "Print the commands to run on each member to restore
 type snapshotRestore struct {
 	target                               *target
 	file, dataDir, initialCluster, token string
+	out                                  scriptDir
 	kubernetes                           string
 	members                              []backup.Member // if empty, the backup's own members are used
 }
@@ -41,9 +42,13 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Flag("kubernetes", "Whether Kubernetes uses the cluster: yes, no, or auto to detect this from the keys. "+
 		"Kubernetes clients must be made aware of the restore.").
 		Default("auto").EnumVar(&s.kubernetes, "auto", "yes", "no")
+	s.out.addFlag(cmd)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		site, err := t.site(ctx, dataDir, s.file)
 		if err != nil {
+			return err
+		}
+		if err := s.out.check(t.output, site); err != nil {
 			return err
 		}
 
@@ -87,9 +92,14 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	if err != nil {
 		return err
 	}
+
+	lost := "all writes later than the backup " + s.file
 	const summary = "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. " +
 		"To replace one member of a working cluster, use ctl member replace instead.\n"
-	_, err = io.WriteString(stdout, formatSteps("all writes later than the backup "+s.file, summary, site, steps))
+	if s.out.given {
+		return s.out.writeSteps(stdout, lost, summary+formatFileToCopy(site, r), site, steps)
+	}
+	_, err = io.WriteString(stdout, formatSteps(lost, summary, site, steps))
 	return err
 }
 

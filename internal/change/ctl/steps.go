@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,7 +14,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
@@ -94,6 +93,7 @@ func restoreSteps(site platform.Site, r snapshot.Restore) ([]display.Step, error
 	}
 
 	r.StoppedByHand = site.StopsInWords()
+	r.StopsAPIServer = platform.IsStaticPod(site)
 	steps, err := r.Steps()
 	return stepsForSite(site, steps), err
 }
@@ -101,6 +101,9 @@ func restoreSteps(site platform.Site, r snapshot.Restore) ([]display.Step, error
 // enableZshComments enables comments in an interactive zsh, which would otherwise run them as commands. It must
 // be printed before the first comment.
 const enableZshComments = `[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments`
+
+const howToPaste = "Run each step as root, on the machines that it names. After a command has failed, the rest does nothing.\n" +
+	"Use sudo -i to become root: sudo before a step does not work. If you gave relative paths, then change back to this directory."
 
 // formatSteps formats an outline, the summary and the steps as text that can be pasted into a shell.
 // Everything that is not a command is a shell comment.
@@ -110,17 +113,13 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step)
 	}
 
 	var b strings.Builder
-	b.WriteString(enableZshComments + "\n" + formatOutline(lost, steps) + "\n" + summary + "\n" + formatPreparation(site))
+	b.WriteString(enableZshComments + "\n" + formatOutline(lost, steps) + "\n" + summary + "\n" + formatPreparation(site) + shellComment(howToPaste))
 
 	follows := false
 	for i, s := range steps {
-		commands := s.Commands
-		if !slices.ContainsFunc(commands, display.IsBlock) {
-			commands = platform.Script(commands...)
-		}
-
-		b.WriteString("\n" + shellComment(fmt.Sprintf("%d. %s", i+1, s.Text)))
-		for _, command := range commands {
+		number := strconv.Itoa(i + 1)
+		b.WriteString("\n" + shellComment(number+". "+display.Introduction(s)))
+		for _, command := range platform.Blocks(display.Body(number, s)) {
 			isBlock := display.IsBlock(command)
 			if isBlock && follows {
 				command = display.SkipIfLastFailed(command)
@@ -129,7 +128,7 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step)
 			b.WriteString(command + "\n")
 		}
 	}
-	return b.String()
+	return b.String() + "\n" + shellComment("To get these steps as scripts, with an overview that fits on one screen, add --out=DIR.")
 }
 
 // formatOutline returns shell comments that state what will be lost and summarise each step in one line. No
@@ -138,6 +137,9 @@ func formatOutline(lost string, steps []display.Step) string {
 	lines := []string{"Outline", "  Lost: " + lost}
 	for i, s := range steps {
 		lines = append(lines, fmt.Sprintf("  Step %d, %s", i+1, s.Outline))
+		for j, part := range s.Parts {
+			lines = append(lines, "    "+display.PartNumber(strconv.Itoa(i+1), j)+", "+part.Outline)
+		}
 	}
 
 	var b strings.Builder
@@ -158,9 +160,7 @@ func formatPreparation(site platform.Site) string {
 	lines = append(lines,
 		site.Caveat(),
 		"If etcd runs with "+platform.Settings(site, "wal-dir")+", first stop it, move that log to member/wal in its data directory, and remove the setting.",
-		"If a member has a new address, first update its certificates and "+addresses+".",
-		"Run each step as root, on the machines that it names. After a command has failed, the rest does nothing.",
-		"Use sudo -i to become root: sudo before a step does not work. If you gave relative paths, then change back to this directory.")
+		"If a member has a new address, first update its certificates and "+addresses+".")
 	return shellComment(strings.Join(lines, "\n"))
 }
 
@@ -236,6 +236,5 @@ func addDataDirFlag(cmd *kingpin.CmdClause, flag, help string) func(platform.Sit
 // shellComment turns every line of text into a shell comment. This includes lines that result from line breaks in
 // member names and keys, which are untrusted.
 func shellComment(text string) string {
-	lines := strings.FieldsFunc(textfile.Visible(text), func(r rune) bool { return r == '\n' || r == '\r' })
-	return "# " + strings.Join(lines, "\n# ") + "\n"
+	return "# " + strings.Join(display.VisibleLines(text), "\n# ") + "\n"
 }

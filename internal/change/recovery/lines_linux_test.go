@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -72,7 +73,7 @@ func linesOn(t *testing.T, sites []platform.Site) []string {
 	lines := map[string]bool{}
 	for _, site := range sites {
 		for _, step := range stepsOn(t, site) {
-			for line := range strings.Lines(strings.Join(step.Commands, "\n") + "\n") {
+			for line := range strings.Lines(strings.Join(slices.Concat(step.Commands, display.Body("1", step)), "\n") + "\n") {
 				lines[line] = true
 			}
 		}

@@ -111,7 +111,11 @@ func (p *planner) survivorStep(does, text string, change []string, start func(pl
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		return slices.Concat(platform.RequireNoExternalWAL(site), []string{p.doneMarker().Absent(), isHere}, p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
+		checks := []string{p.doneMarker().Absent(), isHere}
+		if p.chosen.method == forceNew {
+			checks = append(checks, platform.RequireForceable(site)...)
+		}
+		return slices.Concat(platform.RequireNoExternalWAL(site), checks, p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
 			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.doneMarker().Set()}, start(site))
 	})
 }

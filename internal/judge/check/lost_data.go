@@ -89,7 +89,8 @@ func recoverData(s *Situation, f Finding) []display.Step {
 	switch {
 	case platformReplaces && cluster.IsTrue(s.Verdict.HasQuorum):
 		s.usedSite = true
-		return singleStep("The other members have a quorum. "+own.Text, own.Commands...)
+		own.Text = "The other members have a quorum. " + own.Text
+		return []display.Step{own}
 	case cluster.IsTrue(s.Verdict.HasQuorum):
 		return singleStep("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
 	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The log may undercount the voters if the member stopped early.
@@ -103,9 +104,8 @@ func recoverData(s *Situation, f Finding) []display.Step {
 			"Unless the cluster has more than %d members, no quorum is left.", lost, 2*lost))
 	case platformReplaces:
 		s.usedSite = true
-		replace := display.Do("Keep a copy of its data directory. Start the other members first, "+
-			"and continue once they have a quorum. "+own.Text, own.Commands...)
-		return append([]display.Step{replace}, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
+		own.Text = "Keep a copy of its data directory. Start the other members first, and continue once they have a quorum. " + own.Text
+		return append([]display.Step{own}, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
 		return singleStep("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
 			"Then move this member's data aside and replace it:", replace)

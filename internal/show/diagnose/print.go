@@ -128,7 +128,7 @@ func (r Report) remarkSection(remarks []check.Finding) display.Section {
 			f.Steps = nil
 		}
 		for _, step := range r.withEnvironment(f.Steps) {
-			item.Details = slices.Concat(item.Details, []string{step.Text}, indented(step.Commands))
+			item.Details = slices.Concat(item.Details, []string{display.Introduction(step)}, indented(display.Body("1", step)))
 		}
 		s.Items = append(s.Items, item)
 	}

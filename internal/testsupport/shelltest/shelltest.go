@@ -24,7 +24,7 @@ func Check(t *testing.T, steps []display.Step) {
 
 	blocks := map[string]bool{}
 	for _, step := range steps {
-		for _, command := range step.Commands {
+		for _, command := range slices.Concat(step.Commands, display.Body("1", step)) {
 			if display.IsBlock(command) {
 				blocks[display.SkipIfLastFailed(command)] = true
 			}

@@ -52,6 +52,8 @@ type Restore struct {
 	// StoppedByHand is true if the operator must stop each member manually before restoring it. It affects
 	// only the outline of the steps; see [platform.Site.StopsInWords].
 	StoppedByHand bool
+	// StopsAPIServer is true if the platform's commands can stop Kubernetes' API server too. It also affects only the outline.
+	StopsAPIServer bool
 }
 
 // EtcdutlHint tells the user where to get etcdutl. It is appended to the first step that needs the tool.
@@ -69,7 +71,7 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 	}
 
 	if r.CopyTo != "" {
-		outside := filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
+		outside := r.MembersFile()
 		steps = append(steps, r.copyStep(outside))
 		r.File, r.CopyTo = outside, ""
 	}
@@ -78,6 +80,14 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 		steps = append(steps, r.prepareStep(i))
 	}
 	return append(steps, r.switchOverSteps()...), nil
+}
+
+// MembersFile returns the path at which [Restore.Steps] expects the backup on every member.
+func (r Restore) MembersFile() string {
+	if r.CopyTo == "" {
+		return r.File
+	}
+	return filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
 }
 
 // PlatformSteps returns the restore steps for a platform that has its own restore mechanism, or nil for any other
@@ -105,7 +115,7 @@ func (r Restore) guardCommands(site platform.Site) []string {
 }
 
 func (r Restore) backupAt(file string) platform.Backup {
-	return platform.Backup{File: file, Size: r.Size, SHA256: r.SHA256, Live: r.Copied && r.CopyTo != ""}
+	return platform.Backup{File: file, Size: r.Size, SHA256: r.SHA256, Copied: r.Copied, Live: r.Copied && r.CopyTo != ""}
 }
 
 func (r Restore) requireBackup(site platform.Site) []string { return r.backupAt(r.File).Require(site) }
@@ -185,10 +195,8 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 func (r Restore) switchOverSteps() []platform.ManualStep {
 	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
 	start := "On every machine with restored data, start etcd once all have done the steps before. "
-	programs := "etcd"
 	var pods []string
 	if r.BumpRevision {
-		programs = "etcd and the API server"
 		pods = append(pods, "kube-apiserver")
 		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), " +
 			"and its encryption configuration if it had one: the backup has none of them. Stop all API servers of Kubernetes. " + stop
@@ -198,11 +206,19 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which add a billion to the revision."
 	}
 
+	stops, starts := "stops etcd", "starts etcd"
+	switch {
+	case r.BumpRevision && r.StopsAPIServer:
+		stops, starts = "stops etcd and the API server", "starts etcd and the API server"
+	case r.BumpRevision:
+		stops, starts = "after you have stopped the API servers, stops etcd", "starts etcd; you then start the API servers"
+	}
+
 	return []platform.ManualStep{
-		platform.Manual("all members: stops "+programs+", moves the data aside, puts the restored data in place", stop,
+		platform.Manual("all members: "+stops+", moves the data aside, puts the restored data in place", stop,
 			func(site platform.Site) []string { return r.swapDataCommands(site, pods) }),
 		r.retireStep(),
-		platform.Manual("all members: starts "+programs, start,
+		platform.Manual("all members: "+starts, start,
 			func(site platform.Site) []string {
 				return append([]string{r.doneMarker().Present()}, site.Start(pods...)...)
 			}),
@@ -242,7 +258,10 @@ func (r Restore) retireStep() platform.ManualStep {
 		if site.StopsInWords() && r.Guard == nil {
 			return site.Stop()
 		}
-		return r.doneMarker().SkipIfSet(slices.Concat(r.guardCommands(site), site.Stop())...)
+
+		isFormer := platform.Call("require_intent", "This machine has no restored data. If it is to stay a member, do the earlier steps here. "+
+			"Otherwise, stop its etcd for good with:")
+		return r.doneMarker().SkipIfSet(slices.Concat([]string{isFormer}, r.guardCommands(site), site.Stop())...)
 	})
 }
 

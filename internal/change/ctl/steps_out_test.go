@@ -1,0 +1,84 @@
+package ctl
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+func TestUnsuitableOutIsRejectedBeforePlanning(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "3-m1.sh", "an earlier plan")
+
+	for flags, want := range map[string]string{
+		"--out=":             "not a directory",
+		"--out=~/plan":       "full path",
+		"--out=plan -w json": "cannot be combined",
+		"--out=.":            "already contains a plan",
+	} {
+		for _, command := range []string{"snapshot restore missing.db ", "repair quorum --snapshot=missing.db "} {
+			if code, out, errs := runLine(t.Context(), command+flags); code == cli.ExitOK || out != "" || !strings.Contains(errs, want) {
+				t.Errorf("%s%s: exit code %d\n%s%s", command, flags, code, out, errs)
+			}
+		}
+	}
+}
+
+func TestFailedWriteLeavesNoPartOfAPlan(t *testing.T) {
+	d := scriptDir{path: t.TempDir()}
+	write(t, filepath.Join(d.path, "2"), "kept")
+
+	err := d.create([]platform.ScriptFile{{Name: "1"}, {Name: "2"}, {Name: "3"}})
+	left, _ := os.ReadDir(d.path)
+	kept, _ := os.ReadFile(filepath.Join(d.path, "2"))
+	if err == nil || len(left) != 1 || string(kept) != "kept" {
+		t.Errorf("%v are left, with %q: %v", left, kept, err)
+	}
+}
+
+func TestOutWritesThePrintedBlocksOnEveryPlatform(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	file := filepath.Join(savedBackup(t), "a.db")
+
+	block := regexp.MustCompile(`(?ms)^case \$- in.*?^STEP$`)
+	varying := regexp.MustCompile(`\d{8}T[\d.]+Z|--bump-revision \d+|"\$([A-Z_]+)"`)
+	blocksIn := func(text string) string {
+		return varying.ReplaceAllString(strings.Join(block.FindAllString(text, -1), "\n"), "$1")
+	}
+
+	for _, name := range platform.Names() {
+		dir := filepath.Join(t.TempDir(), "plan")
+		line := "--platform=" + name + " snapshot restore --kubernetes=yes " +
+			"--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2,m3=http://127.0.0.1:3"
+		_, printed, _ := runLine(t.Context(), line, file)
+		if !strings.HasSuffix(printed, "add --out=DIR.\n") {
+			t.Errorf("%s: the plan does not end with --out", name)
+		}
+
+		code, overview, errs := runLine(t.Context(), line, file, "--out="+dir)
+		if code != cli.ExitOK || strings.Count(overview+errs, "\n") > 30 {
+			t.Fatalf("%s: exit code %d\n%s%s", name, code, overview, errs)
+		}
+		if strings.Contains(overview, "and the API server") != strings.Contains(printed, "kube-apiserver.yaml") {
+			t.Errorf("%s: the outline is wrong about the API server:\n%s", name, overview)
+		}
+
+		var scripts strings.Builder
+		for _, listed := range regexp.MustCompile(`\[(\S+\.sh)\]`).FindAllStringSubmatch(overview, -1) {
+			script, err := os.ReadFile(filepath.Join(dir, listed[1]))
+			etcdtest.OK(t, err)
+			scripts.Write(script)
+		}
+		if got, want := blocksIn(scripts.String()), blocksIn(printed); got != want || got == "" {
+			t.Errorf("%s: the scripts have\n%s\nand the plan has\n%s", name, got, want)
+		}
+	}
+}
