@@ -277,7 +277,7 @@ func (s *site) recoverFromFirst(printed string) {
 // kubeadm checks the command that edits the manifest of a static pod.
 func (s *site) kubeadm(printed string) {
 	s.t.Helper()
-	edit := regexp.MustCompile(`sed 's/.*? > \S+`).FindString(printed)
+	edit := regexp.MustCompile(`sed -E '[^']*' \S+ > \S+`).FindString(printed)
 	edit = regexp.MustCompile(`/\S+/etcd.yaml > /\S+/etcd.yaml`).ReplaceAllString(edit, "parked.yaml > etcd.yaml")
 	etcdtest.OK(s.t, os.WriteFile(filepath.Join(s.machine(0), "parked.yaml"), []byte("  - command:\n    - etcd\n    - --name=m1\n    name: etcd\n"), 0o600))
 	if got, want := s.run(0, edit+"; cat etcd.yaml"), "  - command:\n    - etcd\n    - --force-new-cluster\n    - --name=m1\n    name: etcd\n"; got != want {
