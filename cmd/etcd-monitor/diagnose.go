@@ -299,6 +299,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 			in.Config.Site = h.siteOrDetected(in.Config.Site)
 			h.collectEvidence(ctx, &v, r.observedSince, r.logEvidence)
 			in.UnlistedPeers = h.askUnlistedPeers(ctx, configs[name], &v.Verdict)
+			in.OtherPeers = h.askOtherPeers(ctx, configs[name], &v.Verdict)
 			in.Host, in.Logs = h.Host, h.logs
 			if h.discovered {
 				in.Ctl = in.Config.Ctl()

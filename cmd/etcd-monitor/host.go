@@ -68,6 +68,9 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 	clusters, byName := host.ClusterConfigs(hosts, base), map[string]*localCluster{}
 	for i, c := range clusters {
 		h := &localCluster{Host: hosts[i], discovered: true}
+		c.Endpoints = h.withPeersInSettings(ctx, c)
+		clusters[i] = c
+
 		// For a stopped member, --local reads the peers from the data directory. The suggested steps may move that
 		// directory, so do not suggest --local in that case.
 		m := h.Members[0]
@@ -134,6 +137,46 @@ func (h *localCluster) askUnlistedPeers(ctx context.Context, c config.Cluster, v
 			h.note(cluster.SafeLabel(p.Name) + " is in --initial-cluster but not in the member list, and could not be checked at " +
 				cluster.SafeEndpoint(p.Endpoint) + ".")
 		}
+	}
+	return peers
+}
+
+// withPeersInSettings returns c's endpoints. For a stopped member whose data leads to no peer, it adds the working
+// peers in its settings. Endpoints get the login, so with one, a peer must first show the ID of the member's cluster.
+func (h *localCluster) withPeersInSettings(ctx context.Context, c config.Cluster) []string {
+	m := h.Members[0]
+	if !h.noMemberRunning() || !host.NeverReachedPeers(m) {
+		return c.Endpoints
+	}
+
+	var working []string
+	for _, p := range h.askOtherPeers(ctx, c, &cluster.Verdict{}) {
+		isOurs := p.Status != nil && p.Status.ClusterID == m.Data.Stored.Or(host.Stored{}).ClusterID
+		hidesID := p.Status == nil && !c.Auth.Enabled()
+		if p.HasQuorum() && (isOurs || hidesID) {
+			working = append(working, p.Endpoint)
+		}
+	}
+	if len(working) == 0 {
+		return c.Endpoints
+	}
+	return append(host.URLStrings(m.Settings.URLs("advertise-client-urls")), working...)
+}
+
+// askOtherPeers looks for a majority among the peers in the settings to which neither an endpoint nor the member list
+// leads. It returns nil unless the cluster appears to be down.
+func (h *localCluster) askOtherPeers(ctx context.Context, c config.Cluster, v *cluster.Verdict) []cluster.UnlistedPeer {
+	appearsDown := !v.Up || cluster.IsFalse(v.HasQuorum)
+	if len(h.Members) == 0 || !appearsDown {
+		return nil
+	}
+
+	peers := slices.DeleteFunc(host.PeersInSettings(h.Members[0]), func(p cluster.UnlistedPeer) bool {
+		isListed := slices.ContainsFunc(v.List, func(m cluster.ListedMember) bool { return m.Advertises(p.Endpoint) })
+		return slices.Contains(c.Endpoints, p.Endpoint) || isListed && c.DiscoverMembers
+	})
+	if err := observe.AskUnlistedPeers(ctx, c, peers); err != nil {
+		h.note("The peers in --initial-cluster were not checked: " + err.Error() + ".")
 	}
 	return peers
 }

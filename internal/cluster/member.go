@@ -90,3 +90,9 @@ type UnlistedPeer struct {
 	Loopback bool       // its address may be on this host
 	List     MemberList // its own; empty if it returned none
 }
+
+// HasQuorum reports whether the peer belongs to a working majority. It is asked without a login, but etcd rejects
+// such a read only after a majority has confirmed it.
+func (p UnlistedPeer) HasQuorum() bool {
+	return p.Read.Confirmed() || p.Read.Outcome == ReadFailed && p.Read.Failure.Reason == ReasonAuth
+}

@@ -59,3 +59,33 @@ func (u URL) portNumber() int {
 	port, _ := strconv.Atoi(u.Port)
 	return port
 }
+
+// PeersInSettings returns the other members in m's --initial-cluster, whether or not a member list has them.
+func PeersInSettings(m *Member) (peers []cluster.UnlistedPeer) {
+	if m.Foreign || !m.Quotable() {
+		return nil
+	}
+
+	for _, settings := range []Settings{m.InUse(), m.Settings} {
+		initial, own := settings.InitialCluster(), URLStrings(settings.URLs("initial-advertise-peer-urls"))
+		for _, name := range slices.Sorted(maps.Keys(initial)) {
+			if name == settings.Value("name") || slices.Contains(own, initial[name][0]) {
+				continue
+			}
+
+			peer, located := m.locatePeer(name, initial[name][0])
+			isUsable := located && ClientEndpoint([]string{peer.Endpoint}) != nil
+			seen := slices.ContainsFunc(peers, func(p cluster.UnlistedPeer) bool { return p.Endpoint == peer.Endpoint })
+			if isUsable && !seen {
+				peers = append(peers, peer)
+			}
+		}
+	}
+	return peers
+}
+
+// NeverReachedPeers reports whether m's data lists other members, but none of their client URLs. The list is then
+// only a copy of --initial-cluster.
+func NeverReachedPeers(m *Member) bool {
+	return m.Voters().Or(0) > 1 && len(m.peerEndpoints()) == 0
+}

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
@@ -42,10 +43,13 @@ const oneMember = "one member"
 // a manifest, plus time for an election.
 const verifyWaitSeconds = 30
 
+// PlannedMember is a member that must be working at the end of a plan.
+type PlannedMember struct{ Name, PeerURL string }
+
 // VerifyDataStep returns the last step of a plan, which counts the keys and compares the members. The step always
 // exits successfully. ctl is the ctl command prefix for the cluster, or "" if the cluster's address is
-// unknown.
-func VerifyDataStep(ctl string) ManualStep {
+// unknown. Without planned members, the step expects the voters in the cluster's member list.
+func VerifyDataStep(ctl string, planned ...PlannedMember) ManualStep {
 	outline := "this machine: reads the data back; changes nothing"
 	text := "Count the keys, and compare the members. Keep the old data until you know that all keys are there."
 	if ctl == "" {
@@ -53,12 +57,20 @@ func VerifyDataStep(ctl string) ManualStep {
 		text += " Run this on a member's host, or set ETCDCTL_ENDPOINTS."
 	}
 
+	var entries []string
+	for _, m := range planned {
+		entries = append(entries, m.Name+"="+m.PeerURL)
+	}
+	list := quoted(strings.Join(entries, ","))
+
 	return Manual(outline, text, func(site Site) []string {
 		seconds := verifyWaitSeconds
 		if display.IsInstruction(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
 			seconds = 0
 		}
-		with := func(client string) []string { return []string{fmt.Sprintf("read_back %d %s", seconds, client)} }
+		with := func(client string) []string {
+			return []string{fmt.Sprintf("read_back %d %s %s", seconds, list, client)}
+		}
 
 		if ctl != "" {
 			return with(ctl)

@@ -169,7 +169,7 @@ case "$*" in *"$FAILS"*) exit 1 ;; esac`
 // The advice of repair corrupt is for a cluster that has worked. After a restore, it would spread the wrong backup.
 func TestCompareMembersHidesRepairAdvice(t *testing.T) {
 	client := display.Function("client", `echo '"m3 has different data from m1 and m2"'`, "echo 'Run member replace.' >&2", "return 1")
-	out, err := exec.CommandContext(t.Context(), "sh", "-c", Script(client, "compare_members client")[0]).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", Script(client, "planned=", "compare_members client")[0]).CombinedOutput()
 
 	if err != nil || !strings.Contains(string(out), "m3 has different data") || strings.Contains(string(out), "member replace") {
 		t.Errorf("%v\n%s", err, out)
@@ -240,6 +240,27 @@ func TestVerifyDataStepAlwaysExitsZero(t *testing.T) {
 		succeeded, gaveUp := strings.Contains(string(out), "succeeded"), strings.Contains(string(out), "could not be read")
 		if err != nil || succeeded != reads || gaveUp == reads {
 			t.Errorf("%s: %v\n%s", client, err, out)
+		}
+	}
+}
+
+func TestPeersInSettingsDemandConfirmationOnlyWithLeader(t *testing.T) {
+	for answer, passes := range map[string]bool{
+		"":                         true,
+		"etcd_server_has_leader 0": true,
+		`"Leader" : 0`:             true,
+		`etcd_server_has_leader 1\netcd_server_is_learner 1`: true,
+		`etcd_server_has_leader 1\netcd_server_is_learner 0`: false,
+		`"Leader" : 70\n"IsLearner" : false`:                 false,
+	} {
+		status := display.Function("status_at", `[ "$1" = second ] && `+Call("printf", answer+`\n`))
+		step := Script(status, "require_idle_peers 7 silent second")[0]
+
+		for _, confirmation := range []string{"", "export QUORUM_IS_LOST=7\n"} {
+			out, err := exec.CommandContext(t.Context(), "sh", "-c", confirmation+step).CombinedOutput()
+			if want := passes || confirmation != ""; (err == nil) != want {
+				t.Errorf("%s%s: %v\n%s", confirmation, answer, err, out)
+			}
 		}
 	}
 }

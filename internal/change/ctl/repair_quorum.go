@@ -17,7 +17,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 const repairQuorumHelp = "Print how to recover a cluster that has lost its quorum permanently. " +
@@ -28,6 +31,8 @@ type repairQuorum struct {
 	directories, backups         []string
 	use, dataDir, initialCluster string
 	out                          scriptDir
+
+	notes []string // lines for the outline, set by plan
 }
 
 func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -90,9 +95,9 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 	case q.target.output == "json":
 		err = printJSON(stdout, withOneLineCommands(r))
 	case q.out.given && len(r.SiteSteps) > 0:
-		err = q.out.writeSteps(stdout, r.LostOutline, warnings, site, r.SiteSteps)
+		err = q.out.writeSteps(stdout, r.LostOutline, warnings, site, r.SiteSteps, q.notes...)
 	default:
-		_, err = io.WriteString(stdout, formatSteps(r.LostOutline, formatRecovery(&r), site, r.SiteSteps))
+		_, err = io.WriteString(stdout, formatSteps(r.LostOutline, formatRecovery(&r), site, r.SiteSteps, q.notes...))
 	}
 	if len(r.Refusals) > 0 {
 		return errors.Join(err, errors.New(strings.Join(r.Refusals, "; ")))
@@ -129,7 +134,50 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 	if e := c.Settings().Endpoints; len(e) != 1 || !cluster.SameEndpoint(e[0], config.DefaultEndpoint) {
 		request.Endpoints = e
 	}
-	return recovery.Plan(request), nil
+	if m := q.target.ownMember; m != nil {
+		request.Peers = host.PeersInSettings(m)
+	}
+
+	r := recovery.Plan(request)
+	if len(r.Refusals) == 0 {
+		q.checkMembers(ctx, site, &r)
+	}
+	if !cluster.IsTrue(facts.HasQuorum) {
+		q.askPeers(ctx, c.Settings(), request.Peers, &r)
+	}
+	return r, nil
+}
+
+// checkMembers notes the members of the plan, and refuses it if they do not fit this host.
+func (q *repairQuorum) checkMembers(ctx context.Context, site platform.Site, r *recovery.Recovery) {
+	_, isNative := site.Recover() // Such a platform chooses the addresses itself.
+	if isNative || r.VotersFrom == nil {
+		return
+	}
+
+	notes, err := q.target.checkMembers(ctx, plannedMembers{
+		list: r.Voters, origin: r.VotersFrom.String(), survivor: r.Founder, keepsCluster: r.Founder == "" && r.Restore == nil,
+	})
+	if err != nil {
+		r.Refusals = append(r.Refusals, err.Error())
+		r.Steps, r.SiteSteps, r.Restore = []platform.ManualStep{}, nil, nil
+	}
+	q.notes = append(q.notes, notes...)
+}
+
+// askPeers warns if peers in this host's settings have a quorum. The steps ask again, and then demand a confirmation.
+func (q *repairQuorum) askPeers(ctx context.Context, c config.Cluster, peers []cluster.UnlistedPeer, r *recovery.Recovery) {
+	if err := observe.AskUnlistedPeers(ctx, c, peers); err != nil {
+		q.notes = append(q.notes, q.target.planWarning("the peers in etcd's --initial-cluster were not checked: "+err.Error()))
+	}
+
+	switch warning := check.MajorityElsewhere(peers); {
+	case warning == "":
+	case len(r.Refusals) > 0: // A refused plan has no outline.
+		r.Refusals = append(r.Refusals, warning)
+	default:
+		q.notes = append(q.notes, q.target.planWarning(warning))
+	}
 }
 
 // fetchBackups downloads the backups that are in an object store, and replaces their addresses with the paths

@@ -65,6 +65,10 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	if err != nil {
 		return err
 	}
+	notes, err := s.checkMembers(ctx, site, r)
+	if err != nil {
+		return err
+	}
 
 	// A script written for etcdutl would assume that the restore has happened. It may discard stdout, and the
 	// exit code must stay 0 for compatibility, so warn on stderr. The warning is a shell comment in case both
@@ -97,9 +101,9 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	const summary = "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. " +
 		"To replace one member of a working cluster, use ctl member replace instead.\n"
 	if s.out.given {
-		return s.out.writeSteps(stdout, lost, summary+formatFileToCopy(site, r), site, steps)
+		return s.out.writeSteps(stdout, lost, summary+formatFileToCopy(site, r), site, steps, notes...)
 	}
-	_, err = io.WriteString(stdout, formatSteps(lost, summary, site, steps))
+	_, err = io.WriteString(stdout, formatSteps(lost, summary, site, steps, notes...))
 	return err
 }
 
@@ -170,11 +174,12 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		}
 	}
 
-	s.token = cmp.Or(s.token, "etcd-cluster-"+time.Now().UTC().Format("20060102T150405Z"))
+	now := time.Now()
+	token := cmp.Or(s.token, "etcd-cluster-"+now.UTC().Format("20060102T150405Z"))
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
-		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
-		BumpRevision: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		File: file, Members: r.Members, Token: token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
+		Bump: s.revisionBump(contents, len(r.Members), now, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.DirOutsideMember()
@@ -201,6 +206,35 @@ func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer)
 		fmt.Fprint(stderr, shellComment("etcd-monitor: downloaded "+name+" to "+local))
 	}
 	return local, err
+}
+
+// revisionBump returns the amount that the restore adds to the revision, or 0.
+func (s *snapshotRestore) revisionBump(contents snapshot.Contents, members int, now time.Time, stderr io.Writer) int64 {
+	if !s.needsRevisionBump(contents, stderr) {
+		return 0
+	}
+
+	// With a given token, each member can print its own plan, and all must arrive at the same revision.
+	if s.token != "" && members > 1 {
+		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: with --initial-cluster-token, the revision rises by only a billion. "+
+			"Omit the flag if the cluster was restored since this backup, or watches will miss writes."))
+		return snapshot.FixedBump
+	}
+
+	revision, err := contents.LastChange(s.file, os.TempDir())
+	if err != nil {
+		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: the revision may rise further than necessary: "+err.Error()))
+	}
+	return snapshot.BumpAt(now, revision)
+}
+
+// checkMembers returns the lines about the members for the outline, or an error if they do not fit this host.
+func (s *snapshotRestore) checkMembers(ctx context.Context, site platform.Site, r snapshot.Restore) ([]string, error) {
+	_, isNative := site.Restore(r.File) // Such a platform chooses the addresses itself.
+	if isNative || len(s.members) > 0 {
+		return nil, nil
+	}
+	return s.target.checkMembers(ctx, plannedMembers{list: r.Members, origin: "the backup"})
 }
 
 // needsRevisionBump reports whether the restore must bump the revision, which Kubernetes requires. It returns true if

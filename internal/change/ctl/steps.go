@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -59,16 +60,27 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 		return nil, nil
 	}
 
+	owners := map[string]string{}
 	for entry := range strings.SplitSeq(list, ",") {
 		name, url, ok := strings.Cut(strings.TrimSpace(entry), "=")
 		if !ok || name == "" || !strings.Contains(url, "://") {
 			return nil, cli.UsageError(fmt.Errorf("--initial-cluster: %q is not in the form name=URL", entry))
 		}
-		if n := len(members); n > 0 && members[n-1].Name == name {
-			members[n-1].PeerURLs = append(members[n-1].PeerURLs, url)
-			continue
+		if _, err := host.ParseURL(url); err != nil {
+			return nil, cli.UsageError(fmt.Errorf("--initial-cluster: %q %w", url, err))
 		}
-		members = append(members, backup.Member{Name: name, PeerURLs: []string{url}})
+
+		i := slices.IndexFunc(members, func(m backup.Member) bool { return m.Name == name })
+		switch owner := owners[url]; {
+		case owner == name: // The entry is repeated.
+		case owner != "":
+			return nil, cli.UsageError(fmt.Errorf("--initial-cluster: %q and %q have the same URL, %q", owner, name, url))
+		case i >= 0:
+			members[i].PeerURLs = append(members[i].PeerURLs, url)
+		default:
+			members = append(members, backup.Member{Name: name, PeerURLs: []string{url}})
+		}
+		owners[url] = name
 	}
 	return members, nil
 }
@@ -107,13 +119,13 @@ const howToPaste = "Run each step as root, on the machines that it names. After 
 
 // formatSteps formats an outline, the summary and the steps as text that can be pasted into a shell.
 // Everything that is not a command is a shell comment.
-func formatSteps(lost, summary string, site platform.Site, steps []display.Step) string {
+func formatSteps(lost, summary string, site platform.Site, steps []display.Step, notes ...string) string {
 	if len(steps) == 0 {
 		return summary
 	}
 
 	var b strings.Builder
-	b.WriteString(enableZshComments + "\n" + formatOutline(lost, steps) + "\n" + summary + "\n" + formatPreparation(site) + shellComment(howToPaste))
+	b.WriteString(enableZshComments + "\n" + formatOutline(lost, steps, notes) + "\n" + summary + "\n" + formatPreparation(site) + shellComment(howToPaste))
 
 	follows := false
 	for i, s := range steps {
@@ -133,13 +145,16 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step)
 
 // formatOutline returns shell comments that state what will be lost and summarise each step in one line. No
 // line may look like a step heading, because scripts split a plan at those headings.
-func formatOutline(lost string, steps []display.Step) string {
+func formatOutline(lost string, steps []display.Step, notes []string) string {
 	lines := []string{"Outline", "  Lost: " + lost}
 	for i, s := range steps {
 		lines = append(lines, fmt.Sprintf("  Step %d, %s", i+1, s.Outline))
 		for j, part := range s.Parts {
 			lines = append(lines, "    "+display.PartNumber(strconv.Itoa(i+1), j)+", "+part.Outline)
 		}
+	}
+	for _, note := range notes {
+		lines = append(lines, "  "+note)
 	}
 
 	var b strings.Builder
@@ -185,26 +200,34 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 	}
 	site.DataDir, site.PlanID = dataDir(site), newPlanID()
 
+	machine := local.Look(ctx)
+	m := memberOfDirectory(machine, site.DataDir)
+	t.ownMember, t.ownAddresses = t.localMembers[c.Name], machine.Addresses
+	if m != nil && m.GetsLogin() {
+		t.ownMember = m
+	}
+
 	// A platform detected on this host takes precedence over a guess, but not over the user's choice.
-	if here, ok := siteOfDirectory(ctx, site.DataDir); ok && (c.Site.Name == "" || c.Site.Name == here.Name) {
+	if m != nil && (c.Site.Name == "" || c.Site.Name == m.Site.Name) {
+		here := platform.WithForm(m.Site, host.CommonForm(m.Settings))
 		here.Name, here.DataDir, here.PlanID = cmp.Or(here.Name, site.Name), site.DataDir, site.PlanID
 		return here, nil
 	}
 	return site, nil
 }
 
-// siteOfDirectory returns the site of the member on this host that uses dataDir. A member that is meant to be
+// memberOfDirectory returns the member on this host that uses dataDir, or nil. A member that is meant to be
 // running takes precedence over a leftover unit or manifest.
-func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, found bool) {
-	for _, m := range local.Look(ctx).Members {
+func memberOfDirectory(machine *host.Host, dataDir string) (found *host.Member) {
+	for _, m := range machine.Members {
 		if m.Foreign || m.Site.DataDir == "" || resolvePath(m.Site.DataDir) != resolvePath(dataDir) {
 			continue
 		}
-		if !found || m.Wanted {
-			site, found = platform.WithForm(m.Site, host.CommonForm(m.Settings)), true
+		if found == nil || m.Wanted {
+			found = m
 		}
 	}
-	return site, found
+	return found
 }
 
 // resolvePath returns the absolute path of dir, with symbolic links resolved if dir exists.

@@ -64,7 +64,7 @@ func (d *scriptDir) requireNoPlan() error {
 }
 
 // writeSteps writes the scripts. It prints their outline, the warnings and how to run them, as shell comments.
-func (d *scriptDir) writeSteps(stdout io.Writer, lost, warnings string, site platform.Site, steps []display.Step) error {
+func (d *scriptDir) writeSteps(stdout io.Writer, lost, warnings string, site platform.Site, steps []display.Step, notes ...string) error {
 	origin, err := scriptOrigin(site)
 	if err != nil {
 		return fmt.Errorf("--out: %w", err)
@@ -86,7 +86,7 @@ func (d *scriptDir) writeSteps(stdout io.Writer, lost, warnings string, site pla
 		return fmt.Errorf("--out: %w", err)
 	}
 
-	_, err = io.WriteString(stdout, formatOutline(lost, listed)+"\n"+warnings+formatPreparation(site)+"\n"+d.formatUsage(site, all[0].Name))
+	_, err = io.WriteString(stdout, formatOutline(lost, listed, notes)+"\n"+warnings+formatPreparation(site)+"\n"+d.formatUsage(site, all[0].Name))
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"os/user"
 	"slices"
@@ -60,6 +61,10 @@ type target struct {
 	loadedConfig *config.File    // the configuration; nil until first use
 
 	localMembers map[string]*host.Member // members found by --local, keyed by cluster name
+
+	// ownMember is the member on this host that a recovery plan is for, or nil. It and the host's addresses are set by site.
+	ownMember    *host.Member
+	ownAddresses []netip.Addr
 }
 
 // targetFlags lists etcd-monitor's own global flags, which precede the command.

@@ -24,7 +24,7 @@ type UnlockResult struct {
 func addUnlock(cmd *kingpin.CmdClause, t *target) cli.Action {
 	change := addChangeFlags(cmd, t)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
-		c, _, err := t.open(ctx)
+		c, facts, err := t.open(ctx)
 		if err != nil {
 			return err
 		}
@@ -36,6 +36,9 @@ func addUnlock(cmd *kingpin.CmdClause, t *target) cli.Action {
 
 		if t.output != "json" {
 			_, err := change.releaseLock(ctx, c, holders, stdout, stderr)
+			if change.dryRun && len(holders) > 0 {
+				fmt.Fprintf(stdout, "If that operation is no longer running, release the lock with: %s unlock\n", facts.Ctl(nil))
+			}
 			return err
 		}
 		released, err := change.releaseLock(ctx, c, holders, stderr, stderr)

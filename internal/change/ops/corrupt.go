@@ -317,6 +317,15 @@ func (RepairCorrupt) Name() string { return "repair corrupt" }
 
 // Plan implements Operation.
 func (r RepairCorrupt) Plan(f Facts) Plan {
+	p := r.planRepair(f)
+	if !f.CannotConnect() {
+		f.adviseCoverage(&p)
+		f.warnOfRejectedWrites(&p)
+	}
+	return p
+}
+
+func (r RepairCorrupt) planRepair(f Facts) Plan {
 	p := newPlan(r, &f)
 	if len(p.Refusals) > 0 {
 		return p

@@ -31,7 +31,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 	wanted := Plan(given(on, saved(50))).Restore
 	restore := snapshot.Restore{
 		File: "b.db", SHA256: "cd", UnpackCommand: "gzip -dc b.gz", CopyTo: "copies", DataDir: dataDir,
-		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", BumpRevision: true,
+		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: 1,
 	}
 	if own := restore.PlatformSteps(site, "/b.db"); own != nil {
 		return append(steps, own...)

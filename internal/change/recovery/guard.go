@@ -90,7 +90,7 @@ func (p *planner) defineNoQuorum() string {
 			lines = append(lines, `[ "$(`+p.memberStateCommand(m)+`)" != has-leader ] || fail_with_quorum`)
 		}
 	}
-	return display.Function("require_no_quorum", lines...)
+	return display.Function("require_no_quorum", append(lines, p.peerGuard()...)...)
 }
 
 // knownMembers returns every member that appears in a member list or has a source, without duplicates.

@@ -31,6 +31,8 @@ type Request struct {
 	Endpoints []string
 	// Members lists the members of the new cluster. If it is empty, the old members keep their old addresses.
 	Members []backup.Member
+	// Peers lists the other members in the settings of the member on this host, if there is one.
+	Peers []cluster.UnlistedPeer
 	// Command is the command line that repeats this request, without --use.
 	Command string
 }
@@ -51,6 +53,13 @@ type Recovery struct {
 	Steps    []platform.ManualStep `json:"steps"`
 	// SiteSteps contains the steps as rendered for the platform in Request.Site.
 	SiteSteps []display.Step `json:"platform_steps,omitempty"`
+
+	// Voters lists the voting members after the recovery. VotersFrom is the source of that list, or nil if the
+	// operator gave it or no source has one.
+	Voters     []backup.Member `json:"-"`
+	VotersFrom *Source         `json:"-"`
+	// Founder is the name of the member that the others join, or "" if all members start with data.
+	Founder string `json:"-"`
 
 	// Restore is set if the caller must add the steps that restore a file on all members.
 	Restore *Restore `json:"-"`

@@ -21,6 +21,7 @@ func (p *planner) addStep(outline, text string, commands ...string) {
 }
 
 func (p *planner) addSteps() {
+	p.Voters, p.VotersFrom = p.newMembers()
 	if p.replaysRestoreQuorum() {
 		p.replayInPlace()
 		return
@@ -43,7 +44,7 @@ func (p *planner) addSteps() {
 
 	warnings := len(p.Steps)
 	if p.chosen.method == restoreOnAllVoters {
-		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guardCommands, Ctl: p.ctlAfterRestore()}
+		p.Restore = &Restore{File: p.chosen.file, Members: p.Voters, Guard: p.guardCommands, Ctl: p.ctlAfterRestore()}
 	} else {
 		p.rebuildFromSurvivor()
 	}
@@ -51,14 +52,14 @@ func (p *planner) addSteps() {
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
-	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.guardCommands(p.Site)); ok && p.Restore == nil {
+	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.nativeRecoveryGuard()); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]
 		if p.chosen.replay != nil {
 			p.SiteSteps = append(p.SiteSteps, p.replayStep(p.chosen).At(p.Site))
 		}
-		p.SiteSteps = append(p.SiteSteps, own, platform.VerifyDataStep(p.ctlAfterRestore()).At(p.Site))
+		p.SiteSteps = append(p.SiteSteps, own, platform.VerifyDataStep(p.ctlAfterRestore(), snapshot.Planned(p.Voters)...).At(p.Site))
 	}
 }
 
@@ -94,11 +95,11 @@ func (p *planner) adviseRestart() {
 	}
 }
 
-// newMembers returns the voting members of the new cluster. A backup may be outdated or belong to another
-// cluster, so a member's own member list takes precedence unless the backup is known to be newer.
-func (p *planner) newMembers() []backup.Member {
+// newMembers returns the voting members of the new cluster, and their source. A backup may be outdated or belong to
+// another cluster, so a member's own member list takes precedence unless the backup is known to be newer.
+func (p *planner) newMembers() ([]backup.Member, *Source) {
 	if len(p.Members) > 0 {
-		return p.Members
+		return p.Members, nil
 	}
 
 	isOfMember := func(s *Source) bool { return s.isMemberState() && len(s.members) > 0 }
@@ -109,16 +110,16 @@ func (p *planner) newMembers() []backup.Member {
 
 	for _, s := range lists {
 		if voters := snapshot.Voters(s.members); len(voters) > 0 {
-			return voters
+			return voters, s
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // rebuildFromSurvivor adds the steps that start the chosen member as a single-member cluster and then add the other
 // members back.
 func (p *planner) rebuildFromSurvivor() {
-	s, members := p.chosen, p.newMembers()
+	s, members := p.chosen, p.Voters
 	listed := cluster.FindMember(p.members(), s.id)
 
 	self := backup.Member{Name: listed.Name, PeerURLs: listed.PeerURLs}
@@ -157,7 +158,14 @@ func (p *planner) rebuildFromSurvivor() {
 
 	p.updatePeerURLs(ctl, member, self)
 	p.rejoinOtherVoters(ctl, members)
-	p.Steps = append(p.Steps, platform.VerifyDataStep(ctl))
+
+	// The survivor votes in the new cluster even if it was a learner.
+	self.Name = cmp.Or(self.Name, s.Member)
+	p.Founder = self.Name
+	if len(p.Voters) > 0 {
+		p.Voters = append([]backup.Member{self}, members...)
+	}
+	p.Steps = append(p.Steps, platform.VerifyDataStep(ctl, snapshot.Planned(p.Voters)...))
 }
 
 // endpointsOf returns the endpoints at which the printed commands reach the survivor, or nil to keep the

@@ -132,6 +132,15 @@ func Members(file string) ([]cluster.ListedMember, error) {
 	return d.Members, nil
 }
 
+// LastChange returns the revision of the last change that a database stores, or 0 if it has none.
+func LastChange(file string) (int64, error) {
+	var d Database
+	if err := viewDatabase(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "key", d.recordChange) }); err != nil {
+		return 0, fmt.Errorf("read the revision in %s: %w", file, err)
+	}
+	return d.Revision, nil
+}
+
 // errFound is a sentinel that stops an iteration at the first match.
 var errFound = errors.New("found")
 

@@ -71,6 +71,8 @@ func askUnlistedPeer(ctx context.Context, dialer *etcd.Dialer, p *cluster.Unlist
 	p.Status, p.StatusFailure = conn.Status(ctx)
 	if p.Status != nil {
 		p.List, p.ListFailure = conn.MemberList(ctx, maxMembers)
+	}
+	if p.Answered() {
 		p.Read = conn.ConfirmingRead(ctx)
 	}
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -186,4 +187,23 @@ func (h Health) withUnconfirmedPeers(doubts []string) Health {
 		fixSteps: singleStep("Run diagnose on that host, and check that no client of this cluster still uses it. " +
 			"If the address now belongs to another cluster, remove it from --initial-cluster."),
 	})
+}
+
+// MajorityElsewhere returns a warning if peers from a host's settings have a quorum, and "" otherwise. It is meant
+// for a cluster in which no quorum was found.
+func MajorityElsewhere(peers []cluster.UnlistedPeer) string {
+	var names, endpoints []string
+	for _, p := range peers {
+		if p.HasQuorum() {
+			names = append(names, cluster.SafeLabel(p.Name))
+			endpoints = append(endpoints, cluster.SafeEndpoint(p.Endpoint))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+
+	return "A working majority responds where this host's --initial-cluster names " + display.List(names) + ". " +
+		"If that is this cluster, do not create a new one, but repair or replace this member. " +
+		"To find out, run diagnose with --endpoints=" + display.ShellQuote(strings.Join(endpoints, ",")) + " and your login, if any."
 }

@@ -31,6 +31,8 @@ type Input struct {
 	Host *host.Host // nil unless this machine was inspected
 
 	UnlistedPeers []cluster.UnlistedPeer // peers in the local members' settings that are not in the member list
+	// OtherPeers are the peers in those settings that were asked because no quorum was found.
+	OtherPeers []cluster.UnlistedPeer
 }
 
 // Report is the diagnosis of one cluster. Unknown values are null in JSON. Durations are in
@@ -119,7 +121,8 @@ func New(in Input) Report {
 		health = check.WithUnlistedPeers(health, e, in.UnlistedPeers)
 	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
-	r.Caution, r.NextFailure = check.CautionFor(health, e), health.NextFailure(&v.Verdict)
+	r.Caution = strings.TrimSpace(check.MajorityElsewhere(in.OtherPeers) + " " + check.CautionFor(health, e))
+	r.NextFailure = health.NextFailure(&v.Verdict)
 	r.Tolerance = check.Tolerance(health, &v.Verdict).Ptr()
 
 	quoted := in.Logs.WithRepeated(check.WithFatalLines(health.Findings, in.Logs))

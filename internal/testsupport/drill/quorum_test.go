@@ -194,6 +194,30 @@ var quorumDrills = []Drill{{
 		s.AwaitRecovery(3)
 	},
 }, {
+	Name: "a locked backup is restored, and one member is forgotten",
+	Run: func(s *Site) {
+		m1, m3 := s.Machine(1), s.Machine(3)
+		m1.Run("etcdctl put /etcd-monitor/operation {}", "export ETCDCTL_ENDPOINTS="+m1.ClientURL(), "etcdctl snapshot save b.db")
+		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
+		s.RequireOutput(plan, "m3="+m3.PeerURL()+". For other addresses, add --initial-cluster")
+		restore := func(m *Machine) {
+			m.Run(stepWith(s, plan, "machine of "+m.Name()), stepWith(s, plan, "every member above"), stepWith(s, plan, "with restored data"))
+		}
+
+		restore(m1)
+		restore(s.Machine(2))
+		s.Eventually("m2 serves", s.Machine(2).Read)
+		last := stepWith(s, plan, "Count the keys")
+		said := m1.Run(last)
+		s.RequireOutput(said, "Compared 2 of 3 planned", "missing from the comparison: m3=", "are blocked", "NOT CONFIRMED AS USABLE")
+
+		restore(m3)
+		s.Eventually("m3 serves", m3.Read)
+		m1.Run(s.Find(said, `release the lock with: (.*)`) + " --yes")
+		s.RequireOutput(m1.Run(last), "Compared 3 of 3 planned", "The cluster is usable")
+		s.AwaitRecovery(3)
+	},
+}, {
 	Name:    "the backup lies in the data directory",
 	Options: etcdtest.Options{Members: 1},
 	Run: func(s *Site) {
@@ -322,7 +346,7 @@ func carryOut(s *Site, printed string) {
 		s.RequireOutput(printed, "To prevent a repeat")
 	}
 
-	outline := s.Find(printed, `(?m)^(# Outline\n#   Lost: .+\n(#   Step \d+, .+: .+\n)+)\n`)
+	outline := s.Find(printed, `(?m)^(# Outline\n#   Lost: .+\n(#   Step \d+, .+: .+\n)+)(?:#   (?:Members,|Warning:) .+\n)*\n`)
 	if lines := strings.Count(outline, "\n"); lines > 25 || lines != len(Steps(printed))+2 {
 		s.T.Errorf("the outline is too long, or omits steps:\n%s", outline)
 	}

@@ -160,3 +160,33 @@ func TestDiagnoseFindsStoppedMembersOnOneHost(t *testing.T) {
 	m.expect(diagnose, 4, "quorum_lost", "ctl --local repair quorum")
 	m.expect("etcd-monitor ctl --local repair quorum", 0, "On a, keep a copy")
 }
+
+// TestPlansAreCheckedAgainstHostSettings gives a member the data of another cluster, while the peers in its settings
+// have a quorum.
+func TestPlansAreCheckedAgainstHostSettings(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := oneOfThree(t, variables)
+	m.stop()
+	m.awaitPeers()
+
+	const old = "http://127.0.0.1:5379"
+	m.background("/run/elsewhere --name=node-a --data-dir=/run/old --listen-client-urls="+old+" --advertise-client-urls="+old+
+		" --listen-peer-urls=http://127.0.0.1:5380", "5380")
+	m.Run("etcd-monitor ctl --endpoints=" + old + " --dial-timeout=1m --command-timeout=1m put a b")
+	m.Run("etcd-monitor ctl --endpoints=" + old + " snapshot save --no-proof /run/old.db")
+	m.Run("rm -r " + dataDir + "/member; cp -a /run/old/member " + dataDir + "; chown -R --reference=" + dataDir + " " + dataDir)
+
+	const restore, repair = "etcd-monitor ctl --local snapshot restore /run/old.db", "etcd-monitor ctl --local repair quorum --data-dir=" + dataDir
+	likely := " --initial-cluster=b=https://" + Address + ":3380,c=https://" + Address + ":4380,node-a=https://" + Address + ":2380"
+	m.expect(restore, 1, likely, "!systemctl")
+	m.expect(restore+likely, 0, "systemctl stop")
+	m.expect(repair, 1, likely, "!systemctl")
+	m.expect(diagnose, 4, "A working majority")
+
+	plan := m.expect(repair+likely, 0, "Warning: A working majority")
+	_, step, _ := strings.Cut(plan, "On node-a, ")
+	step, _, _ = strings.Cut(step, "\n\n")
+	m.installSystemctl()
+	m.expect("#"+step, 1, "have a leader", "QUORUM_IS_LOST")
+}

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,11 +15,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// revisionBump is the amount added to the revision in a restore, as etcd's documentation recommends when
-// clients cache revisions. It exceeds the number of revisions that a cluster creates between a backup and its
-// restore.
-const revisionBump = 1_000_000_000
-
 // Restore describes how to create a cluster from a backup.
 type Restore struct {
 	File    string // path on the members' machines
@@ -27,9 +23,9 @@ type Restore struct {
 	// old one that are still running cannot join it by mistake.
 	Token   string
 	DataDir string // etcd's data directory, without a trailing slash
-	// BumpRevision raises the revision far above the backup's revision and marks the older revisions as compacted.
+	// Bump is added to the backup's revision. Unless it is 0, the older revisions are marked as compacted.
 	// Watching clients, such as Kubernetes components, then notice that the data was rolled back.
-	BumpRevision bool
+	Bump int64
 	// Copied is true if the file is a copied database without a hash.
 	Copied bool
 	// UnpackCommand is the command that prints the content of File; see [Contents.UnpackCommand].
@@ -104,7 +100,7 @@ func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
 		unpack.Text = "Unpack the backup."
 		steps = append(steps, unpack)
 	}
-	return append(steps, own, platform.VerifyDataStep(r.Ctl).At(site))
+	return append(steps, own, platform.VerifyDataStep(r.Ctl, Planned(r.Members)...).At(site))
 }
 
 func (r Restore) guardCommands(site platform.Site) []string {
@@ -196,21 +192,21 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
 	start := "On every machine with restored data, start etcd once all have done the steps before. "
 	var pods []string
-	if r.BumpRevision {
+	if r.Bump > 0 {
 		pods = append(pods, "kube-apiserver")
 		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), " +
 			"and its encryption configuration if it had one: the backup has none of them. Stop all API servers of Kubernetes. " + stop
 		start += "Then start the API servers, and restart controllers, schedulers and kubelets."
 	} else {
 		start += "Then restart programs that watch keys, in case revisions went back. " +
-			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which add a billion to the revision."
+			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which raise the revision."
 	}
 
 	stops, starts := "stops etcd", "starts etcd"
 	switch {
-	case r.BumpRevision && r.StopsAPIServer:
+	case r.Bump > 0 && r.StopsAPIServer:
 		stops, starts = "stops etcd and the API server", "starts etcd and the API server"
-	case r.BumpRevision:
+	case r.Bump > 0:
 		stops, starts = "after you have stopped the API servers, stops etcd", "starts etcd; you then start the API servers"
 	}
 
@@ -222,7 +218,7 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 			func(site platform.Site) []string {
 				return append([]string{r.doneMarker().Present()}, site.Start(pods...)...)
 			}),
-		platform.VerifyDataStep(r.Ctl),
+		platform.VerifyDataStep(r.Ctl, Planned(r.Members)...),
 	}
 }
 
@@ -300,7 +296,7 @@ func (r Restore) cleanupCommand() string { return "rm -rf " + r.ticketFile() + "
 func (r Restore) stagingCommands(name, peers string) []string {
 	return platform.RemoveOnFailure(r.stagePath(""),
 		platform.Call("etcdutl", "snapshot", "restore", r.File)+" --name "+name+" --initial-advertise-peer-urls "+peers+` \`,
-		platform.Call("  --initial-cluster", r.initialCluster())+` \`,
+		platform.Call("  --initial-cluster", InitialCluster(r.Members))+` \`,
 		platform.Call("  --initial-cluster-token", r.Token)+" --data-dir "+r.stagePath("")+r.optionalFlags(),
 		"chown -R --reference="+display.ShellQuote(r.DataDir)+" "+r.stagePath(""))
 }
@@ -332,7 +328,10 @@ func (r Restore) checkMembers() error {
 	if len(r.Members) == 0 {
 		return errors.New("no members to restore the cluster to")
 	}
-	for _, m := range r.Members {
+	for i, m := range r.Members {
+		if slices.ContainsFunc(r.Members[:i], func(other backup.Member) bool { return other.Name == m.Name }) {
+			return fmt.Errorf("two members are named %q, which etcdutl rejects: give each its own name with --initial-cluster", m.Name)
+		}
 		if m.Name == "" || len(m.PeerURLs) == 0 {
 			return fmt.Errorf("member %q has no name or no peer URL", m.Name)
 		}
@@ -342,13 +341,22 @@ func (r Restore) checkMembers() error {
 
 // command returns the etcdutl command that restores one member to its data directory.
 func (r Restore) command(m backup.Member) string {
-	return platform.Call("etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", r.initialCluster(),
+	return platform.Call("etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", InitialCluster(r.Members),
 		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", r.DataDir) + r.optionalFlags()
 }
 
-func (r Restore) initialCluster() string {
+// Planned returns the members in the form that the last step of a plan needs.
+func Planned(members []backup.Member) (planned []platform.PlannedMember) {
+	for _, m := range members {
+		planned = append(planned, platform.PlannedMember{Name: m.Name, PeerURL: cmp.Or(m.PeerURLs...)})
+	}
+	return planned
+}
+
+// InitialCluster returns the members in the format of etcd's --initial-cluster.
+func InitialCluster(members []backup.Member) string {
 	var initial []string
-	for _, member := range r.Members {
+	for _, member := range members {
 		for _, peer := range member.PeerURLs {
 			initial = append(initial, member.Name+"="+peer)
 		}
@@ -361,8 +369,8 @@ func (r Restore) optionalFlags() (flags string) {
 	if r.Copied {
 		flags += " --skip-hash-check"
 	}
-	if r.BumpRevision {
-		flags += fmt.Sprintf(" --bump-revision %d --mark-compacted", revisionBump)
+	if r.Bump > 0 {
+		flags += fmt.Sprintf(" --bump-revision %d --mark-compacted", r.Bump)
 	}
 	return flags
 }

@@ -60,7 +60,7 @@ func (r Restore) statusCommand() string {
 // tryEtcdutl returns read-only shell lines that check whether this machine's etcdutl can perform the restore.
 func (r Restore) tryEtcdutl() []string {
 	lines := []string{r.statusCommand()}
-	if r.BumpRevision {
+	if r.Bump > 0 {
 		help := platform.Call("etcdutl", "help", "snapshot", "restore")
 		lines = append(lines, display.Require(help+" 2>&1 | grep -q mark-compacted", "This version of etcdutl is too old."))
 	}

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -26,7 +27,7 @@ func TestRestoreCommandsQuoteMembersAndPaths(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got[i], want[i])
 		}
 	}
-	r.BumpRevision = true
+	r.Bump = FixedBump
 	if got, _ := r.Commands(); !strings.HasSuffix(got[0], " --bump-revision 1000000000 --mark-compacted") {
 		t.Errorf("for Kubernetes: %s", got[0])
 	}
@@ -53,5 +54,28 @@ func TestUnpackCommand(t *testing.T) {
 		if got, to := c.contents.UnpackCommand(t.Context(), c.file); got != c.want || to != c.to {
 			t.Errorf("%s: %s, to %s\nwant %s", c.file, got, to, c.want)
 		}
+	}
+}
+
+func TestEveryRestoreEndsAboveTheOneBefore(t *testing.T) {
+	const early, writesPerMinute = 500, 1_000_000
+	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+
+	reached := int64(early + FixedBump)
+	for i, isFresh := range []bool{false, false, true, false} {
+		revision := int64(early)
+		if isFresh {
+			revision = reached - 10
+		}
+
+		restored := revision + BumpAt(now, revision)
+		if restored <= reached {
+			t.Errorf("restore %d goes from revision %d back to %d", i+1, reached, restored)
+		}
+		reached, now = restored+writesPerMinute, now.Add(time.Minute)
+	}
+
+	if bump := BumpAt(time.Unix(0, 0), early); bump != FixedBump {
+		t.Errorf("the bump with an unset clock is %d", bump)
 	}
 }

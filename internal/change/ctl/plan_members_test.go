@@ -1,0 +1,83 @@
+package ctl
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+func TestPlannedMembersAreComparedWithHost(t *testing.T) {
+	// In these lists, #1 stands for the peer URL at 192.0.2.1.
+	expand := func(list string) string {
+		return strings.NewReplacer("#", "http://192.0.2.", ",", ":2380,").Replace(list) + ":2380"
+	}
+	names := map[string][]netip.Addr{
+		"own": {netip.MustParseAddr("192.0.2.1")}, "old": {netip.MustParseAddr("192.0.2.7")}, "hostname": {netip.MustParseAddr("127.0.1.1")},
+	}
+
+	const three = "a=#1,b=#2,c=#3"
+	for name, c := range map[string]struct {
+		planned, settings, running string
+		warns, refuses             bool
+	}{
+		"the same machines":         {planned: three, settings: three},
+		"new machines":              {planned: "a=#7,b=#8,c=#9", settings: three, refuses: true},
+		"only this machine is new":  {planned: "a=#7,b=#2,c=#3", settings: three, refuses: true},
+		"another scheme":            {planned: "a=https://192.0.2.1,b=#2,c=#3", settings: three, refuses: true},
+		"a name for this address":   {planned: "a=http://own,b=#2,c=#3", settings: three},
+		"a name for the loopback":   {planned: "a=http://hostname,b=#2,c=#3", settings: three},
+		"a name for an old address": {planned: "a=http://old,b=#2,c=#3", settings: three, refuses: true},
+		"an unresolved name":        {planned: "a=http://soon,b=#2,c=#3", settings: three},
+		"a second interface":        {planned: "a=#11,b=#2,c=#3", settings: three},
+		"a sole member has moved":   {planned: "a=#7", settings: "a=#1", warns: true},
+		"others joined this member": {planned: "a=#7", settings: "a=#1", running: three, refuses: true},
+		"this member joined later":  {planned: "b=#2,c=#3", settings: three, warns: true},
+		"the settings may be old":   {planned: "a=#1,b=#8,c=#9", settings: three, warns: true},
+		"the majority has moved":    {planned: "a=#1,b=#8,c=#9", settings: "a=#1", running: three, refuses: true},
+		"after a wrong restore":     {planned: "a=#7,b=#8,c=#9", settings: three, running: "a=#7,b=#8,c=#9", refuses: true},
+	} {
+		m := &host.Member{Settings: host.NewSettings([]host.Word{
+			{Text: "--name=a"},
+			{Text: "--listen-peer-urls=http://0.0.0.0:2380"},
+			{Text: "--initial-advertise-peer-urls=" + expand("#1")},
+			{Text: "--initial-cluster=" + expand(c.settings)},
+		}, nil)}
+		if c.running != "" {
+			stored := host.Stored{ID: 1}
+			for i, entry := range strings.Split(expand(c.running), ",") {
+				member, url, _ := strings.Cut(entry, "=")
+				stored.Members = append(stored.Members, cluster.ListedMember{ID: cluster.ID(i + 1), Name: member, PeerURLs: []string{url}})
+			}
+			m.Process, m.Data.Stored = &host.Process{Settings: m.Settings}, cluster.Known(stored)
+		}
+		planned, err := parseInitialCluster(expand(c.planned))
+		etcdtest.OK(t, err)
+
+		fit := hostFit{member: m, addresses: []netip.Addr{netip.MustParseAddr("192.0.2.11")}, lookUp: func(name string) []netip.Addr { return names[name] }}
+		if problem, fatal := fit.check(planned); fatal != c.refuses || (problem != "") != (c.warns || c.refuses) {
+			t.Errorf("%s: %q, refused: %v", name, problem, fatal)
+		}
+		if likely := snapshot.InitialCluster(fit.likelyMembers("")); c.refuses && likely != expand(three) {
+			t.Errorf("%s: the likely members are %s", name, likely)
+		}
+	}
+}
+
+func TestInitialClusterYieldsEachMemberOnce(t *testing.T) {
+	for list, want := range map[string]string{
+		"a=http://a:1,b=http://b:1,a=http://a:2": "a=http://a:1,a=http://a:2,b=http://b:1",
+		"a=http://a:1,b=http://b:1,a=http://a:1": "a=http://a:1,b=http://b:1",
+		"a=http://a:1,b=http://a:1":              "",
+		"a=http://a":                             "",
+	} {
+		members, err := parseInitialCluster(list)
+		if got := snapshot.InitialCluster(members); got != want || (err != nil) != (want == "") {
+			t.Errorf("%s: %s, %v", list, got, err)
+		}
+	}
+}
