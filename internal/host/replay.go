@@ -28,7 +28,13 @@ type Replay struct {
 	// Cuts is true if the WAL is damaged after End and must be truncated, which may lose acknowledged writes.
 	Cuts   bool
 	Record []byte // a record to append to the WAL at End
+
+	// LegacyEntries is true if the replay includes entries that etcd 3.5 or earlier wrote before an upgrade.
+	LegacyEntries bool
 }
+
+// LegacyEntriesText says which releases cannot carry out a [Replay] with LegacyEntries.
+const LegacyEntriesText = "The log has entries from etcd 3.5 or earlier, on which 3.7.0 to 3.7.3 panic."
 
 // Hashed returns how many leading bytes of LastLog the SHA256 field covers. The range extends past End, where
 // etcd appends as soon as it runs, so that the hash changes if etcd has run since the repair was planned. The
@@ -53,7 +59,12 @@ func (r *Replay) String() string {
 			does = append(does, part.text)
 		}
 	}
-	return fmt.Sprintf("The commands %s. etcd then replays its write-ahead log from raft entry %d to %d.", strings.Join(does, ", then "), r.From, r.To)
+
+	text := fmt.Sprintf("The commands %s. etcd then replays its write-ahead log from raft entry %d to %d.", strings.Join(does, ", then "), r.From, r.To)
+	if r.LegacyEntries {
+		text += " " + LegacyEntriesText + " If the member has one of those, first install 3.7.4 or later."
+	}
+	return text
 }
 
 // Commands returns a single script that stops the member, repairs its data and starts it again.

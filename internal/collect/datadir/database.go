@@ -66,6 +66,10 @@ func (d *Database) read(tx *bbolt.Tx) error {
 var alarmTypes = map[uint64]string{1: cluster.NoSpace, 2: cluster.Corrupt}
 
 func (d *Database) recordKeyValue(bucket string, key, value []byte) error {
+	if !isDecodable(bucket, key, value) {
+		return fmt.Errorf("an entry in bucket %q cannot be read", bucket)
+	}
+
 	switch bucket {
 	case "key":
 		return d.recordChange(key, value)
@@ -86,13 +90,14 @@ func (d *Database) recordKeyValue(bucket string, key, value []byte) error {
 }
 
 func (d *Database) recordChange(place, change []byte) error {
-	if len(place) < revisionSize {
+	if len(place) < revisionSize || place[8] != '_' {
 		return fmt.Errorf("key %x is not a valid revision", place)
 	}
 
 	revision := revisionOf(place)
 	for f, readable := range wire.Fields(change) {
-		if !readable || (f.Number == revisionField && int64(f.Integer) != revision) {
+		holdsBytes := f.Number == keyField || f.Number == valueField
+		if !readable || holdsBytes && f.Bytes == nil || (f.Number == revisionField && int64(f.Integer) != revision) {
 			return fmt.Errorf("revision %d cannot be read", revision)
 		}
 	}

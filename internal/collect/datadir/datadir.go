@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -53,8 +52,8 @@ func read(dir, walDir, work string) (d Directory, err error) {
 	}
 
 	// Read the database first, so that a running member's log is at least as recent as its database.
-	var w wal
 	database, databaseErr := ReadDatabase(d.DatabaseFile(), work)
+	w := wal{releases: releaseTraces{version: database.Version}}
 	switch {
 	case databaseErr == nil:
 		d.Database, w.applied = &database, database.Applied
@@ -157,7 +156,13 @@ func resolveAbsolute(dir, below string) (string, error) {
 // raft entry, because the log alone cannot then rebuild the data. Missing .snap files are not taken into
 // account: etcd 3.7 does not need them, and without a database the version is unknown.
 func (d *Directory) needsDatabase() bool {
-	return d.Log.First > 0 || slices.ContainsFunc(d.wal.snapshots, func(s raftSnapshot) bool { return s.index > 0 && s.index <= d.Log.Commit })
+	var lastRecorded uint64 // A repair repeats the record of an earlier snapshot, so this may not be the highest.
+	for _, s := range d.wal.snapshots {
+		if s.index <= d.Log.Commit {
+			lastRecorded = s.index
+		}
+	}
+	return d.Log.First > 0 || d.Start > 0 || lastRecorded > 0
 }
 
 // dropBlankDatabase treats the database as missing if it is the empty one that etcd creates during a failed start. It
@@ -198,7 +203,20 @@ func (d *Directory) describeInconsistency(databaseErr error) (string, error) {
 		return fmt.Sprintf("the write-ahead log begins at raft entry %d, and member/snap has no intact .snap file for the entries before",
 			d.Log.First), nil
 	}
-	return "", nil
+	return d.describeMissingEntry(), nil
+}
+
+// describeMissingEntry describes an entry that etcd needs to replay but the log lacks. It returns "" if there is none.
+func (d *Directory) describeMissingEntry() string {
+	missing := d.wal.lastMissing
+	if d.Log.Last > 0 && d.Log.Commit > d.Log.Last {
+		missing = d.Log.Commit
+	}
+
+	if missing <= d.Start {
+		return ""
+	}
+	return fmt.Sprintf("the write-ahead log lacks raft entry %d, and no intact snapshot covers it", missing)
 }
 
 // describeGap describes the problem if the database's applied index is outside the part of the log that etcd replays.

@@ -46,6 +46,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 		return stored, err
 	}
 	w := wal{applied: ^uint64(0)} // Treat every entry as applied, so that none is kept in Writes.
+	w.releases.version = database.Version
 	if depth == Identity {
 		err = w.readIDs(names[0])
 	} else {
@@ -69,6 +70,8 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 	damaged := stored.LogDamage+stored.DatabaseDamage != ""
 	if !damaged && (d.Database == nil || database.Applied <= max(w.Last, d.Start)) {
 		stored.Gap, err = d.describeInconsistency(d.dropBlankDatabase(databaseErr))
+	} else if !damaged {
+		stored.Gap = d.describeMissingEntry()
 	}
 	if err == nil && (damaged || stored.Gap != "") {
 		_, stored.Replay, err = d.PlanRepair() // Only unapplied writes justify truncating the log; Writes is empty, so the repair is lossless.

@@ -28,7 +28,7 @@ func (d *Directory) PlanRepair() (*Directory, *host.Replay, error) {
 	// etcd reads every log file, even those before its snapshot, so try skipping the damaged ones.
 	for rest := w; rest.Damage != "" && rest.fileIndex+1 < len(rest.fileNames); {
 		names := rest.fileNames[rest.fileIndex+1:]
-		rest = &wal{applied: w.applied}
+		rest = &wal{applied: w.applied, releases: releaseTraces{version: w.releases.version}}
 		if err := rest.readFiles(names); err != nil {
 			return nil, nil, err
 		}
@@ -48,7 +48,7 @@ func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *host.Re
 
 	// A restore can keep all IDs while restarting the raft index, so matching IDs are not enough: the log
 	// must contain the backup's last write.
-	w, found := &wal{applied: backup.Applied}, false
+	w, found := &wal{applied: backup.Applied, releases: releaseTraces{version: backup.Version}}, false
 	w.visit = func(request []byte) {
 		found = found || w.Last <= backup.Applied && bytes.Contains(request, puts[0].Key) && bytes.Contains(request, puts[0].Value)
 	}
@@ -84,6 +84,8 @@ func (d *Directory) planReplay(w *wal, database *Database) (*Directory, *host.Re
 	if found, err := w.chooseStartSnapshot(r, filepath.Join(d.Path, "snap"), &db); !found {
 		return nil, nil, err
 	}
+	r.LegacyEntries = w.releases.hasLegacyEntriesAfter(r.From)
+
 	for _, name := range d.wal.fileNames {
 		if !slices.Contains(w.fileNames[:w.fileIndex+1], name) {
 			r.Logs = append(r.Logs, filepath.Base(name))
@@ -123,7 +125,7 @@ func (w *wal) continuesDatabase(db *Database) bool {
 func (w *wal) chooseStartSnapshot(r *host.Replay, dir string, db *Database) (found bool, err error) {
 	passed := false
 	for _, s := range slices.Backward(w.snapshots) {
-		if s.index > w.Commit || s.index < max(w.First, w.replayFloor) {
+		if s.index > w.Commit || s.index < max(w.First, w.replayFloor, w.releases.lastRejected()) {
 			continue
 		}
 		intact, err := s.intactIn(dir)
@@ -139,7 +141,7 @@ func (w *wal) chooseStartSnapshot(r *host.Replay, dir string, db *Database) (fou
 			}
 		case !found && (intact || s.index == 0 || ignoresSnapFiles(db.Version)):
 			found, r.From = true, s.index
-			if passed && (db.Version == "" || ignoresSnapFiles(db.Version)) {
+			if passed && (db.Version == "" || ignoresSnapFiles(w.releases.version)) { // A backup may predate an upgrade.
 				r.Record = w.nextRecord(recordSnapshot, s.record)
 			}
 		}
@@ -149,7 +151,6 @@ func (w *wal) chooseStartSnapshot(r *host.Replay, dir string, db *Database) (fou
 
 // nextRecord encodes a record that can be appended to the log, in the format of etcd's wal/encoder.go.
 func (w *wal) nextRecord(kind byte, data []byte) []byte {
-	const typeTag, checksumTag, dataTag = 1 << 3, 2 << 3, 3<<3 | 2
 	record := binary.AppendUvarint([]byte{typeTag, kind, checksumTag}, uint64(crc32.Update(w.checksum, castagnoli, data)))
 	record = append(binary.AppendUvarint(append(record, dataTag), uint64(len(data))), data...)
 
@@ -165,6 +166,9 @@ func (w *wal) nextRecord(kind byte, data []byte) []byte {
 func (w *wal) trackEntry(kind, term, index uint64, request []byte) {
 	if index > w.Last+1 {
 		w.replayFloor = max(w.replayFloor, index-1)
+		if w.Last > 0 {
+			w.lastMissing = max(w.lastMissing, index-1)
+		}
 	}
 	w.Last = index
 
@@ -177,6 +181,9 @@ func (w *wal) trackEntry(kind, term, index uint64, request []byte) {
 
 	if kind == entryConfChange && w.replayFloor == 0 {
 		w.applyConfChange(request)
+	}
+	if kind != entryConfChange {
+		w.releases.track(index, request)
 	}
 	if w.visit != nil {
 		w.visit(request)

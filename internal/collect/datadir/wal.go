@@ -30,6 +30,8 @@ const (
 	maxRecordSize  = 64 << 20
 	lengthBits     = 56 // low bits of the length field that hold the length; the rest encode padding
 	sectorSize     = 512
+
+	typeTag, checksumTag, dataTag = 1 << 3, 2 << 3, 3<<3 | 2 // protobuf tags of the fields of a record
 )
 
 var (
@@ -66,6 +68,8 @@ type wal struct {
 	snapshots   []raftSnapshot
 	terms       []raftTerm
 	replayFloor uint64 // highest raft index whose entry cannot be replayed from this log
+	lastMissing uint64 // highest raft index that the log skips between two entries
+	releases    releaseTraces
 
 	fileNames []string
 	fileIndex int   // index in fileNames of the file that was read last
@@ -99,23 +103,26 @@ func logFiles(dir string) (names []string, err error) {
 	}
 
 	for _, file := range files {
-		if strings.HasSuffix(file.Name(), ".wal") {
+		if _, isLog := firstIndexOf(file.Name()); isLog {
 			names = append(names, filepath.Join(dir, file.Name()))
 		}
 	}
 	return names, err
 }
 
+// firstIndexOf returns the raft index in the name of a log file. etcd ignores files with other names.
+func firstIndexOf(name string) (index uint64, isLog bool) {
+	var sequence uint64
+	_, err := fmt.Sscanf(name, "%16x-%16x.wal", &sequence, &index)
+	return index, err == nil && strings.HasSuffix(name, ".wal")
+}
+
 // readFiles reads the files of a log, oldest first, until it finds damage.
 func (w *wal) readFiles(names []string) error {
 	w.fileNames = names
 	for i, name := range names {
-		var sequence, index uint64
-		if _, err := fmt.Sscanf(filepath.Base(name), "%16x-%16x.wal", &sequence, &index); err != nil {
-			continue // etcd also ignores files with other names
-		}
 		if i == 0 {
-			w.First = index
+			w.First, _ = firstIndexOf(filepath.Base(name))
 		}
 
 		f, err := os.Open(name)
@@ -156,21 +163,54 @@ func (w *wal) read(r io.Reader) error {
 			padding = n >> lengthBits & 7
 		}
 		if size > maxRecordSize {
-			return fmt.Errorf("record too large: %d bytes", size)
+			return w.classifyOverlong(r, size)
 		}
 
-		record := make([]byte, size+padding)
-		if _, err := io.ReadFull(r, record); err != nil {
-			return tornAtEOF(err)
+		err = w.readRecord(r, offset, size, padding)
+		if errors.Is(err, errTornWrite) && !w.releases.dropsTornRecord(size) {
+			return tooLarge(size)
 		}
-		if err := w.apply(record[:size]); err != nil {
-			if hasEmptySector(record, offset) {
-				return errTornWrite
-			}
+		if err != nil {
 			return err
 		}
 		offset += size + padding
 		w.endOffset = int64(offset)
+	}
+}
+
+func (w *wal) readRecord(r io.Reader, offset, size, padding uint64) error {
+	record := make([]byte, size+padding)
+	if _, err := io.ReadFull(r, record); err != nil {
+		return tornAtEOF(err)
+	}
+
+	err := w.apply(record[:size])
+	if err != nil && hasEmptySector(record, offset) {
+		return errTornWrite
+	}
+	return err
+}
+
+func tooLarge(size uint64) error { return fmt.Errorf("record too large: %d bytes", size) }
+
+// classifyOverlong returns the error for a length that no record can have. rest is the file after that length.
+//
+// etcd cuts the log off there. That is harmless for garbage after the last record, but not if records follow.
+func (w *wal) classifyOverlong(rest io.Reader, size uint64) error {
+	if !w.releases.dropsOverlongRecord() {
+		return tooLarge(size)
+	}
+
+	// Records are aligned to words, and begin with a length, the type and the checksum.
+	var word [8]byte
+	for afterLength := true; ; {
+		if _, err := io.ReadFull(rest, word[:]); err != nil {
+			return tornAtEOF(err)
+		}
+		if afterLength && word[0] == typeTag && word[1] <= recordSnapshot && word[2] == checksumTag {
+			return tooLarge(size)
+		}
+		afterLength = binary.LittleEndian.Uint64(word[:])&(1<<lengthBits-1) <= maxRecordSize
 	}
 }
 

@@ -89,6 +89,8 @@ var dataCases = hostCases{
 		{name: "damaged", given: damagedDatabase, finds: critical, says: "/var/lib/etcd/member/snap/db is damaged"},
 		{name: "the others have a quorum", given: all(damagedDatabase, othersGoOn), finds: critical, says: "member replace"},
 		{name: "read while a hidden process writes", given: all(damagedDatabase, answersUnseen)},
+		{name: "the replay would panic", given: all(damagedDatabase, legacyReplay, release("3.7.3")), finds: critical, says: "not with etcd 3.7.3"},
+		{name: "the replay works", given: all(damagedDatabase, legacyReplay, release("3.7.4")), finds: critical, says: "before-replay"},
 	},
 	check.CorruptWAL: {
 		{name: "damaged", given: damagedLog, finds: critical, says: "a checksum is wrong"},
@@ -113,6 +115,7 @@ var dataCases = hostCases{
 }
 
 var (
+	legacyReplay    = stored(func(d *host.Stored) { d.Replay = &host.Replay{LegacyEntries: true} })
 	dataOf35        = stored(func(d *host.Stored) { d.Version = "3.5.0" })
 	damagedDatabase = stored(func(d *host.Stored) { d.DatabaseDamage = "it is cut off" })
 	damagedLog      = stored(func(d *host.Stored) { d.LogDamage = "a checksum is wrong" })

@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -75,6 +76,12 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 	replay := m.Data.Stored.Or(host.Stored{}).Replay
 	if replay == nil || m.Site.DataDir == "" {
 		return nil
+	}
+
+	panicsOnLegacyEntries := cluster.VersionAtLeast(m.Version, 3, 7, 0) && !cluster.VersionAtLeast(m.Version, 3, 7, 4)
+	if replay.LegacyEntries && panicsOnLegacyEntries {
+		return singleStep("Keep the data of " + f.Member + ": replaying its write-ahead log repairs it, but not with etcd " + m.Version + ". " +
+			host.LegacyEntriesText + " Install 3.7.4 or later, and run this command again.")
 	}
 
 	s.usedSite = true
