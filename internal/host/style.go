@@ -106,7 +106,11 @@ func (s Style) Where() string {
 
 	for _, given := range slices.Backward(s.settings.All) {
 		if s.site.Name == platform.Systemd && given.Form == s.defaultForm && given.Origin.Line > 0 {
-			return "This host has its settings in " + given.Origin.File + "."
+			where := "This host has its settings in " + given.Origin.File + "."
+			if strings.Contains(given.Origin.File, ".service") {
+				where += " " + platform.ReloadHint
+			}
+			return where
 		}
 	}
 	return s.site.Configure()

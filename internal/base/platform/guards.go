@@ -38,6 +38,11 @@ func RequireNoExternalWAL(s Site) []string {
 		"First stop etcd, move its --wal-dir to member/wal in its data directory, and remove "+Settings(s, "wal-dir")+".")}
 }
 
+// RequireEtcdutl returns a script line that fails unless etcdutl is installed. It belongs before the line that stops etcd.
+func RequireEtcdutl() string {
+	return display.Require("command -v etcdutl >/dev/null", "etcdutl is not in PATH. Install it from a release archive of etcd.")
+}
+
 // Backup describes the backup file that a plan was based on.
 type Backup struct {
 	File   string

@@ -105,7 +105,7 @@ var k0sRestore = procedure{
 	}, {
 		on: "the same controller", does: "starts k0s; you join the others", separate: true, unguarded: true,
 		text:     "start k0s, whose unit must use that configuration. Then join the others as new controllers.",
-		commands: []string{"systemctl start {unit}"},
+		commands: []string{"systemctl daemon-reload", "systemctl start {unit}"},
 	}},
 }
 
@@ -221,11 +221,11 @@ func rancherReset(p Platform, text, flags string, checks ...string) procedure {
 		}, {
 			on: "one server", does: "starts a new cluster", heading: "# On one, whose configuration must not have the key server:",
 			text:     `reset the cluster and start it. This server's configuration must not have the key "server".`,
-			commands: slices.Concat([]string{requireBackup}, checks, []string{reset, setMark, "systemctl start {unit}"}),
+			commands: slices.Concat([]string{requireBackup}, checks, []string{reset, setMark, "systemctl daemon-reload", "systemctl start {unit}"}),
 		}, {
 			on: "the other servers", does: "moves the data aside, joins the new cluster", heading: "# On the others:",
 			text:     `move the data aside and rejoin. In their configuration, the key "server" must lead to a running server.`,
-			commands: []string{requireNoMark, moveDBAside, setMark, "systemctl start {unit}"},
+			commands: []string{requireNoMark, moveDBAside, setMark, "systemctl daemon-reload", "systemctl start {unit}"},
 		}},
 	}
 }
@@ -241,7 +241,7 @@ func rancherReplace(p Platform) procedure {
 		}, {
 			on:       "the member's server",
 			text:     "put the address of another server in its configuration. Then move the data aside and start it.",
-			commands: slices.Concat(p.Stop, []string{moveDBAside, "systemctl start {unit}"}),
+			commands: slices.Concat(p.Stop, []string{moveDBAside, "systemctl daemon-reload", "systemctl start {unit}"}),
 		}},
 	}
 }

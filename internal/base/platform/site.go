@@ -140,7 +140,6 @@ func (s Site) StartForced() (start, afterwards []string) {
 // remove the flag again even if the start fails. readyCheck is a command that succeeds once the member is
 // serving requests.
 func (s Site) ForceNewCluster(readyCheck string) []string {
-	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	switch p := s.Name.platform(); {
 	case p.Manifest != "" && s.ConfigFile == "":
 		// Removing the flag makes the kubelet restart the pod, so etcd must have started first. The kubelet
@@ -159,7 +158,7 @@ func (s Site) ForceNewCluster(readyCheck string) []string {
 		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file
 		return []string{remove, withCleanup(remove, force, s.StartAndWait()[0], RetryLoop(readyCheck))}
 	case p.Unit != "":
-		return []string{withCleanup("systemctl unset-environment "+variable, "systemctl set-environment "+variable+"=true", s.StartAndWait()[0])}
+		return s.forceUnit()
 	}
 	return []string{"# Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."}
 }

@@ -55,7 +55,7 @@ const removeForceFlag = `sed -Ei --follow-symlinks ` +
 // manifest. They change nothing, so they can run before the member is stopped.
 func RequireForceable(s Site) []string {
 	if !IsStaticPod(s) || s.ConfigFile != "" {
-		return nil
+		return s.requireNoForceFlag()
 	}
 
 	read := s.fillPlaceholders([]string{"(cat {manifest} 2>/dev/null || cat {parked})"})[0]

@@ -28,7 +28,7 @@ func TestK3sResetRunsOnceIfPastedTwice(t *testing.T) {
 	text := strings.Join(step.Commands, "\n") + "\n"
 
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", text+text).Output()
-	if string(out) != "stop\nreset\nstart\n" || err == nil {
+	if string(out) != "stop\nreset\ndaemon-reload\nstart\n" || err == nil {
 		t.Errorf("%s: %v", out, err)
 	}
 }
@@ -38,7 +38,7 @@ func TestForceNewClusterUnsetsFlagIfStartFails(t *testing.T) {
 	const standIn = "systemctl() { echo $1; [ $1 != start ]; }\n"
 
 	out, err := exec.CommandContext(t.Context(), "sh", "-ec", standIn+strings.Join(commands, "\n")).Output()
-	if string(out) != "set-environment\nstart\nunset-environment\n" || err == nil {
+	if string(out) != "set-environment\nstart\nunset-environment\ndaemon-reload\n" || err == nil {
 		t.Errorf("%s: %v", out, err)
 	}
 }

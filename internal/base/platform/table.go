@@ -45,7 +45,7 @@ var table = []Platform{
 	systemdPlatform(Platform{
 		Name: Systemd, Title: "systemd", Tested: true, DataDir: DefaultDataDir,
 		DetectedBy: "a unit that runs a program named etcd, with its drop-ins and environment files",
-		Configure:  "Flags are in the unit, in one of its environment files, or in the file given by --config-file.",
+		Configure:  "Flags are in the unit, in one of its environment files, or in the file given by --config-file. " + ReloadHint,
 	}),
 	systemdPlatform(Platform{
 		Name: Debian, Title: "Debian's package", Tested: true, DataDir: "/var/lib/etcd/default",

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
@@ -12,6 +13,14 @@ import (
 // This file generates advice about etcd's own settings, which no operation can change.
 
 func (f *Facts) settingsStyle() host.Style { return host.StyleOf(f.Local, f.Connection.SiteOf()) }
+
+// reloadHint returns a sentence with a leading space, or "" if systemd is known not to start the members.
+func (f *Facts) reloadHint() string {
+	if site := f.Connection.SiteOf(); site.Known() && site.Reload() == nil {
+		return ""
+	}
+	return " " + platform.ReloadHint
+}
 
 // adviseStart adds instructions for starting the new member to the plan.
 func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
@@ -38,7 +47,7 @@ func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
 	// Scripts parse the flags from the end of this line. The line must therefore end with exactly these
 	// flags, however the host configures etcd.
 	p.advise("Once it has been added, not earlier, start " + a.Member + " with an empty data directory, " +
-		"and with its own address in listen-peer-urls, listen-client-urls and advertise-client-urls. " +
+		"and with its own address in listen-peer-urls, listen-client-urls and advertise-client-urls." + f.reloadHint() + " " +
 		"If etcd reads variables or a --config-file, change the settings there: it exits if a flag repeats a variable, " +
 		"and ignores flags if it has a file. Otherwise, give it, beside its usual flags: " + strings.Join(flags, " "))
 }
@@ -55,7 +64,7 @@ func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string
 	if to.TLS() {
 		needs = append(needs, "a certificate for "+to.Host+style.Rewrite(" in --peer-cert-file, with its key in --peer-key-file"))
 	}
-	text := m.Label + " must listen on the new URLs. If it does not yet, restart it with: " + strings.Join(needs, "; ") + "."
+	text := m.Label + " must listen on the new URLs. If it does not yet, restart it with: " + strings.Join(needs, "; ") + "." + f.reloadHint()
 
 	for _, client := range hostsOf(listed.ClientURLs) {
 		if slices.Contains(hostsOf(listed.PeerURLs), client) && !slices.Contains(hostsOf(peerURLs), client) {

@@ -111,13 +111,22 @@ func (p *planner) survivorStep(does, text string, change []string, start func(pl
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		checks := []string{p.doneMarker().Absent(), isHere}
-		if p.chosen.method == forceNew {
-			checks = append(checks, platform.RequireForceable(site)...)
-		}
-		return slices.Concat(platform.RequireNoExternalWAL(site), checks, p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
-			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.doneMarker().Set()}, start(site))
+		return slices.Concat(platform.RequireNoExternalWAL(site), []string{p.doneMarker().Absent(), isHere},
+			p.methodPreconditions(site), p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
+			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.doneMarker().Set()}, site.Reload(), start(site))
 	})
+}
+
+// methodPreconditions returns the lines that fail if the chosen method cannot work on the machine.
+func (p *planner) methodPreconditions(site platform.Site) []string {
+	switch p.chosen.method {
+	case forceNew:
+		return platform.RequireForceable(site)
+	case restoreOwnDatabase:
+		return []string{platform.RequireEtcdutl()}
+	default:
+		return nil
+	}
 }
 
 func (p *planner) doneMarker() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }

@@ -159,14 +159,16 @@ func startAgain(s *Situation, f Finding) []display.Step {
 	case s.hasLostData(f.Member), needsNewData:
 		return nil // The steps that replace the member's data already end by starting it.
 	case f.ExplainedBy != "":
-		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
+		return []display.Step{site.Do("Then start "+f.Member+":", platform.AfterEdit(platform.Site.Resume))}
 	case f.Detail == detailBySignal:
 		return findSignalSender(s, site, f.Since)
 	}
 
 	return []display.Step{site.Do("Unless the member was stopped on purpose, fix any error at the end of its log, "+
 		"start it and run this command again:",
-		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.statusCommands(site)) })}
+		func(site platform.Site) []string {
+			return slices.Concat(site.Reload(), site.Resume(), s.statusCommands(site))
+		})}
 }
 
 func startPeers(s *Situation, f Finding) []display.Step {

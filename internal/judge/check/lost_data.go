@@ -208,7 +208,8 @@ func (s *Situation) moveDataAside(label, add string) []string {
 	)...)
 
 	const meanwhile = `# When that says "waiting for you", give etcd the settings that it has printed, and in another terminal:`
-	return append(commands, meanwhile, display.SkipIfLastFailed(platform.Script(m.Site.Start()...)[0]))
+	start := slices.Concat(m.Site.Reload(), m.Site.Start())
+	return append(commands, meanwhile, display.SkipIfLastFailed(platform.Script(start...)[0]))
 }
 
 // hasLostData reports whether the member's data is unusable, so that restarting it would not help.

@@ -55,8 +55,7 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 	if m == nil {
 		return nil
 	}
-	start := m.Site.Do("Then start "+f.Member+", and run this command again:",
-		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })
+	start := m.Site.Do("Then start "+f.Member+", and run this command again:", platform.AfterEdit(platform.Site.Restart))
 
 	for _, cause := range s.findings {
 		if cause.Source != Host || cause.Member != f.Member || !slices.Contains(faultsHidingData, cause.ID) {

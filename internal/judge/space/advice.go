@@ -53,6 +53,7 @@ func ShrinkLearner(d Database, site platform.Site) display.Step {
 	return site.Do(text, func(site platform.Site) []string {
 		return platform.Script(slices.Concat(
 			[]string{"data=" + display.ShellQuote(site.Data()), fmt.Sprintf(`require_room "$data" %d`, needed)},
+			[]string{platform.RequireEtcdutl(), display.Require(`[ -e "$data/member/snap/db" ]`, "That data directory has no database.")},
 			site.Stop(),
 			[]string{`require_unused "$data"`, `etcdutl defrag --data-dir="$data"`, `chown -R --reference="$data" "$data/"`},
 			site.StartAndWait(),
@@ -71,7 +72,7 @@ func (s Survey) RaiseQuota(d Database, site platform.Site, style host.Style) dis
 	text := fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. "+
 		"On the host of %s, set etcd's --quota-backend-bytes=%s, which requires a restart. %s",
 		d.Usage(), other.Label, has, d.Label, flag, style.Where())
-	return site.Do(strings.TrimSpace(text)+" Restart the member while the others are healthy:", platform.Site.Restart)
+	return site.Do(strings.TrimSpace(text)+" Restart the member while the others are healthy:", platform.AfterEdit(platform.Site.Restart))
 }
 
 // DownMemberWarning returns a warning that a member which is down while the alarm is disarmed may raise it again when

@@ -216,7 +216,7 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 		r.retireStep(),
 		platform.Manual("all members: "+starts, start,
 			func(site platform.Site) []string {
-				return append([]string{r.doneMarker().Present()}, site.Start(pods...)...)
+				return slices.Concat([]string{r.doneMarker().Present()}, site.Reload(), site.Start(pods...))
 			}),
 		platform.VerifyDataStep(r.Ctl, Planned(r.Members)...),
 	}

@@ -1,0 +1,202 @@
+package hosttest
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// TestStepsChangeHowRealSystemdStartsEtcd edits files where a step says so, and otherwise runs only what is printed.
+func TestStepsChangeHowRealSystemdStartsEtcd(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	for name, hasFlags := range map[string]bool{"flags in the unit": true, "every variable in a file": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			machine := withSystemd(t, buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6"))
+			u := unit{member: installOn(t, machine, variables, "3.6"), hasFlags: hasFlags}
+			u.startPeers(false)
+			if !hasFlags {
+				u.addDefaults()
+			}
+			u.edit("initial-cluster-state", "new")
+			u.Run("systemctl daemon-reload; systemctl start etcd; " + u.client(time.Minute) + "put kept yes")
+
+			u.raiseQuota()
+			u.defragmentOffline()
+			u.replace()
+			u.forceNewCluster()
+			u.correctSetting()
+			u.restore()
+		})
+	}
+}
+
+// unit is a member that a real systemd starts.
+type unit struct {
+	*member
+
+	hasFlags bool
+}
+
+// addDefaults lists every setting with the default from etcd's help, as the templates of some installers do.
+func (u unit) addDefaults() {
+	unusable := regexp.MustCompile(`^experimental-|^raft-|^max-concurrent-streams`)
+	for _, match := range regexp.MustCompile(`(?m)^  --(\S+) '(.*)'$`).FindAllStringSubmatch(u.Run("etcd --help"), -1) {
+		if u.get(match[1]) == "" && !unusable.MatchString(match[1]) {
+			u.settings = append(u.settings, setting{name: match[1], value: match[2]})
+		}
+	}
+	if u.get("force-new-cluster") != "false" {
+		u.t.Fatalf("the defaults are incomplete: %v", u.settings)
+	}
+}
+
+// edit changes a setting in its file, and does not tell systemd.
+func (u unit) edit(name, value string) {
+	u.set(name, value)
+	var flags, environment strings.Builder
+	for _, s := range u.settings {
+		fmt.Fprintf(&flags, " \\\n  --%s=%s", s.name, s.value)
+		fmt.Fprintf(&environment, "%s='%s'\n", variableOf(s.name), s.value)
+	}
+
+	// systemd keeps a unit in memory only while something refers to it, as a running target does to an enabled unit.
+	u.Run("cd /etc/systemd/system; mkdir -p basic.target.wants; ln -sf ../etcd.service basic.target.wants")
+	const head = "[Unit]\nDefaultDependencies=no\n[Service]\nType=notify\nUser=etcd\nExecStart=/usr/local/sbin/etcd"
+	if u.hasFlags {
+		u.Write(unitFile, head+flags.String()+"\n")
+		return
+	}
+	u.Write(unitFile, head+"\nEnvironmentFile=/etc/etcd.env\n")
+	u.Write("/etc/etcd.env", environment.String())
+}
+
+// runsWith waits for the member, and expects that it has its data and was started with the setting as last edited.
+func (u unit) runsWith(name string) {
+	u.t.Helper()
+	etcdtest.Eventually(u.t, time.Minute, "the start has ended", func() bool { return u.Run("systemctl list-jobs --no-legend") == "" })
+
+	want := variableOf(name) + "=" + u.get(name)
+	if u.hasFlags {
+		want = "--" + name + "=" + u.get(name)
+	}
+	u.expect(`cat /proc/$(systemctl show --value -p MainPID etcd)/{cmdline,environ} | tr '\0' ' '`, 0, want+" ")
+	u.expect(u.client(time.Minute)+"get kept", 0, "kept\nyes\n")
+}
+
+func (u unit) follow(commands []string) { u.Run(strings.Join(commands, "\n")) }
+
+// blocksOf returns the scripts in what a command prints.
+func (u unit) blocksOf(command string) []string {
+	return regexp.MustCompile(`(?ms)^[^#\n]*sh -eu .*?^STEP\n`).FindAllString(u.Run(command), -1)
+}
+
+func (u unit) raiseQuota() {
+	d := space.Database{Member: &cluster.Member{}}
+	step := space.Survey{Databases: []space.Database{d}}.RaiseQuota(d, platform.Site{Name: platform.Systemd}, host.Style{})
+
+	u.edit("quota-backend-bytes", "4294967296")
+	u.follow(step.Commands)
+	u.runsWith("quota-backend-bytes")
+}
+
+// defragmentOffline also installs etcdutl.
+func (u unit) defragmentOffline() {
+	d := space.Database{Member: &cluster.Member{Status: &cluster.Status{}}}
+	step := space.ShrinkLearner(d, platform.Site{Name: platform.Systemd})
+
+	u.Run("rm -f /usr/bin/etcdutl")
+	u.expect(step.Commands[0], 1, "etcdutl")
+	u.expect("systemctl is-active etcd", 0)
+
+	clients, err := buildtest.RunScript(u.t.Context(), "etcd-versions.sh", "--clients", "3.6")
+	etcdtest.OK(u.t, err)
+	u.place(clients+"/etcdutl", "/usr/local/sbin/etcdutl")
+	u.Run("chmod +x /usr/local/sbin/etcdutl")
+	u.follow(step.Commands)
+}
+
+func (u unit) replace() {
+	u.Run("systemctl stop etcd; printf XXXXXXXX | dd of=$(ls " + dataDir + "/member/wal/*.wal) bs=1 seek=200 conv=notrunc status=none")
+	var d diagnosis
+	etcdtest.Eventually(u.t, time.Minute, "the others have a quorum", func() bool { d = u.diagnose(); return d.Health == "degraded" })
+	if len(d.first().Steps) == 0 || len(d.first().Steps[0].Commands) < 2 {
+		u.t.Fatal(d)
+	}
+	commands := d.first().Steps[0].Commands
+
+	u.Write("/run/step", strings.ReplaceAll(commands[0], " member replace ", " member replace --yes "))
+	u.Run("touch /run/replace; sh /run/step >/run/replace 2>&1 &")
+	prints := func(text string) {
+		etcdtest.Eventually(u.t, time.Minute, "the step prints "+text, func() bool { return strings.Contains(u.Read("/run/replace"), text) })
+	}
+
+	prints("waiting for you")
+	u.edit("initial-cluster-state", "existing")
+	u.follow(commands[1:])
+	prints("The step has succeeded")
+	u.runsWith("initial-cluster-state")
+}
+
+func (u unit) forceNewCluster() {
+	u.Run("kill -KILL $(cat /run/b.pid /run/c.pid)")
+	etcdtest.Eventually(u.t, time.Minute, "it has no leader", func() bool {
+		status, _ := u.Try(u.client(time.Second) + "endpoint status -w fields")
+		return strings.Contains(status, `"Leader" : 0`)
+	})
+	blocks := u.blocksOf("etcd-monitor ctl --local repair quorum")
+	step := blocks[slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "before-recovery") })]
+
+	if u.hasFlags {
+		u.edit("force-new-cluster", "false")
+		u.expect(step, 1, "Remove --force-new-cluster")
+		u.Run("systemctl is-active etcd")
+		u.set("force-new-cluster", "")
+	}
+
+	// Another etcd on the machine could start at the same moment, and must not inherit the setting.
+	u.Write(unitFile+".d/watch.conf", "[Service]\nExecStartPre=+/bin/sh -c 'systemctl show-environment >/run/inherited'\n")
+	u.edit("snapshot-count", "5001")
+	u.Run(step)
+	u.runsWith("snapshot-count")
+	u.expect("cat /run/inherited; rm -r "+unitFile+".d", 0, "!FORCE")
+
+	u.Run("systemctl restart etcd")
+	u.expect("cat /proc/$(systemctl show --value -p MainPID etcd)/environ", 0, "!FORCE_NEW_CLUSTER=true")
+}
+
+// correctSetting follows the steps for a running member and for a stopped one.
+func (u unit) correctSetting() {
+	for i, before := range []string{"true", "systemctl stop etcd"} {
+		u.Run(before)
+		u.edit("snapshot-count", fmt.Sprint(6000+i))
+		for _, f := range u.diagnose().Findings {
+			if f.ID == check.SettingsChanged || f.ID == check.MemberStopped {
+				u.Try(strings.Join(f.Steps[0].Commands, "\n")) // systemctl status fails while the unit is still starting.
+			}
+		}
+		u.runsWith("snapshot-count")
+	}
+}
+
+func (u unit) restore() {
+	u.Run("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl --local del kept")
+	blocks := u.blocksOf("etcd-monitor ctl --local snapshot restore /run/b.db")
+
+	u.edit("snapshot-count", "7000")
+	u.follow(blocks)
+	u.runsWith("snapshot-count")
+}
