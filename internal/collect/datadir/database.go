@@ -66,8 +66,8 @@ func (d *Database) read(tx *bbolt.Tx) error {
 var alarmTypes = map[uint64]string{1: cluster.NoSpace, 2: cluster.Corrupt}
 
 func (d *Database) recordKeyValue(bucket string, key, value []byte) error {
-	if !isDecodable(bucket, key, value) {
-		return fmt.Errorf("an entry in bucket %q cannot be read", bucket)
+	if !d.isDecodable(bucket, key, value) {
+		return fmt.Errorf("etcd cannot load the bucket %q", bucket)
 	}
 
 	switch bucket {

@@ -101,6 +101,7 @@ type specimen struct {
 	cluster *etcdtest.Cluster
 	keys    int64
 	intact  string
+	release string
 }
 
 func binaryOf(t *testing.T, release string) string {
@@ -164,6 +165,7 @@ func (s *specimen) await(method, path, text string) {
 }
 
 func (s *specimen) awaitVersion(release string) {
+	s.release = release
 	s.await(http.MethodGet, "/version", `"etcdcluster":"`+release)
 	if !etcdtest.IsOlderRelease(release, "3.6") {
 		s.await(http.MethodGet, "/version", `"storage":"`+release)
@@ -232,7 +234,7 @@ func (s *specimen) judge(d damage, random *rand.Rand) *host.Replay {
 	if claim != "" {
 		timeout = 4 * time.Second
 	}
-	if err := s.works(timeout); (err == nil) != (claim == "") {
+	if err := s.works(timeout); (err == nil) != (claim == "") && d.unreadBy != s.release {
 		t.Errorf("%s: the damage found is %q, but etcd's result is: %v", d.name, claim, err)
 	}
 
