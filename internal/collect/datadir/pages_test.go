@@ -45,7 +45,7 @@ func FuzzPages(f *testing.F) {
 	db, err := bbolt.Open(file, 0o600, &bbolt.Options{PageSize: 1024, NoSync: true})
 	etcdtest.OK(f, err)
 	etcdtest.OK(f, db.Update(func(tx *bbolt.Tx) error {
-		bucket, err := tx.CreateBucket([]byte("lease"))
+		bucket, err := tx.CreateBucket([]byte("other"))
 		for i := 0; i < 40 && err == nil; i++ {
 			err = bucket.Put(fmt.Append(nil, i), make([]byte, 50))
 		}

@@ -75,7 +75,7 @@ func (u unit) edit(name, value string) {
 
 	// systemd keeps a unit in memory only while something refers to it, as a running target does to an enabled unit.
 	u.Run("cd /etc/systemd/system; mkdir -p basic.target.wants; ln -sf ../etcd.service basic.target.wants")
-	const head = "[Unit]\nDefaultDependencies=no\n[Service]\nType=notify\nUser=etcd\nExecStart=/usr/local/sbin/etcd"
+	const head = "[Unit]\nDefaultDependencies=no\nStartLimitIntervalSec=0\n[Service]\nType=notify\nUser=etcd\nExecStart=/usr/local/sbin/etcd"
 	if u.hasFlags {
 		u.Write(unitFile, head+flags.String()+"\n")
 		return
@@ -178,18 +178,28 @@ func (u unit) forceNewCluster() {
 	u.expect("cat /proc/$(systemctl show --value -p MainPID etcd)/environ", 0, "!FORCE_NEW_CLUSTER=true")
 }
 
-// correctSetting follows the steps for a running member and for a stopped one.
+// correctSetting follows the steps for a running member and for one that has failed to start.
 func (u unit) correctSetting() {
-	for i, before := range []string{"true", "systemctl stop etcd"} {
-		u.Run(before)
-		u.edit("snapshot-count", fmt.Sprint(6000+i))
-		for _, f := range u.diagnose().Findings {
-			if f.ID == check.SettingsChanged || f.ID == check.MemberStopped {
-				u.Try(strings.Join(f.Steps[0].Commands, "\n")) // systemctl status fails while the unit is still starting.
-			}
-		}
-		u.runsWith("snapshot-count")
+	u.edit("snapshot-count", "6000")
+	u.follow(u.commandsFor(check.SettingsChanged))
+	u.runsWith("snapshot-count")
+
+	u.edit("snapshot-count", "many")
+	u.expect("systemctl daemon-reload; systemctl restart etcd", 1)
+	start := u.commandsFor(check.MemberStopped)
+	u.edit("snapshot-count", "6001")
+	u.follow(start)
+	u.runsWith("snapshot-count")
+}
+
+// commandsFor returns the commands in the first step of one of the findings of diagnose.
+func (u unit) commandsFor(id check.ID) []string {
+	d := u.diagnose()
+	i := slices.IndexFunc(d.Findings, func(f check.Finding) bool { return f.ID == id && len(f.Steps) > 0 })
+	if i < 0 {
+		u.t.Fatalf("no steps for %s: %v", id, d)
 	}
+	return d.Findings[i].Steps[0].Commands
 }
 
 func (u unit) restore() {
