@@ -19,8 +19,8 @@ type damage struct {
 	name            string
 	apply           mishap
 	variesByRelease bool
-	// unreadBy is a release that never reads the damaged part. It counts as damage even there, because plans depend on it.
-	unreadBy string
+	// readFrom is the first release that reads the damaged part. It counts as damage before that, because plans depend on it.
+	readFrom string
 }
 
 type mishap func(*specimen, *rand.Rand)
@@ -44,7 +44,7 @@ var damages = []damage{
 	{name: "lease", apply: inPair("lease", "", spoilValue)},
 	{name: "user", apply: inPair("authUsers", "", spoilValue)},
 	{name: "cluster version", apply: inPair("cluster", "clusterVersion", spoilValue)},
-	{name: "member", apply: inPair("members", "", spoilValue), unreadBy: "3.4"},
+	{name: "member", apply: inPair("members", "", spoilValue), readFrom: "3.6"},
 	{name: "member ID", apply: inPair("members", "", func(key, _ []byte) { key[0] = 'x' })},
 	{name: "raft configuration", apply: inPair("meta", "confState", spoilValue)},
 	{name: "storage version", apply: inPair("meta", "storageVersion", spoilValue)},

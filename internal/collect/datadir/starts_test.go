@@ -234,7 +234,7 @@ func (s *specimen) judge(d damage, random *rand.Rand) *host.Replay {
 	if claim != "" {
 		timeout = 4 * time.Second
 	}
-	if err := s.works(timeout); (err == nil) != (claim == "") && d.unreadBy != s.release {
+	if err := s.works(timeout); (err == nil) != (claim == "") && !etcdtest.IsOlderRelease(s.release, d.readFrom) {
 		t.Errorf("%s: the damage found is %q, but etcd's result is: %v", d.name, claim, err)
 	}
 
