@@ -26,11 +26,18 @@ type localCluster struct {
 	ctl string
 	// localCtlWorks is true if "ctl --local" would select the member that listens on the default endpoint.
 	localCtlWorks    bool
+	acceptsAutoTLS   bool // see acceptAutoTLS
 	logs             check.Logs
 	inspectedMembers []*host.Member // the members that collectEvidence has already processed
 }
 
-const localCtl = "etcd-monitor ctl --local"
+// localCtl returns the prefix for ctl commands that find the cluster on this host.
+func (h *localCluster) localCtl() string {
+	if h.acceptsAutoTLS {
+		return "etcd-monitor ctl --local --insecure-skip-tls-verify"
+	}
+	return "etcd-monitor ctl --local"
+}
 
 // discoverLocalClusters looks for etcd on this host. It returns the configuration with the discovered
 // clusters, and the details of each cluster by name. If the user has specified endpoints, it returns the
@@ -54,7 +61,8 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
 			// If the member runs in a container, omit its certificates from suggested commands, because their paths
 			// are valid only in this process.
-			if base = defaultMember.WithTLS(base); !defaultMember.InContainer {
+			base = h.acceptAutoTLS(defaultMember.WithTLS(base), base)
+			if !defaultMember.InContainer {
 				h.ctl = s.ctlPrefix(base)
 			}
 		}
@@ -68,6 +76,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 	clusters, byName := host.ClusterConfigs(hosts, base), map[string]*localCluster{}
 	for i, c := range clusters {
 		h := &localCluster{Host: hosts[i], discovered: true}
+		c = h.acceptAutoTLS(c, base)
 		c.Endpoints = h.withPeersInSettings(ctx, c)
 		clusters[i] = c
 
@@ -75,7 +84,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		// directory, so do not suggest --local in that case.
 		m := h.Members[0]
 		if !m.Foreign && !m.InContainer && (m.Process != nil || len(c.Endpoints) == 1) && s.file == "" && !s.overridesConnection() {
-			h.ctl = localCtl
+			h.ctl = h.localCtl()
 			if len(clusters) > 1 {
 				h.ctl += " --cluster=" + display.ShellQuote(c.Name)
 			}
@@ -87,6 +96,22 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		byName[c.Name] = h
 	}
 	return file.WithClusters(clusters), byName
+}
+
+// acceptAutoTLS returns c without certificate verification if the local member uses --auto-tls, because no CA
+// can verify such peers. Verification stays on if the user has given a CA, or a password that could be stolen.
+func (h *localCluster) acceptAutoTLS(c, given config.Cluster) config.Cluster {
+	hasCredentials := given.Auth.Enabled() || given.Operations.Enabled
+	if hasCredentials || given.TLS.CAFile != "" || h.Members[0].Foreign || !host.UsesAutoTLS(h.Members[0].InUse()) {
+		return c
+	}
+
+	h.acceptsAutoTLS = true
+	h.note("The members' certificates were not verified: with --auto-tls, each member signs its own.")
+
+	c.TLS.Enabled, c.TLS.InsecureSkipVerify = true, true
+	c.TLS.CAFile = ""
+	return c
 }
 
 // vantage returns where the cluster is being observed from. This determines how far the addresses in its
@@ -113,7 +138,7 @@ func (h *localCluster) ctlFor(v *cluster.Verdict) string {
 	// Recovering from a lost quorum requires the member's systemd unit and file paths, which ctl only gets with
 	// --local.
 	if h.localCtlWorks && h.vantage() == cluster.OnDefaultMemberHost && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
-		return localCtl
+		return h.localCtl()
 	}
 	return h.ctl
 }

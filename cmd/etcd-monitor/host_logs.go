@@ -104,14 +104,14 @@ func (h *localCluster) addContainers(ctx context.Context, v *cluster.Verdict, wi
 		report, err := analyseMemberLogs(ctx, logs.New(time.Now()), local.LastStart, &host.Member{Log: c.Log})
 		member := report.Evidence.MemberThatIsDown(v)
 		if member == "" && noOtherCandidate {
-			member = c.Name
+			member = cmp.Or(check.LatestWriter(report.Evidence).Name, c.Name)
 		}
 		h.Containers[i].Member = member
 
 		if member != "" && err != nil {
 			h.Notes = append(h.Notes, fmt.Sprintf("The log of container %s could not be read: %v.", c.Name, err))
 		} else if member != "" && withLogs {
-			h.logs = h.logs.WithOwn(report.Evidence, member)
+			h.logs = check.WithContainerLog(h.logs, report.Evidence, member)
 		}
 	}
 }
@@ -139,8 +139,12 @@ func analyseMemberLogs(ctx context.Context, analysis *logs.Analysis, amount loca
 	for _, m := range members {
 		excerpts, err := local.ReadLog(ctx, m, amount)
 		readErr = cmp.Or(readErr, err)
+		excerptCount += len(excerpts)
+
+		read := analysis.Read
 		for _, e := range excerpts {
-			readErr, excerptCount = cmp.Or(analysis.Read(e.Name, bytes.NewReader(e.Text)), readErr), excerptCount+1
+			readErr = cmp.Or(read(e.Name, bytes.NewReader(e.Text)), readErr)
+			read = analysis.ReadSequel
 		}
 	}
 	if excerptCount == 0 {

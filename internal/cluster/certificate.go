@@ -12,6 +12,8 @@ type Certificate struct {
 	NotAfter time.Time
 	// KeyID holds the first bytes of the key ID in hexadecimal. It may be empty.
 	KeyID string
+	// CommonName is set only for our client certificate. Without a password, etcd takes it as the user name.
+	CommonName string
 
 	// The remaining fields are set only for server and peer certificates.
 	Names string // the subject alternative names, formatted for display

@@ -43,3 +43,8 @@ func AcceptsClientCert(chain, authorities []*x509.Certificate, allowed string, n
 	return IsSignedBy(chain, authorities) && IsValidAt(chain[0], now) && AllowsUsage(chain[0], x509.ExtKeyUsageClientAuth) &&
 		slices.ContainsFunc(strings.Split(allowed, ","), named)
 }
+
+// UsesAutoTLS reports whether etcd serves its clients with a certificate that it has signed itself.
+func UsesAutoTLS(s Settings) bool {
+	return s.On("auto-tls") && s.Value("cert-file") == "" && s.ServesTLS("listen-client-urls")
+}

@@ -220,7 +220,7 @@ func (m *Member) WithTLS(c config.Cluster) config.Cluster {
 	encrypted := func(endpoint string) bool { u, err := ParseURL(endpoint); return err == nil && u.TLS() }
 	used := (c.DiscoverMembers && !m.Foreign) || slices.ContainsFunc(slices.Concat(c.Endpoints, c.MetricsURLs), encrypted)
 
-	if to := m.Connection; used && (to.CA != "" || to.Cert != "") {
+	if to := m.Connection; used && (to.CA != "" || to.Cert != "" || to.ServerName != "") {
 		c.TLS.Enabled, c.TLS.CAFile, c.TLS.ServerName = true, cmp.Or(c.TLS.CAFile, to.CA), cmp.Or(c.TLS.ServerName, to.ServerName)
 		c.TLS.CertFile, c.TLS.KeyFile = cmp.Or(c.TLS.CertFile, to.Cert), cmp.Or(c.TLS.KeyFile, to.Key)
 	}

@@ -132,6 +132,8 @@ type Process struct {
 	PID      int
 	Started  time.Time
 	Settings Settings
+	// Version is that of the running binary, or "" if unknown. During an upgrade, it differs from [Member.Version].
+	Version string
 	// FileChanged is true if the configuration file changed after the process started, so Settings may differ
 	// from those in use.
 	FileChanged bool
@@ -186,6 +188,11 @@ type Data struct {
 	HasMember, Empty bool // it contains "member"; it is empty apart from file system entries
 	HasLog           bool // the directory has a WAL, so etcd ignores the --initial-* flags
 	LockedBy         int  // the PID of another process that has locked the database, or 0
+
+	// These fields are set only if the WAL is, or should be, on a different file system from the data directory.
+	WALDisk         cluster.Opt[Disk]
+	ReadOnlyWALDisk bool
+	WALNotMounted   string
 
 	Stored cluster.Opt[Stored] // what was read from the directory; for a running member, only the IDs and member list
 	// Elsewhere lists other directories that contain this member's data. It is set only if the member is not running.
@@ -303,7 +310,11 @@ func (h *Host) Has(address netip.Addr) bool {
 
 // Holder returns the listener that occupies an address, if there is one.
 func (h *Host) Holder(address netip.AddrPort) (Listener, bool) {
-	i := slices.IndexFunc(h.Listeners, func(l Listener) bool { return AddressesOverlap(l.Address, address) })
+	i := slices.IndexFunc(h.Listeners, func(l Listener) bool {
+		// The kernel lists a socket for both families as [::], so a listener at 0.0.0.0 leaves IPv6 addresses free.
+		otherFamily := l.Address.Addr().Is4() && address.Addr().Is6() && !address.Addr().IsUnspecified()
+		return !otherFamily && AddressesOverlap(l.Address, address)
+	})
 	if i < 0 {
 		return Listener{}, false
 	}
@@ -312,6 +323,6 @@ func (h *Host) Holder(address netip.AddrPort) (Listener, bool) {
 
 // AddressesOverlap reports whether two listen addresses conflict. For a wildcard address, Go listens on both IPv4 and IPv6.
 func AddressesOverlap(a, b netip.AddrPort) bool {
-	covers := func(wide, other netip.Addr) bool { return wide.IsUnspecified() && (wide.Is6() || other.Is4()) }
+	covers := func(wide, other netip.Addr) bool { return wide.IsUnspecified() && other.IsValid() }
 	return a.Port() == b.Port() && a.Port() != 0 && (a.Addr() == b.Addr() || covers(a.Addr(), b.Addr()) || covers(b.Addr(), a.Addr()))
 }

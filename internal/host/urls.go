@@ -82,6 +82,14 @@ func (s Settings) ServesTLS(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return slices.ContainsFunc(s.URLs(name), URL.TLS) })
 }
 
+// MayReplaceDefaultURL reports whether etcd advertises the address of the host's default route, if there is one,
+// in place of the value of a flag. See UpdateDefaultClusterFromName in etcd's server/embed/config.go.
+func MayReplaceDefaultURL(s Settings, advertiseFlag string) bool {
+	_, side, _ := strings.Cut(advertiseFlag, "advertise-")
+	listen := s.URLs("listen-" + side)
+	return s.Get(advertiseFlag).Value.Is(defaults[advertiseFlag]) && len(listen) > 0 && listen[0].Host == "0.0.0.0"
+}
+
 // InitialCluster returns the unparsed peer URLs in --initial-cluster, keyed by member name.
 func (s Settings) InitialCluster() map[string][]string {
 	members := map[string][]string{}

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
@@ -55,6 +56,9 @@ func (d Defragment) Plan(f Facts) Plan {
 	needsOutage := d.addSteps(&p, &f)
 	if needsOutage {
 		p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
+	}
+	if caution := check.DefragmentationCaution(f.Members); caution != "" && len(p.Steps) > 0 {
+		p.advise(caution)
 	}
 	if len(p.Steps) == 0 && len(p.Refusals) == 0 {
 		f.refuseUnmeasured(&p)

@@ -273,5 +273,8 @@ func certificatesOf(file, kind string, last []cluster.Certificate) []cluster.Cer
 			certs = append(certs, certificateOf(x, cluster.Certificate{File: file, Kind: kind}))
 		}
 	}
+	if kind == "client" && len(found) > 0 {
+		certs[0].CommonName = cluster.SafeLabel(found[0].Subject.CommonName)
+	}
 	return certs
 }

@@ -29,7 +29,7 @@ type keyPair struct {
 func (m *machine) findConnection(c *candidate, r networkInfo) {
 	s := c.InUse()
 	certFile := c.resolvePath(s.Value("cert-file"))
-	if certFile == "" && s.On("auto-tls") {
+	if host.UsesAutoTLS(s) {
 		certFile = c.resolvePath(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
 	}
 
@@ -66,7 +66,7 @@ func (m *machine) findConnection(c *candidate, r networkInfo) {
 	if authority == "" && len(chain) > 0 {
 		authority = certFile
 	}
-	c.Connection.CA = c.pinFile(authority)
+	c.useAuthority(authority, chain)
 	if trusted := c.resolvePath(s.Value("trusted-ca-file")); trusted != "" || s.On("client-cert-auth") {
 		p, accepted := c.clientPair(certFile, c.certificates(trusted))
 		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pinFile(p.cert), c.pinFile(p.key), !accepted
@@ -86,7 +86,8 @@ func (c *candidate) findTLSFilesForPeers(certFile string, chain []*x509.Certific
 	if p, accepted := c.clientPair(certFile, c.certificates(trusted)); accepted {
 		c.Connection.Cert, c.Connection.Key = c.pinFile(p.cert), c.pinFile(p.key)
 	}
-	c.Connection.CA, c.Connection.Denied = c.pinFile(authority), "" // Clear Denied, because this member is reachable without TLS files.
+	c.useAuthority(authority, chain)
+	c.Connection.Denied = "" // This member is reachable without TLS files.
 }
 
 // resolvePath translates a path in the member's settings into a path that this process can open. It returns "" if
@@ -207,19 +208,6 @@ func (m *machine) dialURLs(c *candidate, r networkInfo, listen []host.URL) (urls
 	return append(urls, sockets...)
 }
 
-// findCAFile returns the file of the CA that signed the member's certificate, or "" if none is found on this host.
-func (c *candidate) findCAFile(certFile string, chain []*x509.Certificate) string {
-	s := c.InUse()
-	named := []string{c.resolvePath(s.Value("trusted-ca-file")), c.resolvePath(s.Value("peer-trusted-ca-file"))}
-	for _, file := range slices.Concat(named, siblingCertFiles(certFile)) {
-		roots := c.certificates(file)
-		if len(chain) > 0 && len(roots) > 0 && roots[0].IsCA && host.IsSignedBy(chain, roots) {
-			return file
-		}
-	}
-	return ""
-}
-
 // maxSiblingCerts limits how many certificate files are tried. kubespray keeps three certificates per host in a
 // single directory.
 const maxSiblingCerts = 200
@@ -262,7 +250,7 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 			p.cert, p.key = c.resolvePath(p.cert), c.resolvePath(p.key)
 		}
 		loaded, err := tls.X509KeyPair(c.read(p.cert), c.read(p.key))
-		if err != nil || loaded.Leaf.IsCA && p.cert != certFile { // A CA's key must not be used for routine connections.
+		if err != nil || isAuthority(loaded.Leaf) && p.cert != certFile { // A CA's key must not be used for routine connections.
 			continue
 		}
 

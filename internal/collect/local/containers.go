@@ -68,11 +68,11 @@ var serverLogPattern = regexp.MustCompile(strings.Join([]string{
 // the etcd image or under the name etcd.
 func (m *machine) isServerLog(file string) bool {
 	const enough = 256 << 10
-	text, err := tail(file, enough)
+	excerpt, err := tail(file, enough)
 	if err != nil {
 		m.note("A container may be an etcd member, but its log was not read: %v.", err)
 	}
-	return serverLogPattern.Match(text)
+	return serverLogPattern.Match(excerpt.Text)
 }
 
 // startsMember reports whether a command is known to run a member, directly or through a shell.

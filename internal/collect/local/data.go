@@ -28,8 +28,10 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		return
 	}
 
+	// Steps append a suffix to these paths to name a copy. After a trailing slash, it would be inside the original.
+	name = filepath.Clean(name)
 	wal := cmp.Or(c.Settings.Value("wal-dir"), c.InUse().Value("wal-dir"))
-	walDir := c.resolvePath(cmp.Or(wal, filepath.Join(name, "member/wal")))
+	walDir := c.resolvePath(filepath.Clean(cmp.Or(wal, name+"/member/wal")))
 	logs := filesIn(walDir, ".wal")
 	d := &c.Data
 	d.Path, d.WALDir, d.HasLog = m.inspectPath(c, name, true, func(dir string) []requiredAccess { return dataDirPermissions(dir, walDir, logs) }), walDir, len(logs) > 0
@@ -37,20 +39,14 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		return
 	}
 	c.Site.DataDir = d.OnHost
-	if !strings.HasPrefix(filepath.Clean(walDir), filepath.Join(d.OnHost, "member")+"/") && wal != "" {
+	if !strings.HasPrefix(walDir, filepath.Join(d.OnHost, "member")+"/") && wal != "" {
 		c.Site.WALDir = walDir
 	}
 
 	entries := slices.DeleteFunc(filesIn(d.OnHost, ""), func(file string) bool { return filepath.Base(file) == "lost+found" })
 	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
 
-	above, _ := filepath.EvalSymlinks(nearestExistingPath(d.OnHost)) // The path is known to exist.
-	if disk, readOnly, err := spaceAt(above, c.userOrRoot().ID == 0); err == nil {
-		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
-		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, findMissingMount(d.OnHost, above, disk.MountPoint)
-	} else {
-		c.noteUnchecked("The free space on its disk", err)
-	}
+	c.inspectDisks()
 	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); c.Process != nil && d.LockedBy == c.Process.PID {
 		d.LockedBy = 0
 	}
@@ -67,6 +63,36 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 			d.Unchecked, d.Denied = err.Error(), errors.Is(err, os.ErrPermission)
 		}
 	}
+}
+
+// inspectDisks finds the file systems of the data and the WAL. A flag, a symlink or a mount can separate the two.
+func (c *candidate) inspectDisks() {
+	d := &c.Data
+	d.Disk, d.ReadOnlyDisk, d.NotMounted = c.diskOf(d.OnHost)
+	if d.WALDir == "" || c.Files["wal-dir"].Unchecked != "" {
+		return
+	}
+
+	disk, readOnly, notMounted := c.diskOf(d.WALDir)
+	if disk.Or(host.Disk{}).MountPoint != d.Disk.Or(host.Disk{}).MountPoint {
+		d.WALDisk, d.ReadOnlyWALDisk = disk, readOnly
+	}
+	if notMounted != d.NotMounted {
+		d.WALNotMounted = notMounted
+	}
+}
+
+// diskOf returns the file system that holds a path, and any mount point that should hold it but is not mounted.
+func (c *candidate) diskOf(path string) (_ cluster.Opt[host.Disk], readOnly bool, notMounted string) {
+	above, _ := filepath.EvalSymlinks(nearestExistingPath(path)) // The path is known to exist.
+	disk, readOnly, err := spaceAt(above, c.userOrRoot().ID == 0)
+	if err != nil {
+		c.noteUnchecked("The free space on its disk", err)
+		return cluster.Opt[host.Disk]{}, false, ""
+	}
+
+	disk.MountPoint, disk.Device, disk.Type = mountOf(above)
+	return cluster.Known(disk), readOnly, findMissingMount(path, above, disk.MountPoint)
 }
 
 // dataDirPermissions returns the permissions that etcd needs in its data directory. etcd writes only to the last WAL file.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -70,30 +71,65 @@ func (c *candidate) findInDocker() {
 type Excerpt struct {
 	Name string
 	Text []byte
+
+	written time.Time // when the file was last modified
 }
 
-// ReadLog returns the end of a member's log files, or of its journal. If some sources cannot be read, it
-// returns the others along with an error.
+// ReadLog returns the end of a member's log files and of its journal, oldest first. If some sources cannot be
+// read, it returns the others along with an error.
 func ReadLog(ctx context.Context, m *host.Member, amount LogLimit) (excerpts []Excerpt, err error) {
 	for _, file := range m.Log.Files {
-		text, failure := runWithTimeout(ctx, stageTimeout, func() ([]byte, error) { return tail(file, amount.bytes) })
+		excerpt, failure := runWithTimeout(ctx, stageTimeout, func() (Excerpt, error) { return tail(file, amount.bytes) })
 		if failure != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", file, textfile.Reason(failure)))
-		} else if len(text) > 0 {
-			excerpts = append(excerpts, Excerpt{Name: file, Text: text})
+		} else if len(excerpt.Text) > 0 {
+			excerpts = append(excerpts, excerpt)
 		}
 	}
-
-	// If etcd logs to a file, the journal would only repeat it, apart from what etcd printed before opening the file.
-	if m.Log.Unit == "" || len(excerpts) > 0 {
+	slices.SortStableFunc(excerpts, func(a, b Excerpt) int { return a.written.Compare(b.written) })
+	if m.Log.Unit == "" {
 		return excerpts, err
 	}
+
 	text, failure := runSystemdTool(ctx, amount.bytes, "journalctl", "--unit="+m.Log.Unit, fmt.Sprint("--lines=", amount.lines),
 		"--output=short-iso-precise", "--all", "--quiet", "--no-pager")
+	text = unwrapK0sLines(text)
+	if len(excerpts) > 0 {
+		text = journalAfter(excerpts[len(excerpts)-1], text)
+	}
 	if len(text) > 0 {
-		excerpts = append(excerpts, Excerpt{Name: "the journal of " + m.Log.Unit, Text: unwrapK0sLines(text)})
+		excerpts = append(excerpts, Excerpt{Name: "the journal of " + m.Log.Unit, Text: text})
 	}
 	return excerpts, errors.Join(err, failure)
+}
+
+// journalAfter returns the part of the journal that follows a log file. Only the journal has panics, exit
+// statuses, and the errors of a start that fails before etcd opens the file.
+func journalAfter(file Excerpt, journal []byte) []byte {
+	// etcd may write each line to both.
+	text := bytes.TrimSpace(file.Text)
+	lastLine := text[bytes.LastIndexByte(text, '\n')+1:]
+	if i := bytes.LastIndex(journal, lastLine); i >= 0 {
+		_, journal, _ = bytes.Cut(journal[i:], []byte("\n"))
+	}
+
+	since := file.written.Truncate(time.Second)
+	for len(journal) > 0 && journalTime(journal).Before(since) {
+		_, journal, _ = bytes.Cut(journal, []byte("\n"))
+	}
+	return journal
+}
+
+// journalTime returns the time with which a line begins, or the zero time. Depending on its version, systemd
+// writes the zone with or without a colon.
+func journalTime(line []byte) time.Time {
+	stamp, _, _ := bytes.Cut(line, []byte(" "))
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05-0700"} {
+		if at, err := time.Parse(layout, string(stamp)); err == nil {
+			return at
+		}
+	}
+	return time.Time{}
 }
 
 var k0sLine = regexp.MustCompile(`(?m)k0s(\[\d+\]: )time="[^"]*" level=\w+ msg="(.*)" (?:chunk=\d+ )?component=etcd\b.*$`)
@@ -108,10 +144,10 @@ func unwrapK0sLines(text []byte) []byte {
 }
 
 // tail returns the last whole lines of a file.
-func tail(file string, limit int64) ([]byte, error) {
+func tail(file string, limit int64) (Excerpt, error) {
 	f, info, err := open(file)
 	if err != nil {
-		return nil, err
+		return Excerpt{}, err
 	}
 	defer func() { _ = f.Close() }()
 
@@ -120,7 +156,7 @@ func tail(file string, limit int64) ([]byte, error) {
 	if start > 0 {
 		_, text, _ = bytes.Cut(text, []byte("\n"))
 	}
-	return text, err
+	return Excerpt{Name: file, Text: text, written: info.ModTime()}, err
 }
 
 // runSystemdTool runs a systemd tool from a standard system directory, ignoring PATH, and returns the end of its

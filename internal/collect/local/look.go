@@ -12,6 +12,7 @@ package local
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -70,7 +71,9 @@ type candidate struct {
 	mayRead func(path string) bool
 	// clientPairs are the client certificates that the platform provides for connecting to the member.
 	clientPairs []keyPair
-	process     *process
+	// rootlessChain is the member's certificate chain, if the file that was found to verify it has no root CA.
+	rootlessChain []*x509.Certificate
+	process       *process
 	// keyOrigins maps each key of a generated configuration file to the place where the user set it.
 	keyOrigins map[string]host.Origin
 }
@@ -174,6 +177,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		}
 		if !c.isSandboxed() {
 			look()
+			c.preferSystemCAs()
 			c.findVersion()
 			c.findLog(func(file string) bool { return m.mayAccessFor(&c, file, readAccess) })
 			c.findParkedPods()
@@ -181,7 +185,9 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		}
 
 		c.findInDocker()
-		return &c.Member, asUser(c.process.user, c.process.path("root"), c.process.path("cwd"), look)
+		err := asUser(c.process.user, c.process.path("root"), c.process.path("cwd"), look)
+		c.preferSystemCAs()
+		return &c.Member, err
 	})
 	if err != nil {
 		return &plain, err

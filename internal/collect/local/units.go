@@ -50,11 +50,30 @@ func (m *machine) findScriptWrappedUnits(running []*process) {
 		}
 
 		s := m.serviceOf(u)
+		if i < 0 && runsProxy(u, s) {
+			continue
+		}
 		if c := m.addUnit(u, s, etcdInvocation{settings: s.env.settings(nil)}); c != nil && i >= 0 && c.matchLevel(running[i]) == matchUnit {
 			c.attachProcess(running[i], running[i].settings())
 			c.User = cluster.Known(running[i].user)
 		}
 	}
+}
+
+// runsProxy reports whether a unit's command, or a process that it has started, is one of etcd's proxies.
+func runsProxy(u *unit, s service) bool {
+	var words []string
+	for _, w := range s.command {
+		words = append(words, strings.Fields(w.Text)...)
+	}
+	for _, p := range allProcesses() {
+		if p.unit() == u.name {
+			words = append(words, strings.Split(p.readProcFile("cmdline"), "\x00")...)
+		}
+	}
+
+	i := slices.IndexFunc(words, func(word string) bool { return word == "gateway" || word == "grpc-proxy" })
+	return i >= 0 && slices.Contains(words[i:], "start")
 }
 
 // addUnit adds and returns the member that a unit defines. It returns nil if the unit is not trusted.

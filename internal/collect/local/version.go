@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"debug/buildinfo"
 	"io"
 	"path/filepath"
@@ -17,14 +18,25 @@ func (c *candidate) findVersion() {
 		c.Version = match[1]
 	}
 
-	f, _, err := open(c.programPath())
+	c.Version = cmp.Or(versionOfBinary(c.programPath()), c.Version)
+	if c.process != nil {
+		c.Process.Version = versionOfBinary(c.process.path("exe"))
+	}
+}
+
+// versionOfBinary returns the etcd version of a binary, or "" if it is unknown.
+func versionOfBinary(path string) string {
+	f, _, err := open(path)
 	if err != nil {
-		return
+		return ""
 	}
 	defer func() { _ = f.Close() }()
-	if info, err := buildinfo.Read(f); err == nil {
-		c.Version = versionOf(info)
+
+	info, err := buildinfo.Read(f)
+	if err != nil {
+		return ""
 	}
+	return versionOf(info)
 }
 
 // programPath returns the path of the binary that the next start will run, or "" if it cannot be located.

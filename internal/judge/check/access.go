@@ -79,9 +79,23 @@ func findMissingPermissions(s *detectorRun) {
 	}
 }
 
-// quotedUser returns the configured etcd user, quoted for a shell. It defaults to the user that the manual suggests.
+// quotedUser returns the user that etcd takes us for, quoted for a shell. It defaults to the user that the
+// manual suggests.
 func (s *Situation) quotedUser() string {
-	return display.ShellQuote(cmp.Or(s.Config.Auth.Username, "etcd-monitor"))
+	if !s.logsInByCertificate() {
+		return display.ShellQuote(cmp.Or(s.Config.Auth.Username, "etcd-monitor"))
+	}
+
+	for _, c := range s.Certificates {
+		if c.CommonName != "" {
+			return display.ShellQuote(c.CommonName)
+		}
+	}
+	return "COMMON_NAME"
+}
+
+func (s *Situation) logsInByCertificate() bool {
+	return s.Config.Auth.Username == "" && s.Config.TLS.CertFile != ""
 }
 
 func logIn(s *Situation, _ Finding) []display.Step {
@@ -102,6 +116,11 @@ func investigateSlowLogin(s *Situation, _ Finding) []display.Step {
 
 func grantRoot(text string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, _ Finding) []display.Step {
-		return singleStep(text, "ETCDCTL_USER=root etcdctl user grant-role "+s.quotedUser()+" root")
+		steps := singleStep(text, "ETCDCTL_USER=root etcdctl user grant-role "+s.quotedUser()+" root")
+		if s.logsInByCertificate() {
+			steps[0].Text = "Our user is the common name of our certificate. If etcd has no such user, " +
+				"`etcdctl user add --no-password " + s.quotedUser() + "` creates it. " + text
+		}
+		return steps
 	}
 }

@@ -114,6 +114,8 @@ func fixOurSettingsFirst(ours, ofEtcd string, commands ...string) func(*Situatio
 	second := "Only if other clients are failing too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
 	return func(s *Situation, f Finding) []display.Step {
 		switch {
+		case f.isAutoTLS && f.ID == CertificateOtherCA:
+			return singleStep(trustAutoTLSText)
 		case !f.isServerCert:
 			return singleStep(ofEtcd, commands...)
 		case s.peerCertHasSameFault(f): // Peers are affected too, so etcd's certificate must be fixed in any case.
@@ -154,6 +156,7 @@ func findExpiry(s *detectorRun) {
 		f.alertTexts = expiryAlertTexts(f.ID, c)
 		f.peersUnaffected = s.peersUnaffected(c)
 		f.isPeerCert = strings.HasPrefix(c.Kind, "peer")
+		f.isAutoTLS = isAutoTLS(c)
 	}
 }
 
@@ -178,7 +181,7 @@ func (e *Evidence) peersUnaffected(c cluster.Certificate) bool {
 	forItsPeers := func(other cluster.Certificate) bool {
 		return other.Kind == "peer" && e.presenterOf(other) == e.presenterOf(c)
 	}
-	return c.Kind == "client" || (c.Kind == "server" && slices.ContainsFunc(e.Certificates, forItsPeers))
+	return c.Kind == "client" || isAutoTLS(c) || (c.Kind == "server" && slices.ContainsFunc(e.Certificates, forItsPeers))
 }
 
 // findMismatches reports certificates with the wrong name, key usage or CA. Peer certificates are always
@@ -263,6 +266,7 @@ func addMismatch(s *detectorRun, id ID, c cluster.Certificate, what string) *Fin
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
 	f.certMember, f.isServerCert, f.peersUnaffected = s.presenterOf(c), c.Kind == "server", s.peersUnaffected(c)
 	f.isPeerCert = c.Kind == "peer"
+	f.isAutoTLS = isAutoTLS(c)
 
 	which := "The " + c.Kind + " certificate "
 	f.alertTexts = []string{which + what, which + mismatchAlertTexts[id]}
@@ -356,13 +360,18 @@ func describeCA(name, keyID string) string {
 	return name + " (key ID " + strings.ToUpper(keyID) + ")"
 }
 
-// renewCertificate returns a single step for all certificates, based on the certificate that expires first.
+// renewCertificate returns a single step for all certificates from a CA, based on the one that expires first.
 func renewCertificate(s *Situation, f Finding) []display.Step {
-	if f.Source == Log || len(s.Certificates) == 0 {
+	if f.isAutoTLS {
+		return renewAutoTLS(s, f)
+	}
+
+	issued := slices.DeleteFunc(slices.Clone(s.Certificates), isAutoTLS)
+	if f.Source == Log || len(issued) == 0 {
 		return singleStep("Check the dates of the certificates on both sides, and the clocks:", "openssl x509 -noout -dates -in FILE")
 	}
 
-	c := slices.MinFunc(s.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+	c := slices.MinFunc(issued, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	showFile := "openssl x509 -noout -subject -issuer -dates -in " + display.ShellQuote(c.File)
 	switch {
 	case c.Kind == "ca":
@@ -387,6 +396,8 @@ func fixHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []disp
 
 		own := s.Config.TLS.CertFile
 		switch {
+		case r == cluster.ReasonTLSUnknownCA && s.servesAutoTLS():
+			steps = append(steps, display.Do(trustAutoTLSText))
 		case r == cluster.ReasonTLSUnknownCA:
 			steps = append(steps, display.Do(fixCACertText))
 		case r == cluster.ReasonTLSNameMismatch && s.has(CertificateWrongName): // That finding already lists the certificate's names.

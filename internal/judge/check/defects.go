@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -112,6 +113,21 @@ func DefragmentationRisk(version string) string {
 	for _, d := range Defects {
 		if fixed, affected := d.FixedIn(r).Get(); d.Defragmenting && affected {
 			return fmt.Sprintf("%s Fixed in %s.", d.Text, fixed)
+		}
+	}
+	return ""
+}
+
+// DefragmentationCaution returns a warning for anyone who defragments the members by hand, or "" if remedies
+// would defragment their versions too.
+func DefragmentationCaution(members []cluster.Member) string {
+	for _, m := range members {
+		if m.Status == nil {
+			continue
+		}
+		if risk := DefragmentationRisk(m.Status.Version); risk != "" {
+			return fmt.Sprintf("%s runs etcd %s: %s Upgrade before you defragment or, if that cannot wait, save a backup first.",
+				m.Label, cmp.Or(cluster.SafeLabel(m.Status.Version), "of an unknown version"), risk)
 		}
 	}
 	return ""

@@ -76,6 +76,7 @@ type Finding struct {
 	certMember      string // the member that presents the certificate, if known
 	isServerCert    bool   // the certificate was seen at a client URL, which peers do not use
 	peersUnaffected bool   // peer connections use a different certificate
+	isAutoTLS       bool   // etcd made the certificate itself
 	isPeerCert      bool   // the certificate was seen at a peer URL, which clients do not use
 
 	mayCause         []ID           // the findings that a known defect can cause

@@ -149,7 +149,7 @@ func (in *inspection) checkAbsentAddresses() {
 func (in *inspection) checkAdvertised() {
 	for _, s := range listenerSides {
 		advertised, listen := in.Settings.Get(s.advertised), in.Settings.Get(s.listen[0])
-		if advertised.Origin.File == host.Default || listen.Value.Unknown() {
+		if advertised.Origin.File == host.Default || listen.Value.Unknown() || host.MayReplaceDefaultURL(in.Settings, s.advertised) {
 			continue
 		}
 
@@ -337,6 +337,7 @@ func (in *inspection) checkInitialCluster() {
 	switch {
 	case len(its) == 0:
 		wrong("%v is %s, which is not in %v", name, name.Quoted(), list)
+	case host.MayReplaceDefaultURL(in.Settings, own.Name):
 	case !slices.Equal(ports(its), ports(advertised)), !named && !slices.Equal(host.URLStrings(its), host.URLStrings(advertised)):
 		wrong("%v lists %s for this member, but %v is %s", list, strings.Join(host.URLStrings(its), ","), own, own.Quoted())
 	}

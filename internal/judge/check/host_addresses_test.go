@@ -1,6 +1,8 @@
 package check_test
 
 import (
+	"net/netip"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
@@ -28,6 +30,8 @@ var addressCases = hostCases{
 		},
 		{name: "perhaps by the etcd in use", given: listener("192.0.2.1:2380", 7), finds: critical, says: "If it is not needed, stop and disable it"},
 		{name: "at another address", given: listener("127.0.0.1:2379", 7)},
+		{name: "at an IPv6 address, and it wants all", given: all(metricsAt("0.0.0.0:2381"), listener("[::1]:2381", 7)), finds: critical},
+		{name: "only for IPv4", given: all(hasIPv6, metricsAt("[2001:db8::1]:2381"), listener("0.0.0.0:2381", 7))},
 		{name: "at another port", given: listener("192.0.2.1:2378", 7)},
 		{name: "by the member", given: running},
 		{name: "probably by the member", given: all(listener("192.0.2.1:2379", 0), running)},
@@ -54,6 +58,11 @@ var addressCases = hostCases{
 			says: "only if others may connect without TLS",
 		},
 		{name: "it listens everywhere", given: flags("--listen-client-urls=https://0.0.0.0:2379")},
+		{
+			name:  "0.0.0.0 includes IPv6",
+			given: all(hasIPv6, flags("--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://[2001:db8::1]:2379")),
+		},
+		{name: "etcd replaces the default", given: flags("--listen-client-urls=http://0.0.0.0:4001", "--advertise-client-urls=http://localhost:2379")},
 		{name: "behind a proxy", given: all(flags("--listen-client-urls=https://127.0.0.1:2379"), listener("192.0.2.1:2379", 7))},
 		{name: "behind another host", given: flags("--advertise-client-urls=http://192.0.2.9:2379")},
 	},
@@ -67,6 +76,7 @@ var addressCases = hostCases{
 	},
 	check.InitialClusterWrong: {
 		{name: "right", given: neverStarted},
+		{name: "etcd replaces the default", given: all(defaultPeerURL, initially("m1=http://192.0.2.1:2390"))},
 		{name: "another name", given: initially("m9=" + peerURL), finds: critical, says: "which is not in --initial-cluster"},
 		{name: "a member with data ignores it", given: flags("--initial-cluster=m9=" + peerURL)},
 		{
@@ -103,6 +113,7 @@ var addressCases = hostCases{
 			name:  "in another order",
 			given: all(flags("--initial-advertise-peer-urls="+peerURL+",https://m1:2380"), storedPeerURLs("https://m1:2380", peerURL)),
 		},
+		{name: "etcd replaces the default", given: all(defaultPeerURL, storedPeerURLs("http://192.0.2.1:2390"))},
 		{name: "not set", given: without("initial-advertise-peer-urls")},
 		{
 			name: "not set, and it listens elsewhere", given: all(without("initial-advertise-peer-urls"), flags("--listen-peer-urls=https://192.0.2.1:2390")),
@@ -137,6 +148,12 @@ var addressCases = hostCases{
 }
 
 const proxy = "HTTPS_PROXY=http://ann:" + secret + "@proxy.invalid"
+
+var defaultPeerURL = flags("--listen-peer-urls=http://0.0.0.0:2390", "--initial-advertise-peer-urls=http://localhost:2380")
+
+func hasIPv6(s *scene) {
+	s.here.Addresses = append(s.here.Addresses, netip.MustParseAddr("2001:db8::1"))
+}
 
 func movedTo(url string) hostChange {
 	return flags("--listen-peer-urls="+url, "--initial-advertise-peer-urls="+url)

@@ -17,13 +17,13 @@ func (in *inspection) checkChanges() {
 	}
 	restart := []display.Step{in.Site.Do("If the change is intended, restart the member while the others are healthy:",
 		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })}
-	moves := func(flag string) bool {
+	differs := func(flag string) bool {
 		return in.Process.Settings.Get(flag).Value.Differs(in.Settings.Get(flag).Value)
 	}
 	switch {
 	case in.Forced != nil:
 		restart = in.removeForceFlag()
-	case moves("data-dir"), moves("wal-dir"):
+	case differs("data-dir"), differs("wal-dir"):
 		restart = singleStep("Do not just restart the member: it would look for its data in a different directory. Revert the path. " +
 			"If the change is intended, stop the member while the others are healthy, and start it once the right data is in place.")
 	case in.Definition == "":
@@ -31,7 +31,9 @@ func (in *inspection) checkChanges() {
 	}
 
 	// Ignore --force-new-cluster: restarting with it is harmful, and removing it needs no restart.
-	compared := func(name string) bool { return in.hasFlag(name) && name != host.ForceNewCluster }
+	compared := func(name string) bool {
+		return in.hasFlag(name) && name != host.ForceNewCluster && !in.ignoresAfterFirstStart(name)
+	}
 
 	var changes []string
 	for _, next := range in.Settings.Used() {
@@ -40,7 +42,7 @@ func (in *inspection) checkChanges() {
 		}
 	}
 	for _, now := range in.Process.Settings.Used() {
-		if _, stays := in.Settings.Lookup(now.Name); !stays && compared(now.Name) {
+		if _, stays := in.Settings.Lookup(now.Name); !stays && compared(now.Name) && differs(now.Name) {
 			changes = append(changes, "it is running with "+now.Written+", which "+in.Definition+" no longer contains")
 		}
 	}
@@ -51,6 +53,12 @@ func (in *inspection) checkChanges() {
 	if len(changes) > 0 {
 		in.addFlaw(SettingsChanged, noOutage, restart, "%s", strings.Join(changes, "; "))
 	}
+}
+
+// ignoresAfterFirstStart reports whether a flag only serves to form or join a cluster, which the member has done.
+func (in *inspection) ignoresAfterFirstStart(flag string) bool {
+	hasData := in.Data.HasLog || isUp(in.live)
+	return hasData && (strings.HasPrefix(flag, initialClusterFlag) || strings.HasPrefix(flag, "discovery"))
 }
 
 func describeRunningValue(s host.Setting) string {

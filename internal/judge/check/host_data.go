@@ -22,21 +22,15 @@ const (
 func (in *inspection) checkData(v *cluster.Verdict) {
 	d, setting := &in.Data, in.Settings.Get("data-dir")
 	disk, known := d.Disk.Get()
+	walDisk, separateWAL := d.WALDisk.Get()
 	dir := display.ShellQuote(d.OnHost)
 	unlessPrepared := preventsStart
 	if in.Prepared {
 		unlessPrepared = mayPreventStart
 	}
 
-	if d.NotMounted != "" {
-		step := "While the member is stopped, mount the disk:"
-		if d.HasLog {
-			step = "Mounting that disk would hide the data that is there now. " +
-				"If the member has always run without the disk, correct /etc/fstab. Otherwise, mount it while the member is stopped:"
-		}
-		in.addFlaw(DataDiskMissing, unlessPrepared, singleStep(step, "mount "+display.ShellQuote(d.NotMounted)),
-			"/etc/fstab lists a disk for %s, which is not mounted, so %s is not on that disk", d.NotMounted, d.OnHost)
-	}
+	in.checkMounted(d.NotMounted, d.OnHost, unlessPrepared)
+	in.checkMounted(d.WALNotMounted, d.WALDir, unlessPrepared)
 
 	switch {
 	case d.OnHost == "" && d.Refused != nil:
@@ -57,8 +51,9 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 	case d.ReadOnly:
 		in.addFlaw(DataDirUnusable, preventsStart, singleStep("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
 	case known && d.ReadOnlyDisk:
-		in.addFlaw(DiskError, preventsStart, singleStep("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
-			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, disk.MountPoint)
+		in.addReadOnlyDisk(disk, d.OnHost)
+	case separateWAL && d.ReadOnlyWALDisk:
+		in.addReadOnlyDisk(walDisk, d.WALDir)
 	case d.Refused != nil && d.Refused.Above && !d.Missing:
 		in.addFlaw(FileAccessDenied, unlessPrepared, grantAccess(d.Path, ""),
 			"it is not permitted to access %s, its %v: %s", d.OnHost, setting, describeRefusal(d.Refused))
@@ -77,7 +72,14 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 		in.addFlaw(DataDirLocked, breaksClients, mend, "process %d has locked the database in %s", d.LockedBy, d.OnHost)
 	}
 
-	in.checkDisk()
+	if known {
+		in.checkDisk(disk, d.OnHost, !separateWAL)
+	}
+	if separateWAL {
+		in.checkDisk(walDisk, d.WALDir, true)
+	}
+
+	in.checkInstalledVersion()
 	if stored, known := d.Stored.Get(); known && !in.isRunning() {
 		in.checkStored(stored, v)
 	}
@@ -103,23 +105,39 @@ func (in *inspection) grantDataAccess(setting host.Setting) []display.Step {
 	return singleStep("Make etcd's user the owner of the data. Restoring or starting etcd as root leaves the data with the wrong owner:", commands...)
 }
 
-func (in *inspection) checkDisk() {
-	disk, known := in.Data.Disk.Get()
-	if !known {
+// checkMounted records a flaw unless point, the missing mount that should hold dir, is "".
+func (in *inspection) checkMounted(point, dir string, does effect) {
+	if point == "" {
 		return
 	}
 
-	dir := in.Data.OnHost
-	free := singleStep("Free up space on that disk without deleting anything in member/wal or member/snap:",
+	step := "While the member is stopped, mount the disk:"
+	if in.Data.HasLog {
+		step = "Mounting that disk would hide the data that is there now. " +
+			"If the member has always run without the disk, correct /etc/fstab. Otherwise, mount it while the member is stopped:"
+	}
+	in.addFlaw(DataDiskMissing, does, singleStep(step, "mount "+display.ShellQuote(point)),
+		"/etc/fstab lists a disk for %s, which is not mounted, so %s is not on that disk", point, dir)
+}
+
+func (in *inspection) addReadOnlyDisk(disk host.Disk, dir string) {
+	in.addFlaw(DiskError, preventsStart, singleStep("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
+		"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", dir, disk.MountPoint)
+}
+
+func (in *inspection) checkDisk(disk host.Disk, dir string, holdsWAL bool) {
+	lacksRoomForWAL := holdsWAL && disk.Free < walSegmentSize
+	wal := cmp.Or(in.Site.WALDir, "member/wal")
+	free := singleStep("Free up space on that disk without deleting anything in "+wal+" or member/snap:",
 		"df -h "+display.ShellQuote(disk.MountPoint), "df -i "+display.ShellQuote(disk.MountPoint))
 	switch left := display.Bytes(float64(disk.Free)); {
 	case disk.NoInodes:
 		in.addFlaw(DiskFull, preventsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
-	case disk.Free < walSegmentSize && !in.Data.HasLog && in.Data.Unchecked == "":
+	case lacksRoomForWAL && !in.Data.HasLog && in.Data.Unchecked == "":
 		in.addFlaw(DiskFull, preventsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
 	case disk.Free < minFreeBytes: // etcd still starts if its preallocated files have room.
 		in.addFlaw(DiskFull, mayPreventStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
-	case disk.Free < walSegmentSize:
+	case lacksRoomForWAL:
 		in.addFlaw(DiskFull, mayPreventStart, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
 	}
 
@@ -130,6 +148,20 @@ func (in *inspection) checkDisk() {
 	case "nfs", "nfs4", "cifs", "smb3", "fuse.glusterfs", "ceph":
 		in.addFlaw(DataOnWrongDisk, noOutage, nil,
 			"%s is on a network file system (%s on %s), so every write waits for the network", dir, disk.Type, disk.MountPoint)
+	}
+}
+
+// checkInstalledVersion detects a binary that is too old for the data of the running member.
+func (in *inspection) checkInstalledVersion() {
+	if in.Process == nil || in.live == nil || in.live.Status == nil || !in.changesMinorVersion() {
+		return
+	}
+
+	binary, knownBinary := cluster.ParseRelease(in.Minor() + ".0")
+	data, knownData := cluster.ParseRelease(in.live.Status.StorageVersion)
+	if knownBinary && knownData && binary.Compare(data.Minor()) < 0 {
+		in.addFlaw(EtcdOlderThanData, preventsStart, nil, "its data has the format of etcd %d.%d, but %s now starts etcd %s",
+			data[0], data[1], in.Definition, in.Version)
 	}
 }
 

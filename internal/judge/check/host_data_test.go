@@ -9,6 +9,7 @@ import (
 
 var dataCases = hostCases{
 	check.DataDiskMissing: {
+		{name: "the disk of the log", given: func(s *scene) { s.Data.WALNotMounted = "/wal" }, finds: critical, says: "mount /wal"},
 		{name: "not mounted", given: notMounted, finds: critical, says: "mount /var/lib"},
 		{name: "a script may mount it", given: all(notMounted, prepared), finds: critical, says: "may start with the wrong data"},
 		{name: "there is data without it", given: notMounted, finds: critical, says: "would hide the data"},
@@ -27,6 +28,7 @@ var dataCases = hostCases{
 		{name: "neither data nor log", given: all(file("wal-dir", missing), neverStarted)},
 	},
 	check.DiskError: {
+		{name: "the disk of the log", given: all(walDiskWith(GiB), func(s *scene) { s.Data.ReadOnlyWALDisk = true }), finds: critical, says: "rw /wal"},
 		{
 			name: "a read-only disk", given: func(s *scene) { s.Data.ReadOnlyDisk = true }, finds: critical,
 			says: "remount,rw /var",
@@ -67,6 +69,8 @@ var dataCases = hostCases{
 		{name: "no inodes", given: func(s *scene) { s.Data.Disk.V.NoInodes = true }, finds: critical, says: "no inodes"},
 		{name: "too little for the first log", given: all(neverStarted, free(63_999_999)), finds: critical, says: "cannot start"},
 		{name: "too little for the next log", given: all(running, free(63_999_999)), finds: warning, says: "64 MB"},
+		{name: "the disk of the log", given: all(running, walDiskWith(0)), finds: warning, says: "df -h /wal"},
+		{name: "the next log goes to another disk", given: all(free(63_999_999), walDiskWith(GiB))},
 		{name: "just enough", given: free(64_000_000)},
 		{name: "an unknown disk", given: func(s *scene) { s.Data.Disk = cluster.Opt[host.Disk]{} }},
 	},
@@ -101,6 +105,8 @@ var dataCases = hostCases{
 		{name: "read while a hidden process writes", given: all(gap, answersUnseen)},
 	},
 	check.EtcdOlderThanData: {
+		{name: "installed since the start", given: all(runsWithStorage("3.6.0"), release("3.5.21")), finds: warning, says: "will fail at its next start"},
+		{name: "installed for a proper downgrade", given: all(runsWithStorage("3.5.0"), release("3.5.21"))},
 		{
 			name: "an earlier minor release", given: release("3.5.21"), finds: critical,
 			says: "version 3.6, but etcd.service starts etcd 3.5.21",
@@ -125,6 +131,16 @@ var (
 func stored(change func(*host.Stored)) hostChange { return func(s *scene) { change(&s.Data.Stored.V) } }
 
 func free(bytes int64) hostChange { return func(s *scene) { s.Data.Disk.V.Free = bytes } }
+
+func walDiskWith(free int64) hostChange {
+	return func(s *scene) {
+		s.Data.WALDisk = cluster.Known(host.Disk{MountPoint: "/wal", Type: "ext4", Free: free})
+	}
+}
+
+func runsWithStorage(version string) hostChange {
+	return all(running, answers(WithStatus(func(s *cluster.Status) { s.StorageVersion = version }), Healthy, Healthy))
+}
 
 func fileSystem(kind string) hostChange { return func(s *scene) { s.Data.Disk.V.Type = kind } }
 

@@ -156,7 +156,8 @@ func (in *inspection) checkTLSFile(s listenerSide, name string) (usable bool) {
 		if cert := in.Files[s.prefix+"cert-file"]; name == "key-file" {
 			with = " with " + cert.Name
 		}
-		in.addFlaw(id, does, singleStep("Put the right file at "+file.OnHost+"."), "%s, its %v, cannot be used%s: %s", file.Name, setting, with, file.Invalid)
+		mend := append(singleStep("Put the right file at "+file.OnHost+"."), in.issueWithKubeadm(file)...)
+		in.addFlaw(id, does, mend, "%s, its %v, cannot be used%s: %s", file.Name, setting, with, file.Invalid)
 	}
 	return file.Invalid == ""
 }
@@ -173,7 +174,8 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 	case file.Missing && in.Prepared:
 		in.addFlaw(id, mayPreventStart, in.editSettingSteps(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Missing:
-		in.addFlaw(id, does, in.editSettingSteps(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+		mend := append(in.editSettingSteps(setting, "Restore that file, or correct its path"), in.issueWithKubeadm(file)...)
+		in.addFlaw(id, does, mend, "%s, its %v, is missing", file.OnHost, setting)
 	case file.Refused != nil:
 		in.addFlaw(FileAccessDenied, does, grantAccess(file.Path, "r"),
 			"it is not permitted to read %s, its %v: %s", file.OnHost, setting, describeRefusal(file.Refused))
@@ -217,7 +219,8 @@ func grantAccess(p host.Path, permissions string) []display.Step {
 
 func (in *inspection) checkCertificate(s listenerSide, chain []*x509.Certificate) {
 	file, leaf := in.Files[s.prefix+"cert-file"], chain[0]
-	mend := singleStep("Install a corrected certificate at " + file.OnHost + ", with its key.")
+	issue := in.issueWithKubeadm(file)
+	mend := append(singleStep("Install a corrected certificate at "+file.OnHost+", with its key."), issue...)
 	unusable := func(format string, args ...any) {
 		in.addFlaw(CertificateUnusable, s.effect, mend, "%s, its %v, %s", file.OnHost, in.Settings.Get(s.prefix+"cert-file"), fmt.Sprintf(format, args...))
 	}
@@ -225,6 +228,7 @@ func (in *inspection) checkCertificate(s listenerSide, chain []*x509.Certificate
 	authority := in.Files[s.prefix+"trusted-ca-file"]
 	eitherFile := singleStep("Either file could be the wrong one, so compare " + authority.OnHost + " with the other members' copies first. " +
 		"If they match, install a certificate from that CA at " + file.OnHost + ", with its key.")
+	eitherFile = append(eitherFile, issue...)
 	alsoForClient := in.Settings.Get(s.prefix + "client-cert-file").Value.Absent()
 	switch peers := s.effect == breaksPeers; {
 	case in.now.After(leaf.NotAfter):

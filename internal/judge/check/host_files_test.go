@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -39,6 +40,10 @@ var fileCases = hostCases{
 			name: "a script may create it", given: all(file("key-file", missing), prepared), finds: critical,
 			says: "may be kept from starting",
 		},
+		{
+			name: "kubeadm replaces a lost key", given: all(ofKubeadm("key-file", "server.key"), file("key-file", missing)), finds: critical,
+			says: "kubeadm init phase certs etcd-server",
+		},
 		{name: "missing, and not used", given: all(file("key-file", missing), plainClients)},
 		{name: "only we cannot read it", given: file("key-file", unchecked)},
 		{
@@ -58,6 +63,14 @@ var fileCases = hostCases{
 	},
 	check.CertificateUnusable: {
 		{name: "expired", given: certificate("cert-file", ourCA, expired), finds: warning, says: "expired on"},
+		{
+			name: "kubeadm issues another", given: all(ofKubeadm("cert-file", "server.crt"), flags("--advertise-client-urls=https://alias:2379")),
+			finds: warning, says: "kubeadm init phase certs etcd-server",
+		},
+		{
+			name: "kubeadm issues one from the right CA", given: all(certificate("peer-cert-file", otherCA, usage()), ofKubeadm("peer-cert-file", "peer.crt")),
+			finds: warning, says: "kubeadm init phase certs etcd-peer",
+		},
 		{name: "in its last second", given: certificate("cert-file", ourCA, func(c *x509.Certificate) { c.NotAfter = Now })},
 		{name: "expired, and not used", given: all(certificate("cert-file", ourCA, expired), plainClients)},
 		{
@@ -227,4 +240,11 @@ func expired(c *x509.Certificate) { c.NotAfter = Now.Add(-time.Second) }
 // usage limits a certificate to these purposes, if there are any.
 func usage(only ...x509.ExtKeyUsage) func(*x509.Certificate) {
 	return func(c *x509.Certificate) { c.ExtKeyUsage = only }
+}
+
+func ofKubeadm(flag, name string) hostChange {
+	return func(s *scene) {
+		s.Site = platform.Site{Name: platform.Kubeadm}
+		file(flag, func(f *host.File) { f.OnHost = "/etc/kubernetes/pki/etcd/" + name })(s)
+	}
 }

@@ -32,9 +32,15 @@ func (in *inspection) memberListEntry() cluster.ListedMember {
 	return cluster.FindMember(members, own)
 }
 
+// chosenPeerURLs returns the setting of the advertised peer URLs. set is false if their choice is left to etcd.
+func (in *inspection) chosenPeerURLs() (_ host.Setting, set bool) {
+	own, set := in.Settings.Lookup(advertisePeerURLsFlag)
+	return own, set && !host.MayReplaceDefaultURL(in.Settings, advertisePeerURLsFlag)
+}
+
 // hasMoved reports whether the member has data and its configured peer URLs differ from those in the member list.
 func (in *inspection) hasMoved() bool {
-	own, set := in.Settings.Lookup(advertisePeerURLsFlag)
+	own, set := in.chosenPeerURLs()
 	listed := slices.Sorted(slices.Values(in.memberListEntry().PeerURLs))
 	return in.Data.HasLog && set && !own.Value.Unknown() && len(listed) > 0 && !slices.Equal(listed, host.URLStrings(in.Settings.URLs(own.Name)))
 }
@@ -42,7 +48,7 @@ func (in *inspection) hasMoved() bool {
 // checkStoredPeerURLs compares the configured peer URLs with the member list, which is all that peers use to connect.
 func (in *inspection) checkStoredPeerURLs() {
 	listed, moved := in.memberListEntry(), in.hasMoved()
-	own, set := in.Settings.Lookup(advertisePeerURLsFlag)
+	own, set := in.chosenPeerURLs()
 	_, listens := in.Settings.Lookup(listenPeerURLsFlag)
 	if len(listed.PeerURLs) == 0 || (!moved && (set || !listens)) { // checkAdvertised covers a URL that is both configured and listed.
 		return

@@ -90,14 +90,18 @@ func (in *inspection) changeURLSteps(lead string, change urlChange, flags ...str
 	if where := in.style().Where(); where != "" && (hasNoLine || in.Site.Name != platform.Systemd) {
 		sentences = append(sentences, where)
 	}
-	sentences = append(sentences, in.certificatesToReissue(change, flags)...)
+	install, issue := in.certificatesToReissue(change, flags)
+	sentences = append(sentences, install...)
 
 	var update []string
 	if slices.Contains(flags, advertisePeerURLsFlag) {
 		update = in.updateMemberList(change)
 	}
 
-	return in.editAndRestart(strings.Join(sentences, " "), update)
+	for i := range issue {
+		issue[i].Text = "Skip this step unless you change the address as described below. " + issue[i].Text
+	}
+	return append(issue, in.editAndRestart(strings.Join(sentences, " "), update)...)
 }
 
 // editAndRestart returns a step that consists of an edit, a restart and an optional update of the member list.
@@ -145,8 +149,9 @@ func (in *inspection) updateCommand(urls string) string {
 	return "etcd-monitor ctl --local member update " + in.memberListEntry().ID.String() + " --peer-urls=" + display.ShellQuote(urls)
 }
 
-// certificatesToReissue returns a sentence for each certificate that does not cover a new advertised address.
-func (in *inspection) certificatesToReissue(change urlChange, flags []string) (sentences []string) {
+// certificatesToReissue returns a sentence for each certificate that does not cover a new advertised address,
+// and any steps that issue such certificates.
+func (in *inspection) certificatesToReissue(change urlChange, flags []string) (sentences []string, issue []display.Step) {
 	for _, s := range listenerSides {
 		file := in.Files[s.prefix+"cert-file"]
 		if len(file.Certificates) == 0 || !slices.Contains(flags, s.advertised) {
@@ -157,10 +162,11 @@ func (in *inspection) certificatesToReissue(change urlChange, flags []string) (s
 			u := change(old)
 			if u != old && u.TLS() && file.Certificates[0].VerifyHostname(u.Host) != nil {
 				sentences = append(sentences, "Install a certificate that covers "+u.Host+" at "+file.OnHost+", with its key.")
+				issue = withSteps(issue, in.issueWithKubeadm(file))
 			}
 		}
 	}
-	return slices.Compact(sentences)
+	return slices.Compact(sentences), issue
 }
 
 // replaceAbsentAddress returns the steps that replace an address which is in the member's settings but is not

@@ -50,14 +50,28 @@ func (in *inspection) editSettingSteps(s host.Setting, what string) []display.St
 	return singleStep(strings.TrimSpace(text))
 }
 
-// addRejectedSetting records a setting that etcd rejects. It does nothing if the running process already has the setting,
-// which means that this etcd is newer than our flag table.
+// addRejectedSetting records a setting that etcd rejects, unless the running process proves our flag table wrong.
 func (in *inspection) addRejectedSetting(id ID, s host.Setting, mend, format string, args ...any) {
-	same := func(running host.Setting) bool { return running.Written == s.Written && running.Value == s.Value }
-	if in.Process != nil && (s.Form != host.Key || !in.Process.FileChanged) && slices.ContainsFunc(in.Process.Settings.All, same) {
-		return
+	if !in.isProvenByProcess(s) {
+		in.addFlaw(id, preventsStart, in.editSettingSteps(s, mend), format, args...)
 	}
-	in.addFlaw(id, preventsStart, in.editSettingSteps(s, mend), format, args...)
+}
+
+// isProvenByProcess reports whether the version of the next start is already running with a setting.
+func (in *inspection) isProvenByProcess(s host.Setting) bool {
+	if in.Process == nil || in.changesMinorVersion() || (s.Form == host.Key && in.Process.FileChanged) {
+		return false
+	}
+	return slices.ContainsFunc(in.Process.Settings.All, func(running host.Setting) bool { return running.Written == s.Written && running.Value == s.Value })
+}
+
+// changesMinorVersion reports whether another minor version has been installed since the process started.
+func (in *inspection) changesMinorVersion() bool {
+	running := in.Process.Version
+	if running == "" && in.live != nil && in.live.Status != nil {
+		running = in.live.Status.Version
+	}
+	return running != "" && in.Version != "" && !strings.HasPrefix(running+".", in.Minor()+".")
 }
 
 // checkSettings validates the member's settings. It returns false if they are unknown or too broken for the

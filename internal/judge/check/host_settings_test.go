@@ -42,6 +42,16 @@ var settingCases = hostCases{
 			finds: critical, says: "--feature-gates",
 		},
 		{name: "a release after those that we know", given: all(release("3.99.0"), flags("--novel=1"))},
+		{
+			name: "only the old binary has accepted it", given: all(release("3.5.21"), flags("--enable-v2"), running, release("3.6.4")),
+			finds: warning, says: "will fail at its next start",
+		},
+		{
+			name: "only the status shows the old binary", given: all(release(""), flags("--enable-v2"), running, release("3.6.4")),
+			finds: warning, says: "will fail at its next start",
+		},
+		{name: "an earlier patch release has accepted it", given: all(flags("--novel=1"), running, release("3.6.5"))},
+		{name: "an unknown gate since the start", given: all(running, flags("--feature-gates=Novel=true")), finds: warning, also: "warning settings_changed"},
 		{name: "the process has accepted it", given: all(flags("--novel=1"), running)},
 		{
 			name: "added since the start", given: all(running, flags("--novel=1")), finds: warning,
@@ -124,7 +134,7 @@ var settingCases = hostCases{
 		},
 		{
 			name:  "a secret",
-			given: all(flags("--initial-cluster-token="+secret), running, flags("--initial-cluster-token=2"+secret)),
+			given: all(flags("--auth-token=simple,a="+secret), running, flags("--auth-token=simple,b="+secret)),
 			finds: warning, says: "systemctl restart",
 		},
 		{
@@ -134,6 +144,10 @@ var settingCases = hostCases{
 		{name: "another directory", given: all(running, flags("--data-dir=/new")), finds: warning, says: "Do not just restart"},
 		{name: "another one for the log", given: all(running, flags("--wal-dir=/new")), finds: warning, says: "Do not just restart"},
 		{name: "moved to a variable", given: all(running, without("name"), variables("ETCD_NAME=m1"))},
+		{name: "the state after the first start", given: all(flags("--initial-cluster-state=new"), running, flags("--initial-cluster-state=existing"))},
+		{name: "one more initial member", given: all(running, flags("--initial-cluster=m1="+peerURL+twoPeers+",m4=https://m4:2380"))},
+		{name: "the initial token is removed", given: all(flags("--initial-cluster-token=a"), running, without("initial-cluster-token"))},
+		{name: "a default is removed", given: all(flags("--heartbeat-interval=100"), running, without("heartbeat-interval"))},
 		{name: "set to its default", given: all(running, flags("--heartbeat-interval=100"))},
 		{name: "worked out at each start", given: all(running, flags("--name=$HOST"))},
 		{name: "perhaps among unknown arguments", given: all(running, without("name"), flags("$ARGS"))},

@@ -228,7 +228,7 @@ func neverStarted(s *scene) { s.Data = host.Data{Path: s.Data.Path, Disk: s.Data
 
 // running starts the whole cluster. Later changes of settings are only in the files.
 func running(s *scene) {
-	s.Process, s.stopped = &host.Process{PID: ownPID, Settings: s.Settings}, ""
+	s.Process, s.stopped = &host.Process{PID: ownPID, Settings: s.Settings, Version: s.Version}, ""
 	s.Data.Stored = cluster.Opt[host.Stored]{}
 	all(listener("192.0.2.1:2379", ownPID), listener("192.0.2.1:2380", ownPID), answers(Healthy, Healthy, Healthy))(s)
 }

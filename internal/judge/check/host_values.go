@@ -76,7 +76,7 @@ func (in *inspection) checkGates(s host.Setting, list string) {
 		gate, value, _ := strings.Cut(entry, "=")
 		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
 			in.addRejectedSetting(SettingInvalid, s, "Correct "+s.Written, "%v contains %s without =true or =false", s, config.Quote(entry))
-		} else if !slices.Contains(knownFeatureGates, strings.TrimSpace(gate)) && in.Process == nil {
+		} else if !slices.Contains(knownFeatureGates, strings.TrimSpace(gate)) && !in.isProvenByProcess(s) {
 			in.addFlaw(FlagUnknown, mayPreventStart, in.editSettingSteps(s, "Correct "+s.Written),
 				"%v contains %s, which etcd 3.7 does not recognise", s, config.Quote(gate))
 		}

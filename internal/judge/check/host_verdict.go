@@ -149,6 +149,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 			h.Findings = append(h.Findings, in.localClientURLs(e)...)
 		}
 		h.Findings = in.withSettings(h.Findings)
+		in.nameUnstarted(h.Findings, &e.Verdict)
 	}
 
 	hintAtForcedStart(h.Findings, &e.Verdict)

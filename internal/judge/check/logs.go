@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -29,6 +30,7 @@ type Logs struct {
 type LoggedMember struct {
 	Label                        string
 	ID, Name, ClusterID, Version string // each is empty unless it appears in the log
+	PeerURLs                     string // separated by commas; empty unless the log includes a start
 	onThisHost                   bool   // the member is on this host, so Label is its name
 
 	LastLine    time.Time // the time of the last line, or zero without timestamps
@@ -45,12 +47,25 @@ func (w LoggedMember) mayBeSameAs(other LoggedMember) bool {
 	return w.ID == "" || other.ID == "" || w.ID == other.ID
 }
 
+// LatestWriter returns the last identity in one member's log, or the zero value. A restore changes the member ID.
+func LatestWriter(own Logs) LoggedMember {
+	if len(own.Members) == 0 {
+		return LoggedMember{}
+	}
+	return own.Members[len(own.Members)-1]
+}
+
+// WithContainerLog is like [Logs.WithOwn] for a container. Its label may be the container's name, which
+// commands must not use for the member.
+func WithContainerLog(l, own Logs, label string) Logs {
+	l = l.WithOwn(own, label)
+	l.Members[len(l.Members)-1].Name = LatestWriter(own).Name
+	return l
+}
+
 // WithOwn returns l combined with the log of the named member on this host.
 func (l Logs) WithOwn(own Logs, name string) Logs {
-	writer := LoggedMember{}
-	if n := len(own.Members); n > 0 {
-		writer = own.Members[n-1] // Use the latest identity, because a restore changes the member ID.
-	}
+	writer := LatestWriter(own)
 	writer.Label, writer.Name, writer.onThisHost = name, name, true
 
 	findings := slices.Clone(own.Findings)
@@ -156,6 +171,9 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		}
 
 		if m != nil {
+			if f.Member == m.ID.String() { // A log knows its peers only by their IDs.
+				f.Text = replaceWord(f.Text, f.Member, m.Label)
+			}
 			f.Member = m.Label
 		} else if !l.loggedMember(f.Member).onThisHost {
 			f.Member = ""
@@ -166,6 +184,15 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		findings = append(findings, f)
 	}
 	return slices.Concat(findings, l.shutdownSignalFindings(e), l.loggedOnlyReleases(e)), slices.Concat(l.identityNotes(v), l.Notes)
+}
+
+// replaceWord replaces the first occurrence of a whole word.
+func replaceWord(text, word, with string) string {
+	at := regexp.MustCompile(`\b` + regexp.QuoteMeta(word) + `\b`).FindStringIndex(text)
+	if at == nil {
+		return text
+	}
+	return text[:at[0]] + with + text[at[1]:]
 }
 
 // stillListed reports whether the log's member ID is in a member list that a quorum has confirmed.

@@ -38,12 +38,15 @@ func (s *Situation) replaceCommand(label string) string {
 // placeholders for unknown values.
 func (s *Situation) nameAndPeerURLs(label string) (name, peerURLs string) {
 	if m := s.onThisHost(label); m != nil {
-		name, peerURLs = m.Settings.Value("name"), m.Settings.Value(advertisePeerURLsFlag)
+		name = m.Settings.Value("name")
+		if !host.MayReplaceDefaultURL(m.Settings, advertisePeerURLsFlag) {
+			peerURLs = m.Settings.Value(advertisePeerURLsFlag)
+		}
 	}
 
 	listed := s.memberListEntry(label)
 	name = cmp.Or(name, listed.Name, s.Logs.loggedMember(label).Name, "NAME")
-	peerURLs = cmp.Or(peerURLs, strings.Join(listed.PeerURLs, ","), "URL")
+	peerURLs = cmp.Or(peerURLs, strings.Join(listed.PeerURLs, ","), s.Logs.loggedMember(label).PeerURLs, "URL")
 	return display.ShellQuote(name), display.ShellQuote(peerURLs)
 }
 

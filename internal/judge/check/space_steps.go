@@ -47,7 +47,7 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 				"If it refuses or cannot finish, it prints what to run next:",
 			Commands: []string{s.ctl("repair nospace" + space.QuotaFlag(s.Quotas))},
 		}
-		return slices.Concat([]display.Step{repair}, rootRoleNote(s), preventRefill(s))
+		return slices.Concat(s.withDefragmentationCaution(repair), rootRoleNote(s), preventRefill(s))
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
 		return singleStep("Space can only be freed with a quorum, so restore the quorum first.")
 	}
@@ -221,6 +221,12 @@ func defragmentationSteps(s *Situation, voters []cluster.ID) []display.Step {
 	for _, id := range voters {
 		step.Commands = append(step.Commands, s.etcdctlAt(id, "--command-timeout=5m defrag"))
 	}
+	return s.withDefragmentationCaution(step)
+}
+
+// withDefragmentationCaution begins a step that defragments with any warning about the members' versions.
+func (s *Situation) withDefragmentationCaution(step display.Step) []display.Step {
+	step.Text = strings.TrimSpace(DefragmentationCaution(s.Verdict.Members) + " " + step.Text)
 	return []display.Step{step}
 }
 

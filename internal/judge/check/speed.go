@@ -227,13 +227,15 @@ func inspectDisk(_ *Situation, f Finding) []display.Step {
 	return singleStep(onHostPhrase(f.Member)+", check whether other programs are keeping the disk busy or the disk itself is slow:", diskStatsCommand)
 }
 
+const cpuIfDiskIsFastText = "If the disk is fast, check whether the member is waiting for CPU time:"
+
 // inspectSlowSyncs suggests checking the disk and, while the cause is unknown, the CPU. A member that is waiting
 // for CPU time also measures slow syncs.
 func inspectSlowSyncs(s *Situation, f Finding) []display.Step {
 	if f.ExplainedBy != "" {
 		return inspectDisk(s, f)
 	}
-	return append(inspectDisk(s, f), display.Do("If the disk is fast, check whether the member is waiting for CPU time:", cpuStatsCommand))
+	return append(inspectDisk(s, f), display.Do(cpuIfDiskIsFastText, cpuStatsCommand))
 }
 
 func inspectDiskAndCPU(_ *Situation, f Finding) []display.Step {

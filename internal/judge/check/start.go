@@ -146,8 +146,7 @@ var startChecks = subject{name: Start, checks: fatalChecks(0, "EtcdMemberDown", 
 	},
 	{
 		ID: JoinListDiffers, Meaning: "A new member's --initial-cluster differs from the member list.", Runbook: "EtcdMemberUnstarted",
-		Steps: fixedStep("Add the member first, then set its --initial-cluster to exactly the members in this list. Their host names must resolve:",
-			showMembers),
+		Steps: matchMemberList,
 	},
 	{
 		ID: TooManyLearners, Meaning: "The member list has more learners than a member allows.", Runbook: "EtcdLearnerStuck",

@@ -60,7 +60,27 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 		"no login":                  {Of(FailsWith(cluster.ReasonAuth)), []string{"Set --username", "user add"}, ""},
 		"another protocol":          {Of(FailsWith(cluster.ReasonInvalid)), []string{"Check the endpoint's port"}, "sudo"},
 		"another protocol and down": {Of(FailsWith(cluster.ReasonInvalid), Killed), []string{"Check the endpoint's port", "sudo etcd-monitor diagnose"}, ""},
-		"no permission":             {Of(FailsWith(cluster.ReasonDenied)), []string{"ETCDCTL_USER=root etcdctl user grant-role etcd-monitor root"}, ""},
+		"no permission":             {Of(FailsWith(cluster.ReasonDenied)), []string{"ETCDCTL_USER=root etcdctl user grant-role COMMON_NAME root"}, ""},
+
+		"no permission for the name in our certificate": {
+			Of(FailsWith(cluster.ReasonDenied)).WithCertificates(cluster.Certificate{Kind: "client", CommonName: "night watch"}),
+			[]string{"grant-role 'night watch' root"},
+			"",
+		},
+		"a certificate that etcd made expires before another": {
+			ThreeHealthy().WithCertificates(
+				cluster.Certificate{Kind: "peer", Endpoint: "http://m2:2380", Subject: "O=etcd", SelfSigned: true, NotAfter: Now.Add(time.Hour)},
+				cluster.Certificate{Kind: "client", File: "own.crt", NotAfter: Now.Add(2 * time.Hour)}),
+			[]string{"On the host of m2", "/var/lib/etcd/fixtures/peer/cert.pem", "-in own.crt"},
+			"the same way it was issued",
+		},
+		"several members are slow": {
+			SlowSyncs(cluster.DigestWALFsync).With(ReadsTake(30, 3, "m1")), []string{"hosts of m1 and m2", "iostat", "vmstat"}, "",
+		},
+		"a release that a defragmentation can damage": {
+			Of(WithDBSize(0.9*GiB), WithVersion("3.5.5")), []string{"m2 runs etcd 3.5.5", "Defragment one member"}, "",
+		},
+		"the same with an alarm": {Of(WithAlarms(full), WithVersion("3.5.5")), []string{"m2 runs etcd 3.5.5", "ctl repair nospace"}, ""},
 
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {

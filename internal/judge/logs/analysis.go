@@ -67,6 +67,25 @@ func New(now time.Time) *Analysis {
 // returned as an error.
 func (a *Analysis) Read(name string, r io.Reader) error {
 	a.members.open(name)
+	return a.read(name, r)
+}
+
+// ReadSequel is like Read, for a log that is known to come from the same member as the previous one.
+func (a *Analysis) ReadSequel(name string, r io.Reader) error {
+	a.members.openSequel(name)
+	if err := a.read(name, r); err != nil {
+		return err
+	}
+
+	// A journal often adds nothing but systemd's routine messages, which does not make it the wrong input.
+	last := len(a.inputs) - 1
+	if in := a.inputs[last]; in.Error == "" && in.Lines.OtherPrograms == in.Lines.Total() {
+		a.inputs = a.inputs[:last]
+	}
+	return nil
+}
+
+func (a *Analysis) read(name string, r io.Reader) error {
 	a.restoring = false
 	counts, err := etcdlog.ReadAll(r, a.now, a.add, a.addOtherLine)
 

@@ -57,7 +57,7 @@ func (a *Analysis) evidence(found []Finding) check.Logs {
 		l.Paths = append(l.Paths, m.file, m.paths[0], m.paths[1])
 		l.Members = append(l.Members, check.LoggedMember{
 			Label: m.label, ID: printable(m.id), Name: printable(m.name), ClusterID: printable(m.clusterID), Version: printable(m.version),
-			LastLine: m.lastAt, Signal: signal, SignalledAt: signalledAt,
+			PeerURLs: printable(m.peerURLs), LastLine: m.lastAt, Signal: signal, SignalledAt: signalledAt,
 		})
 	}
 	for _, f := range found {

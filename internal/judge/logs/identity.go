@@ -3,6 +3,7 @@ package logs
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"regexp"
 	"strings"
 
@@ -22,6 +23,7 @@ func (m *member) recordIdentity(e *etcdlog.Entry) {
 	case "starting an etcd server":
 		m.name, m.version = cmp.Or(nameAtStart(e), m.name), cmp.Or(truncateText(e.Text("etcd-version")), m.version)
 		m.voters, m.paths[0] = cmp.Or(m.voters, countInitialMembers(e.Text("initial-cluster"))), truncateText(e.Text("data-dir"))
+		m.peerURLs = advertisedPeerURLs(e)
 
 	case "starting with client TLS":
 		certificate, _, _ := bytes.Cut(bytes.TrimPrefix(e.Text("tls-info"), []byte("cert = ")), []byte(","))
@@ -53,6 +55,15 @@ func nameAtStart(e *etcdlog.Entry) string {
 		return truncateText(match[1])
 	}
 	return truncateText(e.Text("name"))
+}
+
+// advertisedPeerURLs returns the peer URLs in a startup entry, or "" if they are incomplete.
+func advertisedPeerURLs(e *etcdlog.Entry) string {
+	var urls []string
+	if list := e.Raw("initial-advertise-peer-urls"); len(list) > maxTextBytes || json.Unmarshal(list, &urls) != nil {
+		return ""
+	}
+	return strings.Join(urls, ",")
 }
 
 // countInitialMembers counts the names in a value of --initial-cluster.

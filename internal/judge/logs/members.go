@@ -26,6 +26,7 @@ const ambiguousMemberLabel = "a member"
 type member struct {
 	id, name, version string // empty until they appear in the log
 	clusterID         string
+	peerURLs          string    // those that it advertised at its last start, separated by commas
 	paths             [2]string // its data directory, and its certificate or configuration file
 	voters            int       // the most voters in any logged raft configuration; 0 if none was logged
 	source, file      string    // source is the host or pod in the line prefix
@@ -67,11 +68,21 @@ type memberTracker struct {
 	bySource       map[string]*member // keyed by line prefix, for the current file
 	fileCount      int
 	hitMemberLimit bool
+
+	latest    *member // the member of the last line
+	continued *member // the member whose log the current file continues, or nil
 }
 
 func (ms *memberTracker) open(file string) {
 	ms.file, ms.bySource = file, map[string]*member{}
 	ms.fileCount++
+	ms.latest, ms.continued = nil, nil
+}
+
+// openSequel is like open, for a file that continues the previous one, perhaps with different line prefixes.
+func (ms *memberTracker) openSequel(file string) {
+	ms.file, ms.bySource = file, map[string]*member{}
+	ms.continued = ms.latest
 }
 
 func (ms *memberTracker) memberFor(e *etcdlog.Entry) *member {
@@ -101,6 +112,7 @@ func (ms *memberTracker) memberFor(e *etcdlog.Entry) *member {
 	m.recordIdentity(e)
 	m.lines++
 	m.lastAt = e.Time
+	ms.latest = m
 	return m
 }
 
@@ -112,6 +124,10 @@ func (ms *memberTracker) assign(source []byte, m *member) {
 
 // bySourceOrNew returns the member that had this line prefix in an earlier file, or creates a new member.
 func (ms *memberTracker) bySourceOrNew(source string) *member {
+	if ms.continued != nil {
+		return ms.continued
+	}
+
 	for _, m := range ms.all {
 		if source != "" && m.source == source {
 			return m.canonical()
@@ -142,6 +158,7 @@ func (ms *memberTracker) identify(current *member, id string) *member {
 			current.mergedInto = known
 			known.name, known.version = cmp.Or(known.name, current.name), cmp.Or(current.version, known.version)
 			known.voters = cmp.Or(known.voters, current.voters)
+			known.peerURLs = cmp.Or(current.peerURLs, known.peerURLs)
 			known.lines += current.lines
 			if current.startedAt.sequence > 0 || current.shutdown != nil {
 				known.shutdown = current.shutdown

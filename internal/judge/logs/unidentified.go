@@ -70,6 +70,7 @@ func (m *member) merge(other *member) {
 	m.source = cmp.Or(later.source, earlier.source)
 	m.version = cmp.Or(later.version, earlier.version)
 	m.clusterID = cmp.Or(later.clusterID, earlier.clusterID)
+	m.peerURLs = cmp.Or(later.peerURLs, earlier.peerURLs)
 	m.paths = cmp.Or(later.paths, earlier.paths)
 	m.forcedStart = cmp.Or(later.forcedStart, earlier.forcedStart)
 

@@ -1,0 +1,97 @@
+package hosttest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// etcd rejects a log format before it opens its log file, which therefore ends with the last shutdown.
+func TestLogFileDoesNotHideStandardError(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	for _, l := range []layout{variables, staticPod} {
+		m := usual(t, l)
+		m.set("log-outputs", "stderr,"+dataDir+"/etcd.log")
+		m.write()
+		m.comesUp()
+		m.stop()
+
+		m.set("log-format", "text")
+		m.start()
+		etcdtest.Eventually(t, time.Minute, "etcd ends", m.ended)
+		m.expect(diagnose, 4, "Member node-a fails to start", "unknown log format", "!SIGTERM")
+	}
+}
+
+func TestFlagsAreCheckedAgainstNewlyInstalledBinary(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.place(etcdtest.Binary(t, "3.5"), "/run/old/etcd")
+	m.Write(unitFile, "[Service]\nExecStart=/usr/local/sbin/etcd --data-dir=/run/data --enable-v2=false\n")
+	m.launch("chmod +x /run/old/etcd; /run/old/etcd --data-dir=/run/data --enable-v2=false", "2379")
+
+	m.expect(diagnose, 0, "will fail at its next start: etcd 3.6 has no flag --enable-v2")
+}
+
+func TestFullWALDiskIsFound(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.Run("mkdir /run/wal; mount -t tmpfs -o size=1m,uid=990,mode=700 none /run/wal")
+	m.set("wal-dir", "/run/wal/etcd")
+	m.write()
+	m.expect(diagnose, 4, "cannot start: /run/wal, which holds /run/wal/etcd, is full")
+
+	m.start()
+	if m.serves() {
+		t.Error("etcd has started")
+	}
+}
+
+func TestCopiesStayOutsideDataDirWithTrailingSlash(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.set("data-dir", dataDir+"/")
+	m.write()
+	m.comesUp()
+	m.Run("etcd-monitor ctl --local snapshot save /run/b.db")
+
+	m.expect("etcd-monitor ctl --local snapshot restore /run/b.db", 0, dataDir+".old", "!"+dataDir+"/.old", "!"+dataDir+"//")
+}
+
+func TestUnitOfProxyIsNoMember(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	for _, command := range []string{"/usr/local/sbin/etcd gateway start", "/bin/sh -c 'exec etcd grpc-proxy start'", "/usr/local/sbin/etcd $ARGS"} {
+		m.Write(unitFile, "[Service]\nEnvironment='ARGS=gateway start'\nExecStart="+command+"\n")
+		m.expect(diagnose, 4, "No member was found on this host")
+	}
+}
+
+func TestReplacementNamesMemberInsteadOfContainer(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, staticPod)
+	m.Run("rm " + manifest + "; mkdir -p /run/data/member/{wal,snap}; yes | head -c 99999 >/run/data/member/snap/db")
+
+	const docker = "/var/lib/docker/containers/0f3a/"
+	m.Write(docker+"config.v2.json", `{"Name":"/store","Path":"etcd","State":{"Restarting":true,"ExitCode":1}}`)
+	const failedStart = "etcd --data-dir=/run/data --initial-advertise-peer-urls=http://" + Address + ":2380 " +
+		"--name=%s --initial-cluster=%[1]s=http://" + Address + ":2380,b=http://127.0.0.1:3380,c=http://127.0.0.1:4380 2>&1 || true"
+	for configured, name := range map[string]string{"db-1": "db-1", "default": "NAME"} {
+		var log strings.Builder
+		for line := range strings.Lines(m.Run(fmt.Sprintf(failedStart, configured))) {
+			fmt.Fprintf(&log, `{"log":%q,"stream":"stderr","time":"2026-03-04T11:12:13Z"}`+"\n", line)
+		}
+		m.Write(docker+"0f3a-json.log", log.String())
+		m.expect(diagnose, 4, "member replace "+name+" "+name+" --peer-urls=http://"+Address+":2380")
+	}
+}
