@@ -171,10 +171,11 @@ func TestPlansAreCheckedAgainstHostSettings(t *testing.T) {
 	m.awaitPeers()
 
 	const old = "http://127.0.0.1:5379"
-	m.background("/run/elsewhere --name=node-a --data-dir=/run/old --listen-client-urls="+old+" --advertise-client-urls="+old+
-		" --listen-peer-urls=http://127.0.0.1:5380", "5380")
+	m.background("sh -c 'echo $$ >/run/old.pid; exec /run/elsewhere --name=node-a --data-dir=/run/old --listen-client-urls="+old+
+		" --advertise-client-urls="+old+" --listen-peer-urls=http://127.0.0.1:5380'", "5380")
 	m.Run("etcd-monitor ctl --endpoints=" + old + " --dial-timeout=1m --command-timeout=1m put a b")
 	m.Run("etcd-monitor ctl --endpoints=" + old + " snapshot save --no-proof /run/old.db")
+	m.Run("kill $(cat /run/old.pid); flock /run/old/member/snap/db true")
 	m.Run("rm -r " + dataDir + "/member; cp -a /run/old/member " + dataDir + "; chown -R --reference=" + dataDir + " " + dataDir)
 
 	const restore, repair = "etcd-monitor ctl --local snapshot restore /run/old.db", "etcd-monitor ctl --local repair quorum --data-dir=" + dataDir
