@@ -53,7 +53,7 @@ func read(dir, walDir, work string) (d Directory, err error) {
 
 	// Read the database first, so that a running member's log is at least as recent as its database.
 	database, databaseErr := ReadDatabase(d.DatabaseFile(), work)
-	w := wal{releases: releaseTraces{version: database.Version}}
+	w := wal{releases: tracesFrom(&database)}
 	switch {
 	case databaseErr == nil:
 		d.Database, w.applied = &database, database.Applied

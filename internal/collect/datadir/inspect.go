@@ -46,7 +46,7 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 		return stored, err
 	}
 	w := wal{applied: ^uint64(0)} // Treat every entry as applied, so that none is kept in Writes.
-	w.releases.version = database.Version
+	w.releases = tracesFrom(&database)
 	if depth == Identity {
 		err = w.readIDs(names[0])
 	} else {

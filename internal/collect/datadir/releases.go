@@ -18,10 +18,20 @@ const (
 // but a replay from an earlier snapshot does.
 type releaseTraces struct {
 	version string                     // the latest cluster version, or "" if it is unknown
+	asOf    uint64                     // the database has applied the entries up to this one, so they do not change version
 	setAt   map[cluster.Release]uint64 // the last entry that set each cluster version
 
 	lastV2       uint64 // the last v2 request, including those that etcd up to 3.5 makes for itself
 	lastV2Client uint64 // the last v2 request of a client
+}
+
+// tracesFrom begins with the version in a database. The log may lack the entry that set it, as it does after a
+// snapshot from the leader.
+func tracesFrom(db *Database) releaseTraces {
+	if _, valid := cluster.ParseRelease(db.Version); !valid {
+		return releaseTraces{}
+	}
+	return releaseTraces{version: db.Version, asOf: db.Applied}
 }
 
 func (t *releaseTraces) track(index uint64, request []byte) {
@@ -43,7 +53,10 @@ func (t *releaseTraces) track(index uint64, request []byte) {
 		if t.setAt == nil {
 			t.setAt = map[cluster.Release]uint64{}
 		}
-		t.version, t.setAt[release] = string(version), index
+		t.setAt[release] = index
+		if index > t.asOf {
+			t.version = string(version)
+		}
 	}
 }
 

@@ -28,7 +28,7 @@ func (d *Directory) PlanRepair() (*Directory, *host.Replay, error) {
 	// etcd reads every log file, even those before its snapshot, so try skipping the damaged ones.
 	for rest := w; rest.Damage != "" && rest.fileIndex+1 < len(rest.fileNames); {
 		names := rest.fileNames[rest.fileIndex+1:]
-		rest = &wal{applied: w.applied, releases: releaseTraces{version: w.releases.version}}
+		rest = &wal{applied: w.applied, releases: releaseTraces{version: w.releases.version, asOf: w.releases.asOf}}
 		if err := rest.readFiles(names); err != nil {
 			return nil, nil, err
 		}
@@ -48,7 +48,7 @@ func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *host.Re
 
 	// A restore can keep all IDs while restarting the raft index, so matching IDs are not enough: the log
 	// must contain the backup's last write.
-	w, found := &wal{applied: backup.Applied, releases: releaseTraces{version: backup.Version}}, false
+	w, found := &wal{applied: backup.Applied, releases: tracesFrom(backup)}, false
 	w.visit = func(request []byte) {
 		found = found || w.Last <= backup.Applied && bytes.Contains(request, puts[0].Key) && bytes.Contains(request, puts[0].Value)
 	}
