@@ -305,6 +305,11 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 				in.Ctl = in.Config.Ctl()
 			}
 			in.Ctl = cmp.Or(h.ctlFor(&v.Verdict), in.Ctl)
+
+			// The printed variables must not turn off the verification in a shell from which a password will be sent.
+			if h.acceptsAutoTLS && slices.ContainsFunc(v.Health.Findings, needsLogin) {
+				in.Config.TLS = h.verifiedTLS
+			}
 		}
 
 		in.Now = time.Now()

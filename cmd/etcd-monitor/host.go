@@ -26,7 +26,8 @@ type localCluster struct {
 	ctl string
 	// localCtlWorks is true if "ctl --local" would select the member that listens on the default endpoint.
 	localCtlWorks    bool
-	acceptsAutoTLS   bool // see acceptAutoTLS
+	acceptsAutoTLS   bool       // see acceptAutoTLS
+	verifiedTLS      config.TLS // the settings that acceptAutoTLS has replaced
 	logs             check.Logs
 	inspectedMembers []*host.Member // the members that collectEvidence has already processed
 }
@@ -98,6 +99,8 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 	return file.WithClusters(clusters), byName
 }
 
+const unverifiedNote = "The members' certificates were not verified: with --auto-tls, each member signs its own."
+
 // acceptAutoTLS returns c without certificate verification if the local member uses --auto-tls, because no CA
 // can verify such peers. Verification stays on if the user has given a CA, or a password that could be stolen.
 func (h *localCluster) acceptAutoTLS(c, given config.Cluster) config.Cluster {
@@ -107,11 +110,17 @@ func (h *localCluster) acceptAutoTLS(c, given config.Cluster) config.Cluster {
 	}
 
 	h.acceptsAutoTLS = true
-	h.note("The members' certificates were not verified: with --auto-tls, each member signs its own.")
+	h.verifiedTLS = host.PrintableConfig(c).TLS
+	h.note(unverifiedNote)
 
 	c.TLS.Enabled, c.TLS.InsecureSkipVerify = true, true
 	c.TLS.CAFile = ""
 	return c
+}
+
+// needsLogin reports whether the steps for a finding make the operator enter a password.
+func needsLogin(f check.Finding) bool {
+	return f.ID == check.LoginRejected || f.ID == check.StatusDenied || f.ID == check.HashDenied
 }
 
 // vantage returns where the cluster is being observed from. This determines how far the addresses in its

@@ -41,6 +41,9 @@ func addTop(a *kingpin.Application) command {
 			if h := hosts[c.Name]; h != nil && (h.discovered || len(h.Doubts()) > 0) {
 				fmt.Fprintln(stderr, "etcd-monitor: "+h.Summary(host.PrintableConfig(c))+cli.Doubts(h.Host))
 			}
+			if h := hosts[c.Name]; h != nil && h.acceptsAutoTLS {
+				fmt.Fprintln(stderr, cli.WarningPrefix+unverifiedNote)
+			}
 		}
 
 		monitor, err := startFleet(ctx, file, "", 5*time.Second, hosts)

@@ -2,6 +2,7 @@ package local
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"slices"
 	"time"
@@ -11,11 +12,19 @@ import (
 
 // findCAFile returns the file of the CA that signed the member's certificate, or "" if none is found on this host.
 func (c *candidate) findCAFile(certFile string, chain []*x509.Certificate) string {
-	// What the member itself trusts need not be a CA: it may be a bundle of the members' own certificates.
+	// What the member trusts may be a bundle of the members' own certificates. That is the last choice, because it
+	// need not cover the peers.
+	var bundle string
 	for _, flag := range []string{"trusted-ca-file", "peer-trusted-ca-file"} {
-		if file := c.resolvePath(c.InUse().Value(flag)); host.IsSignedBy(chain, c.certificates(file)) {
+		file := c.resolvePath(c.InUse().Value(flag))
+		trusted := c.certificates(file)
+		if !host.IsSignedBy(chain, trusted) {
+			continue
+		}
+		if slices.ContainsFunc(trusted, isAuthority) {
 			return file
 		}
+		bundle = cmp.Or(bundle, file)
 	}
 
 	for _, file := range siblingCertFiles(certFile) {
@@ -23,7 +32,7 @@ func (c *candidate) findCAFile(certFile string, chain []*x509.Certificate) strin
 			return file
 		}
 	}
-	return ""
+	return bundle
 }
 
 // isAuthority reports whether a certificate belongs to a CA. Before version 3, X.509 had no field to say so.

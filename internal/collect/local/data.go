@@ -73,6 +73,11 @@ func (c *candidate) inspectDisks() {
 		return
 	}
 
+	// diskOf would describe the closed directory above the WAL, and so miss a disk that is mounted inside it.
+	if _, err := os.Stat(d.WALDir); errors.Is(err, os.ErrPermission) {
+		return
+	}
+
 	disk, readOnly, notMounted := c.diskOf(d.WALDir)
 	if disk.Or(host.Disk{}).MountPoint != d.Disk.Or(host.Disk{}).MountPoint {
 		d.WALDisk, d.ReadOnlyWALDisk = disk, readOnly

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -79,6 +80,14 @@ func TestPeersWithAutoTLSAreReachedOnlyWithoutPassword(t *testing.T) {
 
 	m.Write("/run/password", "secret")
 	m.awaitReport(" --discover-members --username=ann --password-file=/run/password", "unknown authority", "!not verified", "!Set --cacert")
+
+	// The steps for a missing login ask for root's password.
+	clients, err := buildtest.RunScript(t.Context(), "etcd-versions.sh", "--clients", "3.6")
+	etcdtest.OK(t, err)
+	m.place(clients+"/etcdctl", "/run/etcdctl")
+	m.Run("chmod +x /run/etcdctl; (export ETCDCTL_ENDPOINTS=" + secured + " ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true ETCDCTL_COMMAND_TIMEOUT=1m; " +
+		"/run/etcdctl user add root:secret; /run/etcdctl auth enable)")
+	m.awaitReport("", "ETCDCTL_USER=root", "ETCDCTL_CACERT", "!INSECURE")
 }
 
 func TestPrintedStepsRenewAutoTLSCertificates(t *testing.T) {

@@ -54,6 +54,18 @@ func TestFullWALDiskIsFound(t *testing.T) {
 	}
 }
 
+func TestWALDiskInClosedDirectoryIsNotCalledUnmounted(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	const wal = dataDir + "/member/wal"
+	m := usual(t, variables)
+	m.Run("mkdir -p " + wal + "; chown -R etcd " + dataDir + "; chmod 700 " + dataDir + "; echo none " + wal + " tmpfs defaults 0 0 >/etc/fstab")
+	m.expect(diagnose, 4, "which is not mounted")
+
+	m.Run("mount -t tmpfs -o uid=990 none " + wal)
+	m.expect(asBob+diagnose+" || true", 0, "node-a", "!which is not mounted")
+}
+
 func TestCopiesStayOutsideDataDirWithTrailingSlash(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

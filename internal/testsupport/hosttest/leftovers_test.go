@@ -53,6 +53,10 @@ func TestDiagnoseFindsLeftoverRecoverySettings(t *testing.T) {
 			{script: "echo " + variable + "=false >>/etc/etcd.env", says: "!" + stillForced},
 			{script: "rm /run/show-environment; sed -i /FORCE/d /etc/etcd.env", says: "!" + stillForced},
 			{script: "mkdir " + dropIn + `; printf '[Service]\nEnvironment=` + variable + "=1' >" + dropIn + "/a.conf", says: "a.conf:2)"},
+			{
+				script: "echo " + variable + "=true >" + dropIn + `/z.env; printf '[Service]\nEnvironmentFile=-` + dropIn + "/z.env' >" + dropIn + "/z.conf",
+				says:   "z.env:1)",
+			},
 			{script: "rm -r " + dropIn + "; echo NeedDaemonReload=yes Environment=" + variable + "=1 >/run/show", says: "has loaded it"},
 		},
 		configFile: {
