@@ -71,12 +71,18 @@ func (o Origin) orderChecks(number string, parts []display.Step, i int) (before,
 		}
 		before = append(before, check)
 	}
-	return append(before, Call("record", event(i, "started"))), []string{Call("record", event(i, "done"))}
+
+	start := Call("record", event(i, "started")) + " || " +
+		Call("refuse", "This script records its progress next to itself. Use sudo, or copy its whole directory to a writable place.")
+	return append(before, start), []string{Call("record", event(i, "done"))}
 }
 
 func (o Origin) scriptFile(number string, step display.Step, before, after []string) ScriptFile {
 	commands := Blocks(step.Commands)
 	words := display.VisibleLines("Step " + number + ", " + step.Outline + "\n" + step.Text)
+	if machineOf(step) == oneMember {
+		words = append(words, "To pass on ETCDCTL_ENDPOINTS and other variables, use sudo -E.")
+	}
 	header := "#!/bin/sh\n# " + strings.Join(words, "\n# ") + "\n# Run this file with sudo sh. It belongs to the plan " + o.Site.PlanID + ".\n"
 
 	var lines []string

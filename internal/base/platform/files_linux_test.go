@@ -152,3 +152,17 @@ func TestPartsAddNoEntriesToJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptExplainsThatItCannotRecordItsProgress(t *testing.T) {
+	site := Site{Name: Talos, PlanID: "1"}
+	step, _ := site.Recover()
+	s := writeScripts(t, site, step)
+
+	s.write(s.origin.Path[0]+"/touch", "#!/bin/sh\nexit 1") // Permissions would not stop root.
+	s.expect(`sh "$1" NODE=a`, false, "to a writable place")
+}
+
+func TestLastScriptSaysHowToPassVariables(t *testing.T) {
+	s := writeScripts(t, Site{}, VerifyDataStep("").At(Site{}))
+	s.expect(`sh "$1"`, true, "sudo -E")
+}

@@ -183,10 +183,10 @@ raise_doubt() { printf 'Warning: %s\n' "$*" >&2; usable=no; }
 # Looks for the planned members in the comparison. A member may have got another name or address, but not both.
 count_members() {
   checked=$(printf '%s\n' "$comparison" | sed -n 's/^ *"Checked //p' | tr ')' ' ')
-  found=${checked%% *} total=0 missing='' rest=${planned:+$planned,}
+  found=${checked%% *} total=0 matched=0 missing='' rest=${planned:+$planned,}
   while [ -n "$rest" ]; do
     entry=${rest%%,*} rest=${rest#*,} total=$((total + 1))
-    case $checked in *" ${entry%%=*} ("* | *"(${entry#*=} "*) ;; *) missing="$missing $entry" ;; esac
+    case $checked in *" ${entry%%=*} ("* | *"(${entry#*=} "*) matched=$((matched + 1)) ;; *) missing="$missing $entry" ;; esac
   done
   if [ "$total" = 0 ]; then
     missing=unknown
@@ -194,8 +194,10 @@ count_members() {
   elif [ "${found:=0}" -gt "$total" ]; then
     raise_doubt "compared $found members, but the plan has $total. Check that this is not the old cluster."
   else
-    echo "Compared $found of $total planned members." >&2
-    [ "$found" = "$total" ] || raise_doubt "missing from the comparison:$missing. Finish their steps, or run etcd-monitor diagnose there."
+    [ "$matched" -le "$found" ] || matched=$found # One member has the name of one entry and the address of another.
+    echo "Compared $matched of $total planned members." >&2
+    [ "$matched" = "$found" ] || raise_doubt 'the cluster has members that are not in the plan. Check that this is not the old cluster.'
+    [ "$matched" = "$total" ] || raise_doubt "missing from the comparison:$missing. Finish their steps, or run etcd-monitor diagnose there."
   fi
 }
 

@@ -264,3 +264,21 @@ func TestPeersInSettingsDemandConfirmationOnlyWithLeader(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyPlannedMembersCountAsCompared(t *testing.T) {
+	for checked, want := range map[string]int{
+		"2 of 2 voting members: a (http://a:1), b (http://b:1)": 2,
+		"2 of 2 voting members: a (http://x:1), y (http://b:1)": 2,
+		"2 of 2 voting members: a (http://a:1), y (http://y:1)": 1,
+		"2 of 2 voting members: x (http://x:1), y (http://y:1)": 0,
+		"1 of 2 voting members: a (http://b:1)":                 1,
+	} {
+		comparison := "comparison=" + quoted(`"Checked `+checked+`."`)
+		step := Script("export usable=yes planned=a=http://a:1,b=http://b:1 "+comparison, "count_members", `[ "$usable" = yes ]`)[0]
+
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", step).CombinedOutput()
+		if !strings.Contains(string(out), fmt.Sprintf("Compared %d of 2", want)) || (err == nil) != (want == 2) {
+			t.Errorf("%s: %v\n%s", checked, err, out)
+		}
+	}
+}

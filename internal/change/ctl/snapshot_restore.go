@@ -73,7 +73,10 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	// A script written for etcdutl would assume that the restore has happened. It may discard stdout, and the
 	// exit code must stay 0 for compatibility, so warn on stderr. The warning is a shell comment in case both
 	// streams are piped to a shell.
-	defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
+	if !s.out.given { // etcdutl has no such flag.
+		defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. "+
+			"Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
+	}
 
 	if s.target.output == "json" {
 		commands, err := r.Commands()

@@ -67,6 +67,9 @@ func TestOutWritesThePrintedBlocksOnEveryPlatform(t *testing.T) {
 		if code != cli.ExitOK || strings.Count(overview+errs, "\n") > 30 {
 			t.Fatalf("%s: exit code %d\n%s%s", name, code, overview, errs)
 		}
+		if strings.Contains(errs, "printed commands") || !strings.Contains(overview, "Nothing was restored") {
+			t.Errorf("%s: the overview is wrong about what to do next:\n%s%s", name, overview, errs)
+		}
 		if strings.Contains(overview, "and the API server") != strings.Contains(printed, "kube-apiserver.yaml") {
 			t.Errorf("%s: the outline is wrong about the API server:\n%s", name, overview)
 		}

@@ -69,7 +69,7 @@ var quorumDrills = []Drill{{
 		s.Machine(2).KillAndWipe()
 		s.Machine(3).KillAndWipe()
 
-		carryOut(s, s.Machine(1).Follow(fromSurvivor))
+		carryOut(s, s.Machine(1).printPlan(fromSurvivor))
 		s.AwaitRecovery(3)
 	},
 }, {
@@ -92,7 +92,7 @@ var quorumDrills = []Drill{{
 		s.Machine(2).KillAndWipe()
 		s.Machine(3).KillAndWipe()
 
-		carryOut(s, m1.Follow(fromDataDir))
+		carryOut(s, m1.printPlan(fromDataDir))
 		s.AwaitRecovery(3)
 	},
 }, {
@@ -104,7 +104,7 @@ var quorumDrills = []Drill{{
 		m1.Run("etcdctl member add m2 --peer-urls=http://" + freeport.For(s.T))
 		s.RequireOutput(m1.Diagnose("EtcdQuorumLost"), "cannot be removed without one")
 
-		carryOut(s, m1.Follow(fromSurvivor))
+		carryOut(s, m1.printPlan(fromSurvivor))
 		s.AwaitRecovery(1)
 	},
 }, {
@@ -117,7 +117,7 @@ var quorumDrills = []Drill{{
 		m1.Crash()
 		m1.Run("LC_ALL=C sed -i s/intact-value/broken-value/ /var/lib/etcd/member/wal/*.wal")
 
-		printed := m1.Follow(fromDataDir)
+		printed := m1.printPlan(fromDataDir)
 		s.RequireOutput(printed, "crc mismatch")
 		carryOut(s, printed)
 		s.AwaitRecovery(1)
@@ -132,7 +132,7 @@ var quorumDrills = []Drill{{
 		m1.Run("etcdctl snapshot save snapshot.db")
 		m1.KillAndWipe()
 
-		carryOut(s, m1.Follow(fromBackup))
+		carryOut(s, m1.printPlan(fromBackup))
 		s.AwaitRecovery(1)
 	},
 }, {
@@ -142,7 +142,7 @@ var quorumDrills = []Drill{{
 		s.Machine(1).Run("etcd-monitor ctl snapshot save snapshot.db")
 		s.MoveToNewMachines()
 
-		carryOut(s, s.Machine(1).Follow(elsewhere))
+		carryOut(s, s.Machine(1).printPlan(elsewhere))
 		s.AwaitRecovery(3)
 	},
 }, {
@@ -307,7 +307,7 @@ func recoverFromDataDir(s *Site) {
 	printed := s.Machine(1).Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
 	s.RequireOutput(printed, " member add m2 ")
 
-	carryOut(s, s.Machine(1).Follow(fromDataDir))
+	carryOut(s, s.Machine(1).printPlan(fromDataDir))
 	s.AwaitRecovery(3)
 }
 
@@ -331,6 +331,18 @@ func originOf(s *Site, printed string) *Machine {
 		return s.Machine(int(named[1][0] - '0'))
 	}
 	return s.Machine(1)
+}
+
+// printPlan follows a section of the runbook. It then repeats it without --out, and returns the blocks to paste.
+func (m *Machine) printPlan(section string) string {
+	m.site.T.Helper()
+	m.site.RequireOutput(m.Follow(section), "sudo sh plan/")
+
+	commands := m.site.Commands(section)
+	for i, command := range commands {
+		commands[i] = strings.Replace(command, " --out=plan", "", 1)
+	}
+	return m.Run(commands...)
 }
 
 // carryOut runs the steps that `repair quorum` or `snapshot restore` has printed, each on the
