@@ -51,10 +51,10 @@ var additionalGroups = []string{
 }
 
 // maxAppliedSize is the maximum size of a PrometheusRule object as JSON, in bytes. kubectl apply stores that
-// JSON in an annotation, and Kubernetes limits annotations to 256 KiB (TotalAnnotationSizeLimitB). A twelfth
+// JSON in an annotation, and Kubernetes limits annotations to 256 KiB (TotalAnnotationSizeLimitB). A sixteenth
 // of that is left for the user's changes. Rules that fitted in one object in an earlier release must continue
 // to fit.
-const maxAppliedSize = maxAnnotationsSize * 11 / 12
+const maxAppliedSize = maxAnnotationsSize * 15 / 16
 
 const maxAnnotationsSize = 262144
 
