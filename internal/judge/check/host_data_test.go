@@ -121,7 +121,6 @@ var dataCases = hostCases{
 }
 
 var (
-	legacyReplay    = stored(func(d *host.Stored) { d.Replay = &host.Replay{LegacyEntries: true} })
 	dataOf35        = stored(func(d *host.Stored) { d.Version = "3.5.0" })
 	damagedDatabase = stored(func(d *host.Stored) { d.DatabaseDamage = "it is cut off" })
 	damagedLog      = stored(func(d *host.Stored) { d.LogDamage = "a checksum is wrong" })
@@ -129,6 +128,11 @@ var (
 )
 
 func stored(change func(*host.Stored)) hostChange { return func(s *scene) { change(&s.Data.Stored.V) } }
+
+func legacyReplay(s *scene) {
+	s.Site.DataDir = "/var/lib/etcd"
+	s.Data.Stored.V.Replay = &host.Replay{LegacyEntries: true}
+}
 
 func free(bytes int64) hostChange { return func(s *scene) { s.Data.Disk.V.Free = bytes } }
 
