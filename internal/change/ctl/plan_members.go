@@ -27,8 +27,8 @@ type plannedMembers struct {
 	origin string // a noun phrase, such as "the backup"
 	// survivor is the name of the member that --initial-cluster must include, if any.
 	survivor string
-	// keepsCluster is true if the plan only repairs members, which does no harm at any address.
-	keepsCluster bool
+	// fromOwnData is true if members start with their own data. They do so at any address, so the plan is not refused.
+	fromOwnData bool
 }
 
 // checkMembers returns the lines about the members for a plan's outline. With --local, it returns an error if the
@@ -51,7 +51,7 @@ func (t *target) checkMembers(ctx context.Context, planned plannedMembers) (note
 	}
 
 	likely := "--initial-cluster=" + display.ShellQuote(snapshot.InitialCluster(fit.likelyMembers(planned.survivor)))
-	if fatal && t.local && !planned.keepsCluster {
+	if fatal && t.local && !planned.fromOwnData {
 		return nil, fmt.Errorf("%s: %s lists %s. Repeat the command with all members of the new cluster, probably %s",
 			problem, planned.origin, display.ShellQuote(listed), likely)
 	}

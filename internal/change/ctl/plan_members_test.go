@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -64,6 +66,31 @@ func TestPlannedMembersAreComparedWithHost(t *testing.T) {
 		}
 		if likely := snapshot.InitialCluster(fit.likelyMembers("")); c.refuses && likely != expand(three) {
 			t.Errorf("%s: the likely members are %s", name, likely)
+		}
+	}
+}
+
+// A survivor forms its cluster at any address, so that recovery must need no further flag.
+func TestMovedMemberStopsOnlyARestore(t *testing.T) {
+	const moved = "a=http://192.0.2.1:2380,b=http://192.0.2.2:2380"
+	own := &host.Member{Settings: host.NewSettings([]host.Word{
+		{Text: "--name=a"},
+		{Text: "--listen-peer-urls=http://192.0.2.1:2380"},
+		{Text: "--initial-advertise-peer-urls=http://192.0.2.1:2380"},
+		{Text: "--initial-cluster=" + moved},
+	}, nil)}
+	voters, err := parseInitialCluster("a=http://192.0.2.7:2380,b=http://192.0.2.8:2380")
+	etcdtest.OK(t, err)
+
+	for _, r := range []recovery.Recovery{{Founder: "a"}, {Restore: &recovery.Restore{}}} {
+		r.Voters, r.VotersFrom = voters, &recovery.Source{}
+		restores := r.Restore != nil
+		q := repairQuorum{target: &target{local: true, ownMember: own}}
+		q.checkMembers(t.Context(), platform.Site{}, &r)
+
+		said := strings.Join(append(q.notes, r.Refusals...), "\n")
+		if refused := len(r.Refusals) > 0; refused != restores || !strings.Contains(said, moved) {
+			t.Errorf("restore: %v, refused: %v\n%s", restores, refused, said)
 		}
 	}
 }

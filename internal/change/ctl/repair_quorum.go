@@ -156,7 +156,7 @@ func (q *repairQuorum) checkMembers(ctx context.Context, site platform.Site, r *
 	}
 
 	notes, err := q.target.checkMembers(ctx, plannedMembers{
-		list: r.Voters, origin: r.VotersFrom.String(), survivor: r.Founder, keepsCluster: r.Founder == "" && r.Restore == nil,
+		list: r.Voters, origin: r.VotersFrom.String(), survivor: r.Founder, fromOwnData: r.Restore == nil,
 	})
 	if err != nil {
 		r.Refusals = append(r.Refusals, err.Error())
