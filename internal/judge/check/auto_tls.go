@@ -26,7 +26,7 @@ func renewAutoTLS(s *Situation, f Finding) []display.Step {
 		onHostPhrase(f.certMember) + ", while the other members are healthy:"
 	return []display.Step{s.useSite().Do(text, func(site platform.Site) []string {
 		remove := "rm " + display.ShellQuote(site.Data()+"/fixtures/"+side+"/cert.pem")
-		return slices.Concat([]string{remove}, site.Restart())
+		return platform.Script(slices.Concat([]string{remove}, site.Restart())...)
 	})}
 }
 
