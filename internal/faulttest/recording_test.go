@@ -2,7 +2,6 @@ package faulttest
 
 import (
 	"bytes"
-	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"flag"
@@ -61,13 +60,6 @@ func metricsOfRules(t *testing.T) []string {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return strings.Contains(name, ":") })
 }
 
-// newerThanRecordings has the metrics that the recorded exporter did not have, with the members' metrics that they
-// copy. Until make faults-record is run again, only the native rules on that subject are replayed.
-var newerThanRecordings = map[string]string{
-	"etcd_monitor_member_request_duration_seconds":        "etcd_server_request_duration_seconds",
-	"etcd_monitor_member_request_duration_seconds_bucket": "etcd_server_request_duration_seconds_bucket",
-}
-
 // A rule would be silent in every replay if the recordings lacked its input.
 func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 	text, err := os.ReadFile(metricsFile)
@@ -75,11 +67,7 @@ func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 
 	kept := strings.Fields(string(text))
 	for _, name := range metricsOfRules(t) {
-		original, isNewer := newerThanRecordings[name]
-		switch {
-		case isNewer && slices.Contains(kept, name):
-			t.Errorf("%s has been recorded: remove it from newerThanRecordings", name)
-		case !slices.Contains(kept, cmp.Or(original, name)):
+		if !slices.Contains(kept, name) {
 			t.Errorf("%s was not kept: run make faults-record", name)
 		}
 	}
