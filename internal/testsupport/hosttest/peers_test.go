@@ -182,7 +182,7 @@ func TestPlansAreCheckedAgainstHostSettings(t *testing.T) {
 	likely := " --initial-cluster=b=https://" + Address + ":3380,c=https://" + Address + ":4380,node-a=https://" + Address + ":2380"
 	m.expect(restore, 1, likely, "!systemctl")
 	m.expect(restore+likely, 0, "systemctl stop")
-	m.expect(repair, 1, likely, "!systemctl")
+	m.expect(repair, 0, "Warning: no planned member", likely, "Warning: A working majority")
 	m.expect(diagnose, 4, "A working majority")
 
 	plan := m.expect(repair+likely, 0, "Warning: A working majority")
