@@ -109,7 +109,7 @@ func (t Truth) allows(f check.Finding) bool {
 		return t.SlowLogin || t.RealTime || t.hasCondition("", notVoting|SlowDisk)
 	case check.WALFsyncSlow, check.BackendCommitSlow, check.DiskWasSlow, check.SlowDisk:
 		return t.hasCondition(f.Member, SlowDisk)
-	case check.MemberStalled, check.MemberStallsRepeatedly, check.ReadsSlow:
+	case check.MemberStalled, check.MemberStallsRepeatedly, check.ReadsSlow, check.WritesSlow:
 		return t.hasCondition("", notVoting|SlowDisk)
 	case check.ShortOfCPU:
 		return t.RealTime
