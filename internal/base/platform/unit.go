@@ -42,8 +42,9 @@ func (s Site) forceUnit() []string {
 		`[ -n "$unit" ] && mkdir -p "${drop_in%/*}" || return 1`,
 		"echo "+variable+`=true >"${drop_in:?}.env" || return 1`,
 		`printf '[Service]\nEnvironmentFile=-%s\n' "$drop_in.env" >"${drop_in:?}.conf" && systemctl daemon-reload`)
+	remove := display.Function("remove_drop_in", `rm -f "${drop_in:?}.env" "$drop_in.conf"`)
 
 	force := "add_drop_in || systemctl set-environment " + variable + "=true"
-	undo := `rm -f "$drop_in.env" "$drop_in.conf" && systemctl unset-environment ` + variable + " && systemctl daemon-reload"
-	return append(locate, add, withCleanup(undo, force, s.StartAndWait()[0]))
+	undo := "remove_drop_in && systemctl unset-environment " + variable + " && systemctl daemon-reload"
+	return append(locate, add, remove, withCleanup(undo, force, s.StartAndWait()[0]))
 }
