@@ -60,7 +60,8 @@ var kopsRestore = procedure{
 		on: "every control-plane node", does: "restarts etcd-manager, which replaces the data", separate: true, unguarded: true,
 		text: "stop etcd-manager's containers, which restart and restore the backups. " +
 			"Afterwards, delete the keys of former API servers under /registry/masterleases/.",
-		commands: []string{"crictl ps -q --name etcd-manager | xargs crictl stop"},
+		// The first command fails on a node without such a container.
+		commands: []string{"crictl ps -q --name etcd-manager | grep .", "crictl ps -q --name etcd-manager | xargs -r crictl stop"},
 	}},
 }
 
