@@ -10,6 +10,7 @@ import (
 
 // systemctl stands in for systemd, for a member with a file of variables or a configuration file.
 const systemctl = `#!/bin/bash
+[ $1 != daemon-reload ] || exit 0 # It reads the unit at every start.
 unit=/etc/systemd/system/${!#}; unit=${unit%.service}.service
 [ -e $unit ] || exit 5
 case $1 in
