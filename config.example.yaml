@@ -86,6 +86,10 @@ api:
   port: 8080
   # Externally reachable URL; its path becomes the prefix of all routes.
   #external_url: https://monitor.example.com/etcd
+  # Path at which the metrics are served.
+  telemetry_path: /metrics
+  # Omit the metrics about the exporter's own process (go_* and process_*).
+  disable_exporter_metrics: false
   # Allow API requests that modify a cluster or put load on it, such as benchmarks.
   enable_admin: false
   # Serve profiles of etcd-monitor itself at /debug/pprof/, to admins.

@@ -58,7 +58,7 @@ func document() string {
 		}
 		writeFamilies(&b, r.families)
 	}
-	b.WriteString("### The exporter\n\nThese metrics describe the exporter itself, as do `go_*` and `process_*`. They are not part of any collector. The storage and remedy metrics are present only if the corresponding feature is enabled.\n\n")
+	b.WriteString("### The exporter\n\nThese metrics describe the exporter itself, and are not part of any collector. The same goes for `go_*` and `process_*`, which `--web.disable-exporter-metrics` omits. The storage and remedy metrics are present only if the corresponding feature is enabled.\n\n")
 	writeFamilies(&b, selfFamilies)
 	b.WriteString("## Label values\n\n")
 	for _, l := range labelTables() {

@@ -40,6 +40,9 @@ type Options struct {
 	// Site sets the name of the cluster label and the extra labels to put on every series. The zero
 	// value uses the defaults.
 	Site promql.Site
+	// NoProcessMetrics omits go_* and process_*. The exporter's other metrics about itself remain, because
+	// alerts read them.
+	NoProcessMetrics bool
 }
 
 // Exporter converts cluster snapshots (fleet.View) into metric families. It is safe for concurrent use.
@@ -78,12 +81,10 @@ func New(o Options) (*Exporter, error) {
 	e.ShowProbes(true)
 	e.log = cmp.Or(e.log, slog.New(slog.DiscardHandler))
 
-	e.selfRegistry.MustRegister(
-		collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		version.NewCollector("etcd_monitor"),
-		e.reloadOK, e.reloadTime,
-	)
+	e.selfRegistry.MustRegister(version.NewCollector("etcd_monitor"), e.reloadOK, e.reloadTime)
+	if !o.NoProcessMetrics {
+		e.selfRegistry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	}
 	e.notifications = newNotifications(e.selfRegistry)
 	return e, nil
 }

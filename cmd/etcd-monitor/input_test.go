@@ -35,7 +35,7 @@ var flagSamples = map[string]string{
 
 	"prometheus.cluster-label": "a", "prometheus.keep-labels": "a", "prometheus.etcd-selector": `job="a"`,
 	"native-limit.db-quota-ratio-warning": "0.5", "native-limit.db-quota-ratio-critical": "0.9", "native-limit.keys-fall-ratio": "0.2",
-	"native-limit.wal-fsync-p99-seconds-warning": "0.2", "prometheus.helper-alerts": "watchdog",
+	"native-limit.wal-fsync-p99-seconds-warning": "0.2", "prometheus.helper-alerts": "watchdog", "web.telemetry-path": "/a",
 }
 
 // sampleOf returns a flag with a value other than its default.

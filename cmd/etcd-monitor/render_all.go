@@ -27,7 +27,7 @@ type renderAll struct {
 func addRenderAll(render *kingpin.CmdClause, runbooks *string) command {
 	cmd := render.Command("all", "Write everything a site needs: the scrape job, rules, Alertmanager configuration, dashboards, "+
 		"and a filter for the series they use. Then print what to add to an existing Prometheus and Alertmanager.")
-	r := &renderAll{settings: addOfflineSettings(cmd, "prometheus", "api.external_url"), rules: addRuleFlags(cmd, runbooks)}
+	r := &renderAll{settings: addOfflineSettings(cmd, "prometheus", "api.external_url", "api.telemetry_path"), rules: addRuleFlags(cmd, runbooks)}
 	cmd.Flag("out", "Write to this directory, which is created if it does not exist. Required.").
 		PlaceHolder("DIR").NoEnvar().StringVar(&r.out)
 	addSecretsDir(cmd, &r.secretsDir)

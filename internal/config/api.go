@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -18,6 +19,14 @@ type API struct {
 	CORS          CORS
 	// MaxBenchmarkOps is the maximum number of operations of a benchmark started by the API.
 	MaxBenchmarkOps int64
+
+	TelemetryPath    string `key:"telemetry_path"`           // without the route prefix; "" means DefaultTelemetryPath
+	NoProcessMetrics bool   `key:"disable_exporter_metrics"` // omit go_* and process_*
+}
+
+// MetricsPath returns the path at which the metrics are served, without the route prefix.
+func (a API) MetricsPath() string {
+	return cmp.Or(a.TelemetryPath, DefaultTelemetryPath)
 }
 
 // CORS configures cross-origin requests.

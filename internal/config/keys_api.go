@@ -13,6 +13,16 @@ var apiKeys = []key{
 		doc: "URL at which etcd-monitor is externally reachable. Its path becomes the prefix of all routes.",
 	},
 	{
+		path: "api.telemetry_path", kind: kindText, def: DefaultTelemetryPath, needsRestart: true, check: checkTelemetryPath,
+		flag: "web.telemetry-path", precondition: requireTrue("features.prometheus_export"),
+		doc: "Path at which the metrics are served, after any prefix from `api.external_url`. It must not belong to another route.",
+	},
+	{
+		path: "api.disable_exporter_metrics", kind: kindBool, def: "false", needsRestart: true,
+		flag: "web.disable-exporter-metrics", precondition: requireTrue("features.prometheus_export"),
+		doc: "Omit the metrics about the exporter's own process (`go_*` and `process_*`). No alert or dashboard needs them.",
+	},
+	{
 		path: "api.enable_admin", kind: kindBool, def: "false", needsRestart: true, flag: "web.enable-admin-api",
 		doc: "Allow API requests that modify a cluster or put load on it, such as benchmarks. " +
 			"The user must have the `operator` role in `api.auth.bindings`, and the cluster must have an `operations` section.",

@@ -51,6 +51,7 @@ var samples = map[string]sample{
 	"api.port":                               {"1 | 65535", "0 | 65536 | -1", "is not between 1 and 65535"},
 	"api.host":                               {"127.0.0.1 | '::1' | localhost | a.example | ''", "'[::1]' | '127.0.0.1:80' | http://a | a b | '12' | 256.1.1.1", "is not a host"},
 	"api.external_url":                       {"http://a | https://a.example:8443/etcd/ | http://a/é/ü | ''", "a.example | ftp://a | 'http://u:p@a' | 'http://a/?x=1' | 'http://a#x' | /etcd | http://a/b c | 'http://a/{b' | http://a/b%20c | http://a/b%2Fc | http://a//b | http://a/../b | http://a/b/. | 'http://a:65536'", ""},
+	"api.telemetry_path":                     {"/metrics | /-/metrics | /debug/metrics | /apis | /v1.0/my_stats", "'' | metrics | / | // | /a/ | /a/../sd | /a b | '/{a}' | '/a?b' | /%73d | /é | /api/v2 | /health", "a path like /metrics"},
 	"api.timeout":                            {"30s", "999ms | 61m", "than"},
 	"api.max_concurrent":                     {"256", "0 | 100001", "is not between"},
 	"api.rate_limit.requests_per_minute":     {"1", "0 | 1000001", "is not between"},

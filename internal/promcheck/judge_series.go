@@ -153,7 +153,7 @@ func (j *judgement) judgeInoperativeAlerts(c *scrapedCluster, v Cluster) {
 		f.Text = obstacle.text + " " + f.Text
 		f.Advice = obstacle.advice + " Then repeat this check."
 	case c.set.name == rules.Exporter:
-		f.Advice += " If the exporter's /metrics lacks them too, the exporter may be an older version or have a collector disabled." +
+		f.Advice += " If the exporter does not serve them either, it may be an older version or have a collector disabled." +
 			" Otherwise, `etcd-monitor diagnose` shows the reason."
 	}
 	j.addFinding(f, c.String())

@@ -142,7 +142,9 @@ func Check(o Options) error {
 // assemble creates and wires together all components except the HTTP server.
 func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	probes := collector.NewProbes()
-	exporter, err := collector.New(collector.Options{Collectors: o.Collectors, Probes: probes, Logger: o.Logger, Site: naming.Site})
+	exporter, err := collector.New(collector.Options{
+		Collectors: o.Collectors, Probes: probes, Logger: o.Logger, Site: naming.Site, NoProcessMetrics: o.API.NoProcessMetrics,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +191,9 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	a.remedies.Audit = a.auditor.Kept().Add
 
 	o.Web.Refused, o.Web.Wrap = a.auditor.Refused, api.UniformErrors(o.Prefix, o.Logger)
-	o.Web.Open, o.Web.PriorityPaths, o.Web.AllowUnknownHost = api.UnauthenticatedPaths(o.Prefix), api.ScrapeAndHealthPaths(o.Prefix), api.ExemptFromHostCheck(o.Prefix)
+	o.Web.Open = api.UnauthenticatedPaths(o.Prefix)
+	o.Web.PriorityPaths = api.ScrapeAndHealthPaths(o.Prefix, o.API.MetricsPath())
+	o.Web.AllowUnknownHost = api.ExemptFromHostCheck(o.Prefix, o.API.MetricsPath())
 	o.Web.Authenticator = httpserver.NewAuthenticator(o.Identity, o.Prefix, o.Logger)
 	if o.ExternalURL != nil {
 		o.Web.Hosts = append(o.Web.Hosts, o.ExternalURL.Hostname())

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	_ "embed"
 	"net/http"
 	"runtime"
@@ -17,7 +18,9 @@ var openAPI []byte
 
 // serveOpenAPI serves the OpenAPI description, from which clients can be generated.
 func (a *api) serveOpenAPI(*apiRequest) (any, error) {
-	return typedBody{contentType: "application/yaml", body: openAPI}, nil
+	key := func(path string) []byte { return []byte("\n  " + path + ":") }
+	body := bytes.Replace(openAPI, key(config.DefaultTelemetryPath), key(a.Settings.MetricsPath()), 1)
+	return typedBody{contentType: "application/yaml", body: body}, nil
 }
 
 // health reports the health of this process, not of the clusters, because restarting etcd-monitor does not

@@ -10,7 +10,7 @@ import (
 // TestOnlyListedReadsAreExemptFromHostCheck tests which requests may have an unknown host name, below a prefix.
 func TestOnlyListedReadsAreExemptFromHostCheck(t *testing.T) {
 	t.Parallel()
-	accepted := ExemptFromHostCheck("/etcd")
+	accepted := ExemptFromHostCheck("/etcd", "/metrics")
 	for request, want := range map[string]bool{
 		"GET /etcd/": true, "GET /etcd/metrics": true, "HEAD /etcd/-/healthy": true, "GET /etcd/sd": true, "GET /etcd/proxy?cluster=a&member=b": true,
 		"GET /etcd/probe?target=a": true, "GET /etcd/-/ready": true, "GET /etcd/dashboards/fleet.json": true, "GET /etcd/static/page.css": true,

@@ -115,22 +115,25 @@ func newAPI(o Options) *api {
 func UnauthenticatedPaths(prefix string) []string {
 	var paths []string
 	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
-		paths = append(paths, prefix+path, path)
+		paths = append(paths, prefix+path)
+		if !strings.HasPrefix(path, prefix+"/") { // Under the prefix, the same path could lead to the metrics.
+			paths = append(paths, path)
+		}
 	}
-	return slices.Compact(paths)
+	return paths
 }
 
 // ScrapeAndHealthPaths returns the paths that scrapes and health checks need.
-func ScrapeAndHealthPaths(prefix string) []string {
-	return append(UnauthenticatedPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
+func ScrapeAndHealthPaths(prefix, metricsPath string) []string {
+	return append(UnauthenticatedPaths(prefix), prefix+metricsPath, prefix+"/probe", prefix+"/sd", prefix+"/proxy")
 }
 
 // ExemptFromHostCheck returns a function that reports whether a request is exempt from the Host header check
 // on a loopback listener. Reads of the scrape, discovery and health routes, the dashboards, and the start
 // page with its files are exempt, because programs fetch them through proxies that forward their own host
 // name. All other routes are protected against DNS rebinding.
-func ExemptFromHostCheck(prefix string) func(*http.Request) bool {
-	paths := []string{"/", "/metrics", "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
+func ExemptFromHostCheck(prefix, metricsPath string) func(*http.Request) bool {
+	paths := []string{"/", metricsPath, "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
 	return func(r *http.Request) bool {
 		path := strings.TrimPrefix(r.URL.Path, prefix)
 		return isReadOnly(r.Method) && (slices.Contains(paths, path) || strings.HasPrefix(path, "/dashboards/") || strings.HasPrefix(path, "/static/"))
@@ -213,14 +216,14 @@ func (a *api) routes() []route {
 func (a *api) exportRoutes() []route {
 	if a.NoExport {
 		var table []route
-		for _, path := range []string{"/metrics", "/probe", "/sd", "/proxy"} {
+		for _, path := range []string{a.Settings.MetricsPath(), "/probe", "/sd", "/proxy"} {
 			table = append(table, route{pattern: "GET " + path, handler: http.HandlerFunc(serveExportDisabled)})
 		}
 		return table
 	}
 	scrapes := &parameterLogger{log: a.Logger}
 	return []route{
-		{pattern: "GET /metrics", handler: scrapes.logUnknown(a.Exporter.Handler(collector.HandlerOptions{
+		{pattern: "GET " + a.Settings.MetricsPath(), handler: scrapes.logUnknown(a.Exporter.Handler(collector.HandlerOptions{
 			Source: a.Fleet.Views, Cap: a.ScrapeCap, Logger: a.Logger,
 		}), "name[]")},
 		{pattern: "GET /probe", handler: scrapes.logUnknown(http.HandlerFunc(a.probe), "target", "cluster", "name[]")},

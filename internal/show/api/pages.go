@@ -25,6 +25,7 @@ func (a *api) pageRoutes() (table []route) {
 		MayChange: func(r *http.Request, cluster string) bool { return a.requireOperatorOn(rightsOf(r), cluster) == nil },
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).canReadAll },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
+		MetricsLink: strings.TrimPrefix(a.Settings.MetricsPath(), "/"),
 	}
 
 	page.Routes(o, func(path string, serve func(http.ResponseWriter, *http.Request) error) {

@@ -170,6 +170,12 @@ fsGroup: {{ $user }}
 {{- toYaml $config }}
 {{- end }}
 
+{{/* The path at which the pods serve their metrics. A flag overrides the configuration. */}}
+{{- define "etcd-monitor.metricsPath" -}}
+{{- $argument := join " " .Values.extraArgs | regexFind "--web[.]telemetry-path=[^ ]+" }}
+{{- trimPrefix "--web.telemetry-path=" $argument | default (.Values.config.api).telemetry_path | default "/metrics" }}
+{{- end }}
+
 {{/* "yes" if only logged-in users may read, which includes Prometheus. */}}
 {{- define "etcd-monitor.login" -}}
 {{- if ne (dig "api" "auth" "reading" "everybody" .Values.config) "everybody" }}yes{{ end }}

@@ -22,6 +22,10 @@ spec:
       {{- include "etcd-monitor.selector" . | nindent 6 }}
   endpoints:
     - port: http
+      {{- $path := include "etcd-monitor.metricsPath" . }}
+      {{- if and (ne $path "/metrics") (not $endpoint.path) }}
+      path: {{ toYaml $path }}
+      {{- end }}
       interval: {{ .Values.prometheusOperator.interval }}
       {{- /* The scrape timeout must not exceed the interval. */}}
       {{- if not (regexMatch "^([0-9]|[0-9]+m)s$" .Values.prometheusOperator.interval) }}

@@ -85,8 +85,10 @@ type Options struct {
 	Operations func(cluster string) []ops.Job     // recent operations, newest first
 	Remedies   func(cluster string) remedy.Report // state of the remediation policies
 	Findings   func(*fleet.View) []check.Finding  // the cluster's findings, with their steps
-	// Metrics reports whether the user may read /metrics.
+	// Metrics reports whether the user may read the metrics.
 	Metrics func(r *http.Request) bool
+	// MetricsLink is the path of the metrics, relative to the start page.
+	MetricsLink string
 	// MayChange reports whether the user may start and cancel benchmarks and operations.
 	MayChange func(r *http.Request, cluster string) bool
 }
