@@ -119,12 +119,8 @@ func (j *Jobs) prune() {
 	}
 }
 
-// Start runs a planned job in the background and returns immediately.
-func (j *Jobs) Start(c config.Cluster, id, by string) (Job, error) {
-	return j.StartThen(c, id, by, nil)
-}
-
-// StartThen is like Start, but also calls onDone with the operation's error, or nil, when the job finishes.
+// StartThen runs a planned job in the background and returns immediately. When the job finishes, it calls
+// onDone, if there is one, with the operation's error or nil.
 func (j *Jobs) StartThen(c config.Cluster, id, by string, onDone func(error)) (Job, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -226,9 +226,9 @@ func testJobs(t *testing.T, ours *Cluster) {
 	c.Operations.Enabled = true
 	job, err := j.Plan(t.Context(), c, "carol", Defragment{})
 	etcdtest.OK(t, err)
-	_, err = j.Start(c, job.ID, "carol")
+	_, err = j.StartThen(c, job.ID, "carol", nil)
 	etcdtest.OK(t, err)
-	if _, err := j.Start(c, job.ID, "carol"); !errors.Is(err, ErrAlreadyStarted) {
+	if _, err := j.StartThen(c, job.ID, "carol", nil); !errors.Is(err, ErrAlreadyStarted) {
 		t.Errorf("a second start: %v", err)
 	}
 	etcdtest.Eventually(t, time.Minute, "the operation has ended", func() bool { return j.List()[0].State != Running })

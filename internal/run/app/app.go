@@ -188,7 +188,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 		changes = cmp.Or(o.AuditLogger, o.Logger)
 	}
 	a.auditor = api.NewAuditor(changes, stored.records)
-	a.remedies.Audit = a.auditor.Kept().Add
+	a.remedies.Audit = a.auditor.Ended
 
 	o.Web.Refused, o.Web.Wrap = a.auditor.Refused, api.UniformErrors(o.Prefix, o.Logger)
 	o.Web.Open = api.UnauthenticatedPaths(o.Prefix)

@@ -113,7 +113,7 @@ func (bothChanged) Plan(_ context.Context, c config.Cluster, by string, o ops.Op
 	return job, nil
 }
 
-func (bothChanged) Start(c config.Cluster, id, by string) (ops.Job, error) {
+func (bothChanged) StartThen(c config.Cluster, id, by string, _ func(error)) (ops.Job, error) {
 	job := changing(c.Name)
 	job.ID, job.By = id, by
 	return job, nil

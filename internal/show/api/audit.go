@@ -5,10 +5,12 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -46,6 +48,9 @@ func (a *Auditor) Refused(r *http.Request, e *httpserver.Error) {
 	c.Outcome, c.Status, c.Reason = outcomeOf(e.Status), e.Status, e.Message
 	a.record(r.Context(), c)
 }
+
+// Ended records the result of a change that ran in the background.
+func (a *Auditor) Ended(c store.Change) { a.record(context.Background(), &c) }
 
 func (a *Auditor) record(ctx context.Context, c *store.Change) {
 	a.changes.Add(*c)
@@ -96,6 +101,39 @@ func (a *api) audited(pattern string, next http.Handler) http.Handler {
 		}()
 		next.ServeHTTP(answer, r.WithContext(context.WithValue(r.Context(), auditRecordKey{}, c)))
 	})
+}
+
+// resultAuditor returns a function that records how the job that r starts has ended. The entry for the request
+// itself says only that the job was accepted.
+func (a *api) resultAuditor(w http.ResponseWriter, r *http.Request, job *ops.Job) func(error) {
+	c := newAuditRecord(r, job.Plan.Operation)
+	c.Cluster, c.Reason, c.Request = job.Cluster, describeJob(job), w.Header().Get(requestIDHeader)
+
+	return func(err error) {
+		c.Time, c.Outcome = time.Now().UTC(), store.Done
+		if err != nil {
+			c.Outcome = store.Failed
+			c.Reason += ": " + ops.FailureMessage(err)
+		}
+		a.Auditor.Ended(*c)
+	}
+}
+
+// describeJob returns the operation, the ID and the members of a job. The audit log outlives the job, so the
+// ID alone would not do.
+func describeJob(job *ops.Job) string {
+	var members []string
+	for _, step := range job.Plan.Steps {
+		if step.Member != "" && !slices.Contains(members, step.Member) {
+			members = append(members, step.Member)
+		}
+	}
+
+	text := job.Plan.Operation + " " + job.ID
+	if len(members) > 0 {
+		text += " (" + strings.Join(members, ", ") + ")"
+	}
+	return text
 }
 
 // outcomeOf maps an HTTP status to an audit outcome. A status of 0 means that no response was sent.

@@ -1377,12 +1377,12 @@ components:
         time: {type: string, format: date-time}
         user: {type: string, description: Empty if the caller was not authenticated.}
         auth: {type: string, description: 'How the user authenticated: password, certificate, token, oidc, jwt or introspection.'}
-        action: {type: string, description: Method and route.}
+        action: {type: string, description: 'Method and route, or the name of an operation or remedy that has ended.'}
         cluster: {type: string, description: Empty if the change concerns no cluster.}
         from: {type: string, description: Address of the caller.}
         outcome: {type: string, enum: [done, refused, failed]}
-        status: {type: integer, description: HTTP status of the response.}
-        reason: {type: string, description: 'Why the change was rejected or failed. For a remedy, also the figures before and after.'}
+        status: {type: integer, description: 'HTTP status of the response, or 0 if there is none.'}
+        reason: {type: string, description: 'Why the change was rejected or failed. For an operation, its name, ID and members. For a remedy, also the figures before and after.'}
         request_id: {type: string}
     Error:
       description: The body of every response with status 400 or higher.

@@ -16,8 +16,9 @@ import (
 type Operations interface {
 	// Plan plans an operation for the current state of the cluster.
 	Plan(ctx context.Context, c config.Cluster, by string, o ops.Operation) (ops.Job, error)
-	// Start starts running a plan on a cluster, and returns without waiting for it to finish.
-	Start(c config.Cluster, id, by string) (ops.Job, error)
+	// StartThen starts running a plan on a cluster, and returns without waiting for it to finish. It calls
+	// onDone with the operation's error, or nil, when the operation has ended.
+	StartThen(c config.Cluster, id, by string, onDone func(error)) (ops.Job, error)
 	// List lists the plans and operations, newest first.
 	List() []ops.Job
 	// Cancel stops an operation after its current step. It returns false if the operation is not running.
@@ -57,6 +58,7 @@ func (a *api) planOperation(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return newProblem(http.StatusBadGateway, "cluster_unreachable", "%s", err)
 	}
+	auditRecordOf(r).Reason = describeJob(&job)
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusCreated)
 }
 
@@ -139,7 +141,9 @@ func (a *api) startOperation(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	job, err = a.Operations.Start(c, job.ID, callerName(r))
+
+	auditRecordOf(r).Reason = describeJob(&job)
+	job, err = a.Operations.StartThen(c, job.ID, callerName(r), a.resultAuditor(w, r, &job))
 	switch {
 	case errors.Is(err, ops.ErrNoJob):
 		return errNoOperation
@@ -160,6 +164,7 @@ func (a *api) cancelOperation(w http.ResponseWriter, r *http.Request) error {
 	if !a.Operations.Cancel(job.ID) {
 		return newProblem(http.StatusConflict, "not_running", "the operation is not running")
 	}
+	auditRecordOf(r).Reason = describeJob(&job)
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }

@@ -132,5 +132,6 @@ func (a *api) approveRemedy(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return newProblem(http.StatusConflict, "remedy_refused", "%s", err)
 	}
+	auditRecordOf(r).Reason = describeJob(&job)
 	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusAccepted)
 }

@@ -281,11 +281,11 @@ func (o scopedOperations) Plan(ctx context.Context, c config.Cluster, by string,
 	return ifVisible(o.visible, c.Name, func() (ops.Job, error) { return o.all.Plan(ctx, c, by, what) })
 }
 
-func (o scopedOperations) Start(c config.Cluster, id, by string) (ops.Job, error) {
+func (o scopedOperations) StartThen(c config.Cluster, id, by string, onDone func(error)) (ops.Job, error) {
 	if !o.visible[c.Name] {
 		return ops.Job{}, ops.ErrNoJob
 	}
-	return o.all.Start(c, id, by)
+	return o.all.StartThen(c, id, by, onDone)
 }
 
 func (o scopedOperations) List() []ops.Job {
