@@ -61,6 +61,8 @@ func run(args []string, stdout, stderr io.Writer, unknownVars ...config.Warning)
 type command struct {
 	name string
 	run  cli.Action
+	// writes reports whether the flags make it act like one of commandsThatWrite. It may be nil.
+	writes func() bool
 }
 
 // commandsThatWrite lists the commands that SIGHUP or a closed pipe must not kill half way. The commands serve,
@@ -69,7 +71,9 @@ var commandsThatWrite = []string{"benchmark", "import", "render"}
 
 // execute runs the command, prints its error and returns the exit code.
 func (c command) execute(ctx context.Context, stdout, stderr io.Writer) int {
-	if first, _, _ := strings.Cut(c.name, " "); slices.Contains(commandsThatWrite, first) {
+	first, _, _ := strings.Cut(c.name, " ")
+	writesByFlag := c.writes != nil && c.writes()
+	if writesByFlag || slices.Contains(commandsThatWrite, first) {
 		return cli.RunWithCleanup(ctx, c.runInterruptibly, stdout, stderr)
 	}
 	return cli.Fail(stderr, c.runInterruptibly(ctx, stdout, stderr))

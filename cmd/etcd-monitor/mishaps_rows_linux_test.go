@@ -256,3 +256,7 @@ func benchmarkBegun(c *cell) bool {
 func hasReport(c *cell) bool { return json.Valid([]byte(c.read("report.json"))) }
 
 func hasNewReport(c *cell) bool { return hasReport(c) && c.read("report.json") != earlierOutput }
+
+func configureSlowBenchmark(c *cell) {
+	c.write("monitor.yml", "benchmark: {default: {type: write, total_operations: 80, rate_limit: 100, connections: 1}}\n")
+}

@@ -43,7 +43,7 @@ func addServe(a *kingpin.Application) command {
 	cmd := a.Command("serve", "Monitor clusters and serve metrics, the status page and the API (the default).").Default()
 	f := newServeFlags(cmd)
 	cmd.Flag("run-benchmark", "Run the configured benchmark and exit, like the benchmark command.").NoEnvar().BoolVar(&f.benchmark)
-	return command{name: cmd.FullCommand(), run: f.run}
+	return command{name: cmd.FullCommand(), run: f.run, writes: func() bool { return f.benchmark }}
 }
 
 func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
