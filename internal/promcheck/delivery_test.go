@@ -29,6 +29,7 @@ const (
 time_intervals:
 - {name: night, time_intervals: [{times: [{start_time: "00:00", end_time: "06:00"}]}]}
 - {name: december, time_intervals: [{months: [december]}]}
+- {name: patches, time_intervals: [{days_of_month: ["20"], times: [{start_time: "02:15", end_time: "02:45"}]}]}
 - {name: past, time_intervals: [{years: ["2001"]}]}
 mute_time_intervals: [{name: ever, time_intervals: [{weekdays: ["sunday:saturday"]}]}]
 `
@@ -138,6 +139,7 @@ func TestJudgeRoutes(t *testing.T) {
 
 		{name: "not at night", codes: atTimes, change: routedFirst(page + "mute_time_intervals: [night]}")},
 		{name: "not in December", codes: atTimes, change: routedFirst(page + "mute_time_intervals: [december]}")},
+		{name: "not for half an hour a month", codes: atTimes, change: routedFirst(page + "mute_time_intervals: [patches]}")},
 		{name: "never", codes: nobody, change: routedFirst(page + "active_time_intervals: [past]}")},
 		{name: "warnings by day", change: routedFirst("{matchers: [severity=warning], mute_time_intervals: [night]}")},
 		{
@@ -154,6 +156,18 @@ func TestJudgeRoutes(t *testing.T) {
 		{name: "arriving", change: inTurn(firing, func(f *facts) {
 			f.alertDelivery.value.received = []receivedAlert{{Labels: labels{"alertname": "EtcdA"}}}
 		})},
+	})
+}
+
+// These steps are written as Prometheus 2.42 reports them.
+func TestJudgeRelabellingWithEmptyStrings(t *testing.T) {
+	judgeAll(t, []judgeCase{
+		{name: "regex", change: inTurn(addBilling, relabelled(
+			"{source_labels: [cluster], separator: ;, regex: null, target_label: cluster, replacement: none, action: replace}"))},
+		{name: "separator", codes: "alerts_reach_nobody", change: relabelled(
+			"{source_labels: [origin, severity], regex: nativecritical, replacement: $1, action: drop}")},
+		{name: "replacement", codes: "alerts_alike inhibitions_cross_clusters", change: inTurn(addBilling, relabelled(
+			"{source_labels: [cluster], separator: ;, regex: (.*), target_label: cluster, action: replace}"))},
 	})
 }
 
@@ -200,6 +214,15 @@ func TestJudgeReportsOverbroadInhibitRules(t *testing.T) {
 		{name: "a source that may lack a label", says: "unrelated alerts", change: ofPages},
 		{name: "a source that lacks it", codes: "inhibitions_mute_pages", change: inTurn(ofPages, fires(labels{"alertname": "A"}))},
 		{name: "a source that has it", change: inTurn(ofPages, fires(labels{"alertname": "A", "node": "a"}))},
+		{
+			name:   "pages are on both sides",
+			change: inhibited("[{source_matchers: [severity=critical], target_matchers: [severity=~critical|warning], equal: [cluster]}]"),
+		},
+		{name: "pages mute everything else", codes: others, says: "DEGRADED", change: inhibited("[{source_matchers: [severity=critical]}]")},
+		{
+			name: "only our pages are on both sides", codes: "inhibitions_mute_pages",
+			change: inhibited("[{source_matchers: [severity=critical], target_matchers: [alertname=~Etcd.+], equal: [cluster]}]"),
+		},
 		{name: "pages become warnings", change: relabelled("{source_labels: [severity], regex: critical, target_label: severity, replacement: warning}")},
 		{name: "a warning becomes a page", codes: "inhibitions_mute_pages", change: inTurn(
 			relabelled("{source_labels: [alertname], regex: EtcdMemberDown, target_label: severity, replacement: critical}"),
@@ -243,6 +266,7 @@ func TestJudgeChecksServerVersionsAndIntervals(t *testing.T) {
 			}
 			f.settings = answerOf(parsePromConfig(fmt.Sprintf(`
 global: {evaluation_interval: 1m, label_value_length_limit: %d}
+scrape_config_files: [jobs.yml]
 scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, own)))
 		}
 	}
@@ -263,6 +287,7 @@ scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, ow
 		{name: "short labels", codes: "scrape_limit", change: limited(0, "ours", 189)},
 		{name: "short labels everywhere", codes: "scrape_limit", change: limited(128, "theirs", 1000)},
 		{name: "short labels for others", change: limited(128, "ours", 190)},
+		{name: "a job in another file", says: "of jobs in scrape_config_files", change: limited(0, "theirs", 0)},
 		{name: "short labels without prose", change: inTurn(limited(0, "ours", 128), func(f *facts) {
 			f.proseDisabled.value = f.sets[ofExporter].markers
 		})},

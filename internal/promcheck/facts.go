@@ -1,6 +1,7 @@
 package promcheck
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -136,20 +137,22 @@ type promConfig struct {
 		Name       string `yaml:"job_name"`
 		LabelLimit int    `yaml:"label_value_length_limit"`
 	} `yaml:"scrape_configs"`
+	JobFiles []string `yaml:"scrape_config_files"`
 	Alerting struct {
 		Relabelling   promql.Relabelling `yaml:"alert_relabel_configs"`
 		Alertmanagers []alertmanagerConfig
 	}
 }
 
-// labelLimit returns the maximum length of a label value in the job, or 0 if there is no limit.
-func (s promConfig) labelLimit(job string) int {
+// labelLimit returns the maximum length of a label value in the job, or 0 if there is no limit. Prometheus does
+// not report the jobs in scrape_config_files. For those, it returns the global limit, and certain is false.
+func (s promConfig) labelLimit(job string) (limit int, certain bool) {
 	for _, j := range s.Jobs {
-		if j.Name == job && j.LabelLimit > 0 {
-			return j.LabelLimit
+		if j.Name == job {
+			return cmp.Or(j.LabelLimit, s.Global.LabelLimit), true
 		}
 	}
-	return s.Global.LabelLimit
+	return s.Global.LabelLimit, len(s.JobFiles) == 0
 }
 
 // alertmanagerConfig is an element of `alerting.alertmanagers`.

@@ -67,7 +67,7 @@ func (j *judgement) canBeMuted(a possibleAlert) bool {
 }
 
 func (j *judgement) canMute(i inhibition, page possibleAlert) bool {
-	if !page.canMatch(i.targets()) {
+	if !page.canMatch(i.targets()) || i.exempts(page) {
 		return false
 	}
 	if slices.ContainsFunc(j.foreignAlerts.value, func(a receivedAlert) bool { return i.allowsMuting(possibleAlert{labels: a.Labels}, page) }) {
@@ -76,6 +76,24 @@ func (j *judgement) canMute(i inhibition, page possibleAlert) bool {
 	return i.foreignAlertCanMute(page) || slices.ContainsFunc(j.sets, func(set *setFacts) bool {
 		return slices.ContainsFunc(set.writers[alertsMetric], func(r *rule) bool { return i.allowsMuting(page.siblingAlert(r), page) })
 	})
+}
+
+// exempts reports whether target matches both sides of the inhibition rule, and so does every possible source.
+// Alertmanager does not let such alerts mute each other. target must match the rule's target matchers.
+func (i inhibition) exempts(target possibleAlert) bool {
+	sources := i.sources()
+	if !target.mustMatch(sources) {
+		return false
+	}
+
+	// In these labels, every source has the same value as the target.
+	shared := slices.Clone(i.Equal)
+	for _, m := range sources {
+		if m.Type == match.MatchEqual {
+			shared = append(shared, m.Name)
+		}
+	}
+	return !slices.ContainsFunc(i.targets(), func(m *match.Matcher) bool { return !slices.Contains(shared, m.Name) })
 }
 
 // allowsMuting reports whether the inhibition rule lets source mute target, assuming that target matches the rule's

@@ -32,7 +32,7 @@ func (j *judgement) judgeMuting(reported []int) {
 			continue
 		}
 		wanted := i.targets()
-		targets := filter(j.delivered, func(a possibleAlert) bool { return a.canMatch(wanted) })
+		targets := filter(j.delivered, func(a possibleAlert) bool { return a.canMatch(wanted) && !i.exempts(a) })
 
 		if muted := i.mutedBy(constant, targets, func(_, _ possibleAlert) bool { return true }); len(muted) > 0 {
 			j.addFinding(Finding{

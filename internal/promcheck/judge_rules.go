@@ -210,11 +210,12 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 			Text: fmt.Sprintf("Some %s rules are missing.", set.name),
 		}, missing...)
 	}
-	// Mark rules as broken only if the loaded rules are from this version. Alerts from another version may
-	// not need the same recorded series.
-	if otherVersion := j.judgeRuleDifferences(set.name, copies); !otherVersion {
-		maps.Copy(j.brokenRules, broken)
+	// A missing rule counts as broken only if the loaded rules are from this version. Alerts from another version
+	// may not need the same recorded series.
+	if otherVersion := j.judgeRuleDifferences(set.name, copies); otherVersion {
+		maps.DeleteFunc(broken, func(r *rule, _ bool) bool { return len(copies[r]) == 0 })
 	}
+	maps.Copy(j.brokenRules, broken)
 }
 
 func (l loadedRule) isFailing() bool { return l.Health == "err" || l.LastError != "" }

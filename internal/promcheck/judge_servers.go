@@ -151,7 +151,10 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 // judgeLabelLimit reports a label_value_length_limit that is too low for the labels in which the exporter
 // describes a fault. Scrapes would succeed while the cluster is healthy, and fail during a fault.
 func (j *judgement) judgeLabelLimit(exporter target) {
-	limit := j.settings.value.labelLimit(exporter.ScrapePool)
+	limit, certain := j.settings.value.labelLimit(exporter.ScrapePool)
+	if !certain {
+		j.skipOptional(subjectServers, "the label limits of jobs in scrape_config_files", errNotReported)
+	}
 	if limit <= 0 || limit >= cluster.MaxLabelValue {
 		return
 	}

@@ -187,6 +187,25 @@ func TestClassifyErrorsFromOlderScrapers(t *testing.T) {
 	}
 }
 
+func TestScrapeErrorsThatResembleOthers(t *testing.T) {
+	t.Parallel()
+	const status = "server returned HTTP status "
+	for _, c := range []struct{ path, message, says string }{
+		{path: "/metrics", message: "dial tcp: lookup a on [::1]:53: read udp: connection refused", says: "cannot be resolved"},
+		{path: "/metrics", message: `label_value_length_limit exceeded (value: "m1: connection refused")`, says: "limits"},
+		{path: "/metrics", message: "label_limit exceeded (metric: probe_timeouts_total)", says: "limits"},
+		{path: "/metrics", message: status + "400 Bad Request", says: "expect HTTPS"},
+		{path: "/probe", message: status + "400 Bad Request", says: "parameter"},
+		{path: "/probe?target=a", message: status + "404 Not Found", says: "cluster or member"},
+		{path: "/proxy?member=1", message: status + "404 Not Found", says: "cluster or member"},
+	} {
+		got := classifyScrapeError(target{ScrapeURL: "http://a" + c.path, LastError: c.message})
+		if !strings.Contains(got.text, c.says) {
+			t.Errorf("%s, %s: %q, want %q", c.path, c.message, got.text, c.says)
+		}
+	}
+}
+
 func TestJudgeRules(t *testing.T) {
 	const lost = "EtcdQuorumLost"
 	judgeAll(t, []judgeCase{
@@ -222,6 +241,10 @@ func TestJudgeRules(t *testing.T) {
 			name: "failing", codes: "rules_failing", says: "many-to-many",
 			change: func(f *facts) { f.loaded(lost).LastError = "many-to-many" },
 		},
+		{name: "a failing record beside an edit", codes: "rules_failing rules_outdated series_missing", change: func(f *facts) {
+			f.loaded("etcd_server:keys_fell").LastError = "many-to-many"
+			f.loaded("EtcdServerQuorumLost").Duration++
+		}},
 		{name: "not evaluated", codes: "rules?", says: "UNKNOWN", change: func(f *facts) { f.loaded(lost).Health = "unknown" }},
 		{name: "evaluated elsewhere", codes: "alertmanagers? rules?", change: func(f *facts) {
 			f.rules.value, f.alertmanagers.value, f.sets[ofNative].recorded = nil, nil, []sample{{}}

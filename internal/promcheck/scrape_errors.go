@@ -17,9 +17,29 @@ type scrapeFailure struct {
 // statusPattern returns a pattern that matches scrape errors with one of the given HTTP status codes.
 func statusPattern(codes string) string { return `status( code[^0-9]*| )(` + codes + `)\b` }
 
+// parameterisedPath matches the exporter's URLs whose parameters select a cluster or a member.
+const parameterisedPath = `/(probe|proxy)(\?|$)`
+
 // scrapeFailures lists the known scrape errors. The first matching entry applies.
 // TestRealScrapeErrorsAreClassified triggers these errors in a real Prometheus.
 var scrapeFailures = []scrapeFailure{
+	// These two come first, because they quote a label or the resolver's own error, which may match other entries.
+	{
+		reason: "limit", pattern: "limit exceeded|exceeds.*(_limit|maxScrapeSize)",
+		text:   "they exceed one of the job's limits, so all their samples are discarded",
+		advice: "Raise the limit mentioned in the error, such as `sample_limit`.",
+	},
+	{reason: "dns", pattern: "no such host|lookup ", text: "their name cannot be resolved", advice: "Check the host name and DNS."},
+	{
+		reason: "needs_https", pattern: statusPattern("400"), url: "^http:.*" + parameterisedPath,
+		text:   "they expect HTTPS, or a parameter in their URL is missing or invalid (HTTP 400)",
+		advice: "Fetch their URL from the Prometheus host: the response says whether to correct `scheme` or `params` in the job.",
+	},
+	{
+		reason: "not_found", pattern: statusPattern("404"), url: parameterisedPath,
+		text:   "the exporter does not know that cluster or member, or does not serve that path (HTTP 404)",
+		advice: "Fetch their URL from the Prometheus host to see the reason, then correct or remove the targets.",
+	},
 	{
 		reason: "needs_http", pattern: "HTTP response to HTTPS client|does not look like a TLS handshake",
 		text: "they serve plain HTTP, but are scraped with HTTPS", advice: "Set `scheme: http` in the job.",
@@ -86,7 +106,6 @@ var scrapeFailures = []scrapeFailure{
 		reason: "refused", pattern: "connection refused",
 		text: "nothing is listening at their address", advice: "Start the program, or correct the address in the job.",
 	},
-	{reason: "dns", pattern: "no such host|lookup ", text: "their name cannot be resolved", advice: "Check the host name and DNS."},
 	{
 		reason: "unreachable", pattern: "no route to host|network is unreachable",
 		text: "their host cannot be reached", advice: "Check the host, routes and firewalls.",
@@ -95,11 +114,6 @@ var scrapeFailures = []scrapeFailure{
 		reason: "timeout", pattern: "deadline exceeded|[Tt]imeout|timed out",
 		text:   "their scrapes are timing out",
 		advice: "Check firewalls and network policies. If the target is only slow, raise `scrape_timeout`.",
-	},
-	{
-		reason: "limit", pattern: "limit exceeded|exceeds.*(_limit|maxScrapeSize)",
-		text:   "they exceed one of the job's limits, so all their samples are discarded",
-		advice: "Raise the limit mentioned in the error, such as `sample_limit`.",
 	},
 }
 

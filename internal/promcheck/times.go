@@ -25,9 +25,8 @@ const (
 	always
 )
 
-// coverage determines when the routes send notifications by testing every minute of the next week, then every
-// hour up to a year ahead. If the time intervals cannot be parsed, it returns the value `always` and the
-// error.
+// coverage determines when the routes send notifications by testing every minute of the next year. If the
+// time intervals cannot be parsed, it returns the value `always` and the error.
 func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 	ends = filter(ends, r.notifies)
 	switch {
@@ -42,7 +41,7 @@ func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 		return always, err
 	}
 
-	at, step := now.UTC(), time.Minute
+	at := now.UTC()
 	holds := func(name string) bool {
 		return slices.ContainsFunc(intervals[name], func(i timeinterval.TimeInterval) bool { return i.ContainsTime(at) })
 	}
@@ -51,12 +50,9 @@ func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 	}
 
 	first := slices.ContainsFunc(ends, open)
-	for ; at.Sub(now) < 366*day; at = at.Add(step) {
+	for until := at.Add(366 * day); at.Before(until); at = at.Add(time.Minute) {
 		if slices.ContainsFunc(ends, open) != first {
 			return sometimes, nil
-		}
-		if at.Sub(now) > 7*day {
-			step = time.Hour
 		}
 	}
 	if first {

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/relabel"
 )
 
-// Relabelling is a list of Prometheus relabelling rules, such as alert_relabel_configs.
+// Relabelling is a list of Prometheus relabelling rules, such as alert_relabel_configs, as a server reports them.
 type Relabelling struct{ steps []*relabel.Config }
 
 // UnmarshalYAML decodes and validates the rules.
@@ -25,7 +25,32 @@ func (r *Relabelling) UnmarshalYAML(unmarshal func(any) error) error {
 			return err
 		}
 	}
+
+	var written []map[string]any
+	if err := unmarshal(&written); err != nil {
+		return err
+	}
+	for i, keys := range written {
+		restoreEmptyStrings(r.steps[i], keys)
+	}
 	return nil
+}
+
+// restoreEmptyStrings undoes the defaults that decoding has put in place of empty strings. A server spells out
+// its defaults, including the action. Older versions omit an empty separator or replacement, and write an empty
+// regex as null.
+func restoreEmptyStrings(step *relabel.Config, keys map[string]any) {
+	if regex, present := keys["regex"]; present && regex == nil {
+		step.Regex = relabel.MustNewRegexp("")
+	}
+
+	defaultsSpelledOut := keys["action"] != nil
+	if defaultsSpelledOut && keys["separator"] == nil {
+		step.Separator = ""
+	}
+	if defaultsSpelledOut && keys["replacement"] == nil {
+		step.Replacement = ""
+	}
 }
 
 // Apply returns the changed labels, and false if the alert or series is dropped.
