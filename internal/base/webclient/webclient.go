@@ -25,6 +25,11 @@ func checkRedirect(r *http.Request, via []*http.Request) error {
 		return errors.New("refusing to follow a redirect to another host or to plain http, " +
 			"which could leak credentials: if the new URL is correct, configure it directly")
 	}
+	// After status 301, 302 or 303, Go sends a GET without the body. Its success would pass for a delivery.
+	if method := via[0].Method; r.Method != method {
+		return fmt.Errorf("refusing to follow a redirect that would turn %s into %s and drop its data: check the URL and the credentials",
+			method, r.Method)
+	}
 	if len(via) > 2 {
 		return errors.New("too many redirects")
 	}

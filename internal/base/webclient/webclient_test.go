@@ -58,3 +58,25 @@ func TestClientLimitsRedirectsAndResponseSize(t *testing.T) {
 		}
 	}
 }
+
+func TestRedirectCannotTurnWriteIntoRead(t *testing.T) {
+	t.Parallel()
+	mux := http.NewServeMux()
+	mux.Handle("/301", http.RedirectHandler("/page", http.StatusMovedPermanently))
+	mux.Handle("/302", http.RedirectHandler("/page", http.StatusFound))
+	mux.Handle("/308", http.RedirectHandler("/page", http.StatusPermanentRedirect))
+	mux.HandleFunc("/page", func(http.ResponseWriter, *http.Request) {})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	client := New(server.Client().Transport, time.Minute, 1000)
+
+	for path, delivered := range map[string]bool{"/301": false, "/302": false, "/308": true} {
+		resp, err := client.Post(server.URL+path, "text/plain", strings.NewReader("data"))
+		if err == nil {
+			_ = resp.Body.Close()
+		}
+		if (err == nil) != delivered {
+			t.Errorf("%s: error %v", path, err)
+		}
+	}
+}
