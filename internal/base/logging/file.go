@@ -32,6 +32,10 @@ func (f File) Open() (io.WriteCloser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the log file: %w", err)
 	}
+	// Rotation would rename a pipe or a device, such as /dev/stdout, and put a regular file in its place.
+	if info, err := file.Stat(); err == nil && !info.Mode().IsRegular() {
+		return file, nil
+	}
 	if err := file.Close(); err != nil {
 		return nil, fmt.Errorf("close the log file: %w", err)
 	}
