@@ -168,3 +168,11 @@ func BenchmarkLogfmt(b *testing.B) {
 type discard struct{}
 
 func (discard) Write(p []byte) (int, error) { return len(p), nil }
+
+func TestPasswordOfNewUserIsMasked(t *testing.T) {
+	for _, command := range []string{"etcdctl user add root:hunter2", `etcdctl user add "root:a hunter2"`, "['user', 'add', 'root:hunter2']"} {
+		if got := MaskExternal(command); strings.Contains(got, "hunter2") {
+			t.Error(got)
+		}
+	}
+}

@@ -79,7 +79,7 @@ var externalSecretPatterns = sync.OnceValue(func() []*regexp.Regexp {
 		name = `(?:password|passwd|passphrase|token|secret(?:[-_]?access)?(?:[-_]?key)?)`
 		// A flag and its value may be two items of a list, as Python and Ansible print a command.
 		gap  = `(?:=| +|\\?['"], *)`
-		user = `(?:(?:--user|\B-u)` + gap + `|ETCDCTL_USER=)`
+		user = `(?:(?:--user|\B-u|\buser` + gap + `\\?['"]?add)` + gap + `|ETCDCTL_USER=)`
 		// An unquoted password may contain anything except white space.
 		value = `(?:\\?"[^"]*"|'[^']*'|\S+)`
 	)
