@@ -1,6 +1,7 @@
 package display
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
@@ -16,9 +17,25 @@ func ShellQuote(s string) string {
 		return s
 	}
 	if textfile.Visible(s) != s {
-		return "$'" + textfile.Visible(strings.NewReplacer(`\`, `\\`, "'", `\'`).Replace(s)) + "'"
+		return "$'" + escapeControls(strings.NewReplacer(`\`, `\\`, "'", `\'`).Replace(s)) + "'"
 	}
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
+
+// escapeControls is like [textfile.Visible], but escapes characters beyond ASCII byte by byte. bash expands their
+// \u form only in a UTF-8 locale.
+func escapeControls(s string) string {
+	var escaped strings.Builder
+	for character := range strings.SplitSeq(s, "") {
+		if visible := textfile.Visible(character); len(character) == 1 || visible == character {
+			escaped.WriteString(visible)
+			continue
+		}
+		for _, b := range []byte(character) {
+			fmt.Fprintf(&escaped, `\x%02x`, b)
+		}
+	}
+	return escaped.String()
 }
 
 // VisibleLines splits untrusted text into its non-empty lines, with control characters escaped. Each line is safe
