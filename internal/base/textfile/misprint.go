@@ -122,6 +122,7 @@ func FindLookalikeInCommands(text string) (line, column int, message string) {
 
 	for _, r := range text {
 		column++
+		endsLine := r == '\n'
 		begins := quote == 0 && !comment && unicode.IsSpace(before)
 		switch {
 		case before == '\\' && quote != '\'':
@@ -137,7 +138,7 @@ func FindLookalikeInCommands(text string) (line, column int, message string) {
 		}
 
 		before = r
-		if r == '\n' {
+		if endsLine {
 			line, column, comment = line+1, 0, false
 		}
 	}

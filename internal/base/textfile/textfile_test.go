@@ -286,3 +286,9 @@ func TestCancellableReaderStopsOnCancel(t *testing.T) {
 		t.Errorf("%q, %v", text, err)
 	}
 }
+
+func TestLookalikePositionCountsContinuedLines(t *testing.T) {
+	if line, column, _ := FindLookalikeInCommands("get \\\n a –prefix"); line != 2 || column != 4 {
+		t.Errorf("line %d, column %d", line, column)
+	}
+}
