@@ -175,16 +175,22 @@ func TestKubernetesPrefixesAreInferredFromObjects(t *testing.T) {
 // TestExcessDirectoriesAreMergedIntoParent: beyond the limit, keys are counted in the directory above, and nothing
 // is lost.
 func TestExcessDirectoriesAreMergedIntoParent(t *testing.T) {
+	const keys = maxDirectories + 10000
 	k := newKeyIndex()
 	for range 2 { // the second time, all are found
-		for i := range maxDirectories + 1000 {
+		for i := range keys {
 			k.getOrAdd(fmt.Appendf(nil, "/a/%d/x", i))
 		}
 	}
-	if n := len(k.keys); n != maxDirectories+1000 || len(k.directories) != maxDirectories {
+	if n := len(k.keys); n != keys || len(k.directories) > maxDirectories+maxDirectories/50 {
 		t.Errorf("%d keys in %d directories", n, len(k.directories))
 	}
-	if d := k.directories[0]; !d.merged || d.path != "" {
-		t.Errorf("%+v", d)
+
+	// Nothing below a merged directory is listed, so merging into the root would hide every prefix.
+	for name, want := range map[string]string{"/a/late/x": "/a/", "/a/x": "/a/", "/b/late/c/x": "/b/"} {
+		at := k.directory([]byte(name))
+		if d := k.directories[at]; !d.merged || d.path != want {
+			t.Errorf("%s is counted in %+v, want %s", name, d, want)
+		}
 	}
 }

@@ -7,8 +7,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// maxDirectories limits memory use. Beyond it, keys in new directories are counted under the nearest known ancestor.
+// maxDirectories limits memory use. Beyond it, keys in new directories are counted under a shorter prefix.
 const maxDirectories = 1 << 18
+
+// directoryLimit returns the number of directories at which path can no longer be added. Shorter prefixes have
+// more spare room, so that a flood of directories is counted under its own prefix and not under the root.
+func directoryLimit(path []byte) int {
+	const levels, sparePerLevel = 5, 1024
+	return maxDirectories + sparePerLevel*(levels-bytes.Count(path, []byte("/")))
+}
 
 // keyIndex indexes every key in the database, with details of its latest revision. It stores neither values nor
 // older revisions.
@@ -70,18 +77,24 @@ func (k *keyIndex) directory(name []byte) uint32 {
 		return at
 	}
 	if len(k.directories) < maxDirectories {
-		at := uint32(len(k.directories))
-		k.directories = append(k.directories, directory{path: string(path)})
-		k.byPath[k.directories[at].path] = at
-		return at
+		return k.addDirectory(directory{path: string(path)})
 	}
-	for {
+
+	for len(k.directories) >= directoryLimit(path) {
 		path = path[:bytes.LastIndexByte(path[:len(path)-1], '/')+1]
 		if at, ok := k.byPath[string(path)]; ok {
 			k.directories[at].merged = true
 			return at
 		}
 	}
+	return k.addDirectory(directory{path: string(path), merged: true})
+}
+
+func (k *keyIndex) addDirectory(d directory) uint32 {
+	at := uint32(len(k.directories))
+	k.directories = append(k.directories, d)
+	k.byPath[d.path] = at
+	return at
 }
 
 // recordType records the type of the Kubernetes objects in a directory. It ignores an object that does not

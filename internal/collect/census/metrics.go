@@ -20,23 +20,23 @@ var metrics = []struct {
 	name, help, label string
 	values            func(*Census) map[string]float64
 }{
-	{"etcd_monitor_census_timestamp_seconds", "When the database was copied that the last census has counted.", "", func(c *Census) map[string]float64 {
+	{"etcd_monitor_census_timestamp_seconds", "Unix time of the snapshot that the latest census analysed.", "", func(c *Census) map[string]float64 {
 		return map[string]float64{"": float64(c.TakenAt.Unix())}
 	}},
 	{"etcd_monitor_census_database_bytes", "What the space in the database file is used for: current, old_revisions, free or other.", "use", func(c *Census) map[string]float64 {
 		d := c.Database
 		return map[string]float64{"current": float64(c.Bytes), "old_revisions": float64(c.OldBytes), "free": float64(d.Free), "other": float64(d.Other)}
 	}},
-	{"etcd_monitor_census_resource_bytes", "Size of the largest resources of Kubernetes, or prefixes of other programs, with their old revisions.", "resource", func(c *Census) map[string]float64 {
+	{"etcd_monitor_census_resource_bytes", "Size of the largest Kubernetes resources and other key prefixes, including old revisions.", "resource", func(c *Census) map[string]float64 {
 		return c.perResource(Size.Stored)
 	}},
-	{"etcd_monitor_census_resource_keys", "Number of keys of the same resources.", "resource", func(c *Census) map[string]float64 {
+	{"etcd_monitor_census_resource_keys", "Number of keys in the largest Kubernetes resources and other key prefixes.", "resource", func(c *Census) map[string]float64 {
 		return c.perResource(func(s Size) int64 { return s.Keys })
 	}},
-	{"etcd_monitor_census_control_plane_bytes", "Size of each control plane of Kubernetes, by the prefix of its keys, with old revisions.", "prefix", func(c *Census) map[string]float64 {
+	{"etcd_monitor_census_control_plane_bytes", "Size of each Kubernetes control plane, by key prefix, including old revisions.", "prefix", func(c *Census) map[string]float64 {
 		return topGroupValues(c.Kubernetes.totals(), maxControlPlanes, Size.Stored)
 	}},
-	{"etcd_monitor_census_control_plane_keys", "Number of keys of the same control planes.", "prefix", func(c *Census) map[string]float64 {
+	{"etcd_monitor_census_control_plane_keys", "Number of keys in each Kubernetes control plane, by key prefix.", "prefix", func(c *Census) map[string]float64 {
 		return topGroupValues(c.Kubernetes.totals(), maxControlPlanes, func(s Size) int64 { return s.Keys })
 	}},
 	{"etcd_monitor_census_largest_value_bytes", "Size of the largest current value, without its key.", "", func(c *Census) map[string]float64 {
@@ -82,6 +82,15 @@ func (c *Census) perResource(of func(Size) int64) map[string]float64 {
 		groups = append(groups, c.Kubernetes.Resources...)
 	}
 	sortBySize(groups)
+
+	// LargePrefixes omits a small remainder, which may still have many keys.
+	rest := Group{Name: restGroupName, Size: c.Size}
+	for _, g := range groups {
+		rest.subtract(g.Size)
+	}
+	if rest.Stored() > 0 {
+		groups = append(groups, rest)
+	}
 	return topGroupValues(groups, maxResources, of)
 }
 

@@ -19,3 +19,13 @@ func TestTruncatedMetricLabelsStayDistinct(t *testing.T) {
 		limits.Label.Check(t, label, label)
 	}
 }
+
+func TestSmallPrefixesAreCountedAsOther(t *testing.T) {
+	c := values{"/large/a": strings.Repeat("v", 1e5), "/small/a": "v", "/small/b": "v"}.count(t)
+
+	keys := c.perResource(func(s Size) int64 { return s.Keys })
+
+	if keys["/large/"] != 1 || keys["other"] != 2 {
+		t.Error(keys)
+	}
+}

@@ -16,6 +16,10 @@ const (
 	shortTableRows = 6
 )
 
+// manyUnusedLeases is more than healthy clients explain. An idle session has a lease without keys, and an API
+// server may leave one behind every minute, which lasts for an hour.
+const manyUnusedLeases = 500
+
 // barWidth is the width in characters of a bar that represents the whole file.
 const barWidth = 30
 
@@ -147,7 +151,11 @@ func (t *textReport) writeNotes(c *Census) {
 		notes = append(notes, "Old revisions take more than half of the file. "+remedy)
 	}
 	if c.Leases.Unused*2 > c.Leases.Count {
-		add(c.Leases.Unused, "lease", "No keys are attached to %s out of %d: a client is granting more leases than it uses.", c.Leases.Count)
+		cause := ""
+		if c.Leases.Unused >= manyUnusedLeases {
+			cause = ": a client is granting more leases than it uses"
+		}
+		add(c.Leases.Unused, "lease", "No keys are attached to %s out of %d%s.", c.Leases.Count, cause)
 	}
 	if c.Truncated {
 		notes = append(notes, fmt.Sprintf("The keys span more than %d directories. "+

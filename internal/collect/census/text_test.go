@@ -17,3 +17,13 @@ func TestCensusPromisesOnlyRealGains(t *testing.T) {
 		}
 	}
 }
+
+func TestFewUnusedLeasesBlameNoClient(t *testing.T) {
+	for unused, want := range map[int]bool{1: false, 180: false, 5000: true} {
+		var got textReport
+		got.writeNotes(&Census{Leases: Leases{Count: unused, Unused: unused}})
+		if strings.Contains(got.String(), "a client") != want {
+			t.Errorf("%d leases: %s", unused, got.String())
+		}
+	}
+}
