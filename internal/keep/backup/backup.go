@@ -47,6 +47,8 @@ type Record struct {
 	Damage      string `json:"damage,omitempty"`
 	DamagedSize int64  `json:"damaged_size_bytes,omitempty"`
 	DamagedTail string `json:"damaged_tail,omitempty"`
+	// DamagedTime is the modification time that the file had then, or zero if it is unknown.
+	DamagedTime time.Time `json:"damaged_modified_at,omitzero"`
 	// ClockStepped is true if an earlier backup had a later time, so TakenAt does not give their order.
 	ClockStepped bool `json:"clock_stepped,omitempty"`
 	// Members lists the cluster's members at the time of the backup, so that a lost cluster can be restored.

@@ -3,6 +3,8 @@ package backup
 import (
 	"context"
 	"errors"
+	"strings"
+	"time"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -20,14 +22,27 @@ func MarkDamaged(ctx context.Context, r *Record, file string, reason error) erro
 	}
 
 	r.Damage, r.DamagedSize, r.DamagedTail = reason.Error(), f.Size, tail
+	r.DamagedTime = f.Time.UTC()
 	return nil
 }
 
 // ClearDamage undoes [MarkDamaged].
-func ClearDamage(r *Record) { r.Damage, r.DamagedSize, r.DamagedTail = "", 0, "" }
+func ClearDamage(r *Record) {
+	r.Damage, r.DamagedSize, r.DamagedTail = "", 0, ""
+	r.DamagedTime = time.Time{}
+}
+
+// timePrecision allows for object stores, which report fractions of a second only in their listings.
+const timePrecision = time.Second
 
 // damageAppliesTo reports whether this very file was found to be damaged. An empty tail means unknown.
 func (r Record) damageAppliesTo(file File, tail string) bool {
+	// Tar archives and copied databases end with zeros, so only the time distinguishes one from the next.
+	blankTail := strings.Trim(r.DamagedTail, "0") == ""
+	rewritten := !r.DamagedTime.IsZero() && file.Time.After(r.DamagedTime.Add(timePrecision))
+	if blankTail && rewritten {
+		return false
+	}
 	return r.Damage != "" && r.DamagedSize == file.Size && (tail == "" || r.DamagedTail == tail)
 }
 

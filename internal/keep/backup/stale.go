@@ -45,6 +45,11 @@ func RemoveStale(directory, base string) {
 			continue
 		}
 
+		if InUse(filepath.Join(f.Name(), lockName)) {
+			_ = f.Close()
+			continue
+		}
+
 		finalName := partName.FindStringSubmatch(e.Name())[1]
 		removeEarlyRecord(context.Background(), Directory{root: directory}, finalName)
 		_ = os.RemoveAll(f.Name())

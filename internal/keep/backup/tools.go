@@ -112,6 +112,9 @@ func toolOf(ctx context.Context, backend Backend, name string) *backupTool {
 // generatedName matches the names that ctl gives to the backups that it saves in a directory.
 var generatedName = regexp.MustCompile(`-\d{8}T\d{6}\.\d{3}Z\.db$`)
 
+// IsGeneratedName reports whether ctl has chosen the name of a backup.
+func IsGeneratedName(name string) bool { return generatedName.MatchString(name) }
+
 func madeByK3s(backend Backend, name string) bool {
 	return k3s.backup.MatchString("/"+name) && toolByName(backend, name) == k3s
 }

@@ -70,6 +70,9 @@ func TempDir(directory, base string) (path string, done func(), err error) {
 // lockAttempts allows for other processes, which can remove a new file or directory as stale before it is locked.
 const lockAttempts = 20
 
+// lockName is a locked file in each temporary directory, because NFS does not show the lock on a directory to other hosts.
+const lockName = ".lock"
+
 // lockedTempDir makes one attempt for [TempDir].
 func lockedTempDir(directory, base string) (path string, done func(), err error) {
 	at := Directory{root: directory}
@@ -88,11 +91,18 @@ func lockedTempDir(directory, base string) (path string, done func(), err error)
 	if err != nil {
 		return "", nil, errors.Join(err, remove())
 	}
-	done = func() { _ = release(d, remove) } // If this fails, the next run removes it.
+	var inner *os.File
+	done = func() {
+		_ = inner.Close()
+		_ = release(d, remove) // If this fails, the next run removes it.
+	}
 
 	err = lock(d)
+	if err == nil { // This fails if the directory was removed before it was locked.
+		inner, err = os.OpenFile(filepath.Join(path, lockName), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	}
 	if err == nil {
-		_, err = os.Stat(path)
+		_ = lock(inner) // A file system without a lock service must remain usable.
 	}
 	if err != nil {
 		done()

@@ -36,10 +36,8 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 		return r, err
 	}
 
-	if r.Damage != "" {
-		if _, err := backend.Stat(ctx, name); err == nil {
-			return r, fmt.Errorf("%s was not replaced: %s", backend.Path(name), r.Damage)
-		}
+	if r.Damage != "" && !isFreeName(ctx, backend, name) {
+		return r, fmt.Errorf("%s was not replaced: %s", backend.Path(name), r.Damage)
 	}
 
 	f, err := os.Open(file)
@@ -48,6 +46,13 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 	}
 	defer func() { _ = f.Close() }()
 	return r, backup.Store(ctx, backend, name, r, func() error { return backend.Put(ctx, name, f, r.Size) })
+}
+
+// isFreeName reports whether an upload under name would replace nothing. A write-only access key cannot find that
+// out, but a generated name is always new.
+func isFreeName(ctx context.Context, backend backup.Backend, name string) bool {
+	_, err := backend.Stat(ctx, name)
+	return errors.Is(err, fs.ErrNotExist) || err != nil && backup.IsGeneratedName(name)
 }
 
 // checkReachable returns an error if the backend rejects requests, so that a wrong access key is detected
