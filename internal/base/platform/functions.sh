@@ -252,5 +252,6 @@ read_back() {
     echo 'The cluster is usable.' >&2
   else
     echo 'The cluster serves reads, but is NOT CONFIRMED AS USABLE. Resolve the warnings above, and repeat this step.' >&2
+    exit 0
   fi
 }

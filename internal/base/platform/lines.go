@@ -34,11 +34,20 @@ func confineToBlock(commands []string) []string {
 		// Guard loop conditions too: run on its own, a loop that waits for etcd to stop would never end.
 		command := strings.TrimPrefix(strings.TrimLeft(line, " "), "while ")
 		if !continued && !safeLinePattern.MatchString(command) {
-			lines[i] = strings.TrimSuffix(line, command) + blockOnlyPrefix + command
+			lines[i] = strings.TrimSuffix(line, command) + confine(command)
 		}
 		continued = strings.HasSuffix(line, `\`)
 	}
 	return lines
+}
+
+// confine returns a command that fails outside its block. Each part of a pipeline has its own subshell, so the
+// prefix must fail before the pipeline begins.
+func confine(command string) string {
+	if isPipeline := strings.Contains(quotedStringPattern.ReplaceAllString(command, ""), " | "); isPipeline {
+		return blockOnlyPrefix + ": && " + command
+	}
+	return blockOnlyPrefix + command
 }
 
 // quotedStringPattern matches quoted shell strings. It also matches escapes and comments, so that an apostrophe in them

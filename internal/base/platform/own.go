@@ -26,6 +26,18 @@ func RecoversRemotely(s Site) bool {
 	return p.Recover.text != "" && p.Unit == "" && p.Manifest == ""
 }
 
+// MovedDirectory returns the directory that a restore or a recovery moves aside.
+func MovedDirectory(s Site) string {
+	switch s.Name {
+	case K3s, RKE2:
+		return s.rancherRoot() + "/server/db"
+	case K0s:
+		return strings.TrimSuffix(s.Data(), "/etcd")
+	default:
+		return s.Data() + "/member"
+	}
+}
+
 // procedureInput holds the plan-specific values for a platform's own procedure.
 type procedureInput struct {
 	Backup // For a quorum recovery, only Size is set: the minimum database size.

@@ -234,13 +234,31 @@ func TestRetryLoopPrintsOnlyLastError(t *testing.T) {
 }
 
 func TestVerifyDataStepAlwaysExitsZero(t *testing.T) {
-	for client, reads := range map[string]bool{"true": true, "false": false, "./absent": false} {
+	const agreeing = "echo The alarm is not active, and all agree"
+	verdicts := map[string]string{agreeing: "is usable", "true": "NOT CONFIRMED", "false": "could not be read", "./absent": "could not be read"}
+
+	for client, verdict := range verdicts {
 		out, err := exec.CommandContext(t.Context(), "sh", "-c", VerifyDataStep(client).At(Site{}).Commands[0]).CombinedOutput()
 
-		succeeded, gaveUp := strings.Contains(string(out), "succeeded"), strings.Contains(string(out), "could not be read")
-		if err != nil || succeeded != reads || gaveUp == reads {
+		succeeded := strings.Contains(string(out), "succeeded")
+		if err != nil || succeeded != (client == agreeing) || !strings.Contains(string(out), verdict) {
 			t.Errorf("%s: %v\n%s", client, err, out)
 		}
+	}
+}
+
+func TestPipelineRunsOnlyInItsBlock(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const pipeline = "echo data | cat > unpacked"
+
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", confineToBlock([]string{pipeline})[0]).CombinedOutput()
+	if _, statErr := os.Stat("unpacked"); err == nil || statErr == nil {
+		t.Errorf("the line has run on its own: %v\n%s", err, out)
+	}
+
+	out, err = exec.CommandContext(t.Context(), "sh", "-c", Script(pipeline, "cat unpacked", "true | false")[0]).Output()
+	if err == nil || string(out) != "data\n" {
+		t.Errorf("the block must run the first pipeline, and fail with the second: %v\n%s", err, out)
 	}
 }
 

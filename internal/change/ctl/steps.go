@@ -230,13 +230,16 @@ func memberOfDirectory(machine *host.Host, dataDir string) (found *host.Member) 
 	return found
 }
 
-// resolvePath returns the absolute path of dir, with symbolic links resolved if dir exists.
+// resolvePath returns the absolute path of dir, with symbolic links resolved in the part that exists.
 func resolvePath(dir string) string {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
 	if target, err := filepath.EvalSymlinks(dir); err == nil {
 		return target
+	}
+	if parent := filepath.Dir(dir); parent != dir {
+		return filepath.Join(resolvePath(parent), filepath.Base(dir))
 	}
 	return dir
 }

@@ -41,10 +41,15 @@ func (d *scriptDir) check(output string, site platform.Site) error {
 		return cli.UsageError(fmt.Errorf("--out: %q is not a directory: specify the full path", d.path))
 	case output == "json":
 		return cli.UsageError(errors.New("--out cannot be combined with --write-out=json"))
-	case strings.HasPrefix(resolvePath(d.path)+"/", resolvePath(site.Data())+"/member/"):
+	case d.isWithin(platform.MovedDirectory(site)), d.isWithin(site.Data() + snapshot.StageDir):
 		return cli.UsageError(fmt.Errorf("--out: %s is inside etcd's data, which the steps move: choose another directory", d.path))
 	}
 	return d.requireNoPlan()
+}
+
+func (d *scriptDir) isWithin(dir string) bool {
+	relative, err := filepath.Rel(resolvePath(dir), resolvePath(d.path))
+	return err == nil && filepath.IsLocal(relative)
 }
 
 // requireNoPlan fails if the directory has a script of any plan. Even if no name collided, the operator could mix the two.

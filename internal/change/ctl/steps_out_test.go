@@ -31,6 +31,33 @@ func TestUnsuitableOutIsRejectedBeforePlanning(t *testing.T) {
 	}
 }
 
+func TestOutIsRejectedWhereAStepWouldMoveIt(t *testing.T) {
+	t.Chdir(t.TempDir())
+	etcdtest.OK(t, os.MkdirAll("disk/member", 0o700))
+	if err := os.Symlink("disk", "link"); err != nil {
+		t.Skip(err)
+	}
+
+	for _, c := range []struct {
+		platform  platform.Name
+		data, out string
+		moved     bool
+	}{
+		{data: "disk", out: "disk/plan"},
+		{data: "disk", out: "disk/member/plan", moved: true},
+		{data: "link", out: "link/member/new/plan", moved: true},
+		{data: "disk", out: "disk/member.restoring", moved: true},
+		{platform: platform.K3s, data: "k3s/server/db/etcd", out: "k3s/server/plan"},
+		{platform: platform.K3s, data: "k3s/server/db/etcd", out: "k3s/server/db/snapshots/plan", moved: true},
+		{platform: platform.K0s, data: "k0s/etcd", out: "k0s/plan", moved: true},
+	} {
+		dir := scriptDir{path: c.out, given: true}
+		if err := dir.check("simple", platform.Site{Name: c.platform, DataDir: c.data}); (err != nil) != c.moved {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 func TestFailedWriteLeavesNoPartOfAPlan(t *testing.T) {
 	d := scriptDir{path: t.TempDir()}
 	write(t, filepath.Join(d.path, "2"), "kept")

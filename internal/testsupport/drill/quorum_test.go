@@ -385,7 +385,9 @@ func carryOut(s *Site, printed string) {
 					m.Repeat(command)
 				case strings.HasPrefix(step.Text, "Count"):
 					s.Eventually(m.Name()+" serves", m.Read) // The step does not wait for a start by hand.
-					s.RequireOutput(m.Run(command), `"Count" : `, "The step has succeeded")
+					said := m.Run(command)
+					s.RequireOutput(said, `"Count" : `)
+					s.Find(said, "(The step has succeeded|The cluster serves reads)") // An alarm or a late member leaves a doubt.
 				default:
 					m.Run(command)
 				}

@@ -128,14 +128,14 @@ func (r Restore) copyStep(outside string) platform.ManualStep {
 }
 
 // UnpackLine returns one command that creates File, readable only by its owner. It begins with a program, so
-// that it can follow sudo.
+// that it can follow sudo. It adds no pipe, which would hide a failure of that program.
 func (r Restore) UnpackLine() string {
 	file := display.ShellQuote(r.File)
-	return r.UnpackCommand + " | (umask 077 && rm -f " + file + " && cat > " + file + ")"
+	return r.UnpackCommand + ` > "$(umask 077 && rm -f ` + file + " && : > " + file + " && printf %s " + file + `)"`
 }
 
 func (r Restore) unpackStep() platform.ManualStep {
-	// The file will hold all secrets of the cluster. Unlike UnpackLine, these lines fail if the unpacking does.
+	// The file will hold all secrets of the cluster.
 	create := platform.Call("install -m 600 /dev/null", r.File)
 	fill := r.UnpackCommand + " > " + display.ShellQuote(r.File)
 	return platform.ManualStep{
@@ -268,14 +268,14 @@ func (r Restore) ReplaceCommands(m backup.Member) []string {
 		platform.MoveAside(r.DataDir), []string{r.moveIntoPlaceCommand(), r.cleanupCommand()})
 }
 
-// stageDir is the staging directory for a restore, under the member's data directory. It is needed because
+// StageDir is the staging directory for a restore, under the member's data directory. It is needed because
 // etcdutl refuses to restore into a non-empty directory, and the data directory may contain a mount point's
 // lost+found or the backup itself.
-const stageDir = "/member.restoring"
+const StageDir = "/member.restoring"
 
-// stagePath returns a path in stageDir, quoted for a shell.
+// stagePath returns a path in StageDir, quoted for a shell.
 func (r Restore) stagePath(name string) string {
-	return display.ShellQuote(r.DataDir + stageDir + name)
+	return display.ShellQuote(r.DataDir + StageDir + name)
 }
 
 // readyFile returns the shell-quoted path of the marker file that is created once the member is fully restored.
@@ -292,7 +292,7 @@ func (r Restore) ticket(i int) string { return display.ShellQuote(fmt.Sprintf("%
 
 func (r Restore) cleanupCommand() string { return "rm -rf " + r.ticketFile() + " " + r.stagePath("") }
 
-// stagingCommands returns the shell lines that restore a member into stageDir. name and peers must already be shell-quoted.
+// stagingCommands returns the shell lines that restore a member into StageDir. name and peers must already be shell-quoted.
 func (r Restore) stagingCommands(name, peers string) []string {
 	return platform.RemoveOnFailure(r.stagePath(""),
 		platform.Call("etcdutl", "snapshot", "restore", r.File)+" --name "+name+" --initial-advertise-peer-urls "+peers+` \`,
