@@ -65,6 +65,8 @@ type reader struct {
 	lastTime time.Time
 	inTrace  bool // the next lines may be a stack trace or etcd's usage text
 
+	serverPrograms []string // the names in syslog, other than etcd's, under which its lines have appeared
+
 	lastZonedTime   time.Time // last zoned time seen next to a syslog timestamp; used to infer syslog's zone and year
 	lastSyslogStamp []byte
 
@@ -151,6 +153,9 @@ func (r *reader) emit(at time.Time, zoned bool) lineKind {
 	}
 	if at.IsZero() || !zoned && r.wrapper.hasTimeZone() {
 		at, zoned = r.wrapperTime()
+		if at.Equal(r.lastTime.Truncate(time.Second)) { // Syslog rounds down, which would put a panic before the previous line.
+			at = r.lastTime
+		}
 	}
 	if at.IsZero() {
 		at, zoned = r.lastTime, true
@@ -166,6 +171,10 @@ func (r *reader) emit(at time.Time, zoned bool) lineKind {
 	}
 	if r.wrapper.hasShipperLabels && r.wrapper.source == nil {
 		r.counts.Exported++
+	}
+
+	if !r.entry.NoLevel {
+		r.rememberProgram()
 	}
 
 	r.entry.Time, r.entry.Source = at, r.wrapper.source

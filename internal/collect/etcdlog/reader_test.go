@@ -56,6 +56,7 @@ func TestReadStripsCollectorWrappers(t *testing.T) {
 			isoTime + " stderr F " + line:                                                  "",
 			isoTime + " stderr P " + line[:30] + "\n" + isoTime + " stderr F " + line[30:]: "",
 			"\x1b[36metcd-1  |\x1b[0m " + line:                                             "etcd-1",
+			"etcd-a " + line:                                                               "etcd-a",
 			"10.5.0.2: " + line:                                                            "10.5.0.2",
 			`{"log":` + strconv.Quote(line+"\n") + `,"time":"` + isoTime + `"}`:            "",
 			`{"_HOSTNAME":"h","MESSAGE":` + strconv.Quote(line) + `}`:                      "h",
@@ -75,11 +76,21 @@ func TestReadStripsCollectorWrappers(t *testing.T) {
 func TestReadParsesEtcd34JournalLines(t *testing.T) {
 	for _, log := range []string{
 		"Mar 04 11:12:13 h etcd[812]: " + bareLine,
+		"Wed 2026-03-04 11:12:13 CET h etcd[812]: " + bareLine,
 		`{"__REALTIME_TIMESTAMP":"1772622733000000","_HOSTNAME":"h","MESSAGE":"` + bareLine + `"}`,
 	} {
 		if got, _, err := read(strings.NewReader(log)); got != "h "+stall || err != nil {
 			t.Errorf("%q: got %q, %v", log, got, err)
 		}
+	}
+}
+
+// Log shippers use Docker's field name, but strip the line break that marks a complete line.
+func TestLongShippedLineIsNoFragment(t *testing.T) {
+	long := strings.Replace(zapLine, `"took"`, `"x":"`+strings.Repeat("x", 20_000)+`","took"`, 1)
+	log := fmt.Sprintf("{\"log\":%q}\n{\"log\":%q}\n", long, zapLine)
+	if got, _, err := read(strings.NewReader(log)); got != stall+"\n"+stall || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 

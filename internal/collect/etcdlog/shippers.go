@@ -91,6 +91,10 @@ func normaliseName(name string) string {
 	}, strings.ToLower(name))
 }
 
+func isAboutHostNames(message []byte) bool {
+	return bytes.Contains(message, []byte("host")) || bytes.Contains(message, []byte("Host")) || bytes.Contains(message, []byte("DNS"))
+}
+
 // setSourceFromFields sets the entry's source from labels that a log shipper has merged into etcd's own JSON fields.
 func (r *reader) setSourceFromFields() {
 	var found shipperRecord
@@ -99,8 +103,8 @@ func (r *reader) setSourceFromFields() {
 		case !f.isJSON:
 		case f.value[0] == '{':
 			found.findLineAndSource(f.value, string(name))
-		case string(name) == "host" && (bytes.Contains(r.entry.Message, []byte("host")) || bytes.Contains(r.entry.Message, []byte("Host"))):
-			// In messages about hosts, etcd's own "host" field is an address that it resolved, not the log's source.
+		case (string(name) == "host" || string(name) == "node") && isAboutHostNames(r.entry.Message):
+			// This field is etcd's own, and holds an address that it resolved or rejected, not the log's source.
 		case hasAnyPrefix(name, "host", "pod", "node", "k8s.", "kubernetes", "_HOSTNAME"):
 			found.addField("", string(name), f.value, false)
 		}

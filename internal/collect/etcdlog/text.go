@@ -66,6 +66,7 @@ func (r *reader) parseOtherProgramLine(line, stamp []byte) lineKind {
 		if start := bytes.Index(line, []byte(alarm)); start >= 0 {
 			e := &r.entry
 			e.fields, e.Level, e.Message = e.fields[:0], Warn, line[start:start+len(alarm)]
+			r.wrapper.program = nil // Any client can report an alarm, so this program need not run etcd.
 			return r.emit(parseTime(stamp), true)
 		}
 	}
@@ -76,7 +77,7 @@ func (r *reader) parseOtherProgramLine(line, stamp []byte) lineKind {
 func (r *reader) parseBareLine(line []byte) lineKind {
 	e, program := &r.entry, r.wrapper.program
 	e.NoLevel = true
-	ofEtcd := bytes.Contains(program, []byte("etcd"))
+	ofEtcd := isNamedLikeServer(program)
 
 	switch {
 	case string(program) == "systemd", string(program) == "kernel", bytes.Contains(line, []byte("Killed process ")):
@@ -89,7 +90,7 @@ func (r *reader) parseBareLine(line []byte) lineKind {
 		return notUnderstood
 	case hasAnyPrefix(line, "panic: ", "fatal error: ", "unexpected fault address", "SIGQUIT: quit", "SIGABRT: abort",
 		"flag provided but not defined", "flag needs an argument", "bad flag syntax", "invalid value ", "invalid boolean "):
-		if len(program) > 0 && !ofEtcd && r.counts.Etcd == 0 {
+		if !r.mayBeServer() {
 			return fromOther
 		}
 		e.Level = Fatal

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // wrapper holds the metadata that log collectors have added to a line. Its timestamps are parsed only when needed.
@@ -32,6 +33,11 @@ func (w *wrapper) time(now time.Time) (at time.Time, zoned bool) {
 	}
 
 	if at, err := time.Parse(time.DateTime, string(w.zonelessTime)); err == nil && w.syslogTime == nil {
+		return validUTC(at), false
+	}
+
+	_, afterWeekday := cutWord(w.syslogTime) // This is the format of journalctl -o short-full.
+	if at, err := time.Parse(time.DateTime, string(afterWeekday)); err == nil {
 		return validUTC(at), false
 	}
 
@@ -191,7 +197,7 @@ func (r *reader) cutHostAndProgram(line []byte) (text []byte, ok bool) {
 	if bytes.HasSuffix(host, []byte("]:")) {
 		host, program, text = nil, host, rest
 	}
-	if !bytes.HasSuffix(program, []byte(":")) || bytes.ContainsAny(host, `{"/`) || bytes.HasSuffix(host, []byte(":")) {
+	if !bytes.HasSuffix(program, []byte(":")) || bytes.ContainsAny(host, `{"/|`) || bytes.HasSuffix(host, []byte(":")) {
 		return nil, false
 	}
 
@@ -216,7 +222,7 @@ func (r *reader) parseCollectorObject(object []byte, depth int) lineKind {
 	if text := e.Text("log"); text != nil && e.Raw("log")[0] == '"' {
 		r.wrapper.isoTime = e.Text("time")
 		switch {
-		case len(text) >= dockerSplitSize && text[len(text)-1] != '\n':
+		case isDockerFragment(text):
 			return r.bufferFragment(text)
 		case len(r.fragments) > 0 || r.fragmentsTooLong:
 			return r.joinFragments(text)
@@ -254,6 +260,12 @@ func fromByteArray(array []byte) []byte {
 
 // dockerSplitSize is the size in bytes at which Docker splits long lines.
 const dockerSplitSize = 16 << 10
+
+// isDockerFragment reports whether text continues in the next record. Log shippers strip the line break from
+// complete lines too. Characters are counted because Docker replaces each invalid byte with a longer character.
+func isDockerFragment(text []byte) bool {
+	return len(text) >= dockerSplitSize && utf8.RuneCount(text) <= dockerSplitSize && text[len(text)-1] != '\n'
+}
 
 // bufferFragment buffers a fragment of a line that the container runtime has split.
 func (r *reader) bufferFragment(part []byte) lineKind {

@@ -163,7 +163,7 @@ func (r *reader) isFromEtcdServer(logger, caller, message []byte) bool {
 	// Other programs have packages with these names too.
 	case "txn", "apply", "read", "backend", "raft", "membership", "lease", "auth", "api", "version", "schema", "storage", "fileutil",
 		"netutil", "osutil", "flags", "transport", "zapgrpc", "grpclog", "schedule", "featuregate":
-		if r.counts.Etcd > 0 {
+		if r.counts.Etcd > 0 && r.mayBeServer() {
 			return true
 		}
 	}
