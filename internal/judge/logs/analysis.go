@@ -66,6 +66,9 @@ func New(now time.Time) *Analysis {
 // Read adds a log to the analysis. If the log is only partly readable, that is noted in the report instead of
 // returned as an error.
 func (a *Analysis) Read(name string, r io.Reader) error {
+	before := a.members.states()
+	defer a.members.keepLatest(before)
+
 	a.members.open(name)
 	return a.read(name, r)
 }
@@ -125,6 +128,7 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 	m := a.members.memberFor(e)
 	a.trackProcess(m, e)
 	a.trackShutdown(m, e)
+	a.trackDefragmentation(m, e)
 	m.trackForcedStart(e)
 	if !a.addRequestLine(m, e) {
 		a.addEvent(m, e)

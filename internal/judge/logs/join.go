@@ -36,7 +36,8 @@ func (a *Analysis) joinRequestLine(m *member, line *request) {
 		q.currentSecond, q.linesThisSecond = second, [statsLine + 1]int{}
 	}
 	q.linesThisSecond[line.lines]++
-	if q.linesThisSecond[line.lines] >= samplingThreshold && !line.end.IsZero() {
+	sharesMessage := line.lines != traceLine || line.sampleable
+	if sharesMessage && q.linesThisSecond[line.lines] >= samplingThreshold && !line.end.IsZero() {
 		a.sampled = true
 		if line.sampleable && q.linesThisSecond[line.lines] > samplingThreshold {
 			line.droppedBySampling = samplingInterval - 1

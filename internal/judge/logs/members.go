@@ -24,29 +24,23 @@ const ambiguousMemberLabel = "a member"
 
 // member holds what the logs reveal about one etcd member.
 type member struct {
-	id, name, version string // empty until they appear in the log
-	clusterID         string
-	peerURLs          string    // those that it advertised at its last start, separated by commas
-	paths             [2]string // its data directory, and its certificate or configuration file
-	voters            int       // the most voters in any logged raft configuration; 0 if none was logged
-	source, file      string    // source is the host or pod in the line prefix
-	mergedInto        *member   // set if this is a duplicate of another member, as with rotated logs
-	label             string    // the unique display name, assigned when all logs have been read
+	processState
+
+	id, name     string // empty until they appear in the log
+	clusterID    string
+	paths        [2]string // its data directory, and its certificate or configuration file
+	voters       int       // the most voters in any logged raft configuration; 0 if none was logged
+	source, file string    // source is the host or pod in the line prefix
+	mergedInto   *member   // set if this is a duplicate of another member, as with rotated logs
+	label        string    // the unique display name, assigned when all logs have been read
 
 	hasMixedLines   bool // lines from other members may have been attributed to it
 	mayHaveSwitched bool // another process's log may have begun since its ID last appeared
 
 	lines           int64
-	lastAt          time.Time // the time of its last line
-	startedAt       logPosition
-	readyAt         logPosition // when it last began to serve clients
-	serving         bool        // its process has served clients, and has not ended since
-	fatalAt         logPosition
 	recentErrors    recentErrors
 	forcedStart     *forcedStart // nil unless it logged a start with --force-new-cluster
-	shutdown        *shutdown    // nil unless its latest process has begun to shut down
 	pendingRequests recentRequests
-	defragStartedAt logPosition // the start of a defragmentation that has not finished
 
 	plaintextConnTimes [2]time.Time           // the times of the last two non-TLS connections to its peer port
 	dialFailures       map[string]dialFailure // keyed by peer ID
@@ -156,13 +150,11 @@ func (ms *memberTracker) identify(current *member, id string) *member {
 		known.hasMixedLines = known.hasMixedLines || mixed
 		if current.id == "" && !ms.hitMemberLimit {
 			current.mergedInto = known
-			known.name, known.version = cmp.Or(known.name, current.name), cmp.Or(current.version, known.version)
+			known.name = cmp.Or(known.name, current.name)
 			known.voters = cmp.Or(known.voters, current.voters)
-			known.peerURLs = cmp.Or(current.peerURLs, known.peerURLs)
 			known.lines += current.lines
-			if current.startedAt.sequence > 0 || current.shutdown != nil {
-				known.shutdown = current.shutdown
-			}
+			known.processState = known.followedBy(current.processState)
+			current.defragStartedAt = logPosition{}
 		}
 		return known
 	}

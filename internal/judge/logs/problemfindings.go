@@ -70,6 +70,9 @@ func (p *problem) finding(all []*problem) Finding {
 	case t.effect == effectStops && p.startedSince():
 		f.Severity, f.Ended = cluster.Info, p.last.at
 		f.Text = m.sentence(t.verb.past + p.text() + ". It has since started.")
+	case p.disarmed && t.detail == cluster.NoSpace: // Disarming a CORRUPT alarm repairs nothing.
+		f.Severity, f.Ended = cluster.Info, p.last.at
+		f.Text += " The alarm has since been disarmed."
 	case t.effect == effectDegrades && !p.stillBlocksPeers() && !slices.ContainsFunc(all, p.preventsJoin):
 		f.Severity = cluster.Warning
 	}
@@ -126,6 +129,9 @@ func (p *problem) keptRunning() bool {
 
 // isConsequenceOf reports whether p is only a consequence of other, such as the crash that follows a known error.
 func (p *problem) isConsequenceOf(other *problem) bool {
+	if other.typ.effect == effectStops && other.startedSince() && !p.startedSince() {
+		return false // The member served clients between the two.
+	}
 	if other.preventsJoin(p) || other.explains(p) {
 		return true
 	}

@@ -94,7 +94,9 @@ type problem struct {
 	survived        bool // the process served clients when it logged the last line, or later
 	from            time.Time
 	last            logPosition
-	quote           string   // the first matching log line
+	disarmed        bool     // the last line says that the alarm was disarmed
+	quote           string   // the first matching log line; for a problem that stops etcd, that of the latest process
+	quotedEntry     int64    // the sequence number of that line
 	truncated       bool     // the error in the quoted line is truncated
 	precedingErrors []string // the preceding errors, if the quoted line gives no reason
 
@@ -126,7 +128,7 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 		level = max(level, etcdlog.Error)
 	}
 	if level == etcdlog.Info && hasPrefix(e.Message,
-		"db file is flocked", "rejected connection", "loaded server configuration", "Loading server configuration") {
+		"db file is flocked", "rejected connection", "loaded server configuration", "Loading server configuration", "alarm disarmed") {
 		level = etcdlog.Warn
 	}
 	if level == etcdlog.Info || m.recentErrors.repeatedBy(e) {
@@ -166,9 +168,10 @@ func (m *member) tooRareForAPeer(at time.Time) bool {
 	return !before.IsZero() && at.Sub(before) > time.Second
 }
 
-// isFalseMatch reports whether a line uses the wording of a file or version problem without being one.
+// isFalseMatch reports whether a line uses the wording of a problem without being one.
 func isFalseMatch(text []byte) bool {
 	return hasPrefix(text, "failed to lock file", "failed to update storage version") ||
+		hasPrefix(text, "recognized and used environment variable", "unrecognized environment variable") ||
 		containsAny(text, "auth: permission denied", "etcdserver: permission denied", "connect: permission denied", "connect: operation not permitted")
 }
 
@@ -212,13 +215,34 @@ func (a *Analysis) addRequestError(m *member, e *etcdlog.Entry) {
 	}
 }
 
+// recursInLaterProcess reports whether another process has run into a problem that stops etcd. Its line may name a
+// different file, flag or error, because the first one has been corrected.
+func (p *problem) recursInLaterProcess(e *etcdlog.Entry, now logPosition) bool {
+	if p.typ.effect != effectStops || !now.after(p.last) {
+		return false
+	}
+
+	// etcd rejects its settings before it logs its start, and an unknown flag even without a timestamp.
+	failsAgain := p.fatal && e.Level == etcdlog.Fatal && !containsAny(e.Message, "process exited")
+	isSeparate := now.at.Sub(p.last.at) > time.Second || p.typ.id == check.FlagUnknown
+	startedBetween := p.member.startedAt.after(p.last) && now.after(p.member.startedAt)
+	return startedBetween || (failsAgain && isSeparate)
+}
+
 func (a *Analysis) recordProblem(t *problemType, m *member, e *etcdlog.Entry, text []byte) *problem {
 	ofPeers := t.handshake && betweenPeers(m, e, text)
 	key := problemKey{typ: t, member: m, peers: ofPeers && a.Process != nil}
+	now := logPosition{e.Time, a.entryCount}
+
 	p := a.problems[key]
 	if p == nil || (a.Process != nil && a.isRecent(e.Time) && !a.isRecent(p.last.at)) {
-		p = &problem{problemKey: key, quote: quote(e, text), truncated: e.IsFieldCutOff("error")}
+		p = &problem{problemKey: key}
 		a.problems[key] = p
+	}
+	if p.count == 0 || p.recursInLaterProcess(e, now) {
+		p.quote, p.quotedEntry = quote(e, text), now.sequence
+		p.truncated, p.precedingErrors = e.IsFieldCutOff("error"), nil
+		p.fatal = p.fatal && !p.startedSince()
 	}
 	if a.Process != nil {
 		if e.Time.Sub(p.recurrence.last) > time.Second || p.count%100 == 0 { // Refresh the quote, as its address may have changed.
@@ -235,8 +259,8 @@ func (a *Analysis) recordProblem(t *problemType, m *member, e *etcdlog.Entry, te
 	p.fatal = p.fatal || e.Level == etcdlog.Fatal
 	p.survived = m.serving && !e.NoLevel && !t.exits
 	p.from = earlierTime(p.from, e.Time)
-	if now := (logPosition{e.Time, a.entryCount}); now.after(p.last) {
-		p.last = now
+	if now.after(p.last) {
+		p.last, p.disarmed = now, hasPrefix(e.Message, "alarm disarmed")
 	}
 
 	name := strings.ReplaceAll(t.kindOrID(), "_", " ")

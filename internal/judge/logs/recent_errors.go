@@ -80,7 +80,7 @@ func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, t
 		}
 	}
 
-	if p := a.recordProblem(crashed, m, e, text); p.count == 1 {
+	if p := a.recordProblem(crashed, m, e, text); p.quotedEntry == a.entryCount {
 		for _, w := range recent {
 			p.precedingErrors = append(p.precedingErrors, masked(w.text))
 		}

@@ -83,7 +83,7 @@ func (a *Analysis) addRequestLine(m *member, e *etcdlog.Entry) bool {
 func (r *request) readApply(e *etcdlog.Entry) {
 	content, response := e.Text("request"), e.Text("response")
 	r.lines, r.took, r.key = applyLine, e.Duration("took"), firstKey(content)
-	r.keys = numberAfter(response, "range_response_count:")
+	r.keys = sumAfter(response, "range_response_count:")
 	r.sizeLost = e.IsFieldCutOff("response") || r.took == 0
 	r.failed = len(e.Text("error")) > 0 || bytes.HasPrefix(response, []byte("error:"))
 
@@ -94,7 +94,7 @@ func (r *request) readApply(e *etcdlog.Entry) {
 		return
 	}
 
-	r.applyTime, r.bytes = r.took, numberAfter(content, "value_size:")
+	r.applyTime, r.bytes = r.took, writtenBytes(content)
 	r.isTxn = bytes.Contains(content, []byte(" txn:"))
 	r.op = writeOperation(content)
 	if r.isTxn && r.op == opOther {
@@ -126,7 +126,7 @@ func (r *request) readStats(e *etcdlog.Entry) {
 		r.op = opOther
 	}
 
-	r.bytes = numberAfter(content, "value_size:")
+	r.bytes = writtenBytes(content)
 	if r.op == opRead {
 		r.bytes = e.Number("response size")
 	}
@@ -156,7 +156,7 @@ func (r *request) readTrace(e *etcdlog.Entry, name []byte) {
 
 func writeOperation(content []byte) operation {
 	switch {
-	case bytes.Contains(content, []byte("put:")):
+	case containsAny(content, "put:<", "put:{"):
 		return opWrite
 	case bytes.Contains(content, []byte("delete_range:")):
 		return opDelete
@@ -216,6 +216,22 @@ func firstKey(content []byte) []byte {
 func numberAfter(text []byte, name string) int64 {
 	_, rest, _ := bytes.Cut(text, []byte(name))
 	return etcdlog.LeadingNumber(rest)
+}
+
+// sumAfter adds up the numbers that follow each occurrence of name.
+func sumAfter(text []byte, name string) (sum int64) {
+	for found := true; found; {
+		_, text, found = bytes.Cut(text, []byte(name))
+		sum += etcdlog.LeadingNumber(text)
+	}
+	return sum
+}
+
+// writtenBytes returns the size of a request's values. Only one branch of a transaction runs, and the log does
+// not say which.
+func writtenBytes(content []byte) int64 {
+	success, failure, _ := bytes.Cut(content, []byte(" failure:<"))
+	return max(sumAfter(success, "value_size:"), sumAfter(failure, "value_size:"))
 }
 
 // valueAfter returns the value of the named field in a trace's detail, which has the form "{name:value;

@@ -122,7 +122,7 @@ func (s *symptoms) addRequest(r *request, group string) {
 		s.truncated++
 	case r.steps.computing >= slowStepThreshold && r.keys < largeKeyCount:
 		s.cpuWaits.add(r.steps.computing)
-	case r.applyTime > 0:
+	case r.applyTime >= slowStepThreshold: // With a lowered --warning-apply-duration, etcd also logs fast writes.
 		s.slowApplies.add(r.applyTime)
 	case r.steps.store >= slowStepThreshold:
 		s.storeWaits.add(r.steps.store)

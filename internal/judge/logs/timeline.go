@@ -54,7 +54,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		note(lateHeartbeat, nil, e.Duration("exceeded-duration")).heartbeats.add(e.Duration("exceeded-duration"))
 
 	case "starting an etcd server":
-		m.defragStartedAt, m.startedAt = logPosition{}, logPosition{e.Time, a.entryCount}
+		m.startedAt = logPosition{e.Time, a.entryCount}
 		s := note(started, nil, 0)
 		if a.Process == nil || a.Process.Serves { // Count the restart as an excuse for peer errors only once the member serves.
 			s.restarts++
@@ -62,19 +62,10 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	case "received signal":
 		note(stopped, nil, 0).restarts++
 	case "ready to serve client requests":
-		m.readyAt = logPosition{e.Time, a.entryCount}
+		m.becomeReady(logPosition{e.Time, a.entryCount})
 	case "removed member":
 		note(memberRemoved, e.Text("removed-remote-peer-id"), 0)
 
-	case "defragmenting":
-		m.defragStartedAt = logPosition{e.Time, a.entryCount}
-	case "finished defragmenting directory":
-		took := e.Duration("took")
-		if took == 0 && !m.defragStartedAt.at.IsZero() { // etcd 3.4's text log omits the duration.
-			took = max(0, e.Time.Sub(m.defragStartedAt.at))
-		}
-		m.defragStartedAt = logPosition{}
-		note(defragmented, nil, took).defrags.add(took)
 	case "finished scheduled compaction":
 		s := note(compacted, nil, e.Duration("took"))
 		s.compactions.add(e.Duration("took"))
@@ -105,6 +96,30 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 			note(t, peer, 0)
 		case bytes.HasPrefix(message, []byte("waiting for ReadIndex response")), bytes.HasPrefix(message, []byte("timed out waiting for read index")):
 			a.periods.at(m, e.Time).lateReadIndexes++
+		}
+	}
+}
+
+// trackDefragmentation records each defragmentation when it ends, whether or not it has succeeded.
+func (a *Analysis) trackDefragmentation(m *member, e *etcdlog.Entry) {
+	running := !m.defragStartedAt.at.IsZero()
+	failed := running && (e.Level == etcdlog.Fatal || hasPrefix(e.Message, "failed to defragment"))
+
+	switch {
+	case beginsProcess(e):
+		m.defragStartedAt = logPosition{}
+	case string(e.Message) == "defragmenting":
+		m.defragStartedAt = logPosition{e.Time, a.entryCount}
+	case failed, string(e.Message) == "finished defragmenting directory":
+		took := e.Duration("took")
+		if took == 0 && running { // Failures and etcd 3.4's text log omit the duration.
+			took = max(0, e.Time.Sub(m.defragStartedAt.at))
+		}
+		m.defragStartedAt = logPosition{}
+
+		a.timeline.add(event{eventKey: eventKey{typ: defragmented, member: m}, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
+		if took > 0 || !running { // A run within one tick of the log's clock is short, not of unknown length.
+			a.periods.at(m, e.Time).defrags.add(took)
 		}
 	}
 }

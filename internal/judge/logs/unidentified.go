@@ -68,16 +68,9 @@ func (m *member) merge(other *member) {
 	}
 	m.name = cmp.Or(later.name, earlier.name)
 	m.source = cmp.Or(later.source, earlier.source)
-	m.version = cmp.Or(later.version, earlier.version)
 	m.clusterID = cmp.Or(later.clusterID, earlier.clusterID)
-	m.peerURLs = cmp.Or(later.peerURLs, earlier.peerURLs)
 	m.paths = cmp.Or(later.paths, earlier.paths)
-	m.forcedStart = cmp.Or(later.forcedStart, earlier.forcedStart)
-
-	m.startedAt = cmp.Or(later.startedAt, earlier.startedAt)
-	m.readyAt = cmp.Or(later.readyAt, earlier.readyAt)
-	m.fatalAt = cmp.Or(later.fatalAt, earlier.fatalAt)
-	m.lastAt = later.lastAt
+	m.processState = earlier.followedBy(later.processState)
 }
 
 // notesOnIdentity returns a note about logs that are identified only by file name and so may come from the
