@@ -22,9 +22,17 @@ func renewAutoTLS(s *Situation, f Finding) []display.Step {
 		side, effect = "peer", "Peers with --peer-auto-tls accept it even after it has expired. "
 	}
 
+	site, where := s.useSite(), onHostPhrase(f.certMember)
+	if m := s.onThisHost(f.certMember); m != nil && m.Site.DataDir != "" {
+		site.Unit, site.Manifest, site.DataDir = m.Site.Unit, m.Site.Manifest, m.Site.DataDir
+	} else if site.DataDir != "" && f.certMember != "" { // These paths belong to another member, which runs on this host.
+		site.Unit, site.Manifest, site.DataDir = "", "", "DATA_DIR"
+		where += ", with its data directory in place of DATA_DIR"
+	}
+
 	text := "etcd made this " + side + " certificate itself, and renews it only if it is missing from the data directory at a start. " + effect +
-		onHostPhrase(f.certMember) + ", while the other members are healthy:"
-	return []display.Step{s.useSite().Do(text, func(site platform.Site) []string {
+		where + ", while the other members are healthy:"
+	return []display.Step{site.Do(text, func(site platform.Site) []string {
 		remove := "rm " + display.ShellQuote(site.Data()+"/fixtures/"+side+"/cert.pem")
 		return platform.Script(slices.Concat([]string{remove}, site.Restart())...)
 	})}
