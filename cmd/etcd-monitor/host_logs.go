@@ -84,7 +84,12 @@ func (h *localCluster) addLogOf(ctx context.Context, m *host.Member, process *lo
 		if process != nil && process.Serves { // The member is serving, so report this as a problem with the log, not the host.
 			notes = &report.Evidence.Notes
 		}
-		*notes = append(*notes, fmt.Sprintf("The log of %s could not be read: %v.", m.Name(), err))
+
+		unread := "The log"
+		if report.Summary != "" { // For example, its file was read, but its journal was not.
+			unread = "Part of the log"
+		}
+		*notes = append(*notes, fmt.Sprintf("%s of %s could not be read: %v.", unread, m.Name(), err))
 	}
 	h.logs = h.logs.WithOwn(report.Evidence, m.Name())
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)

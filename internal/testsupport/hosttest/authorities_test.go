@@ -87,7 +87,7 @@ func TestPeersWithAutoTLSAreReachedOnlyWithoutPassword(t *testing.T) {
 	m.place(clients+"/etcdctl", "/run/etcdctl")
 	m.Run("chmod +x /run/etcdctl; (export ETCDCTL_ENDPOINTS=" + secured + " ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true ETCDCTL_COMMAND_TIMEOUT=1m; " +
 		"/run/etcdctl user add root:secret; /run/etcdctl auth enable)")
-	m.awaitReport("", "ETCDCTL_USER=root", "ETCDCTL_CACERT", "!INSECURE")
+	m.awaitReport("", "ETCDCTL_USER=root", "ETCDCTL_CACERT", "!INSECURE", "!--insecure-skip-tls-verify")
 }
 
 func TestPrintedStepsRenewAutoTLSCertificates(t *testing.T) {

@@ -28,6 +28,19 @@ func TestLogFileDoesNotHideStandardError(t *testing.T) {
 	}
 }
 
+func TestUnreadableJournalDoesNotDiscreditLogFile(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.set("log-outputs", dataDir+"/etcd.log")
+	m.write()
+	m.comesUp()
+	m.stop()
+
+	m.Run("echo 'exit 1' >>/usr/bin/journalctl")
+	m.expect(diagnose, 4, "SIGTERM", "Part of the log of node-a could not be read: journalctl")
+}
+
 func TestFlagsAreCheckedAgainstNewlyInstalledBinary(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
