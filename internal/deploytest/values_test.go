@@ -105,3 +105,18 @@ func TestChartCarriesValuesToTheirObjects(t *testing.T) {
 		}
 	}
 }
+
+// Kubernetes rejects an AppArmor profile for a missing container, a job has no metrics, and a sidecar keeps it running.
+func TestChartKeepsExportersMetadataFromBackupJob(t *testing.T) {
+	suite.Kubernetes(t)
+	made := objects(t, template(t, "backup.yaml", "preset=kubeadm,backup.enabled=true",
+		`--set-json=podLabels={"team": "a", "sidecar.istio.io/inject": "true", "istio.io/rev": "stable"}`,
+		`--set-json=podAnnotations={"container.apparmor.security.beta.kubernetes.io/etcd-monitor": "runtime/default",
+		"prometheus.io/scrape": "true", "linkerd.io/inject": "enabled", "kuma.io/sidecar-injection": "disabled"}`))
+
+	got := in[object](t, made["CronJob"], "spec", "jobTemplate", "spec", "template", "metadata")
+	want := object{"labels": object{"team": "a"}, "annotations": object{"kuma.io/sidecar-injection": "disabled"}}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -143,7 +143,8 @@ port: 9379
 resources:
   requests: {cpu: 20m, memory: 64Mi}
   limits: {memory: 256Mi}
-# These three also apply to the pods of the backup job.
+# These three also apply to the pods of the backup job, except for prometheus.io/*,
+# AppArmor profiles, and the usual keys that inject a sidecar.
 priorityClassName: ""
 podAnnotations: {}
 podLabels: {}

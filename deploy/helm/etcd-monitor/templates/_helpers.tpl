@@ -217,6 +217,21 @@ fsGroup: {{ $user }}
 {{- dict "name" (regexReplaceAll $form . "${1}") "matchType" (regexReplaceAll $form . "${2}") "value" (regexReplaceAll $form . "${3}") | toJson }}
 {{- end }}
 
+{{/*
+Returns those of the given pod labels or annotations that suit a job, as JSON. With the others, the Service or Prometheus
+would take the job for an exporter, Kubernetes would reject a profile for a missing container, or a sidecar would keep
+the job from ending.
+*/}}
+{{- define "etcd-monitor.forJobs" -}}
+{{- $kept := dict }}
+{{- range $key, $value := . }}
+{{- $aboutExporter := regexMatch `^(app\.kubernetes\.io/name$|prometheus\.io/|container\.apparmor\.)` $key }}
+{{- $addsSidecar := and (regexMatch `(inject|injection|^istio\.io/rev)$` $key) (not (has $value (list "false" "disabled"))) }}
+{{- if not (or $aboutExporter $addsSidecar) }}{{ $_ := set $kept $key $value }}{{ end }}
+{{- end }}
+{{- toJson $kept }}
+{{- end }}
+
 {{/* Volume mounts and volumes of containers that connect to etcd. */}}
 {{- define "etcd-monitor.mounts" -}}
 {{- $place := include "etcd-monitor.place" . | fromYaml }}

@@ -32,12 +32,12 @@ spec:
           - action: FailJob
             onExitCodes: {operator: In, values: [3]}
       template:
-        {{- /* With this label, the Service and the disruption budget could take the job for an exporter. */}}
-        {{- $labels := omit (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
-        {{- if or $labels .Values.podAnnotations }}
+        {{- $labels := include "etcd-monitor.forJobs" .Values.podLabels | fromJson }}
+        {{- $annotations := include "etcd-monitor.forJobs" .Values.podAnnotations | fromJson }}
+        {{- if or $labels $annotations }}
         metadata:
           labels: {{ toJson $labels }}
-          annotations: {{ .Values.podAnnotations | default dict | toJson }}
+          annotations: {{ toJson $annotations }}
         {{- end }}
         spec:
           {{- with .Values.priorityClassName }}
