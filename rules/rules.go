@@ -5,6 +5,7 @@ package rules
 
 import (
 	"embed"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
@@ -78,5 +79,23 @@ func (m Manifest) Render(name string, o Options) ([]byte, error) {
 // CheckRules checks a rule file, or the PrometheusRule objects in a manifest file, for problems that promtool
 // does not find. metric reports whether a given etcd_monitor_* metric exists.
 func CheckRules(file string, metric func(name string) bool) error {
-	return filecheck.Rules(file, metric)
+	recorded := map[string]bool{}
+	for _, set := range Names {
+		text, err := files.ReadFile(FileName(set))
+		if err != nil {
+			return err
+		}
+		for line := range strings.Lines(string(text)) {
+			if name, ok := strings.CutPrefix(strings.TrimSpace(line), "- record: "); ok {
+				recorded[name] = true
+			}
+		}
+	}
+
+	return filecheck.Rules(file, func(name string) bool {
+		if strings.Contains(name, ":") {
+			return recorded[name]
+		}
+		return metric(name)
+	})
 }

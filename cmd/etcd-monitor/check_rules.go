@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -24,15 +25,15 @@ func addCheckRules(check *kingpin.CmdClause) command {
 }
 
 func addCheckAlertmanager(check *kingpin.CmdClause) command {
-	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host.")
+	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host. "+
+		"To check the other values, also run amtool check-config.")
 	return fileCheckCommand(cmd, func(file string, stdout io.Writer) error {
-		if err := rules.CheckAlertmanager(file); err != nil {
+		warnings, err := filecheck.AlertmanagerWithWarnings(file)
+		if err != nil {
 			return err
 		}
-		for _, warning := range []error{rules.SlackWarnings(file), filecheck.MailWarnings(file)} {
-			if warning != nil {
-				fmt.Fprintf(stdout, "WARNING: %v\n", warning)
-			}
+		for _, warning := range warnings {
+			fmt.Fprintf(stdout, "WARNING: %v\n", warning)
 		}
 		return nil
 	})
@@ -56,7 +57,11 @@ func fileCheckCommand(cmd *kingpin.CmdClause, check func(file string, stdout io.
 	}}
 }
 
-// isMetric reports whether name is a metric produced by the exporter, a benchmark or a keyspace census.
+// isMetric reports whether name is a metric produced by the exporter, the operator, a benchmark or a keyspace census.
 func isMetric(name string) bool {
+	// Importing the operator for its exact names would link the Kubernetes client into this program.
+	if strings.HasPrefix(name, "etcd_monitor_operator_") {
+		return true
+	}
 	return slices.Contains(collector.Names(), name) || slices.Contains(benchmark.MetricNames(), name) || slices.Contains(census.MetricNames(), name)
 }

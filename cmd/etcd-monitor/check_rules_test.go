@@ -26,3 +26,20 @@ func TestCheckRulesReportsUnknownBenchmarkMetrics(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckRulesKnowsBundledRecordsAndOperatorMetrics(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "team.rules.yml")
+	for rule, want := range map[string]int{
+		"record: 'team:a', expr: etcd_monitor_operator_leader": cli.ExitOK,
+		"record: 'team:a', expr: 'etcd_monitor:db_size_bytes'": cli.ExitOK,
+		"record: 'team:a', expr: 'etcd_monitor:db_size'":       cli.ExitFailed,
+
+		// This is a bundled file that has lost a rule.
+		"record: 'etcd_monitor:db_quota_ratio', expr: 'etcd_monitor:db_size_bytes'": cli.ExitFailed,
+	} {
+		etcdtest.OK(t, os.WriteFile(file, []byte("groups: [{name: team, rules: [{"+rule+"}]}]\n"), 0o600))
+		if code, _, errs := commandLine(t.Context(), "check rules", file); code != want {
+			t.Errorf("%s: exit %d, want %d: %s", rule, code, want, errs)
+		}
+	}
+}

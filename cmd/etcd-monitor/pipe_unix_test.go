@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -91,4 +92,19 @@ func TestServeReadsConfigFromPipeAtStartup(t *testing.T) {
 	_, metrics := get(t, p.url+"/metrics")
 	contains(t, metrics, []string{`etcd_monitor_cluster_up{cluster="east"} 0`}, nil)
 	p.end()
+}
+
+func TestCheckAlertmanagerWarnsAboutPipedFile(t *testing.T) {
+	r, w, err := os.Pipe()
+	etcdtest.OK(t, err)
+	t.Cleanup(func() { _ = r.Close() })
+
+	_, err = w.WriteString("route: {receiver: a}\nreceivers: [{name: a, email_configs: [{smarthost: 'mail:465'}]}]\n")
+	etcdtest.OK(t, err)
+	etcdtest.OK(t, w.Close())
+
+	code, out, errs := commandLine(t.Context(), "check alertmanager", fmt.Sprintf("/dev/fd/%d", r.Fd()))
+	if code != cli.ExitOK || !strings.Contains(out, "port 465") {
+		t.Errorf("exit %d: %s%s", code, out, errs)
+	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/prometheus/alertmanager/matcher/parse"
+	"github.com/prometheus/alertmanager/pkg/labels"
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
 
@@ -22,12 +23,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Alertmanager checks an Alertmanager configuration. It finds the errors that Alertmanager rejects at
+// Alertmanager checks an Alertmanager configuration. It finds common errors that Alertmanager rejects at
 // startup, and those that would not surface until the first alert: missing secret files, and undefined or
 // failing templates. It reads the files that the configuration refers to, so run it on Alertmanager's host.
 // The returned error is a config.Problems.
 func Alertmanager(file string) error {
-	c := &amChecker{checker: checker{file: file}, dir: filepath.Dir(file)}
+	_, err := AlertmanagerWithWarnings(file)
+	return err
+}
+
+// AlertmanagerWithWarnings is like [Alertmanager], but also returns the warnings about Slack and email. It reads
+// the file only once, because that may be a pipe.
+func AlertmanagerWithWarnings(file string) (warnings config.Problems, _ error) {
+	c := &amChecker{checker: checker{file: file}, dir: filepath.Dir(file), freeForm: map[*yaml.Node]bool{}}
 	docs := c.parseDocuments()
 	switch {
 	case len(docs) == 0 && len(c.problems) == 0:
@@ -36,20 +44,38 @@ func Alertmanager(file string) error {
 		c.addProblem(docs[1], "", "Alertmanager reads only the first YAML document and ignores everything from here on")
 	}
 	if len(docs) == 0 || !c.checkMapping(docs[0], "") {
-		return c.err()
+		return nil, c.err()
 	}
-	return c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs[0]) })
+
+	doubts := &amChecker{checker: checker{file: file}}
+	doubts.checkSlackChannels(docs[0])
+	doubts.checkMail(docs[0])
+	return doubts.problems, c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs[0]) })
 }
 
 func (c *amChecker) check(ctx context.Context, top *yaml.Node) {
+	for _, key := range []string{"time_intervals", "mute_time_intervals"} {
+		c.timeIntervals = append(c.timeIntervals, yamlnode.Items(yamlnode.Get(top, key))...)
+	}
+
 	c.checkKeys(top)
 	c.checkReceivers(top)
-	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkDuration)
-	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkMatchers)
-	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSecretFile)
-	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSmarthost)
+	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSetting)
 	yamlnode.Walk(top, yaml.MappingNode, "", "", c.checkHTTPConfig)
 	c.checkTemplates(ctx, top)
+}
+
+// checkSetting applies the checks that depend on the name of a key.
+func (c *amChecker) checkSetting(n *yaml.Node, path, key string) {
+	if c.freeForm[n] {
+		return
+	}
+
+	c.checkDuration(n, path, key)
+	c.checkMatchers(n, path, key)
+	c.checkSecretFile(n, path, key)
+	c.checkSmarthost(n, path, key)
+	c.checkTimeInterval(n, path, key)
 }
 
 // SlackWarnings reports `channel` settings that Slack ignores if the webhook belongs to a Slack app. These
@@ -58,24 +84,30 @@ func (c *amChecker) check(ctx context.Context, top *yaml.Node) {
 func SlackWarnings(file string) error {
 	c := &amChecker{checker: checker{file: file}}
 	for _, top := range c.parseDocuments() {
-		all := yamlnode.Text(yamlnode.Get(top, "global"), "slack_api_url")
-		for i, r := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
-			for j, s := range yamlnode.Items(yamlnode.Get(r, "slack_configs")) {
-				address := cmp.Or(yamlnode.Text(s, "api_url"), all)
-				if yamlnode.Text(s, "channel") == "" || address != "" && !strings.HasPrefix(address, "https://hooks.slack.com/") {
-					continue
-				}
-				c.addProblem(yamlnode.Get(s, "channel"), yamlnode.IndexPath(yamlnode.IndexPath("receivers", i)+".slack_configs", j)+".channel",
-					"Slack ignores channel, username and icon for app webhooks: alerts go to the channel that the webhook was created for")
-			}
-		}
+		c.checkSlackChannels(top)
 	}
 	return c.err()
 }
 
+func (c *amChecker) checkSlackChannels(top *yaml.Node) {
+	all := yamlnode.Text(yamlnode.Get(top, "global"), "slack_api_url")
+	for i, r := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
+		for j, s := range yamlnode.Items(yamlnode.Get(r, "slack_configs")) {
+			address := cmp.Or(yamlnode.Text(s, "api_url"), all)
+			if yamlnode.Text(s, "channel") == "" || address != "" && !strings.HasPrefix(address, "https://hooks.slack.com/") {
+				continue
+			}
+			c.addProblem(yamlnode.Get(s, "channel"), yamlnode.IndexPath(yamlnode.IndexPath("receivers", i)+".slack_configs", j)+".channel",
+				"Slack ignores channel, username and icon for app webhooks: alerts go to the channel that the webhook was created for")
+		}
+	}
+}
+
 type amChecker struct {
 	checker
-	dir string
+	dir           string
+	freeForm      map[*yaml.Node]bool // values under keys that the user has named, such as labels
+	timeIntervals []*yaml.Node
 }
 
 // supportedKeys lists the configuration keys that Alertmanager supports. It is generated by tools/alertmanager/keys.
@@ -84,7 +116,7 @@ type amChecker struct {
 var supportedKeys string
 
 // checkKeys reports keys that Alertmanager does not support. During the walk, path is a node's location in
-// the file and schema is the corresponding entry in supportedKeys.
+// the file and schema is the corresponding entry in supportedKeys. It also fills in c.freeForm.
 func (c *amChecker) checkKeys(top *yaml.Node) {
 	all := map[string]bool{}
 	for k := range strings.Lines(supportedKeys) {
@@ -94,13 +126,19 @@ func (c *amChecker) checkKeys(top *yaml.Node) {
 	var visit func(n *yaml.Node, path, schema string)
 	visit = func(n *yaml.Node, path, schema string) {
 		schema = strings.Replace(schema, "route.routes[]", "route", 1) // nested routes have the same keys as the root
-		if n.Kind == yaml.SequenceNode && !all[schema+".**"] {
+		namedByUser := n.Kind == yaml.ScalarNode && strings.HasSuffix(schema, ".*")
+		if namedByUser || all[schema+".**"] {
+			yamlnode.Descend(n, func(value *yaml.Node) { c.freeForm[value] = true })
+			return
+		}
+
+		if n.Kind == yaml.SequenceNode {
 			for i, e := range n.Content {
 				visit(e, yamlnode.IndexPath(path, i), schema+"[]")
 			}
 			return
 		}
-		if n.Kind != yaml.MappingNode || all[schema+".**"] {
+		if n.Kind != yaml.MappingNode {
 			return
 		}
 
@@ -146,17 +184,38 @@ func (c *amChecker) checkReceivers(top *yaml.Node) {
 	if yamlnode.Text(root, "receiver") == "" {
 		c.addProblem(root, "route.receiver", "is missing: a default receiver is required for alerts that match no other route")
 	}
-	if len(yamlnode.Items(yamlnode.Get(root, "matchers"))) > 0 {
-		c.addProblem(yamlnode.Get(root, "matchers"), "route.matchers", "not allowed: the top-level route must match all alerts")
-	}
 
+	c.checkRootRoute(root)
 	c.checkRoute(root, "route", names)
+}
+
+// checkRootRoute reports the keys that only nested routes may have.
+func (c *amChecker) checkRootRoute(root *yaml.Node) {
+	for _, key := range []string{"matchers", "match", "match_re", "mute_time_intervals", "active_time_intervals"} {
+		if n := yamlnode.Get(root, key); n != nil && len(n.Content) > 0 {
+			c.addProblem(n, "route."+key, "not allowed: the top-level route must match all alerts")
+		}
+	}
+	if strings.EqualFold(yamlnode.Text(root, "continue"), "true") {
+		c.addProblem(yamlnode.Get(root, "continue"), "route.continue", "not allowed: no route follows the top-level route")
+	}
+}
+
+// checkTimeInterval checks that a route refers to an existing time interval.
+func (c *amChecker) checkTimeInterval(n *yaml.Node, path, key string) {
+	if key != "mute_time_intervals" && key != "active_time_intervals" {
+		return
+	}
+	if !slices.ContainsFunc(c.timeIntervals, func(interval *yaml.Node) bool { return yamlnode.Text(interval, "name") == n.Value }) {
+		c.addProblem(n, path, "there is no time interval %q", n.Value)
+	}
 }
 
 // checkRoute checks that a route and all its descendants refer to existing receivers.
 func (c *amChecker) checkRoute(n *yaml.Node, path string, receivers map[string]int) {
 	if r := yamlnode.Get(n, "receiver"); r != nil {
-		if _, ok := receivers[r.Value]; !ok {
+		inherits := r.Kind == yaml.ScalarNode && r.Value == ""
+		if _, ok := receivers[r.Value]; !ok && !inherits {
 			c.addProblem(r, path+".receiver", "there is no receiver %q", r.Value)
 		}
 	}
@@ -195,9 +254,16 @@ func (c *amChecker) checkMatchers(n *yaml.Node, path, key string) {
 	if key != "matchers" && key != "source_matchers" && key != "target_matchers" {
 		return
 	}
-	if _, err := parse.Matchers(n.Value); err != nil {
-		c.addProblem(n, path, "%s", err)
+	_, err := parse.Matchers(n.Value)
+	if err == nil {
+		return
 	}
+
+	if classic, classicErr := labels.ParseMatchers(n.Value); classicErr == nil {
+		c.addProblem(n, path, "only Alertmanager's classic parser accepts this: for the same meaning, write %s", labels.Matchers(classic))
+		return
+	}
+	c.addProblem(n, path, "%s", err)
 }
 
 // httpConfigPath matches sections in which relative file names are relative to the

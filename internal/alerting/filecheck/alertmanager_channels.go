@@ -49,18 +49,14 @@ func (c *amChecker) checkSmarthost(n *yaml.Node, path, key string) {
 	}
 }
 
-// MailWarnings reports TLS settings that keep email from being sent. These are only warnings, because the
+// checkMail reports TLS settings that keep email from being sent. These are only warnings, because the
 // outcome depends on the mail server or on Alertmanager's version.
-func MailWarnings(file string) error {
-	c := &amChecker{checker: checker{file: file}}
-	for _, top := range c.parseDocuments() {
-		yamlnode.Walk(top, yaml.MappingNode, "", "", func(n *yaml.Node, path, key string) {
-			if key == "email_configs" {
-				c.checkMailTLS(n, yamlnode.Get(top, "global"), path)
-			}
-		})
-	}
-	return c.err()
+func (c *amChecker) checkMail(top *yaml.Node) {
+	yamlnode.Walk(top, yaml.MappingNode, "", "", func(n *yaml.Node, path, key string) {
+		if key == "email_configs" {
+			c.checkMailTLS(n, yamlnode.Get(top, "global"), path)
+		}
+	})
 }
 
 func (c *amChecker) checkMailTLS(email, global *yaml.Node, path string) {

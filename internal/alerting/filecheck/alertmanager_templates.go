@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	texttemplate "text/template"
 	"time"
@@ -81,6 +82,9 @@ func checkTemplateFiles(files []string) error {
 	return nil
 }
 
+// literalSecretKeys lists the secrets that Alertmanager does not treat as templates. A template error would quote them.
+var literalSecretKeys = []string{"auth_password", "auth_secret", "bearer_token", "client_secret", "credentials", "password", "secrets"}
+
 // executeTemplates loads the template files that match globs, then runs every template in the receivers with sample
 // notifications.
 func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs []string) {
@@ -101,7 +105,7 @@ func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs 
 	}
 
 	yamlnode.Walk(receivers, yaml.ScalarNode, "receivers", "", func(n *yaml.Node, path, key string) {
-		if !strings.Contains(n.Value, "{{") {
+		if !strings.Contains(n.Value, "{{") || slices.Contains(literalSecretKeys, key) {
 			return
 		}
 		execute := t.ExecuteTextString

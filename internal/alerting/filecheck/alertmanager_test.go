@@ -1,6 +1,7 @@
 package filecheck_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -188,9 +189,55 @@ func TestMailWarnings(t *testing.T) {
 		{global: "smtp_require_tls: false", email: "auth_username: a, smarthost: 'localhost:25'", want: "<nil>"},
 	} {
 		file := filepath.Join(t.TempDir(), "alertmanager.yml")
-		writeFile(t, file, fmt.Sprintf("global: {%s}\nreceivers: [{name: a, email_configs: [{%s}]}]", c.global, c.email))
-		if got := fmt.Sprint(filecheck.MailWarnings(file)); !strings.Contains(got, c.want) {
-			t.Errorf("%+v: %s", c, got)
+		writeFile(t, file, fmt.Sprintf("global: {%s}\nroute: {receiver: a}\nreceivers: [{name: a, email_configs: [{%s}]}]", c.global, c.email))
+		warnings, err := filecheck.AlertmanagerWithWarnings(file)
+		if got := cmp.Or(warnings.Error(), "<nil>"); err != nil || !strings.Contains(got, c.want) {
+			t.Errorf("%+v: %s, %v", c, got, err)
 		}
+	}
+}
+
+// Configurations that already exist use much that the bundled one does not.
+func TestCheckAlertmanagerAgreesWithAmtoolOnRoutesAndLogins(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	amtool := buildtest.Tool(t, "amtool")
+	const form = `route: {receiver: a, %s}
+receivers: [{name: a, pagerduty_configs: [{routing_key: k, %s}]}]
+time_intervals: [{name: day, time_intervals: [{times: [{start_time: '09:00', end_time: '17:00'}]}]}]
+mute_time_intervals: [{name: night, time_intervals: [{times: [{start_time: '00:00', end_time: '06:00'}]}]}]
+`
+	for _, c := range []struct{ route, channel, want string }{
+		{route: "routes: [{active_time_intervals: [day], mute_time_intervals: [night]}]"},
+		{route: "continue: false, match: {}, routes: [{receiver: ''}]"},
+		{route: "routes: [{match: {log_file: syslog, smarthost: a, repeat_interval: daily}}]"},
+		{channel: "details: {log_file: '{{ .CommonLabels.file }}', more: {core_file: a}}"},
+		{channel: "http_config: {basic_auth: {username: a, password: 'x{{secret'}}"},
+
+		{route: "routes: [{mute_time_intervals: [noon]}]", want: `there is no time interval "noon"`},
+		{route: "routes: [{routes: [{active_time_intervals: [noon]}]}]", want: `there is no time interval "noon"`},
+		{route: "match: {a: b}", want: "route.match: not allowed"},
+		{route: "match_re: {a: b}", want: "route.match_re: not allowed"},
+		{route: "mute_time_intervals: [night]", want: "route.mute_time_intervals: not allowed"},
+		{route: "continue: true", want: "route.continue: not allowed"},
+	} {
+		check := func(file string) error {
+			if out, err := suite.Command(t, amtool, "check-config", file).CombinedOutput(); (err == nil) != (c.want == "") {
+				t.Errorf("%+v: amtool: %v\n%s", c, err, out)
+			}
+			return filecheck.Alertmanager(file)
+		}
+		expect(t, check, fmt.Sprintf(form, c.route, c.channel), c.want)
+	}
+}
+
+func TestMatcherInOldSyntaxGetsItsReplacement(t *testing.T) {
+	const form = "route: {receiver: a, routes: [{matchers: ['%s']}]}\nreceivers: [{name: a}]"
+	for old, replacement := range map[string]string{
+		`team = data platform`: `{team="data platform"}`,
+		`instance =~ "10\..*"`: `{instance=~"10\\..*"}`,
+	} {
+		expect(t, filecheck.Alertmanager, fmt.Sprintf(form, old), "write "+replacement)
+		expect(t, filecheck.Alertmanager, fmt.Sprintf(form, replacement), "")
 	}
 }

@@ -2,7 +2,6 @@ package filecheck
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -10,7 +9,6 @@ import (
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 )
 
@@ -19,8 +17,8 @@ import (
 // It leaves PromQL validation to promtool.
 //
 // The file is either a rule file or a set of Kubernetes manifests, of which only the PrometheusRule
-// objects are checked. metric reports whether a given etcd_monitor_* metric exists. The returned
-// error is a config.Problems.
+// objects are checked. metric reports whether a given etcd_monitor_* metric, or a series of the
+// bundled rules, exists. The returned error is a config.Problems.
 func Rules(file string, metric func(name string) bool) error {
 	c := &ruleChecker{checker: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
 	docs := c.parseDocuments()
@@ -43,7 +41,7 @@ func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
 	}
 
 	for _, s := range c.sets {
-		c.eachRule(s, func(r *yaml.Node, _ string) { c.recorded[yamlnode.Text(r, "record")] = true })
+		c.eachRule(s, func(r *yaml.Node, _ string) { c.noteRecord(yamlnode.Text(r, "record")) })
 	}
 	for _, s := range c.sets {
 		c.checkGroups(s)
@@ -120,6 +118,7 @@ type ruleChecker struct {
 	stubFuncs    template.FuncMap
 	sets         []ruleSet
 	recorded     map[string]bool // names recorded by rules in this file
+	isBundled    bool            // the file is a copy of bundled rules, perhaps edited
 }
 
 // checkKeys records a problem for each key of n that is not in keys.
@@ -138,14 +137,6 @@ func (c *ruleChecker) eachRule(s ruleSet, do func(r *yaml.Node, path string)) {
 		}
 	}
 }
-
-// ownMetricName matches the names of etcd-monitor's metrics and recorded series in an expression.
-var ownMetricName = regexp.MustCompile(`\betcd_(?:monitor|apiserver:)[a-zA-Z0-9_:]*`)
-
-var histogramSuffix = regexp.MustCompile(`_(bucket|sum|count)$`)
-
-// stringLiteral matches the string literals in a PromQL expression, such as label values.
-var stringLiteral = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`]*`")
 
 func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 	c.checkKeys(r, path, "alert", "record", "expr", "for", "keep_firing_for", "labels", "annotations", "debug", "update_entries_limit")
@@ -166,19 +157,7 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 		return
 	}
 
-	// The native rules use the exporter's recorded series if they exist, but also work without them.
-	native := yamlnode.Text(yamlnode.Get(r, "labels"), "origin") == rulefile.Native ||
-		strings.HasPrefix(yamlnode.Text(r, "record"), "etcd_server:")
-	for _, name := range ownMetricName.FindAllString(stringLiteral.ReplaceAllString(expr.Value, `""`), -1) {
-		base := histogramSuffix.ReplaceAllString(name, "")
-		if !c.recorded[name] && !c.metricExists(name) && !c.metricExists(base) && !strings.Contains(name, ":") {
-			c.addProblem(expr, path+".expr", "there is no metric %s", name)
-		}
-		optional := native && strings.HasPrefix(name, "etcd_monitor:")
-		if strings.Contains(name, ":") && !c.recorded[name] && !optional {
-			c.addProblem(expr, path+".expr", "no rule in this file records %s", name)
-		}
-	}
+	c.checkNames(r, expr, path+".expr")
 
 	if (yamlnode.Get(r, "alert") == nil) == (yamlnode.Get(r, "record") == nil) {
 		c.addProblem(r, path, "must have either alert or record")
@@ -212,7 +191,7 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 			c.addProblem(r, yamlnode.KeyPath(path+".annotations", key), "is missing: notifications need this annotation")
 		}
 	}
-	if u := yamlnode.Get(notes, "runbook_url"); u != nil && !strings.HasPrefix(u.Value, "https://") && !strings.HasPrefix(u.Value, "http://") {
+	if u := yamlnode.Get(notes, "runbook_url"); u != nil && !mayBeURL(u.Value) {
 		c.addProblem(u, path+".annotations.runbook_url", "%q is not a URL", u.Value)
 	}
 
@@ -223,4 +202,9 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 		}
 	})
 	yamlnode.Each(notes, path+".annotations", func(_, v *yaml.Node, path string) { c.checkTemplate(v, path) })
+}
+
+// mayBeURL reports whether an annotation begins like a URL, or with a template that could produce one.
+func mayBeURL(text string) bool {
+	return strings.HasPrefix(text, "https://") || strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "{{")
 }

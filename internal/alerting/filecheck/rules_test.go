@@ -1,6 +1,7 @@
 package filecheck_test
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -120,4 +121,24 @@ func TestCheckRulesInManifests(t *testing.T) {
 			t.Errorf("%s: %v\nwant %s", c.name, err, c.want)
 		}
 	}
+}
+
+func TestCheckRulesTakesOnlyMetricNamesForMetrics(t *testing.T) {
+	check := func(file string) error { return filecheck.Rules(file, func(string) bool { return false }) }
+	for expr, want := range map[string]string{
+		`ALERTS{etcd_monitor_release="a}"}`:                                  "",
+		"sum by (etcd_monitor_release) (up)":                                 "",
+		"up * ON(etcd_monitor_release) group_left (etcd_monitor_release) up": "",
+		"job:etcd_monitor_cluster_up:max":                                    "",
+		"up # was etcd_monitor_old":                                          "",
+		"up # it's\nor etcd_monitor_typo # isn't":                            "no metric etcd_monitor_typo",
+		`up{a="#"} or histogram_fraction(0, 1, etcd_monitor_typo{a="b"})`:    "no metric etcd_monitor_typo",
+	} {
+		expect(t, check, fmt.Sprintf("groups: [{name: g, rules: [{record: a, expr: %q}]}]", expr), want)
+	}
+}
+
+func TestCheckRulesAcceptsTemplateAsRunbook(t *testing.T) {
+	expect(t, checkRules, `groups: [{name: g, rules: [{alert: A, expr: up, labels: {severity: info},
+  annotations: {summary: s, runbook_url: '{{ $externalLabels.wiki }}/etcd'}}]}]`, "")
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/prometheus/alertmanager/config"
+	"github.com/prometheus/alertmanager/timeinterval"
 )
 
 // shared are sections that stand in many places.
@@ -28,6 +29,12 @@ func main() {
 // walk notes the keys of a type at path. "[]" is an element of a list, "*" any key
 // of a mapping, "**" anything; a type within itself, as routes are, is not followed again.
 func walk(keys map[string]bool, path string, t reflect.Type, within []reflect.Type) {
+	// Alertmanager reads this type through a private one, so its fields do not show its keys.
+	if t == reflect.TypeFor[timeinterval.TimeRange]() {
+		keys[path+".start_time"], keys[path+".end_time"] = true, true
+		return
+	}
+
 	switch t.Kind() {
 	case reflect.Pointer:
 		walk(keys, path, t.Elem(), within)
