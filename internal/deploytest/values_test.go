@@ -51,6 +51,12 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 		{values: "config.clusters[0].name=orders,config.clusters[0].tls.ca_file=/etc/etcd-monitor/tls/ca.crt", want: "endpoints"},
 		{values: "config.alerts.no_paging={orders}", want: "config.alerts.no_paging"},
 		{values: "config.alerts.no_paging={orders,order},alertmanager.receivers.warning.slackConfigs[0].channel=a", want: "config.alerts.no_paging"},
+		{values: "storage.postgresql.host=db.data.svc"},
+		{values: "preset=kubeadm,storage.postgresql.host=db.svc.example.com"},
+		{
+			values: "preset=kubeadm,storage.postgresql.host=db.data.svc,config.alertmanager.urls={http://am.ops.svc.cluster.local:9093}",
+			want:   "am.ops.svc.cluster.local db.data.svc",
+		},
 		{values: "preset=kops,networkPolicy.from[0].ipBlock.cidr=10.0.0.0/8", want: "endpoints networkPolicy.from"},
 		{
 			values: "config.alerts.slack.enabled=true,config.alerts.routes.info={slack},config.alerts.watchdog_url_file=/a,config.alerts.repeat_interval=1h",

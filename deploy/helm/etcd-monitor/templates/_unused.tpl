@@ -36,6 +36,12 @@ WARNING: endpoints applies to all clusters of this preset, so one etcd is monito
 {{- if and $place ($v.networkPolicy | default dict).from }}
 WARNING: networkPolicy.from has no effect on the pods of a preset, which use the node's network.
 {{- end }}
+{{- if $place }}
+{{- /* These pods do without the cluster's DNS, because it may fail along with etcd. */}}
+{{- range regexFindAll `[\w.-]+\.svc(\.cluster\.local)?[:/"]` (omit $config "alerts" "api" "prometheus" | toJson) -1 }}
+WARNING: {{ trimAll `:/"` . }} names a Service, but the pods of a preset use the node's DNS: give an address that the node can resolve.
+{{- end }}
+{{- end }}
 
 {{- $connectionFlags := list "cluster.name" "endpoints" "cacert" "cert" "key" "tls-server-name" "insecure-skip-tls-verify" "username" "password-file" }}
 {{- range $v.extraArgs }}
